@@ -14,6 +14,7 @@
 //! The crate is a library, so that tests can build their own program with a disk that fails.
 
 mod access;
+mod alarms;
 pub mod cli;
 pub mod config;
 mod descriptors;

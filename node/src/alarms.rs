@@ -1,0 +1,115 @@
+//! What an operator should look at, as sentences. `holdfast status` and the console show the same ones.
+
+use holdfast_api::{ClusterStatus, Member, Standing};
+
+use crate::limits::{ALARM_CLOCK_OFFSET_MS, ALARM_FREE_SHARE, ALARM_LAG_ENTRIES};
+
+/// The alarms in one node's view of the cluster.
+pub(crate) fn cluster_alarms(cluster: &ClusterStatus) -> Vec<String> {
+    let mut alarms: Vec<String> = cluster.members.iter().flat_map(member_alarms).collect();
+    if cluster.leader.is_none() {
+        alarms.push(format!("node {} knows no leader and cannot sell: check that a majority of the nodes is running", cluster.node));
+    }
+    let disk = &cluster.disk;
+    if (disk.free_bytes as f64) < ALARM_FREE_SHARE * (disk.used_bytes as f64) {
+        alarms.push(format!(
+            "the disk of node {} is filling up: {} bytes are free, its data has {}",
+            cluster.node, disk.free_bytes, disk.used_bytes
+        ));
+    }
+    alarms
+}
+
+fn member_alarms(member: &Member) -> Vec<String> {
+    let mut alarms = Vec::new();
+    if member.standing == Standing::Leaving {
+        // It stops as soon as it is removed.
+        return alarms;
+    }
+    if member.alive == Some(false) {
+        alarms.push(format!("node {} does not respond: check that it is running and that the other nodes can reach it", member.id));
+    } else if member.session.is_none() && !member.drained && member.standing == Standing::Member {
+        alarms.push(format!("node {} has no session and cannot sell yet", member.id));
+    }
+    if let Some(lag) = member.lag.filter(|lag| *lag > ALARM_LAG_ENTRIES) {
+        alarms.push(format!("node {} is {lag} log entries behind the leader", member.id));
+    }
+    if let Some(offset) = member.clock_offset_ms.filter(|offset| offset.unsigned_abs() > ALARM_CLOCK_OFFSET_MS) {
+        alarms.push(format!("the clock of node {} is {offset} ms off: check its time service", member.id));
+    }
+    alarms
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_api::{Digest, Disk, Role};
+
+    use super::*;
+
+    fn member(id: u64) -> Member {
+        let address = String::new;
+        Member {
+            id,
+            role: Role::Voter,
+            api: address(),
+            admin: address(),
+            peer: address(),
+            disk_id: None,
+            alive: Some(true),
+            lag: Some(0),
+            session: Some(7),
+            clock_offset_ms: Some(-3),
+            version: None,
+            standing: Standing::Member,
+            drained: false,
+        }
+    }
+
+    fn cluster(members: Vec<Member>) -> ClusterStatus {
+        ClusterStatus {
+            cluster_id: String::new(),
+            node: 1,
+            leader: Some(1),
+            term: 2,
+            applied: 9,
+            committed: 9,
+            members,
+            digest: Digest { index: 9, value: String::new() },
+            level: 0,
+            disk: Disk { used_bytes: 100, free_bytes: 1_000 },
+        }
+    }
+
+    #[test]
+    fn a_sound_cluster_raises_no_alarm() {
+        assert_eq!(cluster_alarms(&cluster(vec![member(1), member(2), member(3)])), Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_change_of_members_is_no_trouble() {
+        let quiet = |member| assert_eq!(member_alarms(&member), Vec::<String>::new());
+        quiet(Member { session: None, drained: true, ..member(2) });
+        quiet(Member { session: None, alive: None, standing: Standing::Joining, ..member(2) });
+        quiet(Member { session: None, alive: Some(false), standing: Standing::Leaving, ..member(2) });
+        assert_eq!(member_alarms(&Member { alive: Some(false), drained: true, ..member(2) }).len(), 1, "its vote is missing");
+    }
+
+    #[test]
+    fn each_trouble_is_an_alarm_that_names_its_node() {
+        type Cause = fn(&mut ClusterStatus);
+        let troubles: [(&str, Cause); 6] = [
+            ("node 2 does not respond", |cluster| cluster.members[0].alive = Some(false)),
+            ("node 2 has no session", |cluster| cluster.members[0].session = None),
+            ("node 2 is 100000 log entries behind", |cluster| cluster.members[0].lag = Some(100_000)),
+            ("the clock of node 2 is -9000 ms off", |cluster| cluster.members[0].clock_offset_ms = Some(-9_000)),
+            ("node 1 knows no leader", |cluster| cluster.leader = None),
+            ("the disk of node 1 is filling up", |cluster| cluster.disk.free_bytes = 1),
+        ];
+        for (wanted, cause) in troubles {
+            let mut status = cluster(vec![member(2)]);
+            cause(&mut status);
+            let alarms = cluster_alarms(&status);
+            assert!(alarms.len() == 1 && alarms[0].starts_with(wanted), "wanted {wanted:?}, got {alarms:?}");
+        }
+    }
+}
