@@ -21,6 +21,7 @@ mod member;
 mod order;
 mod output;
 mod reference;
+mod screen;
 mod serve;
 mod sku;
 mod status;

@@ -20,20 +20,35 @@ pub(super) fn json(value: &impl Serialize) -> Result<(), Failure> {
 
 /// Writes `name: value` lines with aligned values.
 pub(super) fn fields(fields: &[(&str, String)]) -> Result<(), Failure> {
+    lines(&field_lines(fields))
+}
+
+/// Writes several lines.
+pub(super) fn lines(lines: &[String]) -> Result<(), Failure> {
+    lines.iter().try_for_each(|text| line(text))
+}
+
+/// The lines that [`fields`] writes.
+pub(super) fn field_lines(fields: &[(&str, String)]) -> Vec<String> {
     let width = fields.iter().map(|(name, _)| name.len() + 1).max().unwrap_or(0);
-    fields.iter().try_for_each(|(name, value)| line(format!("{:width$} {value}", format!("{name}:")).trim_end()))
+    fields.iter().map(|(name, value)| format!("{:width$} {value}", format!("{name}:")).trim_end().to_owned()).collect()
 }
 
 /// Writes a table with a header row. Each column is as wide as its widest cell.
 pub(super) fn table<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Result<(), Failure> {
+    lines(&table_lines(head, rows))
+}
+
+/// The lines that [`table`] writes.
+pub(super) fn table_lines<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
     let head = head.map(String::from);
     let width = |column: usize| rows.iter().chain([&head]).map(|row| row[column].chars().count()).max().unwrap_or(0);
     let widths: Vec<usize> = (0..N).map(width).collect();
-    for row in [&head].into_iter().chain(rows) {
+    let aligned = |row: &[String; N]| {
         let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
-        line(cells.join("  ").trim_end())?;
-    }
-    Ok(())
+        cells.join("  ").trim_end().to_owned()
+    };
+    [&head].into_iter().chain(rows).map(aligned).collect()
 }
 
 /// A number with its noun, which gets an `s` unless the number is 1.

@@ -8,12 +8,17 @@ use serde::Serialize;
 use super::endpoints::Endpoints;
 use super::failure::Failure;
 use super::output::{self, or_dash};
-use super::sku;
+use super::screen::Screen;
+use super::{sku, stop};
 use crate::alarms::cluster_alarms;
+use crate::limits::STATUS_WATCH_PAUSE;
 
 /// Show members, leader, stock and alarms.
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {
+    /// Show it again every second, until Ctrl-C. With --json, one line each time.
+    #[arg(long)]
+    watch: bool,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -41,13 +46,41 @@ struct Status {
 /// Asks one node and prints its view of the cluster.
 pub(super) async fn run(args: StatusArgs) -> Result<(), Failure> {
     let client = args.endpoints.impatient_client()?;
+    if args.watch {
+        let stop = stop::on_signal()?;
+        return stop.run_until_cancelled(Box::pin(watch(&client, args.json()))).await.unwrap_or(Ok(()));
+    }
+    let status = read(&client).await?;
+    if args.json() { output::json(&status) } else { output::lines(&lines(&status)) }
+}
+
+/// Goes on while no node answers: that is when an operator waits for one to come back.
+async fn watch(client: &Client, json: bool) -> Result<(), Failure> {
+    let mut screen = Screen::new(json);
+    loop {
+        let shown = match (read(client).await, json) {
+            (Ok(status), true) => vec![serde_json::to_string(&status).map_err(std::io::Error::from)?],
+            (Ok(status), false) => lines(&status),
+            (Err(failure), _) => {
+                let alarm = format!("the status could not be read: {}", failure.detail());
+                vec![if json { serde_json::json!({ "alarms": [alarm] }).to_string() } else { format!("ALARM {alarm}") }]
+            }
+        };
+        if !screen.show(shown)? {
+            return Ok(());
+        }
+        tokio::time::sleep(STATUS_WATCH_PAUSE).await;
+    }
+}
+
+async fn read(client: &Client) -> Result<Status, Failure> {
     let cluster = client.cluster().await?;
     let mut alarms = cluster_alarms(&cluster);
     let has_leader = cluster.leader.is_some();
     // At once, because each answer takes a while when the majority is down.
     let (audits, changes, access) = tokio::join!(
-        sku::audits(&client),
-        async { if has_leader { changes(&client).await } else { Vec::new() } },
+        sku::audits(client),
+        async { if has_leader { changes(client).await } else { Vec::new() } },
         // A node of an older build does not know the call, and needs no keys.
         async { if has_leader { client.access().await.ok() } else { None } },
     );
@@ -62,8 +95,7 @@ pub(super) async fn run(args: StatusArgs) -> Result<(), Failure> {
     alarms.extend(audits.iter().filter(|audit| !sku::conserved(audit)).map(|audit| format!("the units of {} do not add up", audit.sku)));
     alarms.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
     let access = access.filter(|access| access.mode != AccessMode::Open);
-    let status = Status { cluster, audits, alarms, changes, access };
-    if args.endpoints.json { output::json(&status) } else { show(&status) }
+    Ok(Status { cluster, audits, alarms, changes, access })
 }
 
 /// A node of an older build does not know the call, and has no changes.
@@ -78,7 +110,7 @@ fn access_line(access: &Access) -> String {
     }
 }
 
-fn show(status: &Status) -> Result<(), Failure> {
+fn lines(status: &Status) -> Vec<String> {
     let cluster = &status.cluster;
     let mut fields = vec![
         ("cluster", cluster.cluster_id.clone()),
@@ -91,23 +123,17 @@ fn show(status: &Status) -> Result<(), Failure> {
         ("digest", format!("{} at {}", cluster.digest.value, cluster.digest.index)),
     ];
     fields.extend(status.access.as_ref().map(|access| ("access", access_line(access))));
-    output::fields(&fields)?;
-    output::line("")?;
     let rows: Vec<_> = cluster.members.iter().map(|member| member_row(member, cluster.leader)).collect();
-    output::table(["NODE", "ROLE", "ALIVE", "LAG", "SESSION", "CLOCK", "API", "ADMIN"], &rows)?;
+    let members = output::table_lines(["NODE", "ROLE", "ALIVE", "LAG", "SESSION", "CLOCK", "API", "ADMIN"], &rows);
+    let mut blocks = vec![output::field_lines(&fields), members];
     if !status.audits.is_empty() {
-        output::line("")?;
         let rows: Vec<_> = status.audits.iter().map(stock_row).collect();
-        output::table(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED"], &rows)?;
+        blocks.push(output::table_lines(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED"], &rows));
     }
-    output::line("")?;
-    for change in status.changes.iter().filter(|change| !change.blocked) {
-        output::line(&change.detail)?;
-    }
-    if status.alarms.is_empty() {
-        return output::line("no alarms");
-    }
-    status.alarms.iter().try_for_each(|alarm| output::line(&format!("ALARM {alarm}")))
+    let changes = status.changes.iter().filter(|change| !change.blocked).map(|change| change.detail.clone());
+    let alarms = status.alarms.iter().map(|alarm| format!("ALARM {alarm}"));
+    blocks.push(changes.chain(alarms).chain(status.alarms.is_empty().then(|| "no alarms".to_owned())).collect());
+    blocks.join(&String::new())
 }
 
 fn member_row(member: &Member, leader: Option<u64>) -> [String; 8] {
