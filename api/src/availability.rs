@@ -49,4 +49,13 @@ pub struct Availability {
     pub index: u64,
     /// The answer includes every change acknowledged up to this cluster time, in milliseconds.
     pub as_of_ms: u64,
+    /// The SKU's title, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Most units that one buyer may have, if there is a limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_buyer_limit: Option<u32>,
+    /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Older builds do not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_ttl_ms: Option<u64>,
 }

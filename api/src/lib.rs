@@ -17,6 +17,7 @@
 //! | `sku`, `adjustment`, `audit`, `availability` | stock |
 //! | `order`, `batch`, `order_list`, `event` | orders |
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
+//! | `overview` | what the console shows |
 //! | `cluster`, `members`, `health` | cluster status, changes of members, and health, for operators |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
 //! | `fuzz` | fuzz targets; not part of the product |
@@ -39,6 +40,7 @@ pub mod limits;
 mod members;
 mod order;
 mod order_list;
+mod overview;
 pub mod paths;
 mod problem;
 mod problem_reference;
@@ -61,6 +63,7 @@ pub use idempotency_key::*;
 pub use members::*;
 pub use order::*;
 pub use order_list::*;
+pub use overview::*;
 pub use problem::*;
 pub use problem_reference::*;
 pub use problem_type::*;

@@ -34,6 +34,12 @@ pub const EXTEND: &str = "/v1/orders/{id}/extend";
 pub const EVENTS: &str = "/v1/events";
 /// Cluster time.
 pub const TIME: &str = "/v1/time";
+/// Members, counters, sales and alarms in one answer.
+pub const OVERVIEW: &str = "/v1/overview";
+/// The console: a page for operators.
+pub const CONSOLE: &str = "/console";
+/// The shop page of a SKU: a page for buyers.
+pub const SHOP: &str = "/shop/{sku}";
 /// The cluster as this node sees it.
 pub const CLUSTER: &str = "/v1/cluster";
 /// Raise the level of the cluster.

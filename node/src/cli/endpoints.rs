@@ -25,7 +25,7 @@ pub(super) struct Endpoints {
 }
 
 /// The default addresses of `holdfast dev`.
-const DEV_API: &str = "http://127.0.0.1:7110,http://127.0.0.1:7120,http://127.0.0.1:7130";
+pub(super) const DEV_API: &str = "http://127.0.0.1:7110,http://127.0.0.1:7120,http://127.0.0.1:7130";
 const DEV_ADMIN: &str = "http://127.0.0.1:7111,http://127.0.0.1:7121,http://127.0.0.1:7131";
 
 impl Endpoints {

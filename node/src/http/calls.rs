@@ -6,6 +6,7 @@ use http::Method;
 use ProblemType as P;
 
 use super::order_calls::{CANCEL_ORDER, CONFIRM_ORDER, CREATE_ORDER, EXTEND_ORDER, FOLLOW_EVENTS, READ_AVAILABILITY, RELEASE_ORDER};
+use super::overview::READ_OVERVIEW;
 use crate::door::Permission;
 
 /// Which listener serves a call.
@@ -63,9 +64,9 @@ pub enum Header {
 
 const JSON: &[P] = &[P::NotJson, P::TooLarge, P::Malformed];
 /// Calls whose URL may have parameters.
-const WITH_PARAMETERS: &[&str] = &[paths::SKUS, paths::AVAILABILITY, paths::ORDERS, paths::EVENTS, paths::ACCESS_LOG];
+const WITH_PARAMETERS: &[&str] = &[paths::SKUS, paths::AVAILABILITY, paths::ORDERS, paths::EVENTS, paths::ACCESS_LOG, paths::OVERVIEW];
 /// Calls that show what is wrong with a node. It answers them also when it cannot prove that its access policy is current.
-const ABOUT_THE_NODE: &[&str] = &[paths::CLUSTER, paths::MEMBERS, paths::METRICS];
+const ABOUT_THE_NODE: &[&str] = &[paths::CLUSTER, paths::MEMBERS, paths::METRICS, paths::OVERVIEW];
 const UNAVAILABLE: &[P] = &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin];
 /// Of every call that names a SKU: a node that does not know it asks the cluster first.
 const NAMES_SKU: &[P] = &[P::UnknownSku, P::Stale];
@@ -183,6 +184,7 @@ pub const CALLS: &[Call] = &[
     CANCEL_ORDER,
     EXTEND_ORDER,
     FOLLOW_EVENTS,
+    READ_OVERVIEW,
     Call { answer: "ServerTime", may: Permission::Anyone, ..call("readTime", "GET", paths::TIME, Listener::Both, "Reads cluster time.") },
     Call {
         answer: "ClusterStatus",

@@ -11,13 +11,18 @@ use crate::door::Caller;
 
 /// Answers also without a leader, which is when operators need it most.
 pub(crate) async fn cluster<P: Port>(caller: Caller<P>) -> Response {
+    json::answer(StatusCode::OK, &read(&caller).await)
+}
+
+/// The cluster as this node sees it.
+pub(super) async fn read<P: Port>(caller: &Caller<P>) -> ClusterStatus {
     let view = caller.port.cluster().await;
     let (digest, level) = {
         let inventory = caller.port.inventory();
         let digest = Digest { index: inventory.last_index().0, value: format!("{:032x}", inventory.digest()) };
         (digest, inventory.level())
     };
-    json::answer(StatusCode::OK, &status(view, caller.port.node().0, digest, level))
+    status(view, caller.port.node().0, digest, level)
 }
 
 fn status(view: ClusterView, node: u64, digest: Digest, level: Level) -> ClusterStatus {

@@ -48,6 +48,14 @@ pub const EVENT_PACE: Duration = Duration::from_millis(20);
 pub const EVENT_HOLE_LOOK: Duration = Duration::from_millis(200);
 /// An open event stream checks at this interval whether its caller may still read it. A change of the access policy is checked at once.
 pub const STREAM_CHECK: Duration = Duration::from_mins(1);
+/// Most events of an overview.
+pub const LATEST_EVENTS: usize = 8;
+/// Numbers of log entries by which an overview looks further and further back for events.
+pub const LATEST_SPANS: [u64; 4] = [2, 8, 32, 256];
+/// Most chunks of history that an overview reads in each of these steps.
+pub const LATEST_CHUNKS: usize = 4;
+/// An overview leaves out the changes of members if the leader does not list them within this time.
+pub const OVERVIEW_CHANGES_WITHIN: Duration = Duration::from_millis(500);
 /// Attempts to change the access policy while others change it too.
 pub const MAX_POLICY_TRIES: u32 = 5;
 /// Time from a change of the access policy until no node acts by the earlier one: the age at which a node without a majority no longer
@@ -55,5 +63,5 @@ pub const MAX_POLICY_TRIES: u32 = 5;
 pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_PROOF_AGE.0 + 50);
 /// A node that has just started looks at this interval whether a majority has confirmed its access policy, to say so in its log.
 pub const PROOF_LOOK: Duration = Duration::from_secs(1);
-/// SKUs that a scrape reads under one lock of the state.
+/// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;

@@ -148,7 +148,8 @@ pub(super) fn standing(standing: core::Standing) -> Standing {
     }
 }
 
-fn change(pending: &Pending) -> MemberChange {
+/// A change that is not complete, in the words of the contract.
+pub(super) fn change(pending: &Pending) -> MemberChange {
     let change = match pending.change {
         Change::Join => ChangeKind::Join,
         Change::Promote => ChangeKind::Promote,

@@ -18,6 +18,7 @@
 //! | `order_json`, `problem`, `problem_reply`, `request_id` | answers |
 //! | `orders`, `skus`, `events`, `access`, `cluster`, `members`, `level`, `health`, `scrape` | the calls |
 //! | `calls`, `order_calls`, `openapi`, `response_headers` | the description of the calls |
+//! | `pages`, `overview` | the pages for browsers, and the call behind the console |
 //! | `feed` | the streams behind `events` |
 //! | `app`, `sku_names`, `text` | what the handlers share |
 
@@ -45,6 +46,8 @@ mod order_calls;
 mod order_json;
 mod orders;
 mod origin;
+mod overview;
+mod pages;
 mod paging;
 mod params;
 mod plain_head;

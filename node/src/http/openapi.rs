@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use axum::response::Response;
 use bytes::Bytes;
-use holdfast_api::{ActQuery, AvailabilityQuery, EventQuery, OrderQuery, PageQuery, RemovalQuery, headers, paths};
+use holdfast_api::{ActQuery, AvailabilityQuery, EventQuery, OrderQuery, OverviewQuery, PageQuery, RemovalQuery, headers, paths};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, PathItem, PathsBuilder};
@@ -45,6 +45,7 @@ const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
     holdfast_api::OrderList,
     holdfast_api::BatchAnswer,
     holdfast_api::Event,
+    holdfast_api::Overview,
     holdfast_api::ServerTime,
     holdfast_api::ClusterStatus,
     holdfast_api::ClusterLevel,
@@ -189,6 +190,7 @@ fn query(call: &Call) -> Vec<Parameter> {
     let place = || Some(ParameterIn::Query);
     match (call.method, call.path) {
         ("GET", paths::ORDERS) => OrderQuery::into_params(place),
+        ("GET", paths::OVERVIEW) => OverviewQuery::into_params(place),
         ("GET", paths::SKUS) => PageQuery::into_params(place),
         ("GET", paths::EVENTS) => EventQuery::into_params(place),
         ("GET", paths::AVAILABILITY) => AvailabilityQuery::into_params(place),

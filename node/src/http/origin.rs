@@ -7,11 +7,12 @@
 //! * The admin listener refuses a request whose `Origin` is not the `Host` that it was sent to. That is not enough: the owner of a name can
 //!   let it lead to a node (DNS rebinding), and then both are the same. So the host must also be one by which this node
 //!   [is called](AdminNames::require). With `https` a certificate has proved the name already.
+//! * The console and its overview always need such a name, because a page's reads of its own host carry no `Origin`.
 //! * The api listener refuses only what the browser itself calls cross-site, because a proxy may change `Host` or drop its port.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemType, paths};
 use http::header::{HOST, ORIGIN};
 use http::{HeaderMap, HeaderName, Method, Request};
 
@@ -55,7 +56,9 @@ impl AdminNames {
 pub(super) fn check<B>(listener: Listener, names: &AdminNames, request: &Request<B>) -> Result<(), Reply> {
     let headers = request.headers();
     if [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method()) {
-        return Ok(());
+        let path = request.uri().path();
+        let is_console = listener == Listener::Admin && (path == paths::OVERVIEW || path.starts_with(paths::CONSOLE));
+        return if is_console { names.require(headers) } else { Ok(()) };
     }
     if headers.get(FETCH_SITE).is_some_and(|site| site.as_bytes() == CROSS_SITE) {
         return Err(refusal("header/sec-fetch-site", "A page of another site sent this request. Send it from a page of this host."));

@@ -8,6 +8,7 @@
 use std::future::Future;
 use std::sync::{Arc, RwLockReadGuard};
 
+use holdfast_api::NodeCounters;
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{
     Command, CommandOutcome, Inventory, Level, LogIndex, Millis, NodeId, SeatChange, SeatDone, SessionId, Stamp, Standing, Who,
@@ -72,6 +73,9 @@ pub trait Port: Send + Sync + 'static {
 
     /// Raises the cluster to `level` if it is lower, and returns its level. `by`, here and below: the operator, for the log of acts.
     fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send;
+
+    /// The counters of the members that answer in time.
+    fn counters(&self) -> impl Future<Output = Vec<NodeCounters>> + Send;
 
     /// The members, and what their changes wait for. Without a leader, as this node has applied them.
     fn seats(&self) -> impl Future<Output = SeatList> + Send;
@@ -173,6 +177,10 @@ impl<P: Port> Port for Arc<P> {
 
     fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send {
         (**self).raise_level(level, by)
+    }
+
+    fn counters(&self) -> impl Future<Output = Vec<NodeCounters>> + Send {
+        (**self).counters()
     }
 
     fn seats(&self) -> impl Future<Output = SeatList> + Send {

@@ -7,12 +7,14 @@ use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{delete, get, patch as patch_member, post};
 use holdfast_api::{ProblemType, paths};
+use http::request::Parts;
 
+use super::calls::Listener;
 use super::orders::{batch, create, list, read, transition};
 use super::port::Port;
 use super::problem::Reply;
 use super::skus::{adjust, audit, availability, create as create_sku, patch, read as read_sku, remove, sale};
-use super::{access, cluster, events, health, level, members, openapi, scrape};
+use super::{access, cluster, events, health, level, members, openapi, overview, pages, scrape};
 use crate::door::Gate;
 
 /// The calls for shops.
@@ -20,7 +22,7 @@ pub fn api_router<P: Port>(gate: Arc<Gate<P>>) -> Router {
     let own = Router::new()
         .route(paths::ORDERS, post(create::create::<P>).get(list::list_own::<P>))
         .route(paths::EVENTS, get(events::events_own::<P>));
-    finish(own.merge(both::<P>()), gate)
+    finish(own.merge(both::<P>()), Listener::Both, gate)
 }
 
 /// The calls for operators: all of them. Lists and the feed do not require a buyer.
@@ -33,6 +35,7 @@ pub fn admin_router<P: Port>(gate: Arc<Gate<P>>) -> Router {
         .route(paths::ADJUSTMENTS, post(adjust::adjust::<P>))
         .route(paths::CLOSE, post(sale::close::<P>))
         .route(paths::OPEN, post(sale::open::<P>))
+        .route(paths::OVERVIEW, get(overview::overview::<P>))
         .route(paths::AUDIT, get(audit::audit::<P>))
         .route(paths::CLUSTER, get(cluster::cluster::<P>))
         .route(paths::LEVEL, post(level::raise::<P>))
@@ -45,7 +48,7 @@ pub fn admin_router<P: Port>(gate: Arc<Gate<P>>) -> Router {
         .route(paths::ROTATE_KEY, post(access::rotate_key::<P>))
         .route(paths::ACCESS_LOG, get(access::list_acts::<P>))
         .route(paths::METRICS, get(scrape::metrics::<P>));
-    finish(own.merge(both::<P>()), gate)
+    finish(own.merge(both::<P>()), Listener::Admin, gate)
 }
 
 fn both<P: Port>() -> Router<Arc<Gate<P>>> {
@@ -63,11 +66,14 @@ fn both<P: Port>() -> Router<Arc<Gate<P>>> {
         .route(paths::OPENAPI, get(openapi::serve))
 }
 
-fn finish<P: Port>(router: Router<Arc<Gate<P>>>, gate: Arc<Gate<P>>) -> Router {
-    router.fallback(not_found::<P>).method_not_allowed_fallback(method_not_allowed::<P>).with_state(gate)
+fn finish<P: Port>(router: Router<Arc<Gate<P>>>, listener: Listener, gate: Arc<Gate<P>>) -> Router {
+    let no_call = move |State(gate): State<Arc<Gate<P>>>, head: Parts| async move {
+        pages::find(listener, &head).unwrap_or_else(|| not_found(&gate))
+    };
+    router.fallback(no_call).method_not_allowed_fallback(method_not_allowed::<P>).with_state(gate)
 }
 
-async fn not_found<P: Port>(State(gate): State<Arc<Gate<P>>>) -> Response {
+fn not_found<P: Port>(gate: &Gate<P>) -> Response {
     gate.respond(Err(Reply::new(ProblemType::NotFound, "This path does not exist on this listener. See /openapi.json for those that do.")))
 }
 

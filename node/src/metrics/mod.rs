@@ -4,6 +4,7 @@
 //! histograms live in the recorder. Gauges that mirror the state are read from it at each scrape ([`Scrape`]), so they are never stale.
 
 pub mod catalogue;
+mod counted;
 mod labelled;
 mod scrape;
 
@@ -14,6 +15,7 @@ use metrics::{Counter, Gauge, Histogram};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle, PrometheusRecorder};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use counted::Counted;
 pub use labelled::Labelled;
 pub use scrape::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
 

@@ -37,7 +37,7 @@ impl Runtime {
         self.ask_node(raft, leader, message, limit).await
     }
 
-    async fn ask_node(&self, raft: &RaftNode, node: NodeId, message: &Message, limit: Duration) -> Result<Reply, NoReply> {
+    pub(super) async fn ask_node(&self, raft: &RaftNode, node: NodeId, message: &Message, limit: Duration) -> Result<Reply, NoReply> {
         let body = raft.call(node, message::encode(message), limit).await.map_err(|error| match error {
             CallError::Unreachable | CallError::Overloaded | CallError::TooLong(_) => NoReply::NotSent,
             CallError::Timeout | CallError::Broken => NoReply::Unknown,

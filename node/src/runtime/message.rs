@@ -10,6 +10,8 @@ use holdfast_inventory::{
 };
 use serde::{Deserialize, Serialize};
 
+use crate::metrics::Counted;
+
 /// A message to another node, which answers with a [`Reply`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Message {
@@ -27,6 +29,8 @@ pub(crate) enum Message {
     RaiseLevel(Level),
     /// The same, as the act of an operator. Sent only at [`Level::ACCESS`] or above.
     RaiseLevelBy(Level, Who),
+    /// Requests the receiver's counters, for `GET /v1/overview`.
+    Counters,
 }
 
 /// A node's report to the leader.
@@ -107,6 +111,15 @@ pub(crate) enum Reply {
     Refused(String),
     /// The level stays: these members are down, or run a build that does not know the new one.
     OlderMembers(Vec<NodeId>),
+    /// The reply to [`Message::Counters`].
+    Counters {
+        /// Incarnation of the node's data directory.
+        started: u64,
+        /// Time since the node started.
+        uptime_ms: u64,
+        /// What it has counted since.
+        counted: Counted,
+    },
 }
 
 /// The outcomes that are sent between nodes.

@@ -14,11 +14,12 @@
 //! | `leader_side`, `peer_reports`, `hand_over` | the leader's policy, the reports that it receives, and when it lets another node lead |
 //! | `links`, `answers`, `message` | messages to the leader and from other nodes |
 //! | `clock`, `steering`, `alarm`, `locks` | time, timers and locks |
-//! | `port`, `standing` | the interface of the HTTP handlers, and the cluster's status |
+//! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
 
 mod alarm;
 mod answers;
 mod clock;
+mod counters;
 mod desk_side;
 mod errands;
 mod group;

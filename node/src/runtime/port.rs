@@ -3,6 +3,7 @@
 use std::sync::RwLockReadGuard;
 use std::sync::atomic::Ordering;
 
+use holdfast_api::NodeCounters;
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, Millis, NodeId, SeatChange, SeatDone, Stamp, Who};
 use holdfast_raft::{MemberError, SeatList};
@@ -148,6 +149,10 @@ impl Port for Serving {
 
     async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
         self.runtime.raise_level(level, by).await
+    }
+
+    async fn counters(&self) -> Vec<NodeCounters> {
+        self.runtime.counters(&self.raft).await
     }
 
     async fn seats(&self) -> SeatList {

@@ -24,7 +24,7 @@ const REFUSAL: &str = "{\"type\":\"urn:holdfast:problem:sold-out\",\"title\":\"S
     \"detail\":\"No units of gone are available now. Some are held and may come back.\",\"request_id\":\"0000000000000000-1\",\
     \"sku\":\"gone\",\"final\":false,\"index\":1234567}";
 const AVAILABILITY: &str = "{\"sku\":\"bench\",\"available\":99999999999,\"held\":1234567,\"sold_out\":false,\"final\":false,\
-    \"state\":\"open\",\"opens_at\":null,\"index\":1234567,\"as_of_ms\":1795869903113}";
+    \"state\":\"open\",\"opens_at\":null,\"index\":1234567,\"as_of_ms\":1795869903113,\"hold_ttl_ms\":600000}";
 
 /// What every request asks for.
 #[derive(Debug, Deserialize)]

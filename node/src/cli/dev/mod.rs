@@ -6,6 +6,7 @@
 
 mod child;
 mod demo;
+mod greeting;
 mod layout;
 mod past;
 mod ready;
@@ -101,10 +102,12 @@ async fn open(layout: &Layout, started: Started) -> Result<(), Failure> {
         sku.sku
     ))?;
     if layout.is_temporary() {
-        output::line("Ctrl-C stops the cluster and deletes its data; --data DIR keeps it")
+        output::line("Ctrl-C stops the cluster and deletes its data; --data DIR keeps it")?;
     } else {
-        output::line(&format!("Ctrl-C stops the cluster; its data stays in {}", layout.dir().display()))
+        output::line(&format!("Ctrl-C stops the cluster; its data stays in {}", layout.dir().display()))?;
     }
+    let program = std::env::args_os().next().unwrap_or_else(|| "holdfast".into());
+    output::lines(&greeting::what_next(layout, &program.to_string_lossy(), &sku.sku))
 }
 
 fn print_nodes(layout: &Layout) -> Result<(), Failure> {

@@ -90,11 +90,16 @@ fn stored<P: Port>(app: &App<P>, order: OrderRef, place: Place, missing: &[Missi
 
 /// A frame of the feed, and about its size in bytes.
 pub(super) fn frame<P: Port>(app: &App<P>, event: &Happened) -> Option<(Frame, usize)> {
-    let (index, position) = event.place;
-    let event = Event { index: index.0, position, at: Time(event.at.0), change: change(app, index, &event.what)? };
+    let event = to_api(app, event)?;
     // Serializing the contract's structs cannot fail.
     let data = serde_json::to_string(&event).ok()?;
     Some((Frame::default().id(event.id().to_string()).event(event.change.name()).data(&data), data.len()))
+}
+
+/// The contract's struct.
+pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<Event> {
+    let (index, position) = event.place;
+    Some(Event { index: index.0, position, at: Time(event.at.0), change: change(app, index, &event.what)? })
 }
 
 fn change<P: Port>(app: &App<P>, index: LogIndex, what: &What) -> Option<Change> {

@@ -21,6 +21,7 @@
 //! | `all` | the stream of an operator |
 //! | `one_buyer`, `leap` | the stream of a buyer; skips the history in which the buyer did nothing |
 //! | `shared_reader`, `seats` | the task that reads for all buyers; the streams that it serves |
+//! | `latest` | the newest few events, for the console |
 //! | `news` | waits for new entries |
 //!
 //! [`MAX_WAITING_BYTES`]: super::limits::MAX_WAITING_BYTES
@@ -28,6 +29,7 @@
 mod all;
 mod happened;
 mod history;
+mod latest;
 mod leap;
 mod news;
 mod one_buyer;
@@ -38,6 +40,7 @@ mod tests;
 
 pub(super) use all::All;
 pub(super) use history::after;
+pub(super) use latest::latest;
 pub(super) use one_buyer::OneBuyer;
 
 use std::sync::Arc;

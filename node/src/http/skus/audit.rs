@@ -35,20 +35,21 @@ async fn run<P: Port>(app: &App<P>, name: &PathParam) -> Result<Response, Reply>
 }
 
 fn to_api(sku: &Sku, inventory: &Inventory) -> Audit {
-    let node = |session| inventory.session(session).map_or(0, |session| session.node.0);
     Audit {
         sku: sku.name.as_str().to_owned(),
         stock: sku.stock,
         pool: sku.pool,
-        slices: sku
-            .slices
-            .iter()
-            .map(|slice| SliceUnits { node: node(slice.session), session: slice.session.0, units: slice.units })
-            .collect(),
+        slices: slices(sku, inventory),
         held: sku.held,
         confirmed: sku.confirmed,
         conserved: sku.is_conserved(),
         index: inventory.last_index().0,
         digest: format!("{:032x}", inventory.digest()),
     }
+}
+
+/// The slices of a SKU with their nodes.
+pub(super) fn slices(sku: &Sku, inventory: &Inventory) -> Vec<SliceUnits> {
+    let node = |session| inventory.session(session).map_or(0, |session| session.node.0);
+    sku.slices.iter().map(|slice| SliceUnits { node: node(slice.session), session: slice.session.0, units: slice.units }).collect()
 }

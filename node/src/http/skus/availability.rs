@@ -70,6 +70,9 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, proven: Option<Stamp>) -> Result<Avai
         opens_at: sku.settings.opens_at.map(|stamp| Time(stamp.0)),
         index: inventory.last_index().0,
         as_of_ms: proven.unwrap_or_default().max(inventory.clock()).0,
+        title: sku.settings.title.as_deref().map(str::to_owned),
+        per_buyer_limit: sku.settings.per_buyer_limit,
+        hold_ttl_ms: Some(sku.settings.hold_ttl.0),
     })
 }
 

@@ -12,5 +12,6 @@ pub(crate) mod remove;
 mod reply;
 pub(crate) mod sale;
 mod settings;
+pub(crate) mod survey;
 
 pub(crate) use command::known as known_sku;

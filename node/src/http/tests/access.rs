@@ -15,6 +15,7 @@ use http::{HeaderValue, Request};
 use sha2::Sha256;
 
 use super::fake::START;
+use super::roles::TABLE;
 use super::{Reply, Shop, get, json, one, order};
 use crate::access::{KeyName, Mode, PolicyDoc, Role, Root};
 use crate::door::Gate;
@@ -88,46 +89,6 @@ fn signed(mut request: Request<Body>, key: &str) -> Request<Body> {
 fn step(id: &str, step: &str) -> Request<Body> {
     json("POST", &format!("/v1/orders/{id}/{step}"), &[], "")
 }
-
-/// Who may make each call: nobody in particular, a buyer, a shop, a viewer, an operator.
-const TABLE: &[(&str, &str)] = &[
-    ("createSku", "o"),
-    ("listSkus", "vo"),
-    ("readSku", "vo"),
-    ("patchSku", "o"),
-    ("removeSku", "o"),
-    ("adjustStock", "o"),
-    ("closeSku", "o"),
-    ("openSku", "o"),
-    ("auditSku", "vo"),
-    ("readAvailability", "nbsvo"),
-    ("createOrder", "bso"),
-    ("createOrders", "so"),
-    ("listOrders", "bsvo"),
-    ("readOrder", "bsvo"),
-    ("confirmOrder", "so"),
-    ("releaseOrder", "bso"),
-    ("cancelOrder", "so"),
-    ("extendOrder", "bso"),
-    ("followEvents", "bsvo"),
-    ("readTime", "nbsvo"),
-    ("readCluster", "vo"),
-    ("raiseLevel", "o"),
-    ("listMembers", "vo"),
-    ("patchMember", "o"),
-    ("removeMember", "o"),
-    ("transferLeader", "o"),
-    ("livez", "nbsvo"),
-    ("readyz", "nbsvo"),
-    ("metrics", "vo"),
-    ("openapi", "nbsvo"),
-    ("readAccess", "vo"),
-    ("patchAccess", "o"),
-    ("createKey", "o"),
-    ("rotateKey", "o"),
-    ("revokeKey", "o"),
-    ("readActs", "vo"),
-];
 
 fn request(call: &Call) -> Request<Body> {
     let path = call.path.replace("{sku}", "tee").replace("{id}", "x").replace("{node}", "1").replace("{name}", "nobody");

@@ -5,6 +5,7 @@ use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, RwLock, RwLockReadGuard};
 
+use holdfast_api::NodeCounters;
 use holdfast_inventory::steward::{Change, Pending, Wait};
 use holdfast_inventory::{
     Addresses, Answer, Ask, Attempt, Batch, BatchResult, Bootstrap, ClusterTime, Command, CommandOutcome, CreateSku, DiskId, Entry, Event,
@@ -287,6 +288,10 @@ impl Port for Fake {
         };
         let (leader, term, committed) = (Some(NODE), 1, applied);
         ClusterView { cluster_id: 9, leader, term, committed, applied, members: vec![member], used_bytes: 1, free_bytes: 2 }
+    }
+
+    async fn counters(&self) -> Vec<NodeCounters> {
+        Vec::new()
     }
 
     async fn seats(&self) -> SeatList {

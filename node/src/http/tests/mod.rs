@@ -14,8 +14,11 @@ mod level;
 mod listing;
 mod members;
 mod names;
+mod overview;
+mod pages;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
+mod roles;
 mod starting;
 mod stock;
 mod watching;
@@ -31,7 +34,7 @@ use http_body_util::BodyExt as _;
 use serde_json::Value;
 use tower::ServiceExt as _;
 
-use super::{Front, HttpLimits};
+use super::{AdminNames, Front, HttpLimits};
 use crate::access::Root;
 use crate::door::Gate;
 use crate::metrics::Metrics;
@@ -81,7 +84,7 @@ impl Shop {
     pub(crate) fn with_secret(stock: u64, limits: HttpLimits, secret: Option<Root>) -> Self {
         let node = Arc::new(Fake::selling(stock));
         let gate = Gate::new(Arc::clone(&node), Metrics::new(), limits, secret);
-        Self { node, api: Front::api(&gate), admin: Front::admin(&gate) }
+        Self { node, api: Front::api(&gate), admin: Front::admin(&gate).with_names(AdminNames::new(["shop.example".to_owned()])) }
     }
 
     /// Another node of the same cluster: it has the same state, and remembers nothing that this one was asked.

@@ -1,0 +1,68 @@
+// @ts-check
+// Draws samples as lines. The drawing is 100 by 100 and stretched; labels are HTML, so that they are not.
+
+import { GAP_MS } from "./rates.js";
+
+export const LONGEST_MS = 300_000;
+/** A chart shows the shortest of these spans that holds its samples. */
+const SPANS_MS = [30_000, 60_000, 120_000, LONGEST_MS];
+const SVG = "http://www.w3.org/2000/svg";
+
+/**
+ * @param {HTMLElement} chart @param {Sample[]} samples @param {number} now
+ * @param {Series[]} series the last one is on top; the others are drawn only if they have something to show
+ * @param {(value: number) => string} format
+ */
+export function drawChart(chart, samples, now, series, format) {
+  const span = SPANS_MS.find((span) => now - (samples[0]?.at ?? now) <= span) ?? LONGEST_MS;
+  const peak = (/** @type {Series} */ name) => Math.max(0, ...samples.map((sample) => sample[name] ?? 0));
+  const top = roundUp(Math.max(4, ...series.map(peak)));
+  const svg = document.createElementNS(SVG, "svg");
+  svg.setAttribute("viewBox", "0 0 100 100");
+  svg.setAttribute("preserveAspectRatio", "none");
+  svg.append(path("grid", "M0 0H100M0 50H100M0 100H100"));
+  for (const name of series.filter((name) => name === series.at(-1) || peak(name) > 0)) {
+    for (const run of runs(samples, name)) {
+      const points = run.map((sample) => [100 - (100 * (now - sample.at)) / span, 100 - (100 * (sample[name] ?? 0)) / top]);
+      const line = `M${points.join("L")}h0`;
+      svg.append(path(`area ${name}`, `${line}V100H${points[0][0]}Z`), path(`line ${name}`, line));
+    }
+  }
+  const length = span < 60_000 ? `${span / 1000} s` : `${span / 60_000} min`;
+  const scale = [0, 50, 100].map((down) => label("y", down === 100 ? "0" : format(top * (1 - down / 100)), { top: `${down}%` }));
+  chart.replaceChildren(svg, ...scale, label("x", `${length} ago`, { left: "0" }), label("x", "now", { right: "0" }));
+  chart.setAttribute("aria-label", `Highest in the last ${length}: ${series.map((name) => `${name} ${format(peak(name))}`).join(", ")}`);
+}
+
+/** Stretches without a gap: nothing is drawn where nothing was measured. @param {Sample[]} samples @param {Series} name */
+function runs(samples, name) {
+  const found = /** @type {Sample[][]} */ ([]);
+  samples.forEach((sample, place) => {
+    if (sample[name] === undefined) return;
+    const before = samples[place - 1];
+    if (before?.[name] === undefined || sample.at - before.at > GAP_MS) found.push([]);
+    found.at(-1)?.push(sample);
+  });
+  return found;
+}
+
+/** The next round number whose half is round too. @param {number} value */
+function roundUp(value) {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * ([1, 2, 3, 4, 6, 8].find((step) => step * power >= value) ?? 10);
+}
+
+/** @param {string} classes @param {string} shape */
+function path(classes, shape) {
+  const element = document.createElementNS(SVG, "path");
+  element.setAttribute("class", classes);
+  element.setAttribute("d", shape);
+  return element;
+}
+
+/** @param {string} className @param {string} textContent @param {Record<string, string>} place */
+function label(className, textContent, place) {
+  const element = Object.assign(document.createElement("span"), { className, textContent });
+  Object.assign(element.style, place);
+  return element;
+}

@@ -1,0 +1,78 @@
+// @ts-check
+// The members, each with its share of the orders.
+
+import { offer } from "./acts.js";
+import { counted, find, number, rows, say } from "./dom.js";
+
+/** @param {Member} member */
+export const sells = (member) => member.alive === true && member.session !== null && !member.drained;
+
+/** @param {Overview} overview @param {Sample} [sample] */
+export function drawNodes(overview, sample) {
+  const { members, leader } = overview.cluster;
+  rows(find("#nodes"), "#node", members, (member) => member.id, (row, member) => {
+    const { id, drained } = member;
+    const rate = sample?.nodes.get(id);
+    say(find("h3", row), `Node ${id}`);
+    say(find(".chip", row), ...state(member, overview));
+    say(find("p", row), overview.changes.find((change) => change.member === id)?.detail ?? details(member, rate));
+    find("i", row).style.width = `${(100 * (rate ?? 0)) / (sample?.accepted || 1)}%`;
+    offer(find(".switch", row), drained ? "Resume" : "Drain", `node ${id}`, drained ? resume(id) : drain(id));
+    offer(find(".lead", row), "Let lead", `node ${id}`, lead(id));
+    find(".buttons", row).hidden = leader === null;
+    find(".lead", row).hidden = id === leader || member.role !== "voter" || !sells(member);
+  });
+}
+
+/** @param {Member} member @param {Overview} overview @returns {[text: string, tone: string]} */
+function state(member, { cluster, nodes }) {
+  if (member.standing !== "member") return [member.standing, "warn"];
+  // Without a leader, only its counters show that a node runs.
+  if (!(member.alive ?? nodes.some(({ id }) => id === member.id))) return ["no answer", "bad"];
+  if (cluster.leader === null) return ["waits for a leader", "warn"];
+  if (member.drained) return ["drained", "warn"];
+  if (!sells(member)) return ["catches up", "warn"];
+  return [member.id === cluster.leader ? "sells and leads" : "sells", "good"];
+}
+
+/** @param {Member} member @param {number} [rate] */
+function details({ role, lag, clock_offset_ms: offset, admin }, rate) {
+  const parts = [
+    rate === undefined ? admin : `${counted(rate, "order")} a second`,
+    role === "learner" && "no vote",
+    lag !== null && (lag === 0 ? "up to date" : `log ${number(lag)} behind`),
+    offset !== null && `clock ${offset < 0 ? "−" : "+"}${number(Math.abs(offset))} ms`,
+  ];
+  return parts.filter(Boolean).join(" · ");
+}
+
+/** @param {number} id @returns {Act} */
+const drain = (id) => ({
+  question: `Drain node ${id}?`,
+  effect: "It finishes its orders, gives its units to the others, and sells nothing until you resume it. If it leads, another node takes over.",
+  confirm: "Drain the node",
+  done: `Node ${id} is being drained.`,
+  method: "PATCH",
+  path: `/v1/cluster/members/${id}`,
+  body: { drained: true },
+});
+
+/** @param {number} id @returns {Act} */
+const resume = (id) => ({
+  ...drain(id),
+  question: `Let node ${id} sell again?`,
+  effect: "It gets its share of the stock and takes orders.",
+  confirm: "Resume the node",
+  done: `Node ${id} may sell again.`,
+  body: { drained: false },
+});
+
+/** @param {number} id @returns {Act} */
+const lead = (id) => ({
+  question: `Let node ${id} lead?`,
+  effect: "The leader puts all orders into sequence. Orders wait for a moment while it changes, and none is lost.",
+  confirm: "Hand over",
+  done: `Node ${id} leads.`,
+  path: "/v1/cluster/leader",
+  body: { to: id },
+});
