@@ -9,7 +9,7 @@ use crate::cluster_clock::ClusterClock;
 use crate::endpoints::{Endpoints, Listener};
 use crate::pace::RetryBudget;
 use crate::transport::Transport;
-use crate::{ClientConfig, ClientError};
+use crate::{ClientConfig, ClientError, Trust};
 
 /// Calls the nodes of one cluster. Clones share everything. Needs a tokio runtime with time and IO.
 #[derive(Clone, Debug)]
@@ -38,12 +38,14 @@ impl Client {
             return Err(ClientError::Usage { detail: "name at least one node, like http://127.0.0.1:7110".into() });
         }
         let authorization = config.credential.as_ref().map(authorization).transpose()?;
+        let (api, admin) = (Endpoints::parse(&config.api)?, Endpoints::parse(&config.admin)?);
+        let trust = if api.has_tls() || admin.has_tls() { config.trust.clone() } else { Trust::nobody() };
         let shared = Shared {
-            transport: Transport::new(&config),
+            transport: Transport::new(&config, trust.settings()?),
             clock: ClusterClock::default(),
             budget: RetryBudget::new(&config),
-            api: Endpoints::parse(&config.api)?,
-            admin: Endpoints::parse(&config.admin)?,
+            api,
+            admin,
             config,
         };
         Ok(Self { shared: Arc::new(shared), authorization })

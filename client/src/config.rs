@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use holdfast_api::Credential;
 
+use crate::Trust;
+
 /// The nodes' addresses, time limits and retry limits.
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
@@ -14,9 +16,11 @@ pub struct ClientConfig {
     pub admin: Vec<String>,
     /// The key or token that every request carries, also each retry. Needed if the cluster asks for keys.
     pub credential: Option<Credential>,
+    /// The authorities that may sign the certificates of `https://` nodes.
+    pub trust: Trust,
     /// Longest time for one attempt. Also how long it may take effect, in cluster time.
     pub attempt_timeout: Duration,
-    /// Longest time to open a connection.
+    /// Longest time to open a connection. A TLS handshake counts towards `attempt_timeout` instead.
     pub connect_timeout: Duration,
     /// No attempt starts later than this after its call. The last one may take another `attempt_timeout`: cutting it short would turn a
     /// certain failure into an unknown outcome.
@@ -46,6 +50,13 @@ impl ClientConfig {
         self
     }
 
+    /// Accepts the certificates of `https://` nodes from these authorities.
+    #[must_use]
+    pub fn and_trust(mut self, trust: Trust) -> Self {
+        self.trust = trust;
+        self
+    }
+
     /// Sends this key or token with every request.
     #[must_use]
     pub fn and_credential(mut self, credential: impl Into<Option<Credential>>) -> Self {
@@ -60,6 +71,7 @@ impl Default for ClientConfig {
             api: Vec::new(),
             admin: Vec::new(),
             credential: None,
+            trust: Trust::default(),
             attempt_timeout: Duration::from_secs(2),
             connect_timeout: Duration::from_secs(1),
             retry_for: Duration::from_secs(10),

@@ -1,5 +1,6 @@
 //! The nodes of one kind of listener, and which of them is asked.
 
+use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use http::Uri;
@@ -15,8 +16,26 @@ pub(crate) enum Listener {
     Admin,
 }
 
-/// A node's address: `host:port`.
-pub(crate) type Authority = String;
+/// A node's address.
+#[derive(Clone, Debug)]
+pub(crate) struct Authority {
+    /// `host:port`.
+    host: String,
+    is_tls: bool,
+}
+
+impl Authority {
+    /// The URL of a path and query at this node.
+    pub(crate) fn url(&self, target: &str) -> String {
+        format!("{}://{}{target}", if self.is_tls { "https" } else { "http" }, self.host)
+    }
+}
+
+impl fmt::Display for Authority {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.host)
+    }
+}
 
 /// The nodes of one kind of listener.
 #[derive(Debug)]
@@ -26,10 +45,15 @@ pub(crate) struct Endpoints {
 }
 
 impl Endpoints {
-    /// Parses addresses like `http://host:port` or `host:port`.
+    /// Parses addresses like `https://host:port`, `http://host:port` or `host:port`, which is plain too.
     pub(crate) fn parse(addresses: &[String]) -> Result<Self, ClientError> {
         let nodes = addresses.iter().map(|address| authority(address)).collect::<Result<_, _>>()?;
         Ok(Self { nodes, current: AtomicUsize::new(0) })
+    }
+
+    /// Whether any node is called with TLS.
+    pub(crate) fn has_tls(&self) -> bool {
+        self.nodes.iter().any(|node| node.is_tls)
     }
 
     /// The node to ask, and its position.
@@ -47,15 +71,16 @@ impl Endpoints {
 
 fn authority(address: &str) -> Result<Authority, ClientError> {
     let wrong = |why: &str| ClientError::Usage { detail: format!("\"{address}\" is not the address of a node: {why}") };
-    let rest = match address.split_once("://") {
-        Some(("http", rest)) => rest,
-        Some(_) => return Err(wrong("only http:// is supported")),
-        None => address,
+    let (is_tls, rest) = match address.split_once("://") {
+        Some(("http", rest)) => (false, rest),
+        Some(("https", rest)) => (true, rest),
+        Some(_) => return Err(wrong("only http:// and https:// are supported")),
+        None => (false, address),
     };
     let host = rest.strip_suffix('/').unwrap_or(rest);
     let uri: Uri = host.parse().map_err(|_| wrong("write http://host:port"))?;
     match uri.authority() {
-        Some(authority) if authority.as_str() == host && !host.contains('@') => Ok(host.to_owned()),
+        Some(authority) if authority.as_str() == host && !host.contains('@') => Ok(Authority { host: host.to_owned(), is_tls }),
         _ => Err(wrong("write http://host:port, without a path")),
     }
 }
@@ -68,13 +93,14 @@ mod tests {
     fn addresses_are_read_with_or_without_scheme() {
         for address in ["http://127.0.0.1:7110", "127.0.0.1:7110", "http://node-1:7110/", "http://[::1]:7110"] {
             let nodes = Endpoints::parse(&[address.to_owned()]).unwrap();
-            assert!(nodes.current().unwrap().1.ends_with(":7110"), "{address}");
+            assert!(nodes.current().unwrap().1.host.ends_with(":7110") && !nodes.has_tls(), "{address}");
         }
+        assert_eq!(authority("https://a:1/").unwrap().url("/v1"), "https://a:1/v1");
     }
 
     #[test]
     fn what_is_no_node_is_refused() {
-        for address in ["", "https://a:1", "http://a:1/v1", "http://", "ftp://a", "http://u:p@a:1", "a b"] {
+        for address in ["", "https://", "http://a:1/v1", "http://", "ftp://a", "http://u:p@a:1", "a b"] {
             assert!(matches!(Endpoints::parse(&[address.to_owned()]), Err(ClientError::Usage { .. })), "{address}");
         }
     }
@@ -84,9 +110,9 @@ mod tests {
         let nodes = Endpoints::parse(&["a:1".into(), "b:1".into(), "c:1".into()]).unwrap();
         nodes.fail_over(0);
         nodes.fail_over(0);
-        assert_eq!(nodes.current().unwrap().1, "b:1");
+        assert_eq!(nodes.current().unwrap().1.host, "b:1");
         nodes.fail_over(1);
         nodes.fail_over(2);
-        assert_eq!(nodes.current().unwrap().1, "a:1");
+        assert_eq!(nodes.current().unwrap().1.host, "a:1");
     }
 }

@@ -59,6 +59,20 @@
 //! `unauthorized` and `forbidden` are refusals. They say nothing about earlier attempts, so after an unanswered one the error is
 //! [`Unknown`](ClientError::Unknown): make the call again with a valid key. [`Client::with_credential`] replaces a token that has expired.
 //!
+//! # TLS
+//!
+//! Addresses with `https://` use TLS. The client trusts the certificate authorities of the operating system, or only your own:
+//!
+//! ```no_run
+//! # fn client() -> Result<holdfast_client::Client, Box<dyn std::error::Error>> {
+//! use holdfast_client::{Client, ClientConfig, Trust};
+//!
+//! let trust = Trust::from_pem(&std::fs::read("ca.pem")?)?;
+//! let client = Client::new(ClientConfig::with_api(["https://n1.internal:7110"]).and_trust(trust))?;
+//! # Ok(client)
+//! # }
+//! ```
+//!
 //! # Cargo features
 //!
 //! Both are on by default. A shop needs neither: `default-features = false`.
@@ -82,7 +96,7 @@
 //! | `config`, `limits` | settings; fixed bounds |
 //! | `client`, `orders`, `place`, `place_many`, `skus`, `cluster`, `access`, `events` | the calls |
 //! | `call`, `verdict`, `fate`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
-//! | `transport`, `endpoints`, `cluster_clock` | one attempt: connection, node, time |
+//! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
 
 mod access;
@@ -108,6 +122,7 @@ mod place_many;
 mod skus;
 mod sse;
 mod transport;
+mod trust;
 mod verdict;
 
 pub use client::Client;
@@ -116,5 +131,6 @@ pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::ClientError;
 pub use events::EventStream;
 pub use place::Placed;
+pub use trust::Trust;
 
 pub use holdfast_api as api;

@@ -1,11 +1,13 @@
 //! One attempt: sends a request to one node and reads the answer, over pooled connections.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
+use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::{Client as Connections, connect::HttpConnector};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use tokio::sync::Semaphore;
@@ -14,6 +16,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::ClientConfig;
 use crate::endpoints::Authority;
 use crate::limits::{IDLE_CONNECTIONS, IDLE_KEPT, MAX_ANSWER_BYTES};
+use crate::trust::explained;
 
 /// A request to any node.
 #[derive(Clone, Debug)]
@@ -47,20 +50,21 @@ pub(crate) enum Fault {
 /// Connections to the nodes. Limits attempts in flight and idle connections.
 #[derive(Debug)]
 pub(crate) struct Transport {
-    connections: Connections<HttpConnector, Full<Bytes>>,
+    connections: Connections<HttpsConnector<HttpConnector>, Full<Bytes>>,
     in_flight: Semaphore,
 }
 
 impl Transport {
-    pub(crate) fn new(config: &ClientConfig) -> Self {
+    pub(crate) fn new(config: &ClientConfig, tls: Arc<rustls::ClientConfig>) -> Self {
         let mut connector = HttpConnector::new();
+        connector.enforce_http(false);
         connector.set_nodelay(true);
         connector.set_connect_timeout(Some(config.connect_timeout));
         let connections = Connections::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE_KEPT)
             .pool_max_idle_per_host(IDLE_CONNECTIONS)
-            .build(connector);
+            .build(HttpsConnector::from((connector, tls)));
         Self { connections, in_flight: Semaphore::new(config.max_in_flight.clamp(1, Semaphore::MAX_PERMITS)) }
     }
 
@@ -83,11 +87,11 @@ impl Transport {
         Ok(Reply { status: parts.status, headers: parts.headers, body })
     }
 
-    /// Sends `request` to `node` and returns when the answer begins. Only the connect timeout limits it.
+    /// Sends `request` to `node` and returns when the answer begins. The caller must limit its time.
     pub(crate) async fn open(&self, node: &Authority, request: &NodeRequest) -> Result<Response<Incoming>, Fault> {
         let request = build(node, request).map_err(|error| Fault::NotSent(format!("the request is invalid: {error}")))?;
         self.connections.request(request).await.map_err(|error| {
-            let cause = std::error::Error::source(&error).map_or_else(String::new, |cause| format!(": {cause}"));
+            let cause = std::error::Error::source(&error).map_or_else(String::new, |cause| format!(": {}", explained(cause)));
             if error.is_connect() {
                 Fault::NotSent(format!("{node} cannot be reached{cause}"))
             } else {
@@ -98,7 +102,7 @@ impl Transport {
 }
 
 fn build(node: &Authority, request: &NodeRequest) -> Result<Request<Full<Bytes>>, http::Error> {
-    let uri = format!("http://{node}{}", request.target);
+    let uri = node.url(&request.target);
     let mut builder = Request::builder().method(request.method.clone()).uri(uri);
     for (name, value) in &request.headers {
         builder = builder.header(*name, value.as_str());

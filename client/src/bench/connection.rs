@@ -7,13 +7,11 @@ use std::task::{Context, Poll, ready};
 use std::time::Instant;
 
 use tokio::io::{AsyncRead as _, ReadBuf};
-use tokio::net::TcpStream;
-use tokio::net::tcp::OwnedReadHalf;
-use tokio::time::{Sleep, sleep, sleep_until, timeout};
+use tokio::time::{Sleep, sleep, sleep_until};
 
 use super::answer::{Parsed, parse};
-use super::limits::{ANSWER_WITHIN, CONNECT_PAUSE, CONNECT_WITHIN, MAX_ANSWER_BYTES};
-use super::target::Target;
+use super::limits::{ANSWER_WITHIN, CONNECT_PAUSE, MAX_ANSWER_BYTES};
+use super::link::{Incoming, Outgoing, connect};
 use super::worker::Worker;
 
 /// An event on a connection.
@@ -26,15 +24,8 @@ enum Next {
     Lost { is_invalid: bool },
 }
 
-/// Connects once.
-pub(super) async fn connect(target: &Target) -> std::io::Result<TcpStream> {
-    let stream = timeout(CONNECT_WITHIN, TcpStream::connect(target.address)).await??;
-    stream.set_nodelay(true)?;
-    Ok(stream)
-}
-
 /// Runs the connection for as long as requests may be sent or wait for answers.
-pub(super) async fn run(worker: Rc<Worker>, connection: usize, read: OwnedReadHalf) {
+pub(super) async fn run(worker: Rc<Worker>, connection: usize, read: Incoming) {
     let mut reader = Reader { worker: &worker, connection, read, part: Vec::new(), needed: 0, alarm: Box::pin(sleep(ANSWER_WITHIN)) };
     loop {
         match poll_fn(|cx| reader.poll_next(cx)).await {
@@ -45,15 +36,14 @@ pub(super) async fn run(worker: Rc<Worker>, connection: usize, read: OwnedReadHa
             Next::Ended => worker.disconnected(connection, false),
             Next::Lost { is_invalid } => worker.disconnected(connection, is_invalid),
         }
-        let Some(stream) = reconnect(&worker, connection).await else { return };
-        let (read, write) = stream.into_split();
+        let Some((read, write)) = reconnect(&worker, connection).await else { return };
         worker.connected(connection, write);
         (reader.read, reader.part, reader.needed) = (read, Vec::new(), 0);
         worker.send_next(connection);
     }
 }
 
-async fn reconnect(worker: &Worker, connection: usize) -> Option<TcpStream> {
+async fn reconnect(worker: &Worker, connection: usize) -> Option<(Incoming, Outgoing)> {
     while !worker.is_over(Instant::now()) {
         if let Ok(stream) = connect(&worker.connections[connection].target).await {
             return Some(stream);
@@ -67,7 +57,7 @@ async fn reconnect(worker: &Worker, connection: usize) -> Option<TcpStream> {
 struct Reader<'a> {
     worker: &'a Worker,
     connection: usize,
-    read: OwnedReadHalf,
+    read: Incoming,
     /// The incomplete answer received so far.
     part: Vec<u8>,
     /// `part` is not parsed again before it has this many bytes.

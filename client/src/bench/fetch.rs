@@ -2,12 +2,12 @@
 
 use std::io;
 
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::AsyncReadExt as _;
 use tokio::time::timeout;
 
 use super::answer::{Parsed, parse};
-use super::connection::connect;
 use super::limits::LOOK_WITHIN;
+use super::link::connect;
 use super::request;
 use super::target::Target;
 
@@ -17,13 +17,13 @@ pub(super) async fn get(target: &Target, path: &str) -> io::Result<(u16, Vec<u8>
 }
 
 async fn ask(target: &Target, path: &str) -> io::Result<(u16, Vec<u8>)> {
-    let mut stream = connect(target).await?;
+    let (mut read, write) = connect(target).await?;
     let mut bytes = Vec::new();
     request::bare(&mut bytes, &target.head.0, "GET", path);
-    stream.write_all(&bytes).await?;
+    write.write_all(&bytes).await?;
     bytes.clear();
     loop {
-        if stream.read_buf(&mut bytes).await? == 0 {
+        if read.read_buf(&mut bytes).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         match parse(&bytes) {

@@ -31,6 +31,7 @@ mod generator;
 mod histogram;
 mod ladder;
 pub mod limits;
+mod link;
 mod listeners;
 mod load;
 mod machine;

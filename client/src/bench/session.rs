@@ -16,7 +16,7 @@ use super::request::Names;
 use super::servers::Servers;
 use super::settings::{Settings, Watcher};
 use super::target::Target;
-use crate::{Client, ClientConfig, ClientError};
+use crate::{Client, ClientConfig, ClientError, Trust};
 
 /// A SKU created by the run.
 #[derive(Clone, Debug)]
@@ -182,7 +182,7 @@ async fn addresses(status: &ClusterStatus, api: &[Target], admin: &[Target]) -> 
     let mut addresses: Vec<_> = api.iter().chain(admin).map(|target| target.address).collect();
     for member in &status.members {
         // An address that does not resolve here belongs to another machine.
-        if let Ok(target) = Target::resolve(&member.api).await {
+        if let Ok(target) = Target::resolve(&member.api, &Trust::default()).await {
             addresses.push(target.address);
         }
     }
@@ -192,7 +192,7 @@ async fn addresses(status: &ClusterStatus, api: &[Target], admin: &[Target]) -> 
 async fn resolve(nodes: &ClientConfig, urls: &[String]) -> Result<Vec<Target>, ClientError> {
     let mut targets = Vec::new();
     for url in urls {
-        targets.push(Target::resolve(url).await?.with_credential(nodes.credential.as_ref()));
+        targets.push(Target::resolve(url, &nodes.trust).await?.with_credential(nodes.credential.as_ref()));
     }
     Ok(targets)
 }

@@ -5,8 +5,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use holdfast_api::Credential;
+use rustls::pki_types::ServerName;
 
-use crate::ClientError;
+use crate::{ClientError, Trust};
 
 /// What follows `Host: ` in the head of every request: the host and, with a key, the line `Authorization`. Its `Debug` output hides it.
 #[derive(Clone)]
@@ -25,19 +26,22 @@ pub(super) struct Target {
     pub(super) host: Arc<str>,
     pub(super) head: Head,
     pub(super) address: SocketAddr,
+    /// For `https://`: the settings, and the name that the certificate must have.
+    pub(super) tls: Option<(Arc<rustls::ClientConfig>, ServerName<'static>)>,
     /// The node's id; 0 if unknown.
     pub(super) node: u64,
 }
 
 impl Target {
     /// Resolves the address in `url`.
-    pub(super) async fn resolve(url: &str) -> Result<Self, ClientError> {
-        let host = url.strip_prefix("http://").unwrap_or(url).trim_end_matches('/');
+    pub(super) async fn resolve(url: &str, trust: &Trust) -> Result<Self, ClientError> {
+        let host = url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches('/');
         let found = tokio::net::lookup_host(host).await;
         let address = found.ok().and_then(|mut found| found.next());
         let address =
             address.ok_or_else(|| ClientError::Usage { detail: format!("no address found for {url}: write http://host:port") })?;
-        Ok(Self { host: host.into(), head: Head(host.into()), address, node: 0 })
+        let tls = if url.starts_with("https://") { Some((trust.settings()?, server_name(host)?)) } else { None };
+        Ok(Self { host: host.into(), head: Head(host.into()), address, tls, node: 0 })
     }
 
     /// The same listener, with this key in every request.
@@ -45,4 +49,9 @@ impl Target {
         let Some(credential) = credential else { return self };
         Self { head: Head(format!("{}\r\nAuthorization: Bearer {}", self.host, credential.reveal()).into()), ..self }
     }
+}
+
+fn server_name(host: &str) -> Result<ServerName<'static>, ClientError> {
+    let name = host.rsplit_once(':').map_or(host, |(name, _)| name).trim_matches(['[', ']']);
+    name.to_owned().try_into().map_err(|_| ClientError::Usage { detail: format!("no certificate can have the name {name}") })
 }

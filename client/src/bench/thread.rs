@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
 use tokio::task::LocalSet;
 
-use super::connection;
 use super::limits::{ANSWER_WITHIN, IDLE_GRAIN, LONGEST_SLEEP, PACE_GRAIN};
 use super::machine::{self, ThreadUse};
 use super::pacer::Pacer;
@@ -17,6 +16,7 @@ use super::tally::{Tally, Window};
 use super::target::Target;
 use super::work::Work;
 use super::worker::{Signals, Source, Worker};
+use super::{connection, link};
 
 /// How requests are paced.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -98,9 +98,8 @@ async fn work(setup: ThreadSetup) -> Option<ThreadResult> {
 /// Opens all connections.
 async fn begin(worker: &Rc<Worker>) -> io::Result<Pacer> {
     for (number, place) in worker.connections.iter().enumerate() {
-        let stream = connection::connect(&place.target).await;
-        let (read, write) =
-            stream.map_err(|error| io::Error::other(format!("no connection to {}: {error}", place.target.host)))?.into_split();
+        let stream = link::connect(&place.target).await;
+        let (read, write) = stream.map_err(|error| io::Error::other(format!("no connection to {}: {error}", place.target.host)))?;
         worker.connected(number, write);
         tokio::task::spawn_local(connection::run(Rc::clone(worker), number, read));
     }

@@ -10,9 +10,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 
-use tokio::net::tcp::OwnedWriteHalf;
-
 use super::limits::{LATE_SEND, READ_BYTES};
+use super::link::Outgoing;
 use super::outcome::Outcome;
 use super::recorder::Recorder;
 use super::schedule::Schedule;
@@ -42,7 +41,7 @@ pub(super) struct Signals {
 /// One connection.
 pub(super) struct Connection {
     pub(super) target: Target,
-    write: RefCell<Option<Rc<OwnedWriteHalf>>>,
+    write: RefCell<Option<Rc<Outgoing>>>,
     flight: RefCell<Option<Flight>>,
 }
 
@@ -106,7 +105,7 @@ impl Worker {
     }
 
     /// Stores a new connection.
-    pub(super) fn connected(&self, connection: usize, write: OwnedWriteHalf) {
+    pub(super) fn connected(&self, connection: usize, write: Outgoing) {
         *self.connections[connection].write.borrow_mut() = Some(Rc::new(write));
     }
 
@@ -237,22 +236,10 @@ impl Connection {
     /// Writes as much as the socket takes at once; a task writes the rest. The reading side notices a failed connection.
     fn write(&self, bytes: &[u8]) {
         let Some(write) = self.write.borrow().clone() else { return };
-        let written = write.try_write(bytes).unwrap_or(0);
+        let written = write.try_write(bytes);
         if written < bytes.len() {
-            tokio::task::spawn_local(write_rest(write, bytes[written..].to_vec()));
+            let rest = bytes[written..].to_vec();
+            tokio::task::spawn_local(async move { write.write_all(&rest).await });
         }
     }
-}
-
-async fn write_rest(write: Rc<OwnedWriteHalf>, bytes: Vec<u8>) -> std::io::Result<()> {
-    let mut rest = &bytes[..];
-    while !rest.is_empty() {
-        write.writable().await?;
-        match write.try_write(rest) {
-            Ok(written) => rest = &rest[written..],
-            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(())
 }
