@@ -150,6 +150,21 @@ groups:
           summary: "The cluster remembers {{ $value }} orders. At 50 million it refuses new ones."
           manual: docs/operating/alerts.md#holdfastcapacitynear
 
+      - alert: HoldfastCertificateExpires
+        expr: (holdfast_tls_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        labels: { severity: ticket }
+        annotations:
+          summary: "The certificate of node {{ $labels.node }} expires in {{ $value | humanizeDuration }}."
+          manual: docs/operating/alerts.md#holdfastcertificateexpires
+
+      - alert: HoldfastCertificateUnusable
+        expr: holdfast_tls_files_unusable == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Node {{ $labels.node }} cannot use its new certificate or key. Repair them before it restarts."
+          manual: docs/operating/alerts.md#holdfastcertificateunusable
+
       - alert: HoldfastTimeUncertain
         expr: holdfast_time_error_seconds > 2 and on (node) holdfast_raft_has_leader == 1
         for: 1m

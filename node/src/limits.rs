@@ -23,6 +23,12 @@ pub const MAX_PLAIN_BODY_BYTES: usize = 64 << 10;
 pub const MAX_PLAIN_HEADERS: usize = 64;
 /// Time for a request to arrive completely. After it, the HTTP library takes over the connection with its own timeouts.
 pub const FAST_PATH_PATIENCE: Duration = Duration::from_secs(1);
+/// Requests up to this size do not count towards `http.max_request_memory_bytes`. An order with a token and a browser's headers fits.
+pub const SMALL_REQUEST_BYTES: usize = 4 << 10;
+/// Interval at which a node reads its certificate and key again.
+pub const CERTIFICATE_LOOK: Duration = Duration::from_secs(2);
+/// Largest file of certificates or keys.
+pub const MAX_PEM_BYTES: usize = 1 << 20;
 /// Connections that the kernel queues until the node accepts them.
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 /// Most connections above the limit that get the answer `overloaded` at a time. Further ones are closed without an answer.

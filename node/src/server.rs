@@ -21,13 +21,13 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::config::{Config, ConfigError, HttpSection, duration};
+use crate::config::{Config, ConfigError, duration};
 use crate::descriptors::{self, Share};
 use crate::door::Gate;
 use crate::exit::Exit;
 use crate::http::{Entrance, FastOrders, Front};
 use crate::limits::{ANSWERS_TAKEN_WITHIN, BUYERS_LEAVE_WITHIN, CONSENSUS_STOPPED_WITHIN, FAULT_LINGER, MAX_VOTERS};
-use crate::listen::{self, BindError, ListenConfig, NoFastPath};
+use crate::listen::{self, BindError, ListenConfig, NoFastPath, Tls};
 use crate::metrics::Metrics;
 use crate::pid_file::PidFile;
 use crate::runtime::{Answers, Runtime, Serving};
@@ -146,15 +146,14 @@ impl Entrances {
     fn serve(
         &self,
         listeners: (TcpListener, TcpListener),
-        http: &HttpSection,
+        common: &ListenConfig,
         share: Share,
         [leaving, stop]: [&CancellationToken; 2],
     ) -> JoinHandle<()> {
         let (api, admin) = listeners;
-        let bounds =
-            ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving: leaving.clone(), ..ListenConfig::api(http) };
+        let bounds = ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving: leaving.clone(), ..common.clone() };
         let api = listen::serve(api, self.api.clone(), self.fast.clone(), bounds, stop.clone());
-        let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, ..ListenConfig::admin(http) };
+        let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, ..common.clone() };
         let admin = listen::serve(admin, self.admin.clone(), NoFastPath, bounds, stop.clone());
         tokio::spawn(async move {
             tokio::join!(api, admin);
@@ -168,6 +167,7 @@ impl Entrances {
 /// not, `last_resort` ends the process.
 pub async fn serve(options: ServeOptions) -> Result<(), ServeError> {
     log_panics();
+    let tls = Tls::open(&options.config.tls).map_err(|error| ServeError::Failed(error.to_string()))?;
     let share = descriptors::divide(&options.config.http);
     let data = DataDir::open(&options.data, OpenMode::Create)?.on_disk(options.disk.clone());
     refuse_many_founders(&options, &data)?;
@@ -181,7 +181,12 @@ pub async fn serve(options: ServeOptions) -> Result<(), ServeError> {
     let (entrances, leaving, http_stop) = (Entrances::default(), CancellationToken::new(), CancellationToken::new());
     // Also ends the listeners if the start fails.
     let _stops = http_stop.clone().drop_guard();
-    let serving = entrances.serve((listeners.api, listeners.admin), http, share, [&leaving, &http_stop]);
+    if let Some(tls) = &tls {
+        tokio::spawn(Arc::clone(tls).run(http_stop.clone()));
+    }
+    // Both listeners share its certificate and its memory for requests.
+    let common = ListenConfig { tls, ..ListenConfig::api(http) };
+    let serving = entrances.serve((listeners.api, listeners.admin), &common, share, [&leaving, &http_stop]);
     let Node { runtime, raft, gate, metrics } = tokio::select! {
         biased;
         () = options.stop.cancelled() => return Ok(()),
@@ -191,6 +196,7 @@ pub async fn serve(options: ServeOptions) -> Result<(), ServeError> {
     last_resort::watch(fatal.clone()).map_err(|error| ServeError::Failed(format!("cannot start a thread: {error}")))?;
 
     tokio::spawn(Arc::clone(&gate).warn_if_open(reachable, http_stop.clone()));
+    metrics.listeners.follow(&common);
     let upkeep = tokio::spawn(metrics.run_upkeep(http_stop.clone()));
     entrances.open(&gate, &options.config);
     tracing::info!(node = %options.node, "serving");

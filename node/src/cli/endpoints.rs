@@ -7,6 +7,7 @@ use clap::Args;
 use holdfast_client::api::Credential;
 use holdfast_client::{Client, ClientConfig, ClientError};
 
+use super::ca::Ca;
 use super::list::{self, List};
 use crate::limits::{MEMBER_ATTEMPT, MEMBER_RETRY_FOR, STATUS_ATTEMPT, STATUS_RETRY_FOR};
 
@@ -19,6 +20,8 @@ pub(super) struct Endpoints {
     /// Admin addresses of the nodes, separated by commas.
     #[arg(long, env = "HOLDFAST_ADMIN", value_name = "URL", default_value = DEV_ADMIN, value_parser = addresses)]
     admin: Vec<List<String>>,
+    #[command(flatten)]
+    ca: Ca,
     /// Print JSON.
     #[arg(long)]
     pub(super) json: bool,
@@ -46,7 +49,10 @@ impl Endpoints {
 
     /// The client configuration for these nodes.
     pub(super) fn config(&self) -> ClientConfig {
-        ClientConfig::with_api(list::all(&self.api)).and_admin(list::all(&self.admin)).and_credential(credential())
+        ClientConfig::with_api(list::all(&self.api))
+            .and_admin(list::all(&self.admin))
+            .and_credential(credential())
+            .and_trust(self.ca.trust())
     }
 }
 
@@ -95,7 +101,7 @@ pub(super) fn joined(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> 
 /// Whether `next` can only be a further address of `list`.
 fn continues(list: &OsStr, next: &OsStr) -> bool {
     let (Some(list), Some(next)) = (list.to_str(), next.to_str()) else { return false };
-    next.starts_with("http://") || (list.ends_with(',') && !next.starts_with('-'))
+    next.starts_with("http://") || next.starts_with("https://") || (list.ends_with(',') && !next.starts_with('-'))
 }
 
 #[cfg(test)]
@@ -108,6 +114,7 @@ mod tests {
         for (typed, read) in [
             ("status --admin http://a:1 http://b:1 --json", "status --admin http://a:1,http://b:1 --json"),
             ("status --admin http://a:1, http://b:1", "status --admin http://a:1,,http://b:1"),
+            ("status --admin https://a:1 https://b:1", "status --admin https://a:1,https://b:1"),
             ("status --admin=a:1, b:1, c:1", "status --admin=a:1,,b:1,,c:1"),
             ("buy --api http://a:1 tee-m:2 --buyer b", "buy --api http://a:1 tee-m:2 --buyer b"),
             ("sku show tee-m --admin http://a:1, --json", "sku show tee-m --admin http://a:1, --json"),

@@ -9,6 +9,7 @@ mod access;
 mod audit;
 mod bench;
 mod buy;
+mod ca;
 mod deploy;
 mod dev;
 mod endpoints;

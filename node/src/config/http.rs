@@ -25,6 +25,8 @@ pub struct HttpSection {
     pub max_batch_body_bytes: u32,
     /// Largest request head.
     pub max_head_bytes: u32,
+    /// Most bytes of all unanswered requests together. Small requests are not counted.
+    pub max_request_memory_bytes: u64,
     /// Most open event streams on the admin listener.
     pub max_event_streams: u32,
     /// Most open event streams on the api listener. Never more than two thirds of `max_connections`.
@@ -47,6 +49,7 @@ impl Default for HttpSection {
             max_body_bytes: 64 << 10,
             max_batch_body_bytes: 16 << 20,
             max_head_bytes: 16 << 10,
+            max_request_memory_bytes: 256 << 20,
             max_event_streams: 1_024,
             max_buyer_streams: 10_000,
             drain_timeout_ms: Millis(10_000),

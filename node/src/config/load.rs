@@ -19,8 +19,8 @@ impl Config {
         if let Some(secret) = outside_secret(&config, file)? {
             config.cluster.secret = Some(secret);
         }
-        if let Some(secret_file) = &mut config.access.secret_file {
-            *secret_file = beside(file, secret_file);
+        for named in [&mut config.access.secret_file, &mut config.tls.certificate, &mut config.tls.key].into_iter().flatten() {
+            *named = beside(file, named);
         }
         validate::secret(&config).map_err(|flaw| flaw.in_file(file))?;
         Ok(config)

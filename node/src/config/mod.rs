@@ -19,6 +19,7 @@ mod stock;
 #[cfg(test)]
 mod tests;
 mod text;
+mod tls;
 mod validate;
 
 use std::time::Duration;
@@ -37,6 +38,7 @@ pub use raft::RaftSection;
 pub use reference::{REFERENCE_FILE, reference};
 pub use secret::ClusterSecret;
 pub use stock::StockSection;
+pub use tls::TlsSection;
 
 /// The whole configuration.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -54,6 +56,8 @@ pub struct Config {
     pub orders: OrdersSection,
     /// Limits of the api and admin listeners.
     pub http: HttpSection,
+    /// Encryption of the api and admin listeners.
+    pub tls: TlsSection,
     /// Who may ask.
     pub access: AccessSection,
     /// Format and level of the logs.

@@ -37,6 +37,7 @@ fn the_reference_file_explains_every_key_and_no_other() {
     config.members.truncate(1);
     config.cluster.secret = Some(ClusterSecret::new("at least sixteen bytes"));
     config.cluster.secret_file = Some("cluster.secret".into());
+    (config.tls.certificate, config.tls.key) = (Some("cert.pem".into()), Some("key.pem".into()));
     config.cluster.bind_host = Some([0, 0, 0, 0].into());
     config.access.secret_file = Some("access.secret".into());
     let known: BTreeSet<_> = keys_of(&toml::Table::try_from(&config).unwrap());
@@ -68,6 +69,10 @@ fn the_optional_keys_are_examples_that_parse() {
 fn every_refusal_names_file_key_and_reason() {
     let refusals = [
         (with("heartbeat_ms = 50", "hartbeat_ms = 50"), "raft.hartbeat_ms: unknown field"),
+        (with("#certificate =", "certificate ="), "tls.key: must be set together"),
+        (with("#key =", "key ="), "tls.certificate: must be set together"),
+        (with("\nonly = false", "\nonly = true"), "tls.only: needs tls.certificate"),
+        (with("memory_bytes = 268435456", "memory_bytes = 256"), "http.max_request_memory_bytes: must be at least the largest batch"),
         (with("[raft]", "[rafts]"), "rafts: unknown field"),
         (with("heartbeat_ms = 50", "heartbeat_ms = \"fast\""), "raft.heartbeat_ms: invalid type"),
         (with("heartbeat_ms = 50", "heartbeat_ms = -1"), "raft.heartbeat_ms: invalid value"),

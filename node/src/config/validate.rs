@@ -17,6 +17,7 @@ pub(super) fn all(config: &Config) -> Checked {
     orders(config)?;
     stock(config)?;
     http(config)?;
+    tls(config)?;
     log(config)
 }
 
@@ -172,9 +173,20 @@ fn http(config: &Config) -> Checked {
     not_below("http.max_batch_body_bytes", batch, "http.max_body_bytes", http.max_body_bytes.into())?;
     at_most("http.max_batch_body_bytes", batch, 64 << 20)?;
     within("http.max_head_bytes", http.max_head_bytes.into(), 8_192, 1 << 20)?;
+    let largest = batch + u64::from(http.max_head_bytes);
+    not_below("http.max_request_memory_bytes", http.max_request_memory_bytes, "the largest batch with its head", largest)?;
     match http.admin_names.iter().find(|name| name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c))) {
         Some(name) => refuse("http.admin_names", format!("must be names of hosts, without scheme and port; one is {name:?}")),
         None => Ok(()),
+    }
+}
+
+fn tls(config: &Config) -> Checked {
+    match (&config.tls.certificate, &config.tls.key) {
+        (Some(_), None) => refuse("tls.key", "must be set together with tls.certificate"),
+        (None, Some(_)) => refuse("tls.certificate", "must be set together with tls.key"),
+        (None, None) if config.tls.only => refuse("tls.only", "needs tls.certificate and tls.key"),
+        _ => Ok(()),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use axum::body::Body;
+use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use bytes::{Buf, Bytes};
 use holdfast_api::{ProblemType, headers, parse_key};
@@ -11,7 +11,7 @@ use http::header::{CONTENT_ENCODING, CONTENT_TYPE};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 
 use super::problem::Reply;
-use crate::listen::BodyTimedOut;
+use crate::listen::{BodyTimedOut, MemoryFull};
 
 /// Refuses a body that is not declared as JSON, or that is compressed.
 pub(crate) fn require_json(headers: &HeaderMap) -> Result<(), Reply> {
@@ -42,9 +42,8 @@ const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads a body of at most `limit` bytes, without its byte order mark.
 pub(crate) async fn read(body: Body, limit: usize) -> Result<Bytes, Reply> {
-    match Limited::new(body, limit).collect().await {
-        Ok(collected) => {
-            let mut bytes = collected.to_bytes();
+    match gather(Limited::new(body, limit)).await {
+        Ok(mut bytes) => {
             if bytes.starts_with(BYTE_ORDER_MARK) {
                 bytes.advance(BYTE_ORDER_MARK.len());
             }
@@ -54,8 +53,23 @@ pub(crate) async fn read(body: Body, limit: usize) -> Result<Bytes, Reply> {
         Err(error) if is_caused_by::<BodyTimedOut>(&*error) => {
             Err(Reply::malformed_at("", "The body did not arrive in time. Send the request again."))
         }
+        Err(error) if is_caused_by::<MemoryFull>(&*error) => Err(Reply::new(ProblemType::Overloaded, MemoryFull.to_string())),
         Err(_) => Err(Reply::malformed_at("", "The body is shorter than declared. Send the request again.")),
     }
+}
+
+/// Copies each piece of a body as it arrives. A kept piece would keep its whole read buffer, so that a body sent byte by byte would take
+/// thousands of times the memory that the listener counts.
+async fn gather(mut body: Limited<Body>) -> Result<Bytes, axum::BoxError> {
+    let mut bytes = Vec::new();
+    while let Some(frame) = body.frame().await {
+        let Ok(piece) = frame?.into_data() else { continue };
+        if bytes.is_empty() && body.is_end_stream() {
+            return Ok(piece);
+        }
+        bytes.extend_from_slice(&piece);
+    }
+    Ok(bytes.into())
 }
 
 /// Whether `E` is the error or one of its sources: the body wraps errors of the listener.
@@ -139,6 +153,19 @@ mod tests {
         assert_eq!(read(Body::from("123456"), 5).await.unwrap_err().kind, ProblemType::TooLarge);
         let bounded_before = Body::new(Limited::new(Body::from("123456"), 3));
         assert_eq!(read(bounded_before, 100).await.unwrap_err().kind, ProblemType::TooLarge, "by the listener");
+    }
+
+    #[tokio::test]
+    async fn no_piece_of_a_body_keeps_its_read_buffer() {
+        let buffer = Bytes::from(vec![b'x'; 8_192]);
+        let pieces = (0..3).map(move |_| if buffer.is_unique() { Ok(buffer.slice(..1)) } else { Err("an earlier piece is kept") });
+        assert_eq!(read(Body::from_stream(futures_util::stream::iter(pieces)), 5).await.unwrap(), "xxx");
+    }
+
+    #[tokio::test]
+    async fn a_body_that_finds_no_memory_may_be_repeated() {
+        let full = futures_util::stream::iter([Err::<Bytes, _>(MemoryFull)]);
+        assert_eq!(read(Body::from_stream(full), 5).await.unwrap_err().kind, ProblemType::Overloaded);
     }
 
     #[tokio::test]

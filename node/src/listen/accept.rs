@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::signal::Signal;
+use super::socket::Socket;
 use super::{FastPath, ListenConfig, Ordinary, connection, refusal};
 use crate::limits::ACCEPT_PAUSE;
 
@@ -64,17 +65,20 @@ impl Acceptor {
     fn admit<S: Ordinary, F: FastPath>(&self, stream: TcpStream, router: &S, fast: &F) {
         if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
             let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
-            let (finish, cut) = (self.finish.subscribe(), self.cut.subscribe());
+            let (mut finish, cut) = (self.finish.subscribe(), self.cut.subscribe());
             self.tasks.spawn(async move {
-                match connection::prepare(&stream, &config) {
-                    Ok(()) => connection::run(stream, router, fast, config, finish, cut).await,
+                // Not inside the `match`, where its future would take memory until the connection ends.
+                let opened = Socket::open(stream, &config, &mut finish).await;
+                match opened {
+                    Ok(stream) => connection::run(stream, router, fast, config, finish, cut).await,
                     Err(error) => tracing::debug!(%error, "a connection closed before its first request"),
                 }
                 drop(place);
             });
         } else if let Ok(place) = Arc::clone(&self.refusals).try_acquire_owned() {
+            let takes_tls = self.config.tls.is_some();
             self.tasks.spawn(async move {
-                refusal::send(stream).await;
+                refusal::turn_away(stream, takes_tls).await;
                 drop(place);
             });
         }

@@ -1,6 +1,7 @@
-//! Bounds the length and the time of request bodies, and reports the end of answers.
+//! Bounds the length, the memory and the time of request bodies, and reports the end of answers.
 
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use thiserror::Error;
 use tokio::time::{Sleep, sleep};
 
 use super::ListenConfig;
+use super::memory::Claim;
 use super::phase::Phase;
 
 /// The body of a request did not arrive in time.
@@ -18,10 +20,10 @@ use super::phase::Phase;
 #[error("the body did not arrive in time")]
 pub struct BodyTimedOut;
 
-/// Bounds the body of a request.
+/// Bounds the body of a request, and adds its bytes to `claim` as they arrive.
 ///
 /// A body whose declared length is too long fails at the first read, before any of it is received.
-pub(super) fn bounded(body: Incoming, config: &ListenConfig) -> Body {
+pub(super) fn bounded(body: Incoming, claim: &Arc<Claim>, config: &ListenConfig) -> Body {
     if body.is_end_stream() {
         return Body::empty();
     }
@@ -29,7 +31,8 @@ pub(super) fn bounded(body: Incoming, config: &ListenConfig) -> Body {
         // Only `Limited` can create the error that extractors answer with 413.
         return Body::new(Limited::new(Full::new(Bytes::from_static(b"too long")), 0));
     }
-    Body::new(TimedBody { body: Limited::new(body, config.max_body_bytes), timeout: config.body_timeout, timer: None })
+    let body = Limited::new(body, config.max_body_bytes);
+    Body::new(TimedBody { body, received_bytes: 0, claim: Arc::clone(claim), timeout: config.body_timeout, timer: None })
 }
 
 /// Reports the end of an answer to `phase`.
@@ -46,6 +49,8 @@ pub(super) fn announced(body: Body, phase: Phase) -> Body {
 
 struct TimedBody {
     body: Limited<Incoming>,
+    received_bytes: usize,
+    claim: Arc<Claim>,
     timeout: Duration,
     /// Set at the first wait: most bodies arrive together with the head and need no timer.
     timer: Option<Pin<Box<Sleep>>>,
@@ -57,6 +62,10 @@ impl HttpBody for TimedBody {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
+        if let Poll::Ready(Some(Ok(piece))) = &frame {
+            self.received_bytes += piece.data_ref().map_or(0, Bytes::len);
+            self.claim.resize(self.received_bytes)?;
+        }
         if frame.is_ready() {
             return frame;
         }

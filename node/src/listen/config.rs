@@ -1,9 +1,11 @@
 //! The bounds of a listener.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
+use super::{RequestMemory, Tls};
 use crate::config::{HttpSection, duration};
 use crate::limits::MAX_REFUSALS_IN_FLIGHT;
 
@@ -31,10 +33,15 @@ pub struct ListenConfig {
     pub max_body_bytes: usize,
     /// Longest head of a request.
     pub max_head_bytes: usize,
+    /// The memory of all requests. Clones of this configuration share it.
+    pub memory: RequestMemory,
+    /// The certificate, if the listener takes TLS.
+    pub tls: Option<Arc<Tls>>,
 }
 
 impl ListenConfig {
-    /// The bounds of the api listener.
+    /// The bounds of the api listener, without TLS. The admin listener differs only in its own connection limit, so that operators can
+    /// connect while the api listener is full.
     pub fn api(http: &HttpSection) -> Self {
         Self {
             max_connections: http.max_connections as usize,
@@ -47,11 +54,8 @@ impl ListenConfig {
             drain_timeout: duration(http.drain_timeout_ms),
             max_body_bytes: http.max_batch_body_bytes as usize,
             max_head_bytes: http.max_head_bytes as usize,
+            memory: RequestMemory::new(usize::try_from(http.max_request_memory_bytes).unwrap_or(usize::MAX)),
+            tls: None,
         }
-    }
-
-    /// The bounds of the admin listener. It has its own connection limit, so that operators can connect while the api listener is full.
-    pub fn admin(http: &HttpSection) -> Self {
-        Self { max_connections: http.max_admin_connections as usize, ..Self::api(http) }
     }
 }

@@ -1,22 +1,12 @@
 //! Serves one connection.
 
-use std::io;
 use std::sync::Arc;
 
-use socket2::SockRef;
-use tokio::net::TcpStream;
-
 use super::kinds::{Ordinary, Stream};
+use super::refusal::{self, Refusal};
 use super::requests::End;
 use super::signal::SignalReceiver;
 use super::{FastPath, ListenConfig, library, serving};
-
-/// Sets the options of a new connection.
-pub(super) fn prepare(stream: &TcpStream, config: &ListenConfig) -> io::Result<()> {
-    stream.set_nodelay(true)?;
-    // The kernel closes a connection whose client reads nothing, so writes need no timer of their own.
-    SockRef::from(stream).set_tcp_user_timeout(Some(config.write_timeout))
-}
 
 /// Serves one connection until it closes. `finish` closes it after the request in progress, `cut` immediately.
 pub(super) async fn run<T: Stream, S: Ordinary, F: FastPath>(
@@ -32,8 +22,10 @@ pub(super) async fn run<T: Stream, S: Ordinary, F: FastPath>(
         end = serving::run(&mut stream, &mut router, &fast, &config, &mut finish) => end,
         () = cut.wait() => return,
     };
-    if let End::HandOver(rest) = end {
-        // Boxed, because its state is many times larger than that of the loop.
-        Box::pin(library::serve(stream, rest, router, Arc::clone(&config), finish, cut)).await;
+    // Boxed, because their state is many times larger than that of the loop.
+    match end {
+        End::HandOver(rest) => Box::pin(library::serve(stream, rest, router, Arc::clone(&config), finish, cut)).await,
+        End::MemoryFull => Box::pin(refusal::send(&mut stream, Refusal::MemoryFull)).await,
+        End::Closed => {}
     }
 }

@@ -39,12 +39,15 @@ pub(super) async fn serve<T: Stream, S: Ordinary>(
         // The first request is why the library has this connection. After a later one that the loop could serve, the client shall go back.
         let goes_back = is_later.replace(true) && plain::is_plain(&request, &config);
         let (given, router, phase) = (given.take(), router.clone(), phase.clone());
-        let request = request.map(|incoming| body::bounded(incoming, &config));
+        let claim = Arc::new(config.memory.claim());
+        let request = request.map(|incoming| body::bounded(incoming, &claim, &config));
         async move {
             let mut answer = match given {
                 Some(answer) => *answer,
                 None => ask(router, request).await,
             };
+            // Not with the end of the body: the handler keeps what it has read until it answers.
+            drop(claim);
             if goes_back {
                 answer.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
             }

@@ -5,15 +5,17 @@
 //! * A slow, silent or greedy client costs bounded time and memory, and one of a bounded number of connections.
 //! * A shutdown finishes the requests in progress within a deadline.
 //!
-//! This module knows no paths, and no problem type except `overloaded`.
+//! This module knows no paths, and only the problems of `refusal`.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
+//! | `socket`, `tls` | plain and encrypted connections; the certificate |
+//! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving` | the loop that serves a connection |
 //! | `requests`, `waits`, `fast_path`, `plain`, `answer` | what the loop reads, waits for and writes |
 //! | `library`, `stream`, `body`, `phase` | what the HTTP library serves, with its timeouts and bounds |
-//! | `refusal`, `linger`, `signal` | connections above the limit, closing, shutdown |
+//! | `refusal`, `linger`, `signal` | connections that are not served, closing, shutdown |
 
 mod accept;
 mod answer;
@@ -25,15 +27,18 @@ mod fast_path;
 mod kinds;
 mod library;
 mod linger;
+mod memory;
 mod phase;
 mod plain;
 mod refusal;
 mod requests;
 mod serving;
 mod signal;
+mod socket;
 mod stream;
 #[cfg(test)]
 pub(crate) mod tests;
+mod tls;
 mod waits;
 
 pub use accept::serve;
@@ -43,3 +48,6 @@ pub use body::BodyTimedOut;
 pub use config::ListenConfig;
 pub use fast_path::{FastPath, NoFastPath, Parsed};
 pub use kinds::Ordinary;
+pub use memory::{MemoryFull, RequestMemory};
+pub(crate) use tls::read_pem;
+pub use tls::{Tls, TlsError, TlsStatus};

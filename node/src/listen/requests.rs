@@ -14,6 +14,7 @@ use tokio::io::ReadBuf;
 use tokio::time::Instant;
 
 use super::kinds::Stream;
+use super::memory::Claim;
 use super::plain::{self, PlainRequest};
 use super::signal::SignalReceiver;
 use super::waits::{WaitEnd, Waits};
@@ -34,6 +35,8 @@ pub(super) enum Next<T> {
 pub(super) enum End {
     /// The connection is closed.
     Closed,
+    /// The next request must be refused, because there is no memory for it.
+    MemoryFull,
     /// The HTTP library must continue.
     HandOver(HandOver),
 }
@@ -64,12 +67,22 @@ pub(super) struct Requests<'a, F> {
     rest_is_new: bool,
     /// When the first bytes of an incomplete request arrived.
     begun: Option<Instant>,
+    /// The memory of `rest` and of the request in progress.
+    claim: Claim,
     waits: Waits<'a>,
 }
 
 impl<'a, F: FastPath> Requests<'a, F> {
     pub(super) fn new(fast: &'a F, config: &'a ListenConfig, finish: &'a mut SignalReceiver) -> Self {
-        Self { fast, config, rest: BytesMut::new(), rest_is_new: false, begun: None, waits: Waits::new(config, finish) }
+        Self {
+            fast,
+            config,
+            rest: BytesMut::new(),
+            rest_is_new: false,
+            begun: None,
+            claim: config.memory.claim(),
+            waits: Waits::new(config, finish),
+        }
     }
 
     /// Waits for the next request.
@@ -79,6 +92,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
 
     /// Notes that a request has its answer. Returns whether that answer is the last one, because the listener shuts down.
     pub(super) fn answered(&mut self) -> bool {
+        self.claim.shrink(self.rest.len());
         self.waits.answered()
     }
 
@@ -156,6 +170,9 @@ impl<'a, F: FastPath> Requests<'a, F> {
     /// Continues after a parse. `rest` has the bytes after the parsed request, or all of them if there is none.
     fn next_of(&mut self, parsed: Parsed<Next<F::Request>>) -> Option<Next<F::Request>> {
         match parsed {
+            // The library counts these bytes when it reads them again.
+            Parsed::NotFast => Some(Next::End(self.hand_over())),
+            _ if self.claim.resize(parsed.bytes() + self.rest.len()).is_err() => Some(Next::End(End::MemoryFull)),
             Parsed::Complete(next, _) => {
                 self.rest_is_new = !self.rest.is_empty();
                 self.begun = None;
@@ -165,7 +182,6 @@ impl<'a, F: FastPath> Requests<'a, F> {
                 self.begun.get_or_insert_with(Instant::now);
                 None
             }
-            Parsed::NotFast => Some(Next::End(self.hand_over())),
         }
     }
 

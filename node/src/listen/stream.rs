@@ -15,15 +15,19 @@ use tokio::time::{Instant, Sleep, sleep_until};
 use super::ListenConfig;
 use super::kinds::Stream;
 use super::linger::Linger;
+use super::memory::Claim;
 use super::phase::{Phase, Waiting};
 use crate::limits::MAX_UNSERVED_BYTES;
 
-/// A stream whose reads fail with `TimedOut` if the client takes too long.
+/// A stream whose reads fail with `TimedOut` if the client takes too long, and also if there is no memory to wait for the rest of a head.
 pub(super) struct TimedStream<T> {
     stream: T,
     /// Bytes that the loop has read. They are read again first.
     first: Bytes,
     phase: Phase,
+    /// Bytes read since the start of the last head. `claim` has them while the stream waits for its rest.
+    head_bytes: usize,
+    claim: Claim,
     header_timeout: Duration,
     idle_timeout: Duration,
     /// The last seen number of the phase, and the start of the first wait in it.
@@ -39,11 +43,20 @@ impl<T: Stream> TimedStream<T> {
     pub(super) fn new(stream: T, (first, begun): (Vec<u8>, Instant), phase: Phase, config: &ListenConfig) -> Self {
         let (header_timeout, idle_timeout) = (config.header_timeout, config.idle_timeout);
         let since = Some((phase.now().1, begun));
-        Self { stream, first: first.into(), phase, header_timeout, idle_timeout, since, timer: None, linger: None }
+        let claim = config.memory.claim();
+        Self { stream, first: first.into(), phase, head_bytes: 0, claim, header_timeout, idle_timeout, since, timer: None, linger: None }
+    }
+
+    fn received(&mut self, bytes: usize) {
+        let earlier = if self.phase.now().0 == Waiting::Head { self.head_bytes } else { 0 };
+        self.head_bytes = earlier + bytes;
+        self.claim.shrink(0);
+        self.phase.head_began();
     }
 
     fn poll_late(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let (waiting, change) = self.phase.now();
+        self.claim.resize(if waiting == Waiting::Head { self.head_bytes } else { 0 }).map_err(io::Error::other)?;
         let since = match self.since {
             Some((seen, since)) if seen == change => since,
             _ => Instant::now(),
@@ -79,13 +92,13 @@ impl<T: Stream> AsyncRead for TimedStream<T> {
         if !self.first.is_empty() {
             let count = buffer.remaining().min(self.first.len());
             buffer.put_slice(&self.first.split_to(count));
-            self.phase.head_began();
+            self.received(count);
             return Poll::Ready(Ok(()));
         }
         let before = buffer.filled().len();
         let read = Pin::new(&mut self.stream).poll_read(cx, buffer);
         match read {
-            Poll::Ready(Ok(())) if buffer.filled().len() > before => self.phase.head_began(),
+            Poll::Ready(Ok(())) if buffer.filled().len() > before => self.received(buffer.filled().len() - before),
             Poll::Ready(_) => {}
             Poll::Pending => return self.poll_late(cx),
         }

@@ -47,6 +47,18 @@ metrics! {
         "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `role`, `other-buyer`, or `stale` if the node could not prove that its access policy is current.";
     EVENT_STREAMS = "holdfast_event_streams", Gauge, "",
         "Open event streams.";
+    REQUEST_MEMORY = "holdfast_request_memory_bytes", Gauge, "",
+        "Bytes of unanswered requests that count towards `http.max_request_memory_bytes`.";
+    REQUEST_MEMORY_REFUSALS = "holdfast_request_memory_refusals_total", Counter, "",
+        "Requests that found no room within `http.max_request_memory_bytes`.";
+    TLS_EXPIRY = "holdfast_tls_expiry_timestamp_seconds", Gauge, "",
+        "When the certificate in use expires, in seconds since 1970. 0 without TLS.";
+    TLS_UNUSABLE = "holdfast_tls_files_unusable", Gauge, "",
+        "1 if the certificate or key on disk cannot be used, so that the node keeps the earlier pair, else 0.";
+    TLS_PLAIN = "holdfast_tls_plain_connections_total", Counter, "",
+        "Connections without TLS to a node that has a certificate. `tls.only` refuses them.";
+    TLS_FAILED = "holdfast_tls_failed_handshakes_total", Counter, "",
+        "TLS handshakes that ended with an error, for example because the client does not trust the certificate.";
     BATCH_REQUESTS = "holdfast_batch_requests", Histogram, "",
         "Requests per batch that this node proposed.";
     COMMIT_SECONDS = "holdfast_commit_seconds", Histogram, "",

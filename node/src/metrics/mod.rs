@@ -6,6 +6,7 @@
 pub mod catalogue;
 mod counted;
 mod labelled;
+mod listeners;
 mod scrape;
 
 use std::sync::Arc;
@@ -17,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) use counted::Counted;
 pub use labelled::Labelled;
+pub use listeners::ListenerMetrics;
 pub use scrape::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
 
 use catalogue as c;
@@ -42,6 +44,8 @@ pub struct Metrics {
     pub access_refusals: Labelled,
     /// [`c::EVENT_STREAMS`].
     pub event_streams: Gauge,
+    /// Request memory and TLS.
+    pub listeners: ListenerMetrics,
     /// [`c::BATCH_REQUESTS`].
     pub batch_requests: Histogram,
     /// [`c::COMMIT_SECONDS`].
@@ -78,6 +82,7 @@ impl Metrics {
             problems,
             access_refusals: labelled(&c::ACCESS_REFUSALS),
             event_streams: gauge(&c::EVENT_STREAMS),
+            listeners: ListenerMetrics::new(counter, gauge),
             batch_requests: histogram(&c::BATCH_REQUESTS),
             commit_seconds: histogram(&c::COMMIT_SECONDS),
             group_batches: histogram(&c::GROUP_BATCHES),
@@ -92,6 +97,7 @@ impl Metrics {
 
     /// The page of `/metrics`: the recorder's metrics, then the gauges of `scrape`.
     pub fn render(&self, scrape: &Scrape) -> String {
+        self.listeners.refresh();
         let mut page = self.handle.render();
         scrape.render_into(&mut page);
         page

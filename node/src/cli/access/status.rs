@@ -41,7 +41,7 @@ fn summary(access: &Access) -> [(&'static str, String); 4] {
 }
 
 fn row(node: &str, answer: &Result<Access, Failure>) -> [String; 4] {
-    let node = node.trim_start_matches("http://").to_owned();
+    let node = node.trim_start_matches("http://").trim_start_matches("https://").to_owned();
     match answer {
         Ok(access) => {
             let secret = match access.secret {

@@ -52,6 +52,10 @@ impl Layout {
             write_private(&file, &text)?;
         }
         let config = Config::load(&file)?;
+        if config.tls.only {
+            let way_out = "remove tls.only, or start the nodes with `holdfast serve`";
+            return Err(Failure::Failed(format!("{}: `holdfast dev` calls its nodes by plain HTTP: {way_out}", file.display())));
+        }
         let members = config.members.iter().filter(|member| !past.is_gone(member.id)).cloned().collect();
         Ok(Self { dir, members, past, temporary })
     }

@@ -17,6 +17,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use super::ca::Ca;
 use super::endpoints::addresses;
 use super::failure::Failure;
 use super::list::{self, List};
@@ -31,6 +32,8 @@ pub(super) struct VerifyArgs {
     /// Admin addresses of running nodes. Compares their digests, units and orders at the same log index.
     #[arg(long, num_args = 1.., value_name = "URL", value_parser = addresses)]
     from: Vec<List<String>>,
+    #[command(flatten)]
+    ca: Ca,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -46,7 +49,7 @@ impl VerifyArgs {
 pub(super) async fn run(args: VerifyArgs) -> Result<(), Failure> {
     let report = match args.data {
         Some(data) => tokio::task::spawn_blocking(move || data::verify(&data)).await.map_err(io::Error::other)??,
-        None => nodes::verify(&list::all(&args.from)).await?,
+        None => nodes::verify(&list::all(&args.from), &args.ca.trust()).await?,
     };
     report.show(args.json)
 }

@@ -9,7 +9,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use futures_util::future::try_join_all;
 use holdfast_client::api::{Audit, OrderQuery, ProblemType, limits::MAX_PAGE};
-use holdfast_client::{Client, ClientConfig, ClientError};
+use holdfast_client::{Client, ClientConfig, ClientError, Trust};
 use tokio::time::{Instant, sleep};
 
 use super::comparison::{Comparison, named};
@@ -21,8 +21,8 @@ use crate::cli::sku;
 use crate::limits::{MAX_LISTED_ORDERS, VERIFY_ORDERS_WITHIN, VERIFY_PAUSE, VERIFY_WITHIN};
 
 /// Compares the nodes at these admin addresses.
-pub(super) async fn verify(urls: &[String]) -> Result<Report, Failure> {
-    let nodes = try_join_all(urls.iter().map(|url| Node::at(url))).await?;
+pub(super) async fn verify(urls: &[String], trust: &Trust) -> Result<Report, Failure> {
+    let nodes = try_join_all(urls.iter().map(|url| Node::at(url, trust))).await?;
     ensure_one_cluster(&nodes, urls)?;
     let mut reports = Reports::new(&nodes).await?;
     reports.compare_states(&nodes).await?;
@@ -37,8 +37,8 @@ struct Node {
 }
 
 impl Node {
-    async fn at(url: &str) -> Result<Self, Failure> {
-        let client = Client::new(ClientConfig::default().and_admin([url]).and_credential(credential()))?;
+    async fn at(url: &str, trust: &Trust) -> Result<Self, Failure> {
+        let client = Client::new(ClientConfig::default().and_admin([url]).and_credential(credential()).and_trust(trust.clone()))?;
         let status = client.cluster().await?;
         Ok(Self { id: status.node, cluster: status.cluster_id, client })
     }

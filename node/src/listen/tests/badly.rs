@@ -14,15 +14,16 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::{SOON, bounds, rest};
+use crate::listen::kinds::Stream;
 use crate::listen::{ListenConfig, NoFastPath, bind, serve};
 
-struct Server {
-    address: SocketAddr,
-    shutdown: CancellationToken,
-    task: JoinHandle<()>,
+pub(super) struct Server {
+    pub(super) address: SocketAddr,
+    pub(super) shutdown: CancellationToken,
+    pub(super) task: JoinHandle<()>,
 }
 
-async fn start(router: Router, config: ListenConfig) -> Server {
+pub(super) async fn start(router: Router, config: ListenConfig) -> Server {
     let listener = bind("api", "127.0.0.1:0", None).await.unwrap();
     let address = listener.local_addr().unwrap();
     let shutdown = CancellationToken::new();
@@ -30,16 +31,16 @@ async fn start(router: Router, config: ListenConfig) -> Server {
     Server { address, shutdown, task }
 }
 
-fn router() -> Router {
+pub(super) fn router() -> Router {
     Router::new().route("/echo", post(async |body: Bytes| body)).route("/hello", get(async || "hello"))
 }
 
-async fn connect(server: &Server) -> TcpStream {
+pub(super) async fn connect(server: &Server) -> TcpStream {
     TcpStream::connect(server.address).await.unwrap()
 }
 
 /// Reads one answer that ends with `body`, on a connection that stays open.
-async fn answer(stream: &mut TcpStream, body: &str) -> String {
+pub(super) async fn answer(stream: &mut impl Stream, body: &str) -> String {
     let mut received = String::new();
     while !received.ends_with(body) {
         let mut piece = [0; 1_024];

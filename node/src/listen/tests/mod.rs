@@ -2,7 +2,9 @@
 
 mod badly;
 mod fast;
+mod memory;
 mod mixed;
+mod tls;
 
 use std::sync::Arc;
 use std::time::Duration;
