@@ -1,0 +1,35 @@
+"""An nginx with deploy/nginx/holdfast.conf in front of a cluster."""
+
+import shutil
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from cluster import HOST, TOP, Cluster, wait_for
+
+MAIN = """daemon off; master_process off; pid nginx.pid; error_log nginx.log warn;
+events { worker_connections 900; }
+http {
+    access_log off;
+    client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
+    include holdfast.conf;
+}
+"""
+
+
+@contextmanager
+def in_front_of(cluster: Cluster, servers: str, tls_settings: str = "") -> Iterator[int]:
+    """Yields its port. With `tls_settings` it calls the nodes by https."""
+    site = (TOP / "deploy/nginx/holdfast.conf").read_text()
+    assert "listen 80 " in site, "the configuration listens elsewhere"
+    site = site.replace("listen 80 ", f"{tls_settings}listen {HOST}:{cluster.base} ")
+    if tls_settings:
+        site = site.replace("http://holdfast;", "https://holdfast;")
+    for name, text in {"nginx.conf": MAIN, "holdfast.conf": site, "holdfast-servers.conf": servers}.items():
+        (cluster.folder / name).write_text(text)
+    with subprocess.Popen([shutil.which("nginx") or "/usr/sbin/nginx", "-p", cluster.folder, "-c", "nginx.conf"]) as process:
+        try:
+            wait_for("nginx", (cluster.folder / "nginx.pid").exists)
+            yield cluster.base
+        finally:
+            process.kill()

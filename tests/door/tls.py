@@ -1,0 +1,91 @@
+"""Follows docs/operating/tls.md: switches TLS on node by node, calls with every kind of client, and renews the certificate under load."""
+
+import re
+import ssl
+import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import nginx
+from cluster import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, running, wait_for
+
+CA = "--ca=ca.pem"
+EXPIRY = "holdfast_tls_expiry_timestamp_seconds"
+
+
+def printed(language: str) -> list[str]:
+    """The manual's blocks in this language."""
+    return re.findall(f"```{language}\n(.*?)```", (TOP / "docs/operating/tls.md").read_text(), re.DOTALL)
+
+
+def shell(cluster: Cluster, script: str) -> str:
+    return subprocess.run(["bash", "-ec", script], cwd=cluster.folder, check=True, capture_output=True, text=True).stdout
+
+
+def curl(cluster: Cluster, scheme: str, port: int, options: str = "") -> str:
+    return shell(cluster, f"curl -s -m 30 --noproxy '*' --cacert ca.pem {options} {scheme}://{HOST}:{port}/v1/time")
+
+
+def switch_on(cluster: Cluster, checks: Checks) -> None:
+    shell(cluster, "".join(printed("sh")))
+    cluster.tls = ssl.create_default_context(cafile=cluster.folder / "ca.pem")
+    for only, plain in (("false", "now_ms"), ("true", "takes only TLS")):
+        cluster.configure(f"{printed('toml')[0]}only = {only}")
+        for node in NODES:
+            cluster.start(node)
+        for port in (cluster.api(1), cluster.admin(1)):
+            takes_tls = all("now_ms" in curl(cluster, "https", port, version) for version in ("--tls-max 1.2", "--tlsv1.3"))
+            checks.that(takes_tls and plain in curl(cluster, "http", port), f"only = {only}, port {port}: TLS 1.2, 1.3 and plain HTTP")
+
+
+def call(cluster: Cluster, checks: Checks) -> None:
+    for command, says in {
+        f"buy {SKU}:1 --buyer ann": "held",
+        "order list --buyer ann": "held",
+        "member list": HOST,
+        "access status": "open",
+        f"verify --from {cluster.urls(cluster.admin)}": SKU,
+        "bench rate --plateau 100 --at 100 --connections 6 --seconds 1 --check": ": 0 violations",
+    }.items():
+        checks.that(says in cluster.run(*command.split(), CA), f"holdfast {command}")
+    settings = printed("nginx")[0].replace("/etc/nginx/", "")
+    with nginx.in_front_of(cluster, cluster.run("deploy", "nginx", CA), settings) as port:
+        checks.that("now_ms" in curl(cluster, "http", port), "nginx calls the nodes by https")
+
+
+def renew(cluster: Cluster, checks: Checks) -> None:
+    over = threading.Event()
+
+    def buy(node: int) -> list[int]:
+        """Each order makes a new handshake, and a failed one ends the script."""
+        return [cluster.buy(node).status for _ in iter(over.is_set, True)]
+
+    def all_show(metric: str, value: float) -> None:
+        wait_for(f"{metric} {value}", lambda: all(cluster.metric(node, metric) == value for node in NODES))
+
+    with ThreadPoolExecutor(len(NODES)) as pool:
+        buyers = pool.map(buy, NODES)
+        try:
+            (cluster.folder / "key.pem").write_text("half a key")
+            all_show("holdfast_tls_files_unusable", 1)
+            shell(cluster, printed("sh")[1].replace("-days 365", "-days 366"))
+            all_show(EXPIRY, ssl.cert_time_to_seconds(shell(cluster, "openssl x509 -in cert.pem -noout -enddate").strip().split("=")[1]))
+            all_show("holdfast_tls_files_unusable", 0)
+        finally:
+            over.set()
+        statuses = [status for buyer in buyers for status in buyer]
+    checks.that(set(statuses) == {201}, f"{len(statuses)} orders while the key broke and the pair was renewed: {set(statuses)}")
+    presented = {ssl.get_server_certificate((HOST, port_of(node))) for node in NODES for port_of in (cluster.api, cluster.admin)}
+    checks.that(presented == {(cluster.folder / "cert.pem").read_text()}, "all listeners present the new certificate")
+
+
+def main() -> None:
+    args, checks = arguments(__doc__).parse_args(), Checks()
+    with running(args.holdfast, args.base_port) as cluster:
+        for step in (switch_on, call, renew):
+            step(cluster, checks)
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
