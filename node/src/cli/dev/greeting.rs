@@ -7,8 +7,8 @@ use crate::cli::endpoints::DEV_API;
 use crate::cli::output::word;
 use crate::config::Member;
 
-/// A sale that is slow enough to watch, and sells out.
-const RUSH: &str = "bench mix --skus 3 --stock 2000 --rate 500 --seconds 30";
+/// A sale that is slow enough to watch, and in which a SKU sells out.
+const RUSH: &str = "bench mix --skus 3 --stock 1500 --rate 500 --seconds 30";
 
 /// The lines that end the greeting. `program` is how the user called this one: it may not be on the path.
 pub(super) fn what_next(layout: &Layout, program: &str, sku: &str) -> Vec<String> {

@@ -4,8 +4,7 @@
 import { GAP_MS } from "./rates.js";
 
 export const LONGEST_MS = 300_000;
-/** A chart shows the shortest of these spans that holds its samples. */
-const SPANS_MS = [30_000, 60_000, 120_000, LONGEST_MS];
+const SHORTEST_MS = 30_000;
 const SVG = "http://www.w3.org/2000/svg";
 
 /**
@@ -14,7 +13,7 @@ const SVG = "http://www.w3.org/2000/svg";
  * @param {(value: number) => string} format
  */
 export function drawChart(chart, samples, now, series, format) {
-  const span = SPANS_MS.find((span) => now - (samples[0]?.at ?? now) <= span) ?? LONGEST_MS;
+  const span = Math.max(SHORTEST_MS, now - (samples[0]?.at ?? now));
   const peak = (/** @type {Series} */ name) => Math.max(0, ...samples.map((sample) => sample[name] ?? 0));
   const top = roundUp(Math.max(4, ...series.map(peak)));
   const svg = document.createElementNS(SVG, "svg");
@@ -28,7 +27,7 @@ export function drawChart(chart, samples, now, series, format) {
       svg.append(path(`area ${name}`, `${line}V100H${points[0][0]}Z`), path(`line ${name}`, line));
     }
   }
-  const length = span < 60_000 ? `${span / 1000} s` : `${span / 60_000} min`;
+  const length = span < 120_000 ? `${Math.round(span / 1000)} s` : `${Math.round(span / 60_000)} min`;
   const scale = [0, 50, 100].map((down) => label("y", down === 100 ? "0" : format(top * (1 - down / 100)), { top: `${down}%` }));
   chart.replaceChildren(svg, ...scale, label("x", `${length} ago`, { left: "0" }), label("x", "now", { right: "0" }));
   chart.setAttribute("aria-label", `Highest in the last ${length}: ${series.map((name) => `${name} ${format(peak(name))}`).join(", ")}`);

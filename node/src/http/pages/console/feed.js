@@ -13,7 +13,7 @@ const KINDS = {
   "order-reduced": ["given back", "quiet"],
   "order-expired": ["not paid in time", "quiet"],
   "order-cancelled": ["cancelled", "quiet"],
-  "sold-out": ["is all taken", "bad"],
+  "sold-out": ["has no units left", "bad"],
   "back-in-stock": ["is available again", "good"],
 };
 

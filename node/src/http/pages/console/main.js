@@ -58,7 +58,9 @@ function draw(overview, searched) {
 function askForKey(refusal) {
   drawState("Locked", "quiet");
   say(find("#where"), "");
-  say(find("#key-problem"), hasKey() ? refusal : "");
+  // The node's advice about the header is for programs.
+  const reason = refusal.includes("Authorization") ? "This is not a key. Paste all of it, with the name in front." : refusal;
+  say(find("#key-problem"), hasKey() ? reason : "");
   forgetKey();
   input("#key").focus();
 }

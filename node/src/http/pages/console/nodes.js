@@ -4,6 +4,9 @@
 import { offer } from "./acts.js";
 import { counted, find, number, rows, say } from "./dom.js";
 
+/** In a sale every node seems a little behind, because its last report is a moment old. */
+const NOTABLE_LAG = 1000;
+
 /** @param {Member} member */
 export const sells = (member) => member.alive === true && member.session !== null && !member.drained;
 
@@ -40,7 +43,7 @@ function details({ role, lag, clock_offset_ms: offset, admin }, rate) {
   const parts = [
     rate === undefined ? admin : `${counted(rate, "order")} a second`,
     role === "learner" && "no vote",
-    lag !== null && (lag === 0 ? "up to date" : `log ${number(lag)} behind`),
+    lag !== null && lag >= NOTABLE_LAG && `${number(lag)} log entries behind`,
     offset !== null && `clock ${offset < 0 ? "−" : "+"}${number(Math.abs(offset))} ms`,
   ];
   return parts.filter(Boolean).join(" · ");
@@ -72,7 +75,7 @@ const lead = (id) => ({
   question: `Let node ${id} lead?`,
   effect: "The leader puts all orders into sequence. Orders wait for a moment while it changes, and none is lost.",
   confirm: "Hand over",
-  done: `Node ${id} leads.`,
+  done: `The lead was handed to node ${id}.`,
   path: "/v1/cluster/leader",
   body: { to: id },
 });
