@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+"""The console in Chromium, by keyboard only, while nodes are killed. Needs chromium and `pip install playwright`."""
+
+import json
+import random
+import re
+import subprocess
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import datetime, timedelta, timezone
+
+from playwright.sync_api import Page, Route, expect
+
+from stage import Stage, http, press, staged, until
+
+SOME = re.compile("[1-9]")
+
+
+def console(stage: Stage, node: int = 1) -> Page:
+    page = stage.page()
+    page.goto(f"{stage.admin(node)}/console")
+    return page
+
+
+def act(page: Page, *buttons: str) -> None:
+    for name in buttons:
+        press(page.get_by_role("button", name=name, exact=True))
+
+
+@contextmanager
+def crowd(stage: Stage) -> Iterator[None]:
+    """Buyers at all nodes. Most of them pay. They are many and slow, so that the pace depends little on the machine."""
+    over = threading.Event()
+
+    def buy() -> None:
+        while not over.wait(random.uniform(0.1, 0.7)):
+            orders = f"{stage.api(random.randint(1, 3))}/v1/orders"
+            line = {"sku": random.choice(["tee-m", "tee-m", "row-a"]), "quantity": random.randint(2, 6)}
+            status, text = http("POST", orders, {"buyer": f"b{random.getrandbits(40)}", "lines": [line]})
+            if status == 201 and random.random() < 0.8:
+                http("POST", f"{orders}/{json.loads(text)['id']}/confirm")
+
+    buyers = [threading.Thread(target=buy) for _ in range(48)]
+    for buyer in buyers:
+        buyer.start()
+    try:
+        yield
+    finally:
+        over.set()
+        for buyer in buyers:
+            buyer.join()
+
+
+def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
+    later = (datetime.now(timezone.utc) + timedelta(minutes=30)).isoformat(timespec="seconds")
+    stage.call("POST", "/v1/skus", {"sku": "lp-first", "title": "Vinyl, first pressing", "stock": 3000, "opens_at": later})
+    stage.call("POST", "/v1/skus", {"sku": "row-a", "title": "Front rows, Saturday", "stock": 2400})
+    stage.call("POST", "/v1/skus", {"sku": "tee-m", "title": "Tour shirt, M", "stock": 20000})
+    page = stage.page()
+    page.goto(stage.admin(1))
+    expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
+    expect(page.locator("#accepted")).to_have_text("0")
+    with crowd(stage):
+        expect(page.locator("#nodes p")).to_have_text([re.compile(r"^[1-9][\d.]* orders")] * 3)
+        expect(page.locator("#typical")).to_have_text(SOME)
+        expect(page.locator("#feed")).to_contain_text("× tee-m sold")
+        expect(page.locator("[data-key=row-a] .chip")).to_contain_text("all taken", timeout=120_000)
+        expect(page.locator("#refused-why")).to_contain_text("sold out")
+        until("a third to be sold", lambda: stage.call("GET", "/v1/skus/tee-m")["available"] < 13000, page)
+        stage.look(page, "console-sale")
+        victim = 3 if stage.call("GET", "/v1/cluster")["leader"] == 2 else 2
+        act(page, f"Let lead: node {victim}", "Hand over")
+        expect(page.locator(f"#nodes [data-key='{victim}'] .chip")).to_have_text("sells and leads")
+        stage.kill(victim)
+        expect(page.locator("#alarms")).to_contain_text(f"node {victim} does not respond")
+        expect(page.locator("[data-key=tee-m] .bar")).to_have_attribute("aria-label", re.compile(f" 0 at node {victim}"))
+        expect(page.locator("#accepted")).to_have_text(SOME)
+        expect(page.locator("#done")).to_be_empty()
+        stage.look(page, "console-alarm")
+    act(page, "Stop: tee-m")
+    stage.look(page, "console-stop")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("button", name="Stop: tee-m")).to_be_focused()
+    assert stage.call("GET", "/v1/skus/tee-m")["state"] == "open", "a second Enter must cancel"
+    act(page, "Stop: tee-m", "Stop the sale")
+    expect(page.get_by_role("button", name="Resume: tee-m")).to_be_focused()
+    audit = stage.call("GET", "/v1/skus/tee-m/audit")
+    expect(page.locator("[data-key=tee-m] .units")).to_contain_text(f"{audit['confirmed']:,} sold {audit['held']:,} held")
+    act(page, "Resume: tee-m", "Resume the sale")
+    stage.revive(victim)
+    expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
+    act(page, "Drain: node 3", "Drain the node")
+    expect(page.locator("#state")).to_have_text("2 of 3 nodes selling, no alarms")
+    act(page, "Resume: node 3", "Resume the node")
+    expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
+
+
+def rates_are_differences_and_a_restart_makes_no_spike(stage: Stage) -> None:
+    def node(id: int, started: int, ms: int, orders: dict[str, int], counts: list[int]) -> object:
+        buckets = [{"within_us": bound, "count": count} for bound, count in zip([2000, 4000, None], counts)]
+        return {"id": id, "started": started, "uptime_ms": ms, "orders": orders, "commit_buckets": buckets}
+
+    orders = {"accepted": 110, "sold-out": 8, "overloaded": 2, "replayed": 40}
+    before = {"nodes": [node(1, 1, 1000, {"accepted": 10}, [5, 5, 5]), node(2, 1, 100, {"accepted": 900}, [9, 9, 9])]}
+    after = {"nodes": [node(1, 1, 3000, orders, [5, 105, 105]), node(2, 2, 900, {"accepted": 1}, [1, 1, 1])]}
+    sample = console(stage).evaluate("async pair => (await import('/console/rates.js')).between(...pair)", [before, after])
+    assert [sample[name] for name in ("accepted", "refused", "failed", "typical", "slowest")] == [50, 4, 1, 3, 3.98], sample
+
+
+def a_title_is_text_and_a_repeated_adjustment_counts_once(stage: Stage) -> None:
+    def lose_the_answer(route: Route) -> None:
+        route.fetch()
+        route.abort()
+
+    title = "<b>Bold</b> & " + "long" * 30
+    stage.call("POST", "/v1/skus", {"sku": "Gig / floor?", "title": title, "stock": 10})
+    page = console(stage)
+    press(page.get_by_role("searchbox"))
+    page.keyboard.type("bold")
+    expect(page.locator("#sales a")).to_have_text([title])
+    page.route("**/adjustments", lose_the_answer, times=1)
+    act(page, "Change stock: Gig / floor?")
+    page.keyboard.type("5")
+    page.keyboard.press("Tab")
+    page.keyboard.type("Found a box\n")
+    expect(page.locator("#act-problem")).to_contain_text("may or may not")
+    stage.look(page, "console-stock")
+    page.keyboard.press("Enter")
+    expect(page.locator("#done")).to_contain_text("is changed")
+    assert stage.call("GET", "/v1/skus/Gig%20%2F%20floor%3F")["stock"] == 15
+    stage.holdfast("sku", "remove", "Gig / floor?")
+    expect(page.locator("#more")).to_contain_text("No sale has")
+
+
+def a_form_on_another_port_does_not_stop_a_sale(stage: Stage) -> None:
+    page = stage.page()
+    page.goto(f"{stage.api(1)}/livez")
+    page.set_content(f'<form method="post" action="{stage.admin(1)}/v1/skus/demo/close"><button>Send</button></form>')
+    act(page, "Send")
+    expect(page.locator("body")).to_contain_text("foreign-origin")
+    assert stage.call("GET", "/v1/skus/demo")["state"] == "open"
+
+
+def the_page_and_status_watch_outlive_their_node_and_the_majority(stage: Stage) -> None:
+    page = console(stage)
+    command = ["timeout", "120", stage.options.holdfast, "status", "--watch", "--json"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, env=stage.environment()) as watch:
+        reports = map(json.loads, watch.stdout or [])
+        assert any(not report["alarms"] for report in reports)
+        expect(page.locator("#state")).to_contain_text("no alarms")
+        stage.kill(1)
+        assert any("node 1 does not respond" in alarm for report in reports for alarm in report["alarms"])
+    assert watch.returncode == 0, "it must end when nobody reads"
+    expect(page.locator("#lost")).to_contain_text("Node 1 does not answer")
+    stage.look(page, "console-lost")
+    press(page.get_by_role("link", name="Watch from node 2"))
+    expect(page.locator("#state")).to_contain_text("2 of 3 nodes selling")
+    stage.kill(3)
+    expect(page.locator("#nodes .chip")).to_have_text(["no answer", "waits for a leader", "no answer"])
+    stage.look(page, "console-minority")
+    stage.revive(1, 3)
+    expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
+
+
+def in_mode_keys_a_viewer_watches_and_an_operator_acts(stage: Stage) -> None:
+    def sign_in(key: str) -> None:
+        expect(page.locator("#key")).to_be_focused()
+        page.keyboard.insert_text(key)
+        page.keyboard.press("Enter")
+
+    stage.ask_for_keys()
+    viewer = stage.holdfast("key", "create", "wall", "--role", "viewer")
+    page = console(stage)
+    sign_in("mistyped")
+    expect(page.locator("#key-problem")).not_to_be_empty()
+    stage.look(page, "console-key")
+    sign_in(viewer)
+    page.reload()
+    act(page, "Stop: demo", "Stop the sale")
+    expect(page.locator("#act-problem")).to_contain_text("operators")
+    page.keyboard.press("Escape")
+    stage.holdfast("key", "revoke", "wall")
+    expect(page.locator("#board")).to_be_hidden()
+    sign_in(stage.key)
+    act(page, "Stop: demo", "Stop the sale")
+    expect(page.locator("[data-key=demo] .chip")).to_have_text("stopped")
+    act(page, "Forget the key")
+    expect(page.locator("#state")).to_have_text("Locked")
+
+
+if __name__ == "__main__":
+    with staged(__doc__) as running:
+        running.play(
+            a_sale_goes_on_while_its_leader_is_killed,
+            rates_are_differences_and_a_restart_makes_no_spike,
+            a_title_is_text_and_a_repeated_adjustment_counts_once,
+            a_form_on_another_port_does_not_stop_a_sale,
+            the_page_and_status_watch_outlive_their_node_and_the_majority,
+            in_mode_keys_a_viewer_watches_and_an_operator_acts,
+        )
