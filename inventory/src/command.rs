@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::codec::written_as;
 use crate::name::RELEASED_NAME_BYTES;
 use crate::{
-    Attempt, Batch, FirstSeat, Incarnation, Level, Membership, Millis, NodeId, OperatorCommand, Params, Request, SeatCommand, SessionId,
-    SkuId, SkuName, Stamp, Version, Who,
+    Attempt, Batch, FirstSeat, Incarnation, Level, LineCommand, Membership, Millis, NodeId, OperatorCommand, Params, Request, SeatCommand,
+    SessionId, SkuId, SkuName, Stamp, Version, Who,
 };
 
 /// A command in the log. Written as it is: append variants, never fields.
@@ -95,6 +95,8 @@ pub enum Command<'a> {
         /// The command. It has the outcome that it has without an author.
         command: Box<OperatorCommand>,
     },
+    /// Set, draw or end the line of a SKU.
+    Line(LineCommand),
 }
 
 impl Command<'_> {
@@ -130,6 +132,8 @@ impl Command<'_> {
             Self::CreateSkuWith { .. } | Self::PatchSkuWith { .. } | Self::RemoveSku { .. } => true,
             Self::Batch(batch) => return batch.requests.iter().map(Request::level).max().unwrap_or_default(),
             Self::Seat(_) => return Level::MEMBERS,
+            Self::Line(_) => return Level::LINES,
+            Self::By { command, .. } if matches!(**command, OperatorCommand::Line(_)) => return Level::LINES,
             Self::By { .. } => return Level::ACCESS,
             Self::Bootstrap(_)
             | Self::SetSale { .. }

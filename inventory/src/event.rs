@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Act, Lines, Order, OrderRef, SkuId, Stamp, Status};
+use crate::{Act, Lines, Order, OrderRef, PlaceRef, SkuId, Stamp, Status};
 
 /// One event of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,6 +94,24 @@ pub enum EventKind {
     },
     /// An operator's command was applied. Behind the events that it caused itself; an entry has at most one.
     Acted(Box<Act>),
+    /// A place in a line got its order. Directly behind the event of that order's acceptance.
+    Served {
+        /// The place.
+        place: PlaceRef,
+        /// Its order.
+        order: OrderRef,
+        /// The buyer's name.
+        buyer: Box<str>,
+    },
+    /// The order of a line was drawn.
+    Drawn {
+        /// The SKU.
+        sku: SkuId,
+        /// Number of tickets in the draw.
+        count: u32,
+        /// The seed of their [`Shuffle`](crate::Shuffle).
+        seed: [u8; 32],
+    },
 }
 
 /// The status of an order, with the stamp of the event that set it. Written as it is: never add a field.

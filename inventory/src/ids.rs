@@ -57,6 +57,14 @@ number! {
     /// Version of a SKU's settings, from 1. Sent as the `ETag`.
     Version(u64)
 }
+number! {
+    /// Number of a place in its line, in order of joining, from 0 without gaps.
+    Ticket(u32)
+}
+number! {
+    /// The turn of a place in its line, from 0 without gaps.
+    Rank(u32)
+}
 
 /// Random id of a data directory, created with it. A wiped disk comes back with another id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -32,8 +32,11 @@ impl Level {
     /// Operators decide [who may ask what](crate::Policy), and history records their acts.
     pub const ACCESS: Self = Self(3);
 
+    /// A SKU may have a [line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
+    pub const LINES: Self = Self(4);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::ACCESS;
+    pub const NEWEST: Self = Self::LINES;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

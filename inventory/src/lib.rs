@@ -20,6 +20,7 @@
 //! | `order`, `token` | an order's content and status; its public id |
 //! | `seats` | the members: what the cluster knows of them, and what its operators want |
 //! | `access` | the policy of who may ask what; the acts of operators |
+//! | `line` | the line of a SKU: its terms, places and board; the draw |
 //! | `state` | the replicated state, with one file for each command |
 //! | `view` | small copies of the state for the Desk |
 //! | `desk` | the node-local protocol: admits orders, sends them in batches, asks for refills |
@@ -41,6 +42,7 @@ mod event;
 pub mod fuzz;
 mod ids;
 mod level;
+mod line;
 mod name;
 mod order;
 mod outcome;
@@ -65,6 +67,7 @@ pub use desk::{Answer, Ask, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, 
 pub use event::*;
 pub use ids::*;
 pub use level::*;
+pub use line::*;
 pub use name::*;
 pub use order::*;
 pub use outcome::*;

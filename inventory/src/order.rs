@@ -32,7 +32,7 @@ pub struct Order {
     pub lines: Lines,
     /// Stamp of the accepting entry.
     pub created: Stamp,
-    /// Node that admitted it.
+    /// Node that admitted it, or [`BY_THE_LINE`](crate::BY_THE_LINE).
     pub node: NodeId,
     /// Hash of its idempotency key.
     pub key: KeyHash,

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Attempt, Event, Incarnation, LogIndex, NodeId, OrderRef, PolicyRefusal, PolicySet, Refusal, SeatDone, SeatRefusal, Seq, SessionId,
-    SkuId, SkuRefusal, Stamp, Status, Version,
+    Attempt, Event, Incarnation, LogIndex, NodeId, OrderRef, PlaceRef, PolicyRefusal, PolicySet, Refusal, SeatDone, SeatRefusal, Seq,
+    SessionId, SkuId, SkuRefusal, Stamp, Status, Version,
 };
 
 /// The result of one applied entry.
@@ -144,6 +144,13 @@ pub enum Outcome {
     },
     /// The request was refused.
     Refused(Refusal),
+    /// The buyer has joined or left a line.
+    Placed {
+        /// The buyer's place.
+        place: PlaceRef,
+        /// False if it was so before.
+        changed: bool,
+    },
 }
 
 /// Outcome of a step in an order's life.

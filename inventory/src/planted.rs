@@ -68,6 +68,20 @@ pub enum Planted {
     ChangeTwoVotes,
     /// Old and new voters go on to decide together.
     StayJoint,
+    /// A direct order is accepted while buyers wait in line.
+    SellPastTheLine,
+    /// A drawn line is served in the order of joining.
+    ServeByTicket,
+    /// A unit that returns to a sold-out SKU is not offered to its line.
+    KeepReturnedUnit,
+    /// A served place goes on waiting.
+    ServeTwice,
+    /// A place is served although its buyer left.
+    ServeLeftPlace,
+    /// The draw includes those who joined after it had closed.
+    CountLateJoiners,
+    /// A snapshot leaves out the ranks that were set aside.
+    ForgetAside,
 }
 
 /// The bug that is planted in the whole process. `T` lists the bugs of a crate.
@@ -130,7 +144,7 @@ mod switch {
 
     impl Planted {
         /// All of them. The simulated protocol finds each.
-        pub const ALL: [Planted; 31] = [
+        pub const ALL: [Planted; 38] = [
             Planted::AcknowledgeBeforeCommit,
             Planted::SkipSessionCheck,
             Planted::ExpireByWallClock,
@@ -162,6 +176,13 @@ mod switch {
             Planted::KeepSessionOfRemoved,
             Planted::ChangeTwoVotes,
             Planted::StayJoint,
+            Planted::SellPastTheLine,
+            Planted::ServeByTicket,
+            Planted::KeepReturnedUnit,
+            Planted::ServeTwice,
+            Planted::ServeLeftPlace,
+            Planted::CountLateJoiners,
+            Planted::ForgetAside,
         ];
     }
 

@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{Millis, SkuId, Stamp, Status, Version};
+use crate::{Millis, PlaceRef, SkuId, Stamp, Status, Version};
 
 /// Why a buyer's request was refused. Of several reasons the one with the lowest [`precedence`](Refusal::precedence) is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,28 +92,65 @@ pub enum Refusal {
         /// Its units in the order.
         left: u32,
     },
+    /// Buyers wait in the SKU's line, and nobody buys past them.
+    InLine {
+        /// The SKU.
+        sku: SkuId,
+        /// Number of waiting places.
+        waiting: u32,
+    },
+    /// The SKU has no line, or it has ended.
+    NoLine {
+        /// The SKU.
+        sku: SkuId,
+    },
+    /// The line, or the cluster, has all the places that it may have.
+    LineFull {
+        /// The SKU.
+        sku: SkuId,
+    },
+    /// A join asks for no unit, or for more than the line allows.
+    TooManyUnits {
+        /// The SKU.
+        sku: SkuId,
+        /// Most units of one place.
+        most: u32,
+    },
+    /// The buyer has a live place that asks for something else.
+    OtherPlace {
+        /// The place.
+        place: PlaceRef,
+    },
+    /// No such place.
+    UnknownPlace,
+    /// The place cannot be left: it has got its order.
+    PlaceServed {
+        /// The place.
+        place: PlaceRef,
+    },
 }
 
 impl Refusal {
     /// Rank in the order of precedence. Of several reasons the lowest is given.
     pub fn precedence(&self) -> u8 {
         match self {
-            Refusal::KeyReused => 0,
+            Refusal::KeyReused | Refusal::OtherPlace { .. } => 0,
             Refusal::TooLate => 1,
             Refusal::Capacity { .. } => 2,
-            Refusal::UnknownSku { .. } => 3,
+            Refusal::UnknownSku { .. } | Refusal::NoLine { .. } | Refusal::TooManyUnits { .. } => 3,
             Refusal::NotOpen { .. } => 4,
             Refusal::Closed { .. } => 5,
             Refusal::BuyerLimit { .. } => 6,
-            Refusal::Refilling { .. } => 7,
-            Refusal::InsufficientStock { .. } => 8,
-            Refusal::SoldOut { .. } => 9,
-            Refusal::HoldTooLong { .. } => 10,
-            Refusal::UnknownOrder => 11,
-            Refusal::OrderChanged => 12,
-            Refusal::OrderState { .. } => 13,
-            Refusal::HoldExpired { .. } => 14,
-            Refusal::MoreThanLeft { .. } => 15,
+            Refusal::InLine { .. } | Refusal::LineFull { .. } => 7,
+            Refusal::Refilling { .. } => 8,
+            Refusal::InsufficientStock { .. } => 9,
+            Refusal::SoldOut { .. } => 10,
+            Refusal::HoldTooLong { .. } => 11,
+            Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
+            Refusal::OrderChanged => 13,
+            Refusal::OrderState { .. } | Refusal::PlaceServed { .. } => 14,
+            Refusal::HoldExpired { .. } => 15,
+            Refusal::MoreThanLeft { .. } => 16,
         }
     }
 }
@@ -159,4 +196,22 @@ pub enum SkuRefusal {
         /// Units of confirmed orders.
         confirmed: u64,
     },
+    /// The SKU has no line, or it has ended.
+    #[error("it has no line")]
+    NoLine,
+    /// The command would change what buyers rely on: the order or a quantity after the first join, a draw, an end.
+    #[error("the line is fixed")]
+    LineFixed,
+    /// A number was entered for a line of arrival, or for one that draws itself.
+    #[error("the line names no beacon")]
+    NoBeacon,
+    /// A number was entered while buyers can still join the draw.
+    #[error("the draw has not closed yet")]
+    DrawEarly {
+        /// When it closes.
+        at: Stamp,
+    },
+    /// Nobody could join a new draw in time.
+    #[error("the time of the draw has passed")]
+    DrawPast,
 }

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 
 use crate::name::RELEASED_NAME_BYTES;
-use crate::{Level, Lines, Millis, NodeId, OrderRef, Seq, SessionId, SkuId, Stamp};
+use crate::{Join, Level, Lines, Millis, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp};
 
 /// Requests of one session in one entry, judged in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +49,15 @@ pub enum Request<'a> {
     ReleasePart(Box<Part<'a>>),
     /// Return a part of a confirmed order.
     CancelPart(Box<Part<'a>>),
+    /// Take a place in a line.
+    Join(Join<'a>),
+    /// Give up a place that waits.
+    Leave {
+        /// The place.
+        place: PlaceRef,
+        /// First stamp at which the request is refused without effect.
+        apply_before: Stamp,
+    },
 }
 
 impl Request<'_> {
@@ -68,6 +77,7 @@ impl Request<'_> {
             Request::OrderWith(own) => Some(own.order.apply_before),
             Request::Confirm(step) | Request::Release(step) | Request::Cancel(step) | Request::Extend(step) => Some(step.apply_before),
             Request::ReleasePart(part) | Request::CancelPart(part) => Some(part.step.apply_before),
+            Request::Join(Join { apply_before, .. }) | Request::Leave { apply_before, .. } => Some(*apply_before),
             Request::Return { .. } => None,
         }
     }
@@ -82,6 +92,7 @@ impl Request<'_> {
             | Request::Extend(_)
             | Request::Return { .. } => Level::RELEASED,
             Request::OrderWith(_) | Request::ReleasePart(_) | Request::CancelPart(_) => Level::SHOPS,
+            Request::Join(_) | Request::Leave { .. } => Level::LINES,
         }
     }
 }

@@ -1,26 +1,66 @@
-//! Public order ids: log positions sealed with a MAC.
+//! Public ids of orders and places, sealed with a MAC.
 //!
-//! An id has sixteen bytes, big-endian: epoch (2), log index (6), position (2), and the first six bytes of SipHash-2-4-128 under the
+//! An order's id has sixteen bytes, big-endian: epoch (2), log index (6), position (2), and the first six bytes of SipHash-2-4-128 under the
 //! replicated secret. It is printed as 26 characters of Crockford's base 32, lower case. Finding an order takes one look-up and no index. A
 //! mistyped or guessed id is malformed, not somebody else's order. The price is the length of 26 characters.
+//!
+//! A place's id has SKU (4), ticket (4), a keyed hash of the buyer (3) and a MAC (5). A cluster that was restored from a backup gives
+//! lost tickets again; the buyer's hash keeps an old id from opening the new owner's place.
 
 use std::hash::Hasher;
 
 use siphasher::sip128::{Hasher128, SipHasher24};
 
-use crate::{Epoch, LogIndex, OrderRef, Secret};
+use crate::{Epoch, LogIndex, OrderRef, PlaceRef, Secret, SkuId, Ticket};
 
 /// Length of an id.
 pub const TOKEN_CHARS: usize = 26;
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 const MAX_INDEX: u64 = (1 << 48) - 1;
+const PLACE_MAC_BITS: u32 = 40;
 
 /// Makes the id of `order` in `epoch`.
 pub fn seal(secret: &Secret, epoch: Epoch, order: OrderRef) -> String {
     debug_assert!(order.index.0 <= MAX_INDEX, "a log index fits 48 bits");
     let plain = (u128::from(epoch.0) << 112) | (u128::from(order.index.0) << 64) | (u128::from(order.position) << 48);
-    let mut value = plain | u128::from(mac(secret, plain));
+    spell(plain | u128::from(mac(secret, plain)))
+}
+
+/// Reads an id. `None` if [`seal`] did not make it under this secret.
+#[allow(clippy::cast_possible_truncation)] // Cuts each part out of the wide number.
+pub fn unseal(secret: &Secret, token: &str) -> Option<(Epoch, OrderRef)> {
+    let value = read(token)?;
+    let plain = value >> 48 << 48;
+    if u128::from(mac(secret, plain)) != value & u128::from(MAX_INDEX) {
+        return None;
+    }
+    let epoch = Epoch((value >> 112) as u16);
+    let index = LogIndex((value >> 64) as u64 & MAX_INDEX);
+    Some((epoch, OrderRef { index, position: (value >> 48) as u16 }))
+}
+
+/// Makes the id of a buyer's place.
+pub fn seal_place(secret: &Secret, place: PlaceRef, buyer: &str) -> String {
+    let number = u64::from(place.sku.0) << 32 | u64::from(place.ticket.0);
+    spell(with_place_mac(secret, u128::from(number) << 64 | u128::from(keyed(secret, b"buyer", buyer.as_bytes()))))
+}
+
+/// Reads the id of a place. `None` if [`seal_place`] did not make it under this secret. Only
+/// [`Inventory::place_by_id`](crate::Inventory::place_by_id) checks the buyer.
+#[allow(clippy::cast_possible_truncation)] // Cuts each part out of the wide number.
+pub fn unseal_place(secret: &Secret, token: &str) -> Option<PlaceRef> {
+    let value = read(token).filter(|value| with_place_mac(secret, *value) == *value)?;
+    Some(PlaceRef { sku: SkuId((value >> 96) as u32), ticket: Ticket((value >> 64) as u32) })
+}
+
+/// Replaces the last bits of `value` by the MAC of the others.
+fn with_place_mac(secret: &Secret, value: u128) -> u128 {
+    let plain = value >> PLACE_MAC_BITS << PLACE_MAC_BITS;
+    plain | u128::from(keyed(secret, b"place", &plain.to_be_bytes()) >> (u64::BITS - PLACE_MAC_BITS))
+}
+
+fn spell(mut value: u128) -> String {
     let mut text = [0_u8; TOKEN_CHARS];
     for slot in text.iter_mut().rev() {
         *slot = ALPHABET[(value & 31) as usize];
@@ -29,9 +69,7 @@ pub fn seal(secret: &Secret, epoch: Epoch, order: OrderRef) -> String {
     text.iter().map(|&b| char::from(b)).collect()
 }
 
-/// Reads an id. `None` if [`seal`] did not make it under this secret.
-#[allow(clippy::cast_possible_truncation)] // Cuts each part out of the wide number.
-pub fn unseal(secret: &Secret, token: &str) -> Option<(Epoch, OrderRef)> {
+fn read(token: &str) -> Option<u128> {
     if token.len() != TOKEN_CHARS {
         return None;
     }
@@ -44,20 +82,18 @@ pub fn unseal(secret: &Secret, token: &str) -> Option<(Epoch, OrderRef)> {
         }
         value = (value << 5) | digit as u128;
     }
-    let plain = value >> 48 << 48;
-    if u128::from(mac(secret, plain)) != value & u128::from(MAX_INDEX) {
-        return None;
-    }
-    let epoch = Epoch((value >> 112) as u16);
-    let index = LogIndex((value >> 64) as u64 & MAX_INDEX);
-    Some((epoch, OrderRef { index, position: (value >> 48) as u16 }))
+    Some(value)
 }
 
 fn mac(secret: &Secret, plain: u128) -> u64 {
+    keyed(secret, b"order", &plain.to_be_bytes()) & MAX_INDEX
+}
+
+fn keyed(secret: &Secret, purpose: &[u8], bytes: &[u8]) -> u64 {
     let mut hasher = SipHasher24::new_with_key(&secret.0);
-    hasher.write(b"order");
-    hasher.write(&plain.to_be_bytes());
-    hasher.finish128().h1 & MAX_INDEX
+    hasher.write(purpose);
+    hasher.write(bytes);
+    hasher.finish128().h1
 }
 
 #[cfg(test)]

@@ -35,6 +35,8 @@ pub struct SkuView {
     pub late_confirm: LateConfirm,
     /// Version of the settings.
     pub version: Version,
+    /// Places that wait in its line.
+    pub waiting: u32,
 }
 
 /// Whether a SKU sells at a stamp.
@@ -98,6 +100,7 @@ mod tests {
             hold_ttl: Millis(0),
             late_confirm: LateConfirm::Refuse,
             version: Version(1),
+            waiting: 0,
         }
     }
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{SetPolicy, Who};
-use crate::{AdjustStock, Command, CreateSku, Level, MoreSettings, PatchSku, SeatCommand, SkuId, Version};
+use crate::{AdjustStock, Command, CreateSku, Level, LineCommand, MoreSettings, PatchSku, SeatCommand, SkuId, Version};
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
 ///
@@ -49,6 +49,8 @@ pub enum OperatorCommand {
     Seat(SeatCommand),
     /// Replace the policy.
     SetPolicy(SetPolicy),
+    /// See [`Command::Line`].
+    Line(LineCommand),
 }
 
 impl Command<'_> {
@@ -68,6 +70,7 @@ impl Command<'_> {
             Self::RemoveSku { sku, if_version } => OperatorCommand::RemoveSku { sku, if_version },
             Self::RaiseLevel { to } => OperatorCommand::RaiseLevel { to },
             Self::Seat(command) => OperatorCommand::Seat(command),
+            Self::Line(command) => OperatorCommand::Line(command),
             own @ (Self::Bootstrap(_)
             | Self::OpenSession(_)
             | Self::CloseSession { .. }

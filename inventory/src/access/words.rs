@@ -1,7 +1,7 @@
 //! How an act is called in history. All replicas must write the same words: changing one needs a new level.
 
 use super::{Deed, OperatorCommand};
-use crate::{LateConfirm, MoreSettings, SeatChange, SeatCommand, SettingsPatch, SkuId, Stamp};
+use crate::{LateConfirm, LineCommand, LineTerms, MoreSettings, SeatChange, SeatCommand, SettingsPatch, SkuId, Stamp};
 
 impl OperatorCommand {
     /// The deed, with the names that SKUs have in the state.
@@ -22,6 +22,9 @@ impl OperatorCommand {
                 Deed::new(what, &command.node().to_string(), &detail)
             }
             Self::SetPolicy(set) => Deed::new(&set.deed.what, &set.deed.on, &set.deed.detail),
+            Self::Line(LineCommand::Set { sku, terms, secret: _ }) => Deed::new("line set", &name(*sku), &of_terms(terms)),
+            Self::Line(LineCommand::Draw { sku, number }) => Deed::new("line draw", &name(*sku), number),
+            Self::Line(LineCommand::End { sku }) => Deed::new("line end", &name(*sku), ""),
         }
     }
 }
@@ -41,6 +44,18 @@ fn of_seat(command: &SeatCommand) -> (&'static str, String) {
         SeatChange::Weight(weight) => ("member weight", weight.to_string()),
         SeatChange::Addresses(addresses) => ("member move", addresses.peer.to_string()),
     }
+}
+
+/// The terms of a line, as the API calls them.
+fn of_terms(terms: &LineTerms) -> String {
+    let named = [
+        Some(terms.order.draw_at().map_or_else(|| "order=arrival".to_owned(), |at| format!("order=draw, draw_at={}", utc(at)))),
+        terms.offer_ttl.map(|ttl| format!("offer_ttl_ms={}", ttl.0)),
+        terms.per_second.map(|pace| format!("per_second={pace}")),
+        Some(format!("max_quantity={}, max_places={}", terms.max_quantity, terms.max_places)),
+        terms.order.beacon().map(|beacon| format!("beacon={beacon}")),
+    ];
+    named.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 /// The settings that a command names, as the API calls them. The title comes last, because it may be long.

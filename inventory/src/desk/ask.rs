@@ -3,8 +3,8 @@
 use bytes::Bytes;
 
 use crate::{
-    BuyerHash, Fingerprint, Hashes, KeyHash, LogIndex, Millis, OpenSession, OrderRef, OrderRequest, Refusal, Request, SkuId, Stamp, Status,
-    Transitioned,
+    BuyerHash, Fingerprint, Hashes, KeyHash, LogIndex, Millis, OpenSession, OrderRef, OrderRequest, PlaceRef, Refusal, Request, SkuId,
+    Stamp, Status, Transitioned,
 };
 
 /// A buyer's request, with the hashes that the Desk and the state know it by.
@@ -64,6 +64,17 @@ pub enum Answer {
     Transitioned {
         /// Which order, and its status.
         step: Transitioned,
+        /// Entry that judged it.
+        index: LogIndex,
+        /// Stamp of that entry.
+        stamp: Stamp,
+    },
+    /// The buyer has joined or left a line; durable, and applied here.
+    Placed {
+        /// The buyer's place. It may be served already.
+        place: PlaceRef,
+        /// False if it was so before.
+        changed: bool,
         /// Entry that judged it.
         index: LogIndex,
         /// Stamp of that entry.

@@ -51,6 +51,8 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
         Request::Order(ask) => order(ask),
         Request::Confirm(ask) | Request::Release(ask) | Request::Cancel(ask) | Request::Extend(ask) => step(ask),
         Request::Return { .. } => 5 + 9,
+        Request::Join(join) => LINE + text(&join.buyer) + 1 + STAMP,
+        Request::Leave { .. } => 5 + 5 + STAMP,
         Request::OrderWith(own) => {
             let note = [&own.note.reference, &own.note.metadata].into_iter().flatten().map(|part| text(part)).sum::<usize>();
             order(&own.order) + 1 + STAMP + 2 + note
@@ -68,8 +70,8 @@ mod tests {
     use super::*;
     use crate::desk::{Ask, ClusterTime, Desk, DeskConfig};
     use crate::{
-        Content, Incarnation, Lines, LogIndex, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_REFERENCE_CHARS, NodeId, Note,
-        OrderRef, OrderWith, Part, SkuId, Stamp,
+        Content, Incarnation, Join, Lines, LogIndex, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_REFERENCE_CHARS, NodeId, Note,
+        OrderRef, OrderWith, Part, PlaceRef, SkuId, Stamp, Ticket,
     };
 
     const HUGE: Stamp = Stamp(u64::MAX);
@@ -135,6 +137,14 @@ mod tests {
             Request::Return { sku: SkuId(u32::MAX), units: u64::MAX },
             largest_with(),
             largest_part(),
+            Request::Join(Join {
+                sku: SkuId(u32::MAX),
+                buyer: text(MAX_NAME_BYTES),
+                quantity: u32::MAX,
+                confirm: true,
+                apply_before: HUGE,
+            }),
+            Request::Leave { place: PlaceRef { sku: SkuId(u32::MAX), ticket: Ticket(u32::MAX) }, apply_before: HUGE },
         ];
         for request in requests {
             let counted = most_bytes(&request);

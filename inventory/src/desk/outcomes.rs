@@ -92,6 +92,7 @@ impl<W> Desk<W> {
             Outcome::Accepted { order, status } => Answer::Accepted { order, status, index, stamp },
             Outcome::Replayed { order } => Answer::Replayed { order },
             Outcome::Transitioned(step) => Answer::Transitioned { step, index, stamp },
+            Outcome::Placed { place, changed } => Answer::Placed { place, changed, index, stamp },
             // The Desk's own request has no waiter.
             Outcome::Returned { .. } => Answer::Overloaded,
             Outcome::Refused(Refusal::Refilling { sku }) if pending.waiter.is_some() && pending.may_draw() => {

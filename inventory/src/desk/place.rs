@@ -40,7 +40,7 @@ impl<W> Desk<W> {
                 // A state that is behind may not know a new SKU: if the other lines fit, apply decides.
                 continue;
             };
-            if shelf.sellable(patient) >= units {
+            if shelf.sellable(patient) >= units && shelf.view.waiting == 0 {
                 continue;
             }
             match shortage(&shelf.view, units) {
@@ -149,7 +149,7 @@ impl<W> Desk<W> {
         let can_tell = self
             .shelves
             .load(sku, self.generation, records)
-            .is_none_or(|shelf| shelf.sellable(false) > 0 || shelf.view.available() == 0 && is_fresh);
+            .is_none_or(|shelf| shelf.sellable(false) > 0 || (shelf.view.available() == 0 || shelf.view.waiting > 0) && is_fresh);
         if changed && !can_tell {
             return;
         }
@@ -211,6 +211,7 @@ impl<W> Desk<W> {
             | Refusal::Closed { sku }
             | Refusal::InsufficientStock { sku, .. }
             | Refusal::SoldOut { sku, .. }
+            | Refusal::InLine { sku, .. }
             | Refusal::Refilling { sku } => self.shelves.get(sku).map(|shelf| shelf.read_at),
             // Read from the state itself, just now.
             Refusal::BuyerLimit { .. } | Refusal::Capacity { .. } | Refusal::UnknownSku { .. } => Some(records.applied()),
@@ -270,9 +271,10 @@ pub(super) fn recorded<W>(pending: &Pending<W>, records: &impl Records) -> Optio
     Some(Answer::Refused { refusal: Refusal::KeyReused, index, stamp })
 }
 
-/// A refusal if pool and slices together hold too few units.
+/// A refusal if buyers wait in line, or if pool and slices together hold too few units.
 fn shortage(view: &SkuView, units: u64) -> Option<Refusal> {
     match view.available() {
+        _ if view.waiting > 0 => Some(Refusal::InLine { sku: view.sku, waiting: view.waiting }),
         0 => Some(Refusal::SoldOut { sku: view.sku, is_final: view.held == 0 }),
         available if available < units => Some(Refusal::InsufficientStock { sku: view.sku, available }),
         _ => None,

@@ -14,7 +14,7 @@ pub trait Stock {
     fn sku_count(&self) -> u32;
     /// One SKU.
     fn sku_stock(&self, sku: SkuId) -> Option<SkuStock>;
-    /// First stamp at which an entry would sweep a hold; none if nothing is held.
+    /// First stamp at which an entry would sweep a hold, or draw or serve a line.
     fn next_deadline(&self) -> Option<Stamp>;
     /// A SKU becomes pooled below this many units per seller.
     fn pooled_below_per_node(&self) -> u64;
@@ -29,6 +29,8 @@ pub struct SkuStock {
     pub sku: SkuId,
     /// Its mode.
     pub mode: Mode,
+    /// Whether it has a line, which serves from the pool alone.
+    pub has_line: bool,
     /// Units that no node has.
     pub pool: u64,
     /// Units of each open session. Sessions without units may be missing.
@@ -67,7 +69,7 @@ impl Stock for Inventory {
     fn sku_stock(&self, sku: SkuId) -> Option<SkuStock> {
         let sku = self.sku(sku)?;
         let slices = sku.slices.iter().map(|slice| (slice.session, slice.units)).collect();
-        Some(SkuStock { sku: sku.id, mode: sku.mode, pool: sku.pool, slices })
+        Some(SkuStock { sku: sku.id, mode: sku.mode, has_line: sku.waiting.is_some(), pool: sku.pool, slices })
     }
 
     fn next_deadline(&self) -> Option<Stamp> {

@@ -8,7 +8,7 @@ use crate::reconcile::{Action, Reconciler, Stock};
 use crate::{Command, Moment, Stamp};
 
 impl Reconciler {
-    /// Proposes a tick: soon if a hold is due, at times while orders are held, and rarely otherwise.
+    /// Proposes a tick: soon if a hold or a line is due, at times while one will be, and rarely otherwise.
     pub(super) fn tick(&mut self, now: Moment, stamp: Stamp, stock: &impl Stock, actions: &mut Vec<Action>) {
         let config = &self.config;
         let pause = match stock.next_deadline() {

@@ -1,4 +1,4 @@
-//! Applies an entry: moves the clock, sweeps what has expired, runs the command, adds notices, updates the digest.
+//! Applies an entry: moves the clock, sweeps what has expired, runs the command, serves the lines, adds notices, updates the digest.
 //!
 //! A new command needs a variant of [`Command`], an arm in `Inventory::run`, and a file in `commands`.
 
@@ -32,7 +32,9 @@ impl Inventory {
             Entry::Membership(membership) => self.set_members(&mut cx, membership.clone()),
             Entry::Command(_, command) => {
                 self.sweep(&mut cx);
-                self.run(&mut cx, command)
+                let outcome = self.run(&mut cx, command);
+                self.serve_lines(&mut cx);
+                outcome
             }
         };
         self.conclude(cx, outcome)
@@ -58,6 +60,7 @@ impl Inventory {
             Command::RaiseWithSeats { to, seats } => self.raise_with_seats(*to, seats),
             Command::Seat(command) => CommandOutcome::Seat(self.seat(cx, command)),
             Command::By { who, command } => self.by(cx, who, command),
+            Command::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
             Command::CreateSkuWith { .. } | Command::PatchSkuWith { .. } | Command::RemoveSku { .. } if self.level < Level::SHOPS => {
                 CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds))
             }
@@ -123,6 +126,7 @@ fn outcome_before_bootstrap(command: &Command<'_>) -> CommandOutcome {
         | Command::PatchSku(_)
         | Command::AdjustStock(_)
         | Command::SetSale { .. }
+        | Command::Line(_)
         | Command::CreateSkuWith { .. }
         | Command::PatchSkuWith { .. }
         | Command::RemoveSku { .. } => CommandOutcome::Sku(Err(SkuRefusal::NotBootstrapped)),

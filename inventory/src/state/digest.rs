@@ -25,6 +25,9 @@ impl Inventory {
         for &id in touched {
             if let Some(sku) = self.skus.record(id) {
                 sku.hash_into(&mut hash);
+                if sku.waiting.is_some() {
+                    self.lines.hash_into(id, &mut hash);
+                }
                 if matches!(outcome, CommandOutcome::Sku(_)) {
                     hash.bytes(&codec::encode(&*sku.settings));
                     if self.level > Level::RELEASED {
@@ -111,6 +114,7 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind) {
         // No record has these, so the digest covers all of them.
         EventKind::Noted { .. } => hash.u64(6).bytes(&codec::encode(kind)),
         EventKind::Acted(_) => hash.u64(8).bytes(&codec::encode(kind)),
+        EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(&codec::encode(kind)),
         EventKind::Reduced { order, returned, left, .. } => {
             hash.u64(7).u64(order.index.0).u64(u64::from(order.position)).lines(returned).lines(left)
         }

@@ -1,7 +1,7 @@
 //! Hashes of requests. They need only the cluster's secret, so a node can hash a request without locking the state.
 
 use super::hashing::{Domain, Keyed};
-use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, Note, OrderRef, OrderWith, Secret};
+use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, Note, OrderRef, OrderWith, PlaceRef, Receipt, Secret};
 
 /// Hashes under a cluster's secret, which never changes after the bootstrap.
 #[derive(Clone, Copy, Debug)]
@@ -55,6 +55,17 @@ impl Hashes {
         let mut hash = Keyed::new(&self.0, Domain::Part);
         hash.u64(order.index.0).u64(order.position.into()).u64(cancels.into()).lines(&sorted);
         Fingerprint(hash.narrow())
+    }
+
+    /// The key of the order that a place gets. So the record of the key leads from the place to its order.
+    pub fn place_key(&self, place: PlaceRef) -> KeyHash {
+        KeyHash(Keyed::new(&self.0, Domain::PlaceKey).u64(place.sku.0.into()).u64(place.ticket.0.into()).wide())
+    }
+
+    /// The receipt of a buyer's place.
+    pub fn receipt(&self, place: PlaceRef, buyer: &str) -> Receipt {
+        let mut hash = Keyed::new(&self.0, Domain::Receipt);
+        Receipt(hash.u64(place.sku.0.into()).u64(place.ticket.0.into()).bytes(buyer.as_bytes()).wide().to_le_bytes())
     }
 
     #[inline]

@@ -33,6 +33,8 @@ pub(super) enum Domain {
     PartKey = 11,
     Part = 12,
     Reference = 13,
+    PlaceKey = 14,
+    Receipt = 15,
 }
 
 /// Size of the buffer. Few hashes have more bytes.

@@ -22,6 +22,10 @@ pub(super) const MAX_PARTS: usize = 1_000_000;
 pub(super) const MAX_JUDGED: usize = 16_384;
 /// Most records of a kind that one entry sweeps, whatever the parameters allow: each may take one event position.
 pub(super) const MAX_SWEPT: u32 = 8_192;
+/// A line with a pace catches up on turns that are at most this old. Longer than the time between two ticks, so that it keeps its pace.
+pub(super) const PACE_CREDIT: Millis = Millis(100);
+/// How long a line pauses when the cluster can remember no more orders.
+pub(super) const LINE_PAUSE: Millis = Millis(1_000);
 
 // These change no outcome.
 
@@ -33,6 +37,8 @@ pub(super) const SPILL_SLOTS: usize = 8;
 pub(super) const DENSE_PAGE_RECORDS: usize = 512;
 /// Records per page of orders.
 pub(super) const PAGE_RECORDS: usize = 256;
+/// Places per shared page of a line, and ranks per chunk of those set aside.
+pub(super) const PAGE_PLACES: usize = 512;
 /// SKUs per shared chunk.
 pub(super) const SKU_CHUNK: usize = 64;
 /// Entries per shared chunk of a deadline bucket.

@@ -14,9 +14,10 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `apply`, `entry` | what every entry does: clock, sweep, command, notices, digest |
+//! | `apply`, `entry` | what every entry does: clock, sweep, command, lines, notices, digest |
 //! | `commands` | one file for each command |
 //! | `requests` | one file for each request of a batch |
+//! | `lines` | the lines of SKUs: places, draw, serving |
 //! | `sweep` | expiry of holds, keys and other records |
 //! | `tables` | the records, and the collections that hold them |
 //! | `snapshot` | writing and reading snapshots |
@@ -30,6 +31,7 @@ mod entry;
 mod hashes;
 mod hashing;
 mod limits;
+mod lines;
 mod read;
 mod requests;
 mod snapshot;
@@ -47,6 +49,7 @@ pub use tables::sku::{Sku, Slice};
 
 use crate::{BuyerHash, Epoch, KeyHash, Level, LogIndex, NodeId, Params, Policy, Seats, Secret, Stamp};
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
+use lines::LineTable;
 use tables::deadlines::Deadlines;
 use tables::gradual_map::GradualMap;
 use tables::pages::{Packed, Pages};
@@ -97,6 +100,8 @@ pub struct Inventory {
     seats: Arc<Seats>,
     /// Without bytes below [`Level::ACCESS`].
     policy: Policy,
+    /// Empty below [`Level::LINES`].
+    lines: LineTable,
 }
 
 impl Default for Inventory {
@@ -140,6 +145,7 @@ impl Inventory {
             timeline: Timeline::default(),
             seats: Arc::default(),
             policy: Policy::default(),
+            lines: LineTable::default(),
         }
     }
 }

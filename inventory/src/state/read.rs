@@ -40,6 +40,10 @@ pub struct Gauges {
     pub part_keys: u64,
     /// Open sessions.
     pub open_sessions: u64,
+    /// Lines, ended or not.
+    pub lines: u64,
+    /// Places in all lines, whatever their status.
+    pub places: u64,
 }
 
 impl Inventory {
@@ -245,9 +249,9 @@ impl Inventory {
         self.hold_deadlines.lag(self.clock)
     }
 
-    /// First stamp at which an entry would sweep a hold.
+    /// First stamp at which an entry would sweep a hold, or draw or serve a line.
     pub fn next_deadline(&self) -> Option<Stamp> {
-        self.hold_deadlines.next()
+        self.hold_deadlines.next().into_iter().chain(self.lines.next_due()).min()
     }
 
     /// Numbers of records.
@@ -262,6 +266,8 @@ impl Inventory {
             adjustments: self.adjustments.len() as u64,
             part_keys: self.parts.len() as u64,
             open_sessions: self.sessions.iter().filter(|session| session.open).count() as u64,
+            lines: self.lines.len() as u64,
+            places: self.lines.places(),
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use holdfast_inventory::{EventKind, Inventory, Line, LogIndex, Order, Sku, SkuId, Status};
+use holdfast_inventory::{Board, EventKind, Inventory, Line, LogIndex, Order, Sku, SkuId, Status};
 use holdfast_storage::OrderLog;
 
 use crate::limits::REPLAY_BYTES;
@@ -33,6 +33,10 @@ pub struct SkuLedger {
     pub adjustments: u64,
     /// Sum of the adjustments, in units.
     pub adjusted: i64,
+    /// Places of its line that got an order.
+    served: u64,
+    /// Number of tickets and seed of the latest draw of its line.
+    drawn: Option<(u32, [u8; 32])>,
     /// The stock after the latest adjustment.
     stock: Option<u64>,
 }
@@ -57,6 +61,15 @@ impl Ledger {
                         ledger.subtract(&returned, now.map_or(status, |now| now.status))
                     }
                     EventKind::Adjusted { sku, delta, stock, .. } => ledger.skus.entry(sku).or_default().adjust(delta, stock),
+                    EventKind::Served { place, order, .. } => {
+                        let follows_its_order = order.index == index && order.position.checked_add(1) == Some(event.position);
+                        ledger.skus.get_mut(&place.sku).filter(|_| follows_its_order).map(|sku| sku.served += 1)
+                    }
+                    EventKind::Drawn { sku, count, seed } => {
+                        // Only a draw among nobody may be made again.
+                        let before = ledger.skus.entry(sku).or_default().drawn.replace((count, seed));
+                        before.is_none_or(|(count, _)| count == 0).then_some(())
+                    }
                     _ => Some(()),
                 }
                 .ok_or_else(|| format!("the events of index {index} contradict earlier ones"))?;
@@ -94,7 +107,11 @@ impl Ledger {
             return Err(format!("it has events of SKU number {}, which the state does not have", unknown.0));
         }
         let mut skus = (0..inventory.sku_numbers()).filter_map(|id| inventory.sku_or_removed(SkuId(id)));
-        skus.try_for_each(|sku| self.skus.get(&sku.id).unwrap_or(&none).agrees_with(sku))
+        skus.try_for_each(|sku| {
+            let sums = self.skus.get(&sku.id).unwrap_or(&none);
+            sums.agrees_with(sku)?;
+            inventory.board(sku.id).map_or(Ok(()), |board| sums.agrees_with_board(sku, &board))
+        })
     }
 }
 
@@ -117,6 +134,16 @@ impl SkuLedger {
         follows.then_some(())
     }
 
+    fn agrees_with_board(&self, sku: &Sku, board: &Board) -> Result<(), String> {
+        if self.served != u64::from(board.served) {
+            return Err(format!("it serves {} places in the line of {}, but the state has served {}", self.served, sku.name, board.served));
+        }
+        if board.drawn.as_ref().is_some_and(|drawn| board.frozen.map(|count| (count, drawn.seed)) != self.drawn) {
+            return Err(format!("it does not have the draw of {} that the state has", sku.name));
+        }
+        Ok(())
+    }
+
     fn agrees_with(&self, sku: &Sku) -> Result<(), String> {
         let name = sku.name.as_str();
         if (self.held, self.confirmed) != (sku.held, sku.confirmed) {
@@ -135,8 +162,8 @@ impl SkuLedger {
 #[cfg(test)]
 mod tests {
     use holdfast_inventory::{
-        Applied, Batch, Command, Content, CreateSku, Entry, Level, Lines, NodeId, OrderRef, Part, Request, Seq, SessionId, SettingsPatch,
-        SkuName, Stamp, Transition,
+        Applied, Batch, Command, Content, CreateSku, DiskId, DrawSecret, Entry, FirstSeat, Join, Level, LineCommand, LineOrder, LineTerms,
+        Lines, NodeId, OrderRef, Part, Request, Seq, SessionId, SettingsPatch, SkuName, Stamp, Transition,
     };
     use holdfast_storage::{DataDir, OpenMode};
 
@@ -159,7 +186,15 @@ mod tests {
         let ledger = ledger_of(&events).unwrap();
         ledger.agrees_with(&state).unwrap();
         let counts = OrdersByStatus::from([("confirmed", 1), ("held", 1)]);
-        let tee = SkuLedger { orders: counts.clone(), held: 3, confirmed: 2, adjustments: 2, adjusted: 1, stock: Some(11) };
+        let tee = SkuLedger {
+            orders: counts.clone(),
+            held: 3,
+            confirmed: 2,
+            adjustments: 2,
+            adjusted: 1,
+            stock: Some(11),
+            ..SkuLedger::default()
+        };
         assert_eq!(ledger, Ledger { orders: counts, skus: [(SkuId(0), tee)].into() });
     }
 
@@ -201,6 +236,31 @@ mod tests {
         wrong.take(1).for_each(Lines::clear);
         let error = ledger_of(&events).and_then(|ledger| ledger.agrees_with(&state)).unwrap_err();
         assert!(error.contains("2 confirmed"), "{error}");
+    }
+
+    #[test]
+    fn the_draw_and_the_served_places_are_those_of_the_board() {
+        let ((mut state, _, mut events), sku) = (history(), SkuId(0));
+        let seats = vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+        let order = LineOrder::Draw { at: Stamp(1_003), beacon: None };
+        let terms = LineTerms { order, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 9 };
+        let join = Join { sku, buyer: "bob".into(), quantity: 1, confirm: false, apply_before: Stamp(u64::MAX) };
+        let commands = [
+            Command::RaiseWithSeats { to: Level::LINES, seats },
+            Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([1; 32]) }),
+            Command::Batch(Batch { session: SessionId(3), seq: Seq(3), requests: vec![Request::Join(join)] }),
+            Command::Tick,
+        ];
+        for (stamp, command) in (1_000..).zip(commands) {
+            events.push(state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command)));
+        }
+        ledger_of(&events).unwrap().agrees_with(&state).unwrap();
+        for (lost, wanted) in [(0, "does not have the draw"), (2, "serves 0 places")] {
+            let mut events = events.clone();
+            events.last_mut().unwrap().events[lost].kind = EventKind::SoldOut { sku };
+            let error = ledger_of(&events).unwrap().agrees_with(&state).unwrap_err();
+            assert!(error.contains(wanted), "{error}");
+        }
     }
 
     #[test]

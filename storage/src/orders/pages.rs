@@ -127,7 +127,12 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
             }
             EventKind::Reduced { order, .. } => puts.items.push((reduction_key(*order, (first.0, event.position)), Slice::default())),
             EventKind::Acted(_) => puts.items.push((act_key((first.0, event.position)), Slice::default())),
-            EventKind::Noted { .. } | EventKind::Adjusted { .. } | EventKind::SoldOut { .. } | EventKind::BackInStock { .. } => {}
+            EventKind::Noted { .. }
+            | EventKind::Adjusted { .. }
+            | EventKind::SoldOut { .. }
+            | EventKind::BackInStock { .. }
+            | EventKind::Served { .. }
+            | EventKind::Drawn { .. } => {}
         }
     }
     skus.sort_unstable();

@@ -103,6 +103,8 @@ impl Inventory {
             (Request::Return { sku, units }, _) => self.return_units(cx, proposer, *sku, *units),
             (Request::ReleasePart(part), _) => self.return_part(cx, part, Phase::Held),
             (Request::CancelPart(part), _) => self.return_part(cx, part, Phase::Confirmed),
+            (Request::Join(join), _) => self.join(cx, join),
+            (Request::Leave { place, apply_before }, _) => self.leave(cx, *place, *apply_before),
         }
     }
 }

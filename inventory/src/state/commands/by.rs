@@ -6,7 +6,8 @@ use crate::{Act, ActResult, CommandOutcome, EventKind, Level, OperatorCommand, P
 
 impl Inventory {
     pub(in crate::state) fn by(&mut self, cx: &mut EntryContext, who: &Who, command: &OperatorCommand) -> CommandOutcome {
-        if self.level < Level::ACCESS {
+        let needed = if matches!(command, OperatorCommand::Line(_)) { Level::LINES } else { Level::ACCESS };
+        if self.level < needed {
             return outcome_below_level(command);
         }
         let is_so = self.is_so(command);
@@ -26,6 +27,7 @@ impl Inventory {
             OperatorCommand::RaiseLevel { to } => self.raise_level(*to),
             OperatorCommand::Seat(command) => CommandOutcome::Seat(self.seat(cx, command)),
             OperatorCommand::SetPolicy(set) => CommandOutcome::Policy(self.set_policy(set)),
+            OperatorCommand::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
         }
     }
 
@@ -51,6 +53,7 @@ pub(in crate::state) fn outcome_below_level(command: &OperatorCommand) -> Comman
         | OperatorCommand::PatchSku { .. }
         | OperatorCommand::AdjustStock(_)
         | OperatorCommand::SetSale { .. }
+        | OperatorCommand::Line(_)
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)),
         OperatorCommand::RaiseLevel { .. } => CommandOutcome::Done,
         OperatorCommand::Seat(_) => CommandOutcome::Seat(Err(SeatRefusal::Level)),

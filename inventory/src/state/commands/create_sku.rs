@@ -61,6 +61,7 @@ impl Inventory {
             slices: SmallVec::new(),
             changed_at: index,
             removed: false,
+            waiting: None,
             sliced: 0,
         })
     }

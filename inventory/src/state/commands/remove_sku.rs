@@ -1,5 +1,5 @@
 //! `RemoveSku`: removes a SKU of which no order has units. What is left in its pool and slices leaves the stock, with an event like that of
-//! an adjustment. Its name is free for a new SKU.
+//! an adjustment. Its line goes with it. Its name is free for a new SKU.
 //!
 //! The record stays, so that the number is never given again and history still finds the name. Nothing else finds the SKU: orders, grants
 //! and adjustments that are under way for it are refused or have no effect, as for a number that no SKU has.
@@ -22,7 +22,11 @@ impl Inventory {
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let (stock, slices): (u64, Vec<SessionId>) = (sku.stock, sku.slices.iter().map(|slice| slice.session).collect());
         // Carry out.
-        self.touch(cx, id, Sku::clear);
+        self.touch(cx, id, |sku| {
+            sku.clear();
+            sku.waiting = None;
+        });
+        self.lines.remove(id);
         for session in slices {
             self.sessions.note_slice(session, id, false);
         }

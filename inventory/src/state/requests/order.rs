@@ -15,8 +15,8 @@ use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, OrderRecord, Pha
 use crate::state::tables::sku::{Sku, Taken};
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
-    BuyerHash, EventKind, Fingerprint, KeyHash, Line, Millis, Note, Order, OrderRef, OrderRequest, OrderWith, Outcome, Refusal, SaleState,
-    SessionId, SkuId, Stamp, Status,
+    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Line, Lines, Millis, Note, Order, OrderRef, OrderRequest, OrderWith, Outcome,
+    PlaceRef, Refusal, SaleState, SessionId, SkuId, Stamp, Status,
 };
 
 /// The records of an accepted order.
@@ -43,14 +43,32 @@ impl Inventory {
     ) -> Outcome {
         match self.judge_order(cx.clock, proposer, ask, own, hashes) {
             Ok(plan) => {
-                let accepted = self.carry_out_order(cx, proposer, ask, &plan);
-                if let (Outcome::Accepted { order, .. }, Some(own)) = (accepted, own) {
+                let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, &plan);
+                if let Some(own) = own {
                     record_note(cx, order, &own.note);
                 }
-                accepted
+                Outcome::Accepted { order, status }
             }
             Err(outcome) => outcome,
         }
+    }
+
+    /// Makes the order of a place whose turn has come. The line has judged it.
+    pub(in crate::state) fn order_for_place(
+        &mut self,
+        cx: &mut EntryContext,
+        place: PlaceRef,
+        name: &str,
+        units: Line,
+        hold: Option<Millis>,
+    ) -> OrderRef {
+        let (hashes, lines) = (Hashes::new(*self.secret()), Lines::from_slice(&[units]));
+        let buyer = hashes.buyer(name);
+        let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
+        let plan =
+            Plan { key: hashes.place_key(place), fingerprint: hashes.fingerprint(name, &lines, hold.is_none()), buyer, previous, hold };
+        // No session has this number, so all units come from the pool.
+        self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0
     }
 
     fn judge_order(
@@ -140,12 +158,11 @@ impl Inventory {
                 SaleState::Closed => return Err(Refusal::Closed { sku: sku.id }),
             }
         }
-        if let Some(limit) = sku.settings.per_buyer_limit {
-            let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
-            let most = (limit + u32::from(planted::is(Planted::LimitOffByOne))) - u32::from(planted::is(Planted::LimitTooStrict));
-            if bought.saturating_add(line.units) > most {
-                return Err(Refusal::BuyerLimit { sku: sku.id, limit, bought });
-            }
+        judge_limit(sku, buyer, line.units)?;
+        if let Some(waiting @ 1..) = sku.waiting
+            && !planted::is(Planted::SellPastTheLine)
+        {
+            return Err(Refusal::InLine { sku: sku.id, waiting });
         }
         judge_units(sku, session, u64::from(line.units))
     }
@@ -165,12 +182,19 @@ impl Inventory {
         holds.filter(|&ttl| ttl > Millis(0)).min()
     }
 
-    fn carry_out_order(&mut self, cx: &mut EntryContext, proposer: Proposer, ask: &OrderRequest<'_>, plan: &Plan) -> Outcome {
+    fn carry_out_order(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        buyer: &str,
+        lines: &Lines,
+        plan: &Plan,
+    ) -> (OrderRef, Status) {
         let index = if planted::is(Planted::IdOfTheEntryBefore) { self.last_index } else { cx.index };
         let order = Order {
             at: OrderRef { index, position: cx.next_position() },
-            buyer: Box::from(&*ask.buyer),
-            lines: ask.lines.clone(),
+            buyer: buyer.into(),
+            lines: lines.clone(),
             created: cx.clock,
             node: proposer.node,
             key: plan.key,
@@ -181,7 +205,7 @@ impl Inventory {
         let status = self.remember(cx, &order, plan);
         let at = order.at;
         cx.record(EventKind::Accepted { order, status });
-        Outcome::Accepted { order: at, status }
+        (at, status)
     }
 
     /// Takes the units of judged lines.
@@ -232,6 +256,19 @@ fn record_note(cx: &mut EntryContext, order: OrderRef, note: &Note<'_>) {
         let [reference, metadata] = [&note.reference, &note.metadata].map(|text| text.as_deref().map(Box::from));
         cx.record(EventKind::Noted { order, reference, metadata });
     }
+}
+
+/// Whether a buyer may have so many more units.
+#[inline]
+pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
+    if let Some(limit) = sku.settings.per_buyer_limit {
+        let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
+        let most = (limit + u32::from(planted::is(Planted::LimitOffByOne))) - u32::from(planted::is(Planted::LimitTooStrict));
+        if bought.saturating_add(units) > most {
+            return Err(Refusal::BuyerLimit { sku: sku.id, limit, bought });
+        }
+    }
+    Ok(())
 }
 
 /// Whether the session's slice and the pool have enough units.

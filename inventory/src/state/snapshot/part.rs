@@ -1,9 +1,9 @@
 //! The parts of a snapshot, each behind its length.
 //!
 //! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders and holds; chunks of deadlines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are written as
-//! they are in memory, records in their order: that order is state, because it decides the bytes of later snapshots. So nothing is sorted
-//! or looked up.
+//! of orders and holds; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are
+//! written as they are in memory, records in their order: that order is state, because it decides the bytes of later snapshots. So
+//! nothing is sorted or looked up.
 //!
 //! The first byte of a part is its kind. Records are written by hand ([`SnapshotBytes`]); the rest, of which there is little, by serde. A
 //! changed layout gets a new kind, and its old kind stays readable.
@@ -16,6 +16,7 @@ use super::bytes::{self, SnapshotBytes, read_all};
 use crate::codec::{self, CodecError};
 use crate::plain::{Onto, Rest};
 use crate::state::limits::SNAPSHOT_PART_BYTES;
+use crate::state::lines::written::LinePart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
 use crate::state::{Session, Sku};
@@ -45,6 +46,7 @@ const RAISED: u8 = 13;
 const SKUS_WITH_MORE: u8 = 14;
 const SEATS: u8 = 15;
 const POLICY: u8 = 16;
+const LINE: u8 = 17;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -77,6 +79,7 @@ pub(in crate::state) enum Part {
     ReturnKeysDue(u64, Vec<KeyHash>),
     Seats(Seats),
     Policy(Policy),
+    Line(LinePart),
 }
 
 /// Appends parts, each behind its length.
@@ -101,6 +104,10 @@ impl PartsOnto<'_> {
 
     pub(in crate::state) fn policy(&mut self, policy: &Policy) {
         self.by_serde(POLICY, policy);
+    }
+
+    pub(in crate::state) fn line(&mut self, part: &LinePart) {
+        self.by_serde(LINE, part);
     }
 
     pub(in crate::state) fn skus(&mut self, skus: &[Sku]) {
@@ -231,6 +238,7 @@ impl Part {
             RAISED => Self::Raised(codec::decode(rest)?),
             SEATS => Self::Seats(codec::decode(rest)?),
             POLICY => Self::Policy(codec::decode(rest)?),
+            LINE => Self::Line(codec::decode(rest)?),
             SKUS_WITH_MORE => Self::SkusWithMore(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_more).collect()),
             _ => Self::read_records(kind, &mut Rest(rest))
                 .ok_or_else(|| CodecError::Malformed("records are cut off, or of an unknown kind".into()))?,
@@ -313,6 +321,7 @@ pub(in crate::state) struct Head {
 pub(in crate::state) struct Sums {
     pub(in crate::state) skus: u64,
     pub(in crate::state) keys: u128,
+    /// Includes the lines, so that a state without one ends as it always did.
     pub(in crate::state) buyers: u128,
     pub(in crate::state) adjustments: u128,
     pub(in crate::state) orders: u128,

@@ -97,6 +97,9 @@ impl SnapshotReader {
         if !state.holds_add_up() {
             return Err(SnapshotError::Damaged("a SKU's held units differ from its holds"));
         }
+        if !state.note_waiting() {
+            return Err(SnapshotError::Damaged("a line has no pooled SKU"));
+        }
         state.note_slices();
         Ok(*state)
     }
@@ -186,6 +189,7 @@ impl Inventory {
                 timeline.map(|timeline| self.timeline = timeline).is_some()
             }
             Part::Skus(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
+            Part::Line(part) => self.fill_line(part),
             Part::Keys(records) => self.keys.push_page(records),
             Part::Buyers(records) => records.iter().all(|(_, buyer)| buyer.is_normal()) && self.buyers.push_page(records),
             Part::Adjustments(records) => self.adjustments.push_page(records),

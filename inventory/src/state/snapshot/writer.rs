@@ -6,12 +6,12 @@ use super::part::{Head, MAGIC, PartsOnto, Raised, ReturnKeys, Shards, Sums, VERS
 use crate::Level;
 use crate::planted::{self, Planted};
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
+use crate::state::lines::written::LinePart;
 use crate::state::tables::deadlines::Deadlines;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
 
 /// A part that is still to be written, and where the state has it.
-#[derive(Clone, Copy)]
 enum Place {
     Head,
     Shards,
@@ -30,6 +30,7 @@ enum Place {
     AdjustmentsDue(u64, usize),
     ReturnKeys(usize),
     ReturnKeysDue(u64, usize),
+    Line(LinePart),
     End,
 }
 
@@ -67,6 +68,7 @@ impl Inventory {
             adjustments: self.adjustments.give_up_places(),
         };
         let return_keys = ReturnKeys { sum: self.parts.sum(), shards: self.parts.give_up_places() };
+        self.lines.give_up_names();
         let places = self.places().into_iter();
         SnapshotChunks { state: self, maps: Maps { shards, return_keys }, places, buffer }
     }
@@ -88,6 +90,7 @@ impl Inventory {
         places.extend(chunks_of(&self.adjustment_deadlines).map(|(bucket, at)| Place::AdjustmentsDue(bucket, at)));
         places.extend((0..self.parts.pages()).map(Place::ReturnKeys));
         places.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| Place::ReturnKeysDue(bucket, at)));
+        places.extend(self.lines.parts().map(Place::Line));
         places.push(Place::End);
         places
     }
@@ -116,6 +119,7 @@ impl Inventory {
             Place::AdjustmentsDue(bucket, at) => parts.adjustments_due(bucket, all(self.adjustment_deadlines.chunk(bucket, at))),
             Place::ReturnKeys(at) => parts.return_keys(self.parts.page(at)),
             Place::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
+            Place::Line(part) => parts.line(&part),
             Place::End => parts.end(&self.sums()),
         }
     }
@@ -142,7 +146,7 @@ impl Inventory {
         Sums {
             skus: self.skus.numbers().into(),
             keys: if planted::is(Planted::ForgetKeysInSnapshot) { 0 } else { self.keys.sum() },
-            buyers: self.buyers.sum(),
+            buyers: self.buyers.sum().wrapping_add(self.lines_sum()),
             adjustments: self.adjustments.sum(),
             orders: self.orders.sum(),
             held: self.held.sum(),

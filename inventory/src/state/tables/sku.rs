@@ -52,11 +52,13 @@ pub struct Sku {
     pub changed_at: LogIndex,
     /// Whether it was removed. Then it has no units, and only history still asks for its number and name.
     pub removed: bool,
+    /// Places that wait in its line; none if it never had one. Kept here, so that an order need not look for a line.
+    pub waiting: Option<u32>,
     /// Σ slice, kept so that no order has to add them up.
     pub(in crate::state) sliced: u64,
 }
 
-/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have the skipped field behind it.
+/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have `removed` behind it.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {
@@ -75,6 +77,8 @@ struct SkuV1 {
     changed_at: LogIndex,
     #[serde(skip)]
     removed: bool,
+    #[serde(skip)]
+    waiting: Option<u32>,
     sliced: u64,
 }
 
@@ -83,8 +87,23 @@ written_as!(Sku, SkuV1);
 impl StateHash for Sku {
     /// Hashes the numbers. The digest adds the settings when a command changes them.
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { id, name: _, settings: _, version, mode, stopped, stock, pool, held, confirmed, slices, changed_at: _, removed, sliced } =
-            self;
+        let Self {
+            id,
+            name: _,
+            settings: _,
+            version,
+            mode,
+            stopped,
+            stock,
+            pool,
+            held,
+            confirmed,
+            slices,
+            changed_at: _,
+            removed,
+            waiting: _,
+            sliced,
+        } = self;
         let flags = u64::from(*mode == Mode::Pooled) | u64::from(stopped.is_some()) << 1 | u64::from(*removed) << 2;
         hash.u64(u64::from(id.0) << 32 | flags).u64(version.0).u64(*stock).u64(*pool).u64(*sliced).u64(*held).u64(*confirmed);
         for Slice { session, units } in slices {
@@ -134,6 +153,7 @@ impl Sku {
             hold_ttl: self.settings.hold_ttl,
             late_confirm: self.settings.late_confirm,
             version: self.version,
+            waiting: self.waiting.unwrap_or(0),
         }
     }
 

@@ -1,0 +1,53 @@
+//! What everybody may know of a line.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{LineTerms, LogIndex, Rank, Stamp};
+
+/// A line at one applied index. It names no buyer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Board {
+    /// Its terms.
+    pub terms: LineTerms,
+    /// Number of tickets given.
+    pub joined: u32,
+    /// Places that wait, also those set aside.
+    pub waiting: u32,
+    /// Places that are set aside. They wait ahead of the front.
+    pub aside: u32,
+    /// Places that got an order.
+    pub served: u32,
+    /// The first rank that has not had its turn.
+    pub front: Rank,
+    /// The [`draw_commitment`](crate::draw_commitment); none in a line of arrival.
+    pub commitment: Option<[u8; 32]>,
+    /// The chain of all receipts so far; once `frozen`, of those in the draw.
+    pub roll: [u8; 32],
+    /// Number of tickets in the draw, once it has closed.
+    pub frozen: Option<u32>,
+    /// The draw, once it is made.
+    pub drawn: Option<Drawn>,
+    /// Whether an operator has ended it.
+    pub ended: bool,
+    /// Free units of the SKU.
+    pub available: u64,
+    /// Held units of the SKU. They may come back.
+    pub held: u64,
+    /// Whether only cancellations or new stock can help: nothing is held, and the free units are none or too few for each waiting place.
+    pub is_final: bool,
+}
+
+/// A draw that was made. Written as it is: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Drawn {
+    /// The bytes behind the commitment, public from now on.
+    pub secret: [u8; 32],
+    /// The beacon's number; none if the line drew itself.
+    pub number: Option<Box<str>>,
+    /// The [`draw_seed`](crate::draw_seed).
+    pub seed: [u8; 32],
+    /// The entry that made it.
+    pub index: LogIndex,
+    /// Stamp of that entry.
+    pub stamp: Stamp,
+}

@@ -1,0 +1,131 @@
+//! Commands and requests on a line. They are written as they are: append variants, never fields.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{MAX_BEACON_BYTES, MAX_PER_SECOND, MAX_PLACE_UNITS, MAX_PLACES};
+use crate::{Millis, Params, SkuId, Stamp};
+
+/// An operator's command on a line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LineCommand {
+    /// Give a SKU its line, or replace the terms. The SKU is pooled from then on.
+    Set {
+        /// The SKU.
+        sku: SkuId,
+        /// All terms.
+        terms: LineTerms,
+        /// Fresh random bytes. A line keeps the ones it has while its [`LineOrder`] stays.
+        secret: DrawSecret,
+    },
+    /// Enter the beacon's number, which draws the order.
+    Draw {
+        /// The SKU.
+        sku: SkuId,
+        /// The number, spelled as the beacon's description says.
+        number: Box<str>,
+    },
+    /// Forget all places. Orders and the board stay. The SKU gets no other line, so nobody can draw until the result pleases.
+    End {
+        /// The SKU.
+        sku: SkuId,
+    },
+}
+
+/// The terms of a line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LineTerms {
+    /// Who comes first. Fixed by the first join.
+    pub order: LineOrder,
+    /// How long the order of a served place is held; not zero. None: the SKU's `hold_ttl`.
+    pub offer_ttl: Option<Millis>,
+    /// Most places that are served in a second, up to [`MAX_PER_SECOND`].
+    pub per_second: Option<u32>,
+    /// Most units of one place, up to [`MAX_PLACE_UNITS`]. After the first join it can only rise: pages reckon with it.
+    pub max_quantity: u32,
+    /// Most tickets, up to [`MAX_PLACES`].
+    pub max_places: u32,
+}
+
+/// Who comes first in a line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LineOrder {
+    /// First come, first served.
+    Arrival,
+    /// Those who joined before `at` are shuffled. Later ones follow in order of arrival.
+    Draw {
+        /// First stamp at which a join is too late for the draw.
+        at: Stamp,
+        /// Describes a public number that comes out after `at`. Without one the line draws itself at `at`.
+        beacon: Option<Box<str>>,
+    },
+}
+
+/// The cluster's part of the seed, secret until the draw. Prints as `DrawSecret(…)`.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DrawSecret(pub [u8; 32]);
+
+/// A buyer asks for a place. It needs no key: a buyer has one live place, and a repetition finds it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Join<'a> {
+    /// The SKU.
+    pub sku: SkuId,
+    /// The buyer's name.
+    #[serde(borrow)]
+    pub buyer: Cow<'a, str>,
+    /// Units, served all together or not at all.
+    pub quantity: u32,
+    /// Confirm the order at once instead of holding it.
+    pub confirm: bool,
+    /// First stamp at which the request is refused without effect.
+    pub apply_before: Stamp,
+}
+
+impl LineCommand {
+    /// The SKU of the line.
+    pub fn sku(&self) -> SkuId {
+        match *self {
+            Self::Set { sku, .. } | Self::Draw { sku, .. } | Self::End { sku } => sku,
+        }
+    }
+}
+
+impl LineTerms {
+    pub(crate) fn is_in_bounds(&self, params: &Params) -> bool {
+        self.order.beacon().is_none_or(is_beacon_text)
+            && self.offer_ttl.is_none_or(|ttl| (Millis(1)..=params.max_hold_ttl).contains(&ttl))
+            && self.per_second.is_none_or(|pace| (1..=MAX_PER_SECOND).contains(&pace))
+            && (1..=MAX_PLACE_UNITS.min(params.max_line_units)).contains(&self.max_quantity)
+            && (1..=MAX_PLACES).contains(&self.max_places)
+    }
+}
+
+impl LineOrder {
+    /// When the draw closes, if there is one.
+    pub fn draw_at(&self) -> Option<Stamp> {
+        match self {
+            Self::Arrival => None,
+            Self::Draw { at, .. } => Some(*at),
+        }
+    }
+
+    /// The description of the beacon, if there is one.
+    pub fn beacon(&self) -> Option<&str> {
+        match self {
+            Self::Arrival => None,
+            Self::Draw { beacon, .. } => beacon.as_deref(),
+        }
+    }
+}
+
+pub(crate) fn is_beacon_text(text: &str) -> bool {
+    (1..=MAX_BEACON_BYTES).contains(&text.len())
+}
+
+impl fmt::Debug for DrawSecret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DrawSecret(…)")
+    }
+}

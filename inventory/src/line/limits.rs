@@ -1,0 +1,19 @@
+//! Bounds of lines. `apply` decides by them: change one only together with a level.
+
+/// Most units that one place asks for. They take four bits of it.
+pub const MAX_PLACE_UNITS: u32 = 16;
+
+/// Most places in one line, and in all lines together.
+pub const MAX_PLACES: u32 = 50_000_000;
+
+/// Most SKUs with a line, ended or not.
+pub const MAX_LINES: usize = 65_536;
+
+/// Highest pace that a line may set, in places served per second.
+pub const MAX_PER_SECOND: u32 = 1_000_000;
+
+/// Longest description of a beacon, and longest number, in bytes.
+pub const MAX_BEACON_BYTES: usize = 500;
+
+/// Most places that one entry looks at, in all lines together. A look at a drawn place takes ninety hashes.
+pub const MAX_LOOKS: u32 = 512;

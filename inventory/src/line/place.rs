@@ -1,0 +1,64 @@
+//! A buyer's place in a line.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{NodeId, OrderRef, SkuId, Ticket};
+
+/// The [`Order::node`](crate::Order::node) of a served place's order. No node admitted it, and no member has this number.
+pub const BY_THE_LINE: NodeId = NodeId(0);
+
+/// Identity of a place. Written as it is: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct PlaceRef {
+    /// The SKU of the line.
+    pub sku: SkuId,
+    /// Its ticket.
+    pub ticket: Ticket,
+}
+
+/// Keyed hash of a place and its buyer. It stands for the buyer in the public roll.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Receipt(pub [u8; 16]);
+
+/// A place at one applied index.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Place {
+    /// Its identity.
+    pub at: PlaceRef,
+    /// The buyer's name.
+    pub buyer: Box<str>,
+    /// Units that it asks for.
+    pub quantity: u32,
+    /// Whether its order is confirmed at once.
+    pub confirm: bool,
+    /// Its status.
+    pub status: PlaceStatus,
+    /// Its receipt.
+    pub receipt: Receipt,
+    /// The order of a served place, as long as the state remembers that order's key.
+    pub order: Option<OrderRef>,
+}
+
+/// The status of a place. Before its turn it is waiting or left. Snapshots have these numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PlaceStatus {
+    /// It waits for its turn.
+    Waiting = 0,
+    /// Too few units were free at its turn. It waits ahead of all later ranks.
+    Aside = 1,
+    /// It got an order.
+    Served = 2,
+    /// The buyer left, and may return to it until its turn.
+    Left = 3,
+    /// The buyer left, and its turn is over.
+    Gone = 4,
+    /// It was passed over, because its order would have exceeded a limit of the buyer.
+    OverLimit = 5,
+}
+
+impl PlaceStatus {
+    /// Whether it waits for units.
+    pub fn is_waiting(self) -> bool {
+        matches!(self, Self::Waiting | Self::Aside)
+    }
+}

@@ -1,0 +1,26 @@
+//! From public data to the seed of a draw. Other people's programs recompute these bytes, so they never change.
+//!
+//! The secret is committed before the first join, so the shop cannot choose it to suit the roll. The roll is frozen before the beacon's
+//! number comes out, so nobody who knows the secret can join to suit the seed.
+
+use sha2::{Digest, Sha256};
+
+use crate::Receipt;
+
+/// The roll before the first join.
+pub const EMPTY_ROLL: [u8; 32] = [0; 32];
+
+/// `SHA-256(secret)`.
+pub fn draw_commitment(secret: &[u8; 32]) -> [u8; 32] {
+    Sha256::digest(secret).into()
+}
+
+/// `SHA-256(roll ‖ receipt)`.
+pub fn next_roll(roll: &[u8; 32], receipt: Receipt) -> [u8; 32] {
+    Sha256::new_with_prefix(roll).chain_update(receipt.0).finalize().into()
+}
+
+/// `SHA-256("holdfast line 1" ‖ secret ‖ roll ‖ number)`. Without a beacon the number is empty.
+pub fn draw_seed(secret: &[u8; 32], roll: &[u8; 32], number: &str) -> [u8; 32] {
+    Sha256::new_with_prefix("holdfast line 1").chain_update(secret).chain_update(roll).chain_update(number).finalize().into()
+}

@@ -1,0 +1,117 @@
+//! One line: its draw, its front and its pace.
+
+use serde::{Deserialize, Serialize};
+
+use super::aside::Aside;
+use super::places::{Claim, Places};
+use crate::planted::{self, Planted};
+use crate::state::Sku;
+use crate::state::hashing::{Keyed, StateHash};
+use crate::state::limits::PACE_CREDIT;
+use crate::{DrawSecret, Drawn, EMPTY_ROLL, LineOrder, LineTerms, Rank, Receipt, Secret, Shuffle, Stamp, Ticket, codec, next_roll};
+
+const NANOS_PER_MILLI: u128 = 1_000_000;
+
+/// Everything of which a line has one. Written and hashed as it is: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Head {
+    pub(super) terms: LineTerms,
+    pub(super) secret: DrawSecret,
+    pub(super) joined: u32,
+    pub(super) served: u32,
+    pub(super) front: Rank,
+    pub(super) roll: [u8; 32],
+    /// Number of tickets in the draw, once it has closed.
+    pub(super) frozen: Option<u32>,
+    pub(super) drawn: Option<Drawn>,
+    pub(super) ended: bool,
+    /// Cluster time before which nobody is served. Finer than a stamp, because a pace may exceed a thousand a second.
+    next_turn_ns: u128,
+    /// From when it has work to do. Only the table of lines sets it.
+    pub(super) due: Option<Stamp>,
+}
+
+impl Head {
+    pub(super) fn new(terms: LineTerms, secret: DrawSecret) -> Self {
+        let (front, roll) = (Rank(0), EMPTY_ROLL);
+        Self { terms, secret, joined: 0, served: 0, front, roll, frozen: None, drawn: None, ended: false, next_turn_ns: 0, due: None }
+    }
+
+    /// The order of the line, once it is known.
+    pub(super) fn turns(&self) -> Option<Shuffle> {
+        match self.terms.order {
+            LineOrder::Arrival => Some(Shuffle::default()),
+            LineOrder::Draw { .. } => Some(Shuffle::new(self.drawn.as_ref()?.seed, self.frozen?)),
+        }
+    }
+
+    /// When the draw closes, if that is still to come.
+    pub(super) fn freezes_at(&self) -> Option<Stamp> {
+        self.terms.order.draw_at().filter(|_| self.frozen.is_none() && !self.ended)
+    }
+
+    /// Counts a served place, and sets the next turn by the pace.
+    pub(super) fn count_served(&mut self, clock: Stamp) {
+        self.served = self.served.saturating_add(1);
+        if let Some(pace) = self.terms.per_second {
+            self.pause_until(Stamp(clock.0.saturating_sub(PACE_CREDIT.0)));
+            self.next_turn_ns = self.next_turn_ns.saturating_add((1_000 * NANOS_PER_MILLI).div_ceil(pace.into()));
+        }
+    }
+
+    pub(super) fn pause_until(&mut self, until: Stamp) {
+        self.next_turn_ns = self.next_turn_ns.max(u128::from(until.0) * NANOS_PER_MILLI);
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct WaitingLine {
+    pub(super) head: Head,
+    pub(super) places: Places,
+    pub(super) aside: Aside,
+    /// [`Head::turns`], computed once.
+    pub(super) turns: Option<Shuffle>,
+}
+
+impl StateHash for WaitingLine {
+    fn hash_into(&self, hash: &mut Keyed) {
+        let Self { head, places, aside, turns: _ } = self;
+        hash.bytes(&codec::encode(head)).u128(places.sum()).u128(aside.sum());
+    }
+}
+
+impl WaitingLine {
+    /// A line without places.
+    pub(super) fn new(head: Head, secret: Secret) -> Self {
+        Self { turns: head.turns(), head, places: Places::new(secret), aside: Aside::new(secret) }
+    }
+
+    pub(super) fn push(&mut self, buyer: &str, claim: Claim, receipt: Receipt) {
+        self.places.push(buyer, claim);
+        self.head.joined += 1;
+        if self.head.frozen.is_none() {
+            self.head.roll = next_roll(&self.head.roll, receipt);
+        }
+    }
+
+    /// The first stamp from `clock` on at which it has work to do, if nothing but time changes.
+    pub(super) fn work_at(&self, sku: &Sku, clock: Stamp) -> Option<Stamp> {
+        if let Some(at) = self.head.freezes_at() {
+            return Some(at.max(clock));
+        }
+        if self.turns.is_none() || sku.stopped.is_some() || !self.places.any_fits(sku.pool) {
+            return None;
+        }
+        let next_turn = Stamp(self.head.next_turn_ns.div_ceil(NANOS_PER_MILLI).try_into().ok()?);
+        let at = next_turn.max(sku.settings.opens_at.unwrap_or_default()).max(clock);
+        sku.settings.closes_at.is_none_or(|closes_at| at < closes_at).then_some(at)
+    }
+
+    /// Takes the next turn: of the earliest rank set aside for which `free` units are enough, or else of the front.
+    pub(super) fn take_turn(&mut self, free: u64) -> Option<(Rank, Ticket)> {
+        let turns = self.turns.as_ref()?;
+        let front = &mut self.head.front;
+        let rank = self.aside.pop(free).or_else(|| (front.0 < self.places.len()).then(|| std::mem::replace(front, Rank(front.0 + 1))))?;
+        Some((rank, if planted::is(Planted::ServeByTicket) { Ticket(rank.0) } else { turns.ticket(rank) }))
+    }
+}

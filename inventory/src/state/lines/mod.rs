@@ -1,0 +1,107 @@
+//! The lines of all SKUs, and their rules.
+//!
+//! Promises:
+//!
+//! * Free units go to the earliest rank that they can serve, in the entry that freed them, as far as hours, pace and
+//!   [`MAX_LOOKS`](crate::MAX_LOOKS) allow.
+//! * A buyer has at most one live place in a line, and a place gets at most one order.
+//! * An entry pays only for the lines whose SKUs it touches, and for those that are due.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `operate`, `join` | the commands of operators; joining and leaving |
+//! | `serve` | what every entry does for the lines |
+//! | `read`, `written` | read access; lines in snapshots |
+//! | `line` | one line: its draw, front and pace |
+//! | `places`, `names`, `aside` | its places by ticket; by buyer; those that wait behind the front |
+
+mod aside;
+mod join;
+mod line;
+mod names;
+mod operate;
+mod places;
+mod read;
+mod serve;
+pub(super) mod written;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::Inventory;
+use super::entry::EntryContext;
+use super::hashing::{Keyed, StateHash};
+use crate::{SkuId, Stamp};
+use line::WaitingLine;
+
+/// All lines. Clones share each until it changes.
+#[derive(Clone, Default)]
+pub(super) struct LineTable {
+    by_sku: BTreeMap<SkuId, Arc<WaitingLine>>,
+    /// The lines that have work to do, and from when. Follows from the lines.
+    due: BTreeSet<(Stamp, SkuId)>,
+    /// Number of places in all lines.
+    places: u64,
+}
+
+impl LineTable {
+    pub(super) fn len(&self) -> usize {
+        self.by_sku.len()
+    }
+
+    pub(super) fn places(&self) -> u64 {
+        self.places
+    }
+
+    /// First stamp at which an entry would do something for a line.
+    pub(super) fn next_due(&self) -> Option<Stamp> {
+        self.due.first().map(|(at, _)| *at)
+    }
+
+    pub(super) fn hash_into(&self, sku: SkuId, hash: &mut Keyed) {
+        if let Some(line) = self.get(sku) {
+            line.hash_into(hash);
+        }
+    }
+
+    pub(super) fn remove(&mut self, sku: SkuId) {
+        self.set_due(sku, None);
+        self.places -= self.by_sku.remove(&sku).map_or(0, |line| u64::from(line.places.len()));
+    }
+
+    fn get(&self, sku: SkuId) -> Option<&WaitingLine> {
+        self.by_sku.get(&sku).map(Arc::as_ref)
+    }
+
+    /// A line that has not ended.
+    fn running(&self, sku: SkuId) -> Option<&WaitingLine> {
+        self.get(sku).filter(|line| !line.head.ended)
+    }
+
+    fn change<R>(&mut self, sku: SkuId, change: impl FnOnce(&mut WaitingLine) -> R) -> Option<R> {
+        let line = Arc::make_mut(self.by_sku.get_mut(&sku)?);
+        self.places -= u64::from(line.places.len());
+        let result = change(line);
+        self.places += u64::from(line.places.len());
+        Some(result)
+    }
+
+    fn set_due(&mut self, sku: SkuId, due: Option<Stamp>) {
+        let Some(line) = self.by_sku.get_mut(&sku).filter(|line| line.head.due != due) else { return };
+        if let Some(before) = std::mem::replace(&mut Arc::make_mut(line).head.due, due) {
+            self.due.remove(&(before, sku));
+        }
+        self.due.extend(due.map(|at| (at, sku)));
+    }
+}
+
+impl Inventory {
+    /// Changes a line and touches its SKU. So the digest covers the change, and Desks learn how many wait.
+    fn change_line(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut WaitingLine)) {
+        let waiting = self.lines.change(id, |line| {
+            change(line);
+            line.places.waiting()
+        });
+        self.touch(cx, id, |sku| sku.waiting = waiting);
+    }
+}

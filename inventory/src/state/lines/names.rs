@@ -1,0 +1,54 @@
+//! Finds a buyer's latest ticket, in about ten bytes a buyer. It keeps a tag of each name; the caller compares the name itself.
+//!
+//! It grows by splitting one shard at a time (linear hashing), so no entry pays for all places. It follows from the places, and is neither
+//! written nor hashed.
+
+use crate::Ticket;
+use crate::state::limits::SHARD_RECORDS;
+use crate::state::tables::shard::{Shard, Tagged};
+
+#[derive(Clone)]
+pub(super) struct Names {
+    /// Chosen by the low bits of a tag. A shard sorts by the high ones.
+    shards: Vec<Shard>,
+    len: usize,
+}
+
+impl Default for Names {
+    fn default() -> Self {
+        Self { shards: vec![Shard::default()], len: 0 }
+    }
+}
+
+impl Names {
+    pub(super) fn find(&self, tag: u32, has_name: impl Fn(Ticket) -> bool) -> Option<Ticket> {
+        self.shards[self.shard_of(tag)].find(tag, |number| has_name(Ticket(number))).map(Ticket)
+    }
+
+    /// Notes a buyer's new ticket, which replaces the `earlier` one.
+    pub(super) fn insert(&mut self, tag: u32, ticket: Ticket, earlier: Option<Ticket>) {
+        let at = self.shard_of(tag);
+        match earlier {
+            Some(earlier) => self.shards[at].remove(Tagged { tag, number: earlier.0 }),
+            None => self.len += 1,
+        }
+        self.shards[at].insert(Tagged { tag, number: ticket.0 });
+        if self.len > self.shards.len() * SHARD_RECORDS {
+            self.split_next();
+        }
+    }
+
+    fn split_next(&mut self) {
+        let bit = 1 << self.shards.len().ilog2();
+        let at = self.shards.len() - bit;
+        let (stay, go) = self.shards[at].split(|tag| tag as usize & bit == 0);
+        self.shards[at] = stay;
+        self.shards.push(go);
+    }
+
+    fn shard_of(&self, tag: u32) -> usize {
+        let all = self.shards.len().next_power_of_two();
+        let at = tag as usize & (all - 1);
+        if at < self.shards.len() { at } else { at - all / 2 }
+    }
+}

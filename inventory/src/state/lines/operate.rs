@@ -1,0 +1,110 @@
+//! `Line`: an operator sets a line's terms, enters the number that draws it, or ends it. Each may be repeated without further effect.
+
+use std::sync::Arc;
+
+use super::line::{Head, WaitingLine};
+use crate::line::is_beacon_text;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::{
+    DrawSecret, Drawn, EventKind, Level, LineCommand, LineOrder, LineTerms, MAX_LINES, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed,
+};
+
+impl Inventory {
+    pub(in crate::state) fn operate_line(&mut self, cx: &mut EntryContext, command: &LineCommand) -> Result<SkuDone, SkuRefusal> {
+        if self.level < Level::LINES {
+            return Err(SkuRefusal::OutOfBounds);
+        }
+        let sku = command.sku();
+        let version = self.skus.get(sku).ok_or(SkuRefusal::Unknown)?.version;
+        let is_so = match command {
+            LineCommand::Set { terms, .. } => self.judge_terms(cx.clock, sku, terms)?,
+            LineCommand::Draw { number, .. } => self.judge_number(cx.clock, sku, number)?,
+            LineCommand::End { .. } => self.lines.get(sku).ok_or(SkuRefusal::NoLine)?.head.ended,
+        };
+        // Carry out.
+        self.freeze_if_due(cx, sku);
+        match command {
+            _ if is_so => {}
+            LineCommand::Set { terms, secret, .. } => self.set_terms(cx, sku, terms, *secret),
+            LineCommand::Draw { number, .. } => self.draw(cx, sku, Some(number)),
+            LineCommand::End { .. } => {
+                let secret = *self.secret();
+                self.change_line(cx, sku, |line| {
+                    line.head.ended = true;
+                    *line = WaitingLine::new(line.head.clone(), secret);
+                });
+            }
+        }
+        Ok(SkuDone { sku, version, replayed: is_so, index: cx.index })
+    }
+
+    /// Closes the draw if its time has come; true if it did. Runs before every join, so that none slips in while the line waits to be served.
+    pub(super) fn freeze_if_due(&mut self, cx: &mut EntryContext, sku: SkuId) -> bool {
+        let Some(line) = self.lines.get(sku).filter(|line| line.head.freezes_at().is_some_and(|at| at <= cx.clock)) else { return false };
+        let draws_itself = line.head.terms.order.beacon().is_none();
+        self.change_line(cx, sku, |line| line.head.frozen = Some(line.head.joined));
+        if draws_itself {
+            self.draw(cx, sku, None);
+        }
+        true
+    }
+
+    /// True if the line has these terms already.
+    fn judge_terms(&self, clock: Stamp, sku: SkuId, terms: &LineTerms) -> Result<bool, SkuRefusal> {
+        let head = self.lines.get(sku).map(|line| &line.head);
+        if !terms.is_in_bounds(self.params()) || head.is_none() && self.lines.len() >= MAX_LINES {
+            return Err(SkuRefusal::OutOfBounds);
+        }
+        let reorders = head.is_none_or(|head| head.terms.order != terms.order);
+        if head.is_some_and(|head| head.ended || head.joined > 0 && (reorders || terms.max_quantity < head.terms.max_quantity)) {
+            return Err(SkuRefusal::LineFixed);
+        }
+        if reorders && terms.order.draw_at().is_some_and(|at| at <= clock) {
+            return Err(SkuRefusal::DrawPast);
+        }
+        Ok(head.is_some_and(|head| head.terms == *terms))
+    }
+
+    /// True if the line was drawn with this number already.
+    fn judge_number(&self, clock: Stamp, sku: SkuId, number: &str) -> Result<bool, SkuRefusal> {
+        if !is_beacon_text(number) {
+            return Err(SkuRefusal::OutOfBounds);
+        }
+        let head = &self.lines.running(sku).ok_or(SkuRefusal::NoLine)?.head;
+        let LineOrder::Draw { at, beacon: Some(_) } = head.terms.order else { return Err(SkuRefusal::NoBeacon) };
+        match &head.drawn {
+            Some(drawn) if drawn.number.as_deref() == Some(number) => Ok(true),
+            Some(_) => Err(SkuRefusal::LineFixed),
+            None if clock < at => Err(SkuRefusal::DrawEarly { at }),
+            None => Ok(false),
+        }
+    }
+
+    fn set_terms(&mut self, cx: &mut EntryContext, sku: SkuId, terms: &LineTerms, secret: DrawSecret) {
+        self.set_mode(cx, &[sku], Mode::Pooled);
+        if self.lines.get(sku).is_none_or(|line| line.head.terms.order != terms.order) {
+            // Nobody has joined. The old secret may be public, after a draw among nobody.
+            self.lines.remove(sku);
+            let line = WaitingLine::new(Head::new(terms.clone(), secret), *self.secret());
+            self.lines.by_sku.insert(sku, Arc::new(line));
+        }
+        self.change_line(cx, sku, |line| line.head.terms.clone_from(terms));
+    }
+
+    fn draw(&mut self, cx: &mut EntryContext, sku: SkuId, number: Option<&str>) {
+        let Some(&Head { secret: DrawSecret(secret), roll, joined, frozen: Some(frozen), .. }) = self.lines.get(sku).map(|line| &line.head)
+        else {
+            return;
+        };
+        let count = if planted::is(Planted::CountLateJoiners) { joined } else { frozen };
+        let seed = draw_seed(&secret, &roll, number.unwrap_or_default());
+        let drawn = Drawn { secret, number: number.map(Box::from), seed, index: cx.index, stamp: cx.clock };
+        self.change_line(cx, sku, |line| {
+            (line.head.frozen, line.head.drawn) = (Some(count), Some(drawn));
+            line.turns = line.head.turns();
+        });
+        cx.record(EventKind::Drawn { sku, count, seed });
+    }
+}

@@ -1,0 +1,188 @@
+//! The places of one line, by ticket. A place takes its buyer's name, two bytes to find it, and one byte for everything else.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::names::Names;
+use crate::state::hashing::{Domain, Keyed};
+use crate::state::limits::PAGE_PLACES;
+use crate::{MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus, Secret, Ticket};
+
+/// A place without its buyer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Claim {
+    /// From 1 to [`MAX_PLACE_UNITS`].
+    pub(super) quantity: u8,
+    pub(super) confirm: bool,
+    pub(super) status: PlaceStatus,
+}
+
+impl Claim {
+    fn byte(self) -> u8 {
+        (self.status as u8) << 5 | u8::from(self.confirm) << 4 | (self.quantity - 1)
+    }
+
+    fn of_byte(byte: u8) -> Option<Self> {
+        use PlaceStatus::{Aside, Gone, Left, OverLimit, Served, Waiting};
+        let status = *[Waiting, Aside, Served, Left, Gone, OverLimit].get(usize::from(byte >> 5))?;
+        Some(Self { quantity: (byte & 15) + 1, confirm: byte & 16 != 0, status })
+    }
+}
+
+/// Up to [`PAGE_PLACES`] places. Written as it is: never add a field.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Page {
+    /// All names in a row. Shared once more, so that serving during a snapshot does not copy them.
+    names: Arc<String>,
+    /// Where each name ends.
+    ends: Vec<u16>,
+    claims: Vec<u8>,
+}
+
+const _: () = assert!(PAGE_PLACES * MAX_NAME_BYTES <= u16::MAX as usize);
+
+impl Page {
+    fn get(&self, at: usize) -> Option<(&str, Claim)> {
+        let end = *self.ends.get(at)?;
+        let begin = at.checked_sub(1).map_or(0, |before| self.ends[before]);
+        Some((self.names.get(usize::from(begin)..usize::from(end))?, Claim::of_byte(*self.claims.get(at)?)?))
+    }
+
+    #[allow(clippy::cast_possible_truncation)] // Asserted above.
+    fn push(&mut self, buyer: &str, claim: Claim) {
+        let names = Arc::make_mut(&mut self.names);
+        names.push_str(buyer);
+        self.ends.push(names.len() as u16);
+        self.claims.push(claim.byte());
+        if self.ends.len() == PAGE_PLACES {
+            // A copy has no spare room.
+            *self = Self { names: Arc::new(names.clone()), ends: self.ends.clone(), claims: self.claims.clone() };
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Places {
+    pages: Vec<Arc<Page>>,
+    names: Names,
+    len: u32,
+    /// Number of waiting places of each quantity.
+    waiting: [u32; MAX_PLACE_UNITS as usize],
+    /// Those of them that are set aside.
+    aside: u32,
+    /// Sum of the hashes of all places.
+    sum: u128,
+    secret: Secret,
+}
+
+impl Places {
+    pub(super) fn new(secret: Secret) -> Self {
+        Self { pages: Vec::new(), names: Names::default(), len: 0, waiting: [0; _], aside: 0, sum: 0, secret }
+    }
+
+    pub(super) fn len(&self) -> u32 {
+        self.len
+    }
+
+    pub(super) fn sum(&self) -> u128 {
+        self.sum
+    }
+
+    pub(super) fn pages(&self) -> &[Arc<Page>] {
+        &self.pages
+    }
+
+    pub(super) fn waiting(&self) -> u32 {
+        self.waiting.iter().sum()
+    }
+
+    pub(super) fn aside(&self) -> u32 {
+        self.aside
+    }
+
+    /// Whether `free` units are enough for some waiting place.
+    pub(super) fn any_fits(&self, free: u64) -> bool {
+        (1..=free).zip(self.waiting).any(|(_, waiting)| waiting > 0)
+    }
+
+    pub(super) fn get(&self, ticket: Ticket) -> Option<(&str, Claim)> {
+        self.pages.get(ticket.0 as usize / PAGE_PLACES)?.get(ticket.0 as usize % PAGE_PLACES)
+    }
+
+    /// The buyer's latest ticket.
+    pub(super) fn find(&self, buyer: &str) -> Option<Ticket> {
+        self.find_tagged(self.tag(buyer), buyer)
+    }
+
+    /// Gives the next ticket to a buyer, whose name has at most [`MAX_NAME_BYTES`].
+    pub(super) fn push(&mut self, buyer: &str, claim: Claim) {
+        let (ticket, tag) = (Ticket(self.len), self.tag(buyer));
+        self.names.insert(tag, ticket, self.find_tagged(tag, buyer));
+        let page = ticket.0 as usize / PAGE_PLACES;
+        self.pages.resize_with(page + 1, Arc::default);
+        Arc::make_mut(&mut self.pages[page]).push(buyer, claim);
+        self.len += 1;
+        self.sum = self.sum.wrapping_add(self.hash(ticket, buyer, claim));
+        self.count(claim);
+    }
+
+    pub(super) fn set(&mut self, ticket: Ticket, claim: Claim) {
+        let Some((buyer, before)) = self.get(ticket) else { return };
+        self.sum = self.sum.wrapping_sub(self.hash(ticket, buyer, before)).wrapping_add(self.hash(ticket, buyer, claim));
+        self.waiting[usize::from(before.quantity - 1)] -= u32::from(before.status.is_waiting());
+        self.aside -= u32::from(before.status == PlaceStatus::Aside);
+        self.count(claim);
+        Arc::make_mut(&mut self.pages[ticket.0 as usize / PAGE_PLACES]).claims[ticket.0 as usize % PAGE_PLACES] = claim.byte();
+    }
+
+    /// Appends the places of a snapshot's page; false if one is malformed.
+    pub(super) fn push_page(&mut self, page: &Page) -> bool {
+        let mut places = (0..page.ends.len()).map(|at| page.get(at).filter(|(buyer, _)| buyer.len() <= MAX_NAME_BYTES));
+        places.all(|place| place.map(|(buyer, claim)| self.push(buyer, claim)).is_some())
+    }
+
+    /// From here on [`find`](Self::find) finds nobody.
+    pub(super) fn give_up_names(&mut self) {
+        self.names = Names::default();
+    }
+
+    fn count(&mut self, claim: Claim) {
+        self.waiting[usize::from(claim.quantity - 1)] += u32::from(claim.status.is_waiting());
+        self.aside += u32::from(claim.status == PlaceStatus::Aside);
+    }
+
+    fn find_tagged(&self, tag: u32, buyer: &str) -> Option<Ticket> {
+        self.names.find(tag, |ticket| self.get(ticket).is_some_and(|(name, _)| name == buyer))
+    }
+
+    fn tag(&self, buyer: &str) -> u32 {
+        (Keyed::new(&self.secret, Domain::Buyer).bytes(buyer.as_bytes()).narrow() >> 32) as u32
+    }
+
+    fn hash(&self, ticket: Ticket, buyer: &str, claim: Claim) -> u128 {
+        Keyed::new(&self.secret, Domain::Record).u64(u64::from(ticket.0) << 8 | u64::from(claim.byte())).bytes(buyer.as_bytes()).wide()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn each_buyer_finds_the_latest_ticket_also_among_equal_tags() {
+        const BUYERS: u32 = 200_000;
+        let mut places = Places::new(Secret([1; 16]));
+        let claim = Claim { quantity: 16, confirm: true, status: PlaceStatus::Waiting };
+        (0..BUYERS).chain(0..1_000).for_each(|buyer| places.push(&buyer.to_string(), claim));
+        let tags: BTreeSet<u32> = (0..BUYERS).map(|buyer| places.tag(&buyer.to_string())).collect();
+        assert!(tags.len() < BUYERS as usize, "no two names share a tag");
+        for buyer in 0..BUYERS {
+            let (name, latest) = (buyer.to_string(), Ticket(if buyer < 1_000 { BUYERS + buyer } else { buyer }));
+            assert_eq!((places.find(&name), places.get(latest)), (Some(latest), Some((&*name, claim))));
+        }
+        assert_eq!(places.find("nobody"), None);
+    }
+}

@@ -1,0 +1,100 @@
+//! Serves the lines at the end of every command, so that a returned unit passes on in the entry that returned it.
+//!
+//! An entry takes at most [`MAX_LOOKS`] steps. A line with work left stays due, behind the lines that were due before, and the leader's
+//! ticks continue it. The front moves only while the free units are enough for some waiting place: one odd unit does not send it through
+//! a million buyers of pairs.
+
+use super::places::Claim;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::state::limits::LINE_PAUSE;
+use crate::state::requests::order::judge_limit;
+use crate::{EventKind, Line, MAX_LOOKS, Millis, PlaceRef, PlaceStatus, SkuId, Stamp};
+
+impl Inventory {
+    pub(in crate::state) fn serve_lines(&mut self, cx: &mut EntryContext) {
+        if self.lines.by_sku.is_empty() {
+            return;
+        }
+        for touched in &cx.touched {
+            if !(planted::is(Planted::KeepReturnedUnit) && touched.available_before == Some(0)) {
+                self.schedule(touched.sku, cx.clock);
+            }
+        }
+        for looks_left in (0..MAX_LOOKS).rev() {
+            let Some(&(_, sku)) = self.lines.due.first().filter(|(at, _)| *at <= cx.clock) else { return };
+            // For the digest, even if the sale has closed since the line became due.
+            self.touch(cx, sku, |_| ());
+            if !self.freeze_if_due(cx, sku) && self.work_at(sku, cx.clock) == Some(cx.clock) {
+                self.look(cx, sku);
+            }
+            if looks_left == 0 {
+                self.lines.set_due(sku, None);
+            }
+            self.schedule(sku, cx.clock);
+        }
+    }
+
+    /// Notes when a line has work to do. A line that was due already keeps its position among the others.
+    fn schedule(&mut self, sku: SkuId, clock: Stamp) {
+        let Some(line) = self.lines.get(sku) else { return };
+        let due = self.work_at(sku, clock).map(|at| line.head.due.filter(|due| at == clock && *due < at).unwrap_or(at));
+        self.lines.set_due(sku, due);
+    }
+
+    fn work_at(&self, sku: SkuId, clock: Stamp) -> Option<Stamp> {
+        self.lines.get(sku)?.work_at(self.skus.get(sku)?, clock)
+    }
+
+    /// Gives one place its turn.
+    fn look(&mut self, cx: &mut EntryContext, sku: SkuId) {
+        let clock = cx.clock;
+        if self.judge_capacity(None).is_err() {
+            // The cluster can remember no more orders. That costs nobody a place.
+            return self.change_line(cx, sku, |line| line.head.pause_until(clock + LINE_PAUSE));
+        }
+        let free = self.skus.get(sku).map_or(0, |sku| sku.pool);
+        let Some((rank, ticket)) = self.lines.change(sku, |line| line.take_turn(free)).flatten() else { return };
+        let place = PlaceRef { sku, ticket };
+        let Some((buyer, claim)) = self.claim(place) else { return };
+        let mut status = match claim.status {
+            PlaceStatus::Left if !planted::is(Planted::ServeLeftPlace) => PlaceStatus::Gone,
+            PlaceStatus::Served | PlaceStatus::Gone | PlaceStatus::OverLimit => return,
+            _ if u64::from(claim.quantity) > free => PlaceStatus::Aside,
+            _ if self.is_over_limit(sku, buyer, claim) => PlaceStatus::OverLimit,
+            _ => PlaceStatus::Served,
+        };
+        // Carry out.
+        if status == PlaceStatus::Served {
+            self.serve(cx, place, buyer.into(), claim);
+            if planted::is(Planted::ServeTwice) {
+                status = PlaceStatus::Aside;
+            }
+        }
+        self.change_line(cx, sku, |line| {
+            line.places.set(ticket, Claim { status, ..claim });
+            match status {
+                PlaceStatus::Aside => line.aside.push(claim.quantity, rank),
+                PlaceStatus::Served => line.head.count_served(clock),
+                _ => {}
+            }
+        });
+    }
+
+    fn is_over_limit(&self, sku: SkuId, buyer: &str, claim: Claim) -> bool {
+        let buyer = self.buyers.get(self.buyer_hash(buyer));
+        self.judge_capacity(buyer).is_err() || self.skus.get(sku).is_some_and(|sku| judge_limit(sku, buyer, claim.quantity.into()).is_err())
+    }
+
+    fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, claim: Claim) {
+        let units = Line { sku: place.sku, units: claim.quantity.into() };
+        let hold = if claim.confirm { None } else { self.offer_ttl(units) };
+        let order = self.order_for_place(cx, place, &buyer, units, hold);
+        cx.record(EventKind::Served { place, order, buyer });
+    }
+
+    fn offer_ttl(&self, units: Line) -> Option<Millis> {
+        self.lines.get(units.sku)?.head.terms.offer_ttl.or_else(|| self.shortest_hold(&[units]))
+    }
+}

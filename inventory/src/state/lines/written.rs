@@ -1,0 +1,71 @@
+//! Lines in snapshots: for each its head, its pages of places and its chunks of ranks set aside. Everything else follows from these. A
+//! state without a line writes nothing here.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::LineTable;
+use super::aside::Chunk;
+use super::line::{Head, WaitingLine};
+use super::places::Page;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::hashing::record_hash;
+use crate::{Level, Mode, SkuId};
+
+/// A part of a snapshot. Written as it is: append variants, never fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) enum LinePart {
+    Head(SkuId, Box<Head>),
+    Places(SkuId, Arc<Page>),
+    /// With the quantity of its places.
+    Aside(SkuId, u8, Chunk),
+}
+
+impl LineTable {
+    /// All parts, in order. They share their contents with the lines.
+    pub(in crate::state) fn parts(&self) -> impl Iterator<Item = LinePart> {
+        self.by_sku.iter().flat_map(|(&sku, line)| {
+            let places = line.places.pages().iter().map(move |page| LinePart::Places(sku, Arc::clone(page)));
+            let aside = line.aside.chunks().filter(|_| !planted::is(Planted::ForgetAside));
+            let aside = aside.map(move |(quantity, chunk)| LinePart::Aside(sku, quantity, Arc::clone(chunk)));
+            [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(places).chain(aside)
+        })
+    }
+
+    /// Drops what a snapshot does not write, so that joins need not copy it meanwhile.
+    pub(in crate::state) fn give_up_names(&mut self) {
+        self.by_sku.values_mut().for_each(|line| Arc::make_mut(line).places.give_up_names());
+    }
+}
+
+impl Inventory {
+    /// Sum of the hashes of all lines; zero without one.
+    pub(in crate::state) fn lines_sum(&self) -> u128 {
+        let hashes = self.lines.by_sku.iter().map(|(sku, line)| record_hash(self.secret(), |hash| _ = hash.u64(sku.0.into()), &**line));
+        hashes.fold(0, u128::wrapping_add)
+    }
+
+    /// Adds a part of a snapshot; false if it does not belong here.
+    pub(in crate::state) fn fill_line(&mut self, part: LinePart) -> bool {
+        match part {
+            LinePart::Head(sku, head) => {
+                let is_valid = self.level >= Level::LINES && head.terms.is_in_bounds(self.params());
+                self.lines.due.extend(head.due.map(|at| (at, sku)));
+                let line = WaitingLine::new(*head, *self.secret());
+                is_valid && self.lines.by_sku.insert(sku, Arc::new(line)).is_none()
+            }
+            LinePart::Places(sku, page) => self.lines.change(sku, |line| line.places.push_page(&page)) == Some(true),
+            LinePart::Aside(sku, quantity, chunk) => self.lines.change(sku, |line| line.aside.push_chunk(quantity, chunk)) == Some(true),
+        }
+    }
+
+    /// Notes in each SKU how many wait for it, which is not written. False if a line has no pooled SKU.
+    pub(in crate::state) fn note_waiting(&mut self) -> bool {
+        self.lines.by_sku.iter().all(|(id, line)| {
+            let pooled = self.skus.get_mut(*id).filter(|sku| sku.mode == Mode::Pooled);
+            pooled.map(|sku| sku.waiting = Some(line.places.waiting())).is_some()
+        })
+    }
+}
