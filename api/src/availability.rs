@@ -58,4 +58,7 @@ pub struct Availability {
     /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Older builds do not say.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_ttl_ms: Option<u64>,
+    /// Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<u32>,
 }

@@ -110,6 +110,26 @@ pub enum Change {
         /// The SKU's name.
         sku: String,
     },
+    /// A place in a line got an order. It follows the order's own event. A buyer's stream has only that one.
+    PlaceServed {
+        /// The SKU's name.
+        sku: String,
+        /// The place's id.
+        place: String,
+        /// Its ticket.
+        ticket: u32,
+        /// The order's id.
+        order_id: String,
+    },
+    /// A line was drawn.
+    LineDrawn {
+        /// The SKU's name.
+        sku: String,
+        /// How many tickets were in the draw.
+        drawn: u32,
+        /// The seed of the shuffle, in hex.
+        seed: String,
+    },
     /// An event of a newer server that this build does not know.
     #[serde(other)]
     Unknown,
@@ -128,6 +148,8 @@ impl Change {
             Self::StockAdjusted { .. } => "stock-adjusted",
             Self::SoldOut { .. } => "sold-out",
             Self::BackInStock { .. } => "back-in-stock",
+            Self::PlaceServed { .. } => "place-served",
+            Self::LineDrawn { .. } => "line-drawn",
             Self::Unknown => "unknown",
         }
     }

@@ -16,6 +16,7 @@
 //! | `problem_type`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability` | stock |
 //! | `order`, `batch`, `order_list`, `event` | orders |
+//! | `line`, `place`, `hex` | lines, and the places of buyers in them |
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
 //! | `overview` | what the console shows |
 //! | `cluster`, `members`, `health` | cluster status, changes of members, and health, for operators |
@@ -35,13 +36,16 @@ mod event;
 pub mod fuzz;
 pub mod headers;
 mod health;
+pub mod hex;
 mod idempotency_key;
 pub mod limits;
+mod line;
 mod members;
 mod order;
 mod order_list;
 mod overview;
 pub mod paths;
+mod place;
 mod problem;
 mod problem_reference;
 mod problem_type;
@@ -60,10 +64,12 @@ pub use credential::*;
 pub use event::*;
 pub use health::*;
 pub use idempotency_key::*;
+pub use line::*;
 pub use members::*;
 pub use order::*;
 pub use order_list::*;
 pub use overview::*;
+pub use place::*;
 pub use problem::*;
 pub use problem_reference::*;
 pub use problem_type::*;

@@ -12,6 +12,18 @@ pub const MAX_STOCK: u64 = 1_000_000_000_000;
 pub const MAX_QUANTITY: u32 = 1_000;
 /// Most lines of one order; the fewest is 1.
 pub const MAX_LINES: usize = 16;
+/// Most tickets of one line of buyers, and of all together.
+pub const MAX_PLACES: u32 = 50_000_000;
+/// Most tickets of a line whose settings name no limit.
+pub const DEFAULT_PLACES: u32 = 1_000_000;
+/// Most units of one place.
+pub const MAX_PLACE_QUANTITY: u32 = 16;
+/// Longest wait of one read of a place, in milliseconds.
+pub const MAX_WAIT_MS: u64 = 30_000;
+/// Longest beacon of a draw, and longest number, in bytes.
+pub const MAX_BEACON_BYTES: usize = 500;
+/// Length of a place's receipt, in bytes.
+pub const RECEIPT_BYTES: usize = 16;
 /// Most orders of one batch; the fewest is 1.
 pub const MAX_BATCH_ORDERS: usize = 8_192;
 /// Longest order of a batch without names or keys above [`MAX_NAME_BYTES`] and without terms of its own, written as JSON without spaces: a

@@ -94,7 +94,7 @@ pub struct Order {
     /// Cluster time at which the hold expires. Present only while the order is held.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Time>,
-    /// Id of the node that accepted the order.
+    /// Id of the node that accepted the order; 0 if a line served it.
     pub node: u64,
     /// Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order was
     /// accepted.

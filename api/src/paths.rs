@@ -16,6 +16,14 @@ pub const OPEN: &str = "/v1/skus/{sku}/open";
 pub const AUDIT: &str = "/v1/skus/{sku}/audit";
 /// Read how many units of a SKU are left.
 pub const AVAILABILITY: &str = "/v1/skus/{sku}/availability";
+/// Set, read and join the line of a SKU.
+pub const LINE: &str = "/v1/skus/{sku}/line";
+/// Read the receipts of a line.
+pub const ROLL: &str = "/v1/skus/{sku}/line/roll";
+/// Draw a line.
+pub const DRAW: &str = "/v1/skus/{sku}/line/draw";
+/// Read and leave a place in a line.
+pub const PLACE: &str = "/v1/places/{place}";
 /// Create and list orders.
 pub const ORDERS: &str = "/v1/orders";
 /// Create many independent orders.

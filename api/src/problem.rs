@@ -70,6 +70,12 @@ pub struct Problem {
     /// `adjustment-refused`: units that can be removed now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub takeable: Option<u64>,
+    /// `in-line`: places that wait.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<u32>,
+    /// `place-state`: id of the buyer's place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub place: Option<String>,
     /// `version-stale`: the current version of the settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<u64>,

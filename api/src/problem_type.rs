@@ -100,6 +100,18 @@ pub enum ProblemType {
     OutcomeUnknown,
     /// A page of another site may have sent the request.
     ForeignOrigin,
+    /// Buyers wait in line for the SKU.
+    InLine,
+    /// The line does not allow this change.
+    LineFixed,
+    /// The line is full.
+    LineFull,
+    /// The buyer's place does not allow the request.
+    PlaceState,
+    /// The SKU has no line.
+    NoLine,
+    /// No such place.
+    UnknownPlace,
     /// A defect of the node, logged with the request id.
     Internal,
 }
@@ -129,7 +141,7 @@ enum Effect {
 
 impl ProblemType {
     /// Every type, in the order of the reference table.
-    pub const ALL: [Self; 47] = [
+    pub const ALL: [Self; 53] = [
         Self::SoldOut,
         Self::InsufficientStock,
         Self::BuyerLimit,
@@ -176,6 +188,12 @@ impl ProblemType {
         Self::Capacity,
         Self::OutcomeUnknown,
         Self::ForeignOrigin,
+        Self::InLine,
+        Self::LineFixed,
+        Self::LineFull,
+        Self::PlaceState,
+        Self::NoLine,
+        Self::UnknownPlace,
         Self::Internal,
     ];
 
@@ -272,6 +290,12 @@ impl ProblemType {
             Self::Capacity => facts("urn:holdfast:problem:capacity", 503, Helps, None, "No room for more orders"),
             Self::OutcomeUnknown => facts("urn:holdfast:problem:outcome-unknown", 503, Helps, Unknown, "The outcome is unknown"),
             Self::ForeignOrigin => facts("urn:holdfast:problem:foreign-origin", 403, Futile, None, "A page of another site may have sent the request"),
+            Self::InLine => facts("urn:holdfast:problem:in-line", 409, Futile, None, "Buyers wait in line for the SKU"),
+            Self::LineFixed => facts("urn:holdfast:problem:line-fixed", 409, Futile, None, "The line does not allow this change"),
+            Self::LineFull => facts("urn:holdfast:problem:line-full", 409, Futile, None, "The line is full"),
+            Self::PlaceState => facts("urn:holdfast:problem:place-state", 409, Futile, None, "The buyer's place does not allow this"),
+            Self::NoLine => facts("urn:holdfast:problem:no-line", 404, Futile, None, "The SKU has no line"),
+            Self::UnknownPlace => facts("urn:holdfast:problem:unknown-place", 404, Futile, None, "No such place"),
             Self::Internal => facts("urn:holdfast:problem:internal", 500, Helps, Unknown, "Internal error"),
         }
     }
@@ -296,6 +320,8 @@ mod tests {
         (409, &["member-state", "votes-changing", "quorum-at-risk", "no-spare-voter", "no-next-leader", "no-access-secret", "key-exists"]),
         (400, &["malformed", "idempotency-key-required"]),
         (404, &["unknown-sku", "unknown-order", "unknown-member", "unknown-key", "not-found"]),
+        (409, &["in-line", "line-fixed", "line-full", "place-state"]),
+        (404, &["no-line", "unknown-place"]),
         (405, &["method-not-allowed"]),
         (412, &["version-stale"]),
         (428, &["if-match-required"]),

@@ -1,5 +1,7 @@
 //! One call: asks one node after another until an answer is final or time runs out.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use holdfast_api::{Problem, ProblemType, ServerTime, headers, paths};
 use http::Method;
@@ -22,6 +24,8 @@ pub(crate) struct Call {
     pub(crate) effect: Effect,
     pub(crate) key: Option<String>,
     pub(crate) request: NodeRequest,
+    /// How long the node is asked to delay its answer.
+    pub(crate) wait: Duration,
 }
 
 /// One attempt and its result.
@@ -34,13 +38,13 @@ impl Call {
     /// A call that only reads.
     pub(crate) fn read(listener: Listener, target: String) -> Self {
         let request = NodeRequest { method: Method::GET, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, effect: Effect::None, key: None, request }
+        Self { listener, effect: Effect::None, key: None, request, wait: Duration::ZERO }
     }
 
     /// A call that changes something.
     pub(crate) fn write(listener: Listener, effect: Effect, target: String) -> Self {
         let request = NodeRequest { method: Method::POST, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, effect, key: None, request }
+        Self { listener, effect, key: None, request, wait: Duration::ZERO }
     }
 
     /// The same call with a JSON body.
@@ -67,10 +71,10 @@ impl Client {
     /// Makes `call` until an answer is final. On entry `fate` says which attempts of earlier calls with the same key are still open. On
     /// return, or if the call is dropped, it includes those of this one.
     pub(crate) async fn reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
-        let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
+        let mut pace = Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait);
         loop {
             let before = *fate;
-            let attempt = self.attempt(call, pace.attempt_deadline(), |effect, until| fate.note_sent(effect, until)).await?;
+            let attempt = self.attempt(call, pace.attempt_deadline() + call.wait, |effect, until| fate.note_sent(effect, until)).await?;
             let (wait, problem, detail) = match attempt.answer {
                 Ok(reply) if reply.status.is_success() => {
                     *fate = Fate::Settled;

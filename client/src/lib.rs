@@ -98,6 +98,7 @@
 //! | `call`, `verdict`, `fate`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
+//! | `line`, `draw` | the calls of lines; recomputes a draw |
 
 mod access;
 #[cfg(feature = "bench")]
@@ -108,11 +109,13 @@ mod cluster;
 mod cluster_clock;
 mod config;
 mod draft;
+pub mod draw;
 mod endpoints;
 mod error;
 mod events;
 mod fate;
 pub mod limits;
+mod line;
 #[cfg(feature = "oracle")]
 pub mod oracle;
 mod orders;

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 /// Longest answer that is read, in bytes. A full batch of orders is shorter.
 pub const MAX_ANSWER_BYTES: usize = 16 << 20;
+/// Longest time that one read waits for a place to be served. Proxies often give up after 30 s.
+pub const LONGEST_POLL: Duration = Duration::from_secs(25);
 /// Longest line of the change feed, in bytes.
 pub const MAX_FEED_LINE_BYTES: usize = 1 << 20;
 /// Cluster time is asked for again when the last answer is older than this.

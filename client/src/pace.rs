@@ -58,6 +58,11 @@ impl<'a> Pace<'a> {
         Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0 }
     }
 
+    /// For a call that waits at the node: an attempt that breaks late is still repeated.
+    pub(crate) fn longer(self, by: Duration) -> Self {
+        Self { last_begin: self.last_begin + by, ..self }
+    }
+
     /// The deadline of an attempt that starts now.
     pub(crate) fn attempt_deadline(&self) -> Instant {
         Instant::now() + self.config.attempt_timeout

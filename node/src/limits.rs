@@ -59,6 +59,8 @@ pub const MEMBER_PAUSE: Duration = Duration::from_millis(250);
 pub const SHOWN_SILENCE_MS: u64 = 2_000;
 /// Most orders that `holdfast order list` prints and `holdfast verify --from` compares.
 pub const MAX_LISTED_ORDERS: u32 = 100_000;
+/// Winning tickets that `line verify` prints without `--json`.
+pub const WINNERS_SHOWN: usize = 10;
 /// Pause between two reports of `holdfast status --watch`.
 pub const STATUS_WATCH_PAUSE: Duration = Duration::from_secs(1);
 /// `holdfast status` raises an alarm if a member is more log entries behind than this.

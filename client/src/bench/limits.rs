@@ -90,3 +90,7 @@ pub const RETRY_PAUSE: Duration = Duration::from_millis(25);
 pub const MAX_FOLLOW_UPS: usize = 65_536;
 /// Orders that each thread of a mix remembers, to read and to repeat them.
 pub const REMEMBERED_ORDERS: usize = 1_024;
+/// How long a buyer asks for a definite answer, where a sale by button is compared with one by line.
+pub const BUYER_PATIENCE: Duration = Duration::from_secs(30);
+/// Time from the last buyer's joining to the draw, and from the draw to the opening.
+pub const LINE_PAUSE: Duration = Duration::from_secs(3);

@@ -12,6 +12,7 @@
 //! |---|---|
 //! | `run`, `settings`, `error`, `limits` | a run from its caller's view |
 //! | `ladder`, `rate`, `flash`, `mix`, `batch` | the modes |
+//! | `line` | one sale by button and by line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
 //! | `work`, `outcome`, `mixed`, `request`, `answer`, `target` | what is requested, as bytes and back |
@@ -31,6 +32,7 @@ mod generator;
 mod histogram;
 mod ladder;
 pub mod limits;
+pub mod line;
 mod link;
 mod listeners;
 mod load;

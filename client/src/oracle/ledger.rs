@@ -102,7 +102,7 @@ impl Ledger {
                 reference: reference.as_ref().map(|reference| names.number(reference)),
             },
             Told::SoldOut { sku } => Change::SoldOut(names.number(sku)),
-            Told::BackInStock { .. } => return,
+            Told::BackInStock { .. } | Told::PlaceServed { .. } | Told::LineDrawn { .. } => return,
             Told::Unknown => {
                 self.flaws.push(format!("an event of unknown type at index {}, position {}", event.index, event.position));
                 return;

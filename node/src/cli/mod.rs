@@ -17,6 +17,7 @@ mod failure;
 mod key;
 mod leader;
 mod level;
+mod line;
 mod list;
 mod member;
 mod order;
@@ -56,6 +57,7 @@ enum Command {
     Serve(serve::ServeArgs),
     Sku(sku::SkuArgs),
     Buy(buy::BuyArgs),
+    Line(line::LineArgs),
     Order(order::OrderArgs),
     Status(status::StatusArgs),
     Member(member::MemberArgs),
@@ -102,6 +104,7 @@ impl Command {
             Self::Dev(_) | Self::Serve(_) => false,
             Self::Sku(args) => args.json(),
             Self::Buy(args) => args.json(),
+            Self::Line(args) => args.json(),
             Self::Order(args) => args.json(),
             Self::Status(args) => args.json(),
             Self::Member(args) => args.json(),
@@ -122,6 +125,7 @@ impl Command {
             Self::Serve(args) => Box::pin(serve::run(args, disk)).await,
             Self::Sku(args) => Box::pin(sku::run(args)).await,
             Self::Buy(args) => Box::pin(buy::run(args)).await,
+            Self::Line(args) => Box::pin(line::run(args)).await,
             Self::Order(args) => Box::pin(order::run(args)).await,
             Self::Status(args) => Box::pin(status::run(args)).await,
             Self::Member(args) => Box::pin(member::run(args)).await,

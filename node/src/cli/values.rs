@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use holdfast_client::IdempotencyKey;
+use holdfast_client::api::Time;
 use serde::de::DeserializeOwned;
 use serde::de::IntoDeserializer as _;
 use serde::de::value::Error;
@@ -20,6 +21,10 @@ pub(super) fn read_line(text: &str) -> Result<(String, u32), String> {
 
 pub(super) fn read_key(text: &str) -> Result<IdempotencyKey, String> {
     IdempotencyKey::new(text).map_err(|error| error.to_string())
+}
+
+pub(super) fn read_time(text: &str) -> Result<Time, String> {
+    text.parse().map_err(|_| format!("{text:?} is not a time: write it like 2026-11-20T12:00:00Z"))
 }
 
 /// Reads a time such as `90s`, `15m`, `24h` or `7d`.

@@ -1,5 +1,6 @@
 //! `holdfast bench`: measures the throughput and latency of a cluster.
 
+mod line;
 mod progress;
 
 use std::fmt::Display;
@@ -109,6 +110,8 @@ struct FlashArgs {
     #[arg(long, default_value_t = 1_024, value_parser = connections)]
     connections: usize,
     #[command(flatten)]
+    sale: line::LineSale,
+    #[command(flatten)]
     common: Common,
 }
 
@@ -166,6 +169,7 @@ impl BenchArgs {
 /// Runs the measurement and prints the results.
 pub(super) async fn run(args: BenchArgs) -> Result<(), Failure> {
     let common = args.action.common().clone();
+    let by_line = if let Action::Flash(flash) = &args.action { flash.sale.plan(common.seconds, flash.connections) } else { None };
     let mode = args.action.mode()?;
     if let Some(file) = &common.report {
         // Fail before the measurement if the report cannot be written.
@@ -183,6 +187,11 @@ pub(super) async fn run(args: BenchArgs) -> Result<(), Failure> {
     });
     let settings = common.settings();
     let progress = Progress::new();
+    if let Some(plan) = by_line {
+        let both = bench::line::compare(&settings, plan, &progress, is_stopping).await;
+        progress.clear();
+        return line::report(&both?, common.endpoints.json);
+    }
     let report = bench::run(&settings, &mode, &progress, is_stopping).await;
     progress.clear();
     let report = report?;

@@ -4,6 +4,7 @@ use clap::Args;
 use holdfast_client::api::{CreateSku, LateConfirm, Time};
 
 use crate::cli::endpoints::Endpoints;
+use crate::cli::values::read_time;
 
 #[derive(Debug, Args)]
 pub(super) struct CreateArgs {
@@ -51,8 +52,4 @@ impl From<CreateArgs> for CreateSku {
             title: args.title,
         }
     }
-}
-
-fn read_time(text: &str) -> Result<Time, String> {
-    text.parse().map_err(|_| format!("{text:?} is not a time: write it like 2026-11-20T12:00:00Z"))
 }

@@ -1,0 +1,9 @@
+//! Recomputes a draw from public data, as `docs/line-calls.md` describes it.
+//!
+//! It shares no code with the nodes, so a mistake in their shuffle does not verify itself.
+
+mod shuffle;
+mod verify;
+
+pub use shuffle::Shuffle;
+pub use verify::{Flaw, Verified, Verifier, Winner};

@@ -1,0 +1,109 @@
+//! A drawn line, through the loss of all disks and the death of the leader.
+
+use std::fs;
+
+use anyhow::{Context, Result, ensure};
+use holdfast_tests::cluster::Cluster;
+use holdfast_tests::command_line::{self, Said};
+use holdfast_tests::http::{self, Call};
+use holdfast_tests::limits::READY_WITHIN;
+use holdfast_tests::options::ClusterOptions;
+use holdfast_tests::turn::Turn;
+use holdfast_tests::{ledger, operator, program, wait};
+use serde_json::{Value, json};
+use tokio::task::JoinSet;
+
+const BUYERS: usize = 120;
+const UNITS: usize = 40;
+const LINE: &str = "/v1/skus/tee/line";
+/// Time for all buyers to join, on a busy machine.
+const JOINING_MS: u64 = 5_000;
+
+/// Runs a command in the directory of the cluster, against a node that is up.
+async fn run(cluster: &Cluster, line: &str) -> Result<Said> {
+    let node = cluster.up().first().copied().unwrap_or(1);
+    let mut command = command_line::holdfast(program!(), &line.split(' ').collect::<Vec<_>>());
+    command.env("HOLDFAST_API", format!("http://{}", cluster.api(node))).env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(node)));
+    command.arg("--json").current_dir(cluster.dir());
+    command_line::run_within(command, READY_WITHIN).await
+}
+
+async fn board_when(cluster: &Cluster, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
+    let read = async || http::call(cluster.api(cluster.up()[0]), &Call::get(LINE)).await.ok()?.expect(200).ok().filter(&holds);
+    wait::until(what, READY_WITHIN, read).await
+}
+
+/// Everybody joins at once, at two nodes. Returns the places by ticket.
+async fn join_twice(cluster: &Cluster) -> Result<Vec<Value>> {
+    let join = |attempt: usize| {
+        let (node, call) = (cluster.apis()[attempt % 3], Call::post(LINE, &json!({ "buyer": format!("buyer-{}", attempt / 2) })));
+        wait::until("a place", READY_WITHIN, async move || http::call(node, &call).await.ok()?.expect(202).ok())
+    };
+    let local = tokio::task::LocalSet::new();
+    let mut joins = JoinSet::new();
+    for attempt in 0..2 * BUYERS {
+        joins.spawn_local_on(join(attempt), &local);
+    }
+    let mut places = local.run_until(joins.join_all()).await.into_iter().collect::<Result<Vec<_>>>()?;
+    places.sort_by_key(|place| place["ticket"].as_u64());
+    places.dedup_by_key(|place| place["id"].clone());
+    ensure!(places.len() == BUYERS, "{BUYERS} buyers have {} places", places.len());
+    Ok(places)
+}
+
+async fn lose_all_disks_and_restore(cluster: &mut Cluster) -> Result<()> {
+    run(cluster, "backup --out saved").await?.json()?;
+    cluster.kill_all().await?;
+    for id in cluster.ids() {
+        fs::remove_dir_all(cluster.data(id))?;
+    }
+    run(cluster, "restore saved --out .").await?.json()?;
+    cluster.start_all().await
+}
+
+fn text<'a>(value: &'a Value, field: &str) -> Result<&'a str> {
+    value[field].as_str().with_context(|| format!("no {field} in {value}"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_restore_and_the_kill_of_the_leader_at_the_opening_the_winners_are_those_of_the_public_draw() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    operator::create_sku_with(cluster.admin(1), &json!({ "sku": "tee", "stock": UNITS, "hold_ttl_ms": 600_000 })).await?;
+    // The level rises only when the leader has heard from everybody.
+    wait::until("a line", READY_WITHIN, async || run(&cluster, "line set tee --per-second 15").await.ok()?.json().ok()).await?;
+    let now = http::call(cluster.api(1), &Call::get("/v1/time")).await?.expect(200)?["now_ms"].as_u64().context("no time")?;
+    let draw_at = holdfast_api::Time(now + JOINING_MS);
+    run(&cluster, &format!("line set tee --draw-at {draw_at} --beacon lottery --any-name")).await?.json()?;
+    let places = join_twice(&cluster).await?;
+    let frozen = board_when(&cluster, "the frozen roll", |board| board["draw"]["roll"].is_string()).await?;
+    fs::write(cluster.dir().join("frozen"), frozen.to_string())?;
+
+    lose_all_disks_and_restore(&mut cluster).await?;
+    let leader = cluster.leader().await?;
+    // The sale is open, so the line opens with its draw.
+    run(&cluster, "line draw tee --beacon 4-8-15").await?.json()?;
+    cluster.kill(leader).await?;
+    let interrupted = board_when(&cluster, "the board", |_| true).await?;
+    ensure!(interrupted["available"] != 0, "the leader died too late: {interrupted}");
+    board_when(&cluster, "the last offer", |board| board["available"] == 0).await?;
+
+    let admin = cluster.admin(cluster.up()[0]);
+    run(&cluster, &format!("order release {}", ledger::read(admin, "tee").await?[0].id)).await?.json()?;
+    board_when(&cluster, "the next in line", |board| board["front"] == UNITS + 1).await?;
+    let verify = format!("line verify tee --frozen frozen --receipt {} --ticket", text(&places[7], "receipt")?);
+    ensure!(run(&cluster, &format!("{verify} 8")).await?.stderr.contains("does not have your receipt"));
+    let verified = run(&cluster, &format!("{verify} 7")).await?.json()?;
+    let (winners, orders) = (verified["winners"].as_array().context("no winners")?, ledger::read(admin, "tee").await?);
+    ensure!([winners.len(), orders.len()] == [UNITS + 1; 2], "{} orders, and {verified}", orders.len());
+    ensure!(winners.iter().any(|winner| winner["rank"] != winner["ticket"]), "nothing was shuffled");
+    for (rank, winner) in winners.iter().enumerate() {
+        let joined = places.iter().find(|place| place["ticket"] == winner["ticket"]).context("nobody has the ticket")?;
+        let place = http::call(admin, &Call::get(format!("/v1/places/{}", text(joined, "id")?))).await?.expect(200)?;
+        ensure!(winner["rank"] == rank && place["rank"] == rank, "{winner} is {place}");
+        ensure!(orders.iter().any(|order| joined["buyer"] == order.buyer && place["order"]["id"] == order.id), "no order of {place}");
+    }
+    cluster.stop_all().await?;
+    run(&cluster, &format!("verify --data node-{}", leader % 3 + 1)).await?.json()?;
+    cluster.end().await
+}
