@@ -100,7 +100,7 @@ class Stage:
     def call(self, method: str, path: str, body: object = None, node: int = 1) -> Any:
         """A call of an operator, which must succeed."""
         status, text = http(method, self.admin(node) + path, body, self.key)
-        assert status in (200, 201), f"{method} {path}: {status} {text}"
+        assert status in (200, 201, 202), f"{method} {path}: {status} {text}"
         return json.loads(text)
 
     def ask_for_keys(self) -> None:
@@ -146,7 +146,7 @@ class Stage:
 
 
 def from_disk(route: Route) -> None:
-    path = urlsplit(route.request.url).path
+    path = urlsplit(route.request.url).path.replace("/shop/page/", "/")
     route.fulfill(path=PAGES / ("shop.html" if path.startswith("/shop/") else "console/index.html" if path == "/console" else path[1:]))
 
 

@@ -10,5 +10,5 @@ for page in shop signpost; do
     # Blanks the lines around the script, so that errors have the line numbers of the page.
     sed -e '1,/^<script/s/.*//' -e '/^<\/script/,$s/.*//' "$pages/$page.html" > "$room/$page.mjs"
 done
-tsc --noEmit --strict --allowJs --noUnusedLocals --skipLibCheck --target es2022 --module es2022 "$pages"/console/*.[jt]s "$room"/*.mjs
+tsc --noEmit --strict --allowJs --noUnusedLocals --skipLibCheck --target es2022 --module es2022 "$pages"/console/*.[jt]s "$pages"/line.js "$room"/*.mjs
 mypy --strict --cache-dir "$room" tests/pages

@@ -10,13 +10,13 @@ use std::sync::{Arc, OnceLock};
 use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::ProblemType;
-use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, Secret, Stamp, seal, unseal};
-use tokio::sync::Mutex;
+use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, TOKEN_CHARS, seal, seal_place, unseal, unseal_place};
+use tokio::sync::{Mutex, Semaphore};
 
 use super::deadline::Deadline;
 use super::feed::Feeds;
 use super::level::FailedRaise;
-use super::limits::{MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS};
+use super::limits::{MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS};
 use super::order_body::OrderBounds;
 use super::port::{Port, Unavailable};
 use super::problem::{self, Reply};
@@ -56,6 +56,8 @@ pub struct App<P> {
     pub(crate) limits: HttpLimits,
     pub(crate) names: SkuNames,
     pub(crate) feeds: Feeds,
+    /// Room for requests that wait for a place's turn.
+    pub(super) polls: Arc<Semaphore>,
     /// Held by the request that raises the cluster's level.
     pub(super) level_raise: Mutex<Option<FailedRaise>>,
     seal: OnceLock<Seal>,
@@ -76,6 +78,17 @@ impl Seal {
     /// The public id of an order.
     pub(crate) fn token(&self, order: OrderRef) -> String {
         seal(&self.secret, self.epoch, order)
+    }
+
+    /// The public id of a place. It ends with a hash of the buyer, because a restored cluster gives lost tickets to other buyers.
+    pub(crate) fn place_id(&self, place: PlaceRef, buyer: &str) -> String {
+        let sealed = seal_place(&self.secret, self.epoch, place);
+        format!("{sealed}{:06x}", self.hashes.key("place", buyer, &sealed).0 & 0xff_ffff)
+    }
+
+    /// The place to look at for this id. It is the right one if [`place_id`](Self::place_id) gives the same id.
+    pub(crate) fn open_place(&self, id: &str) -> Option<PlaceRef> {
+        unseal_place(&self.secret, id.get(..TOKEN_CHARS)?).map(|(_, place)| place)
     }
 
     /// The order with this public id. A valid id of another epoch is an unknown order.
@@ -110,6 +123,7 @@ impl<P: Port> App<P> {
             limits,
             names: SkuNames::default(),
             feeds: Feeds::new(&limits),
+            polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
             level_raise: Mutex::default(),
             seal: OnceLock::new(),
             ids: RequestIds::new(rand::random()),
@@ -151,6 +165,11 @@ impl<P: Port> App<P> {
         }
         let inventory = self.port.inventory();
         Ok(ProvenFresh { index: inventory.last_index(), stamp: inventory.clock() })
+    }
+
+    /// Like [`prove_fresh`](Self::prove_fresh), but a proof of a moment ago is enough.
+    pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
+        if self.port.is_fresh() { Ok(()) } else { self.prove_fresh().await.map(drop) }
     }
 
     /// Runs a handler. If it panics, logs the panic and answers `internal`.

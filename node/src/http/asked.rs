@@ -93,6 +93,7 @@ impl<P: Port> App<P> {
     pub(crate) fn count_refused(&self, call: &Call, reply: &Reply) {
         match call.path {
             paths::ORDERS if call.method == Method::POST => self.metrics.orders.add(reply.counted_as(), 1),
+            paths::LINE if call.method == Method::POST => self.metrics.joins.add(reply.counted_as(), 1),
             paths::CONFIRM | paths::RELEASE | paths::CANCEL | paths::EXTEND => self.metrics.transitions.add(reply.counted_as(), 1),
             _ => {}
         }

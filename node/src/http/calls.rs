@@ -5,6 +5,7 @@ use http::Method;
 
 use ProblemType as P;
 
+use super::line::calls::{DRAW_LINE, END_LINE, JOIN_LINE, LEAVE_LINE, READ_BOARD, READ_PLACE, READ_ROLL, SET_LINE};
 use super::order_calls::{CANCEL_ORDER, CONFIRM_ORDER, CREATE_ORDER, EXTEND_ORDER, FOLLOW_EVENTS, READ_AVAILABILITY, RELEASE_ORDER};
 use super::overview::READ_OVERVIEW;
 use crate::door::Permission;
@@ -64,7 +65,7 @@ pub enum Header {
 
 const JSON: &[P] = &[P::NotJson, P::TooLarge, P::Malformed];
 /// Calls whose URL may have parameters.
-const WITH_PARAMETERS: &[&str] = &[paths::SKUS, paths::AVAILABILITY, paths::ORDERS, paths::EVENTS, paths::ACCESS_LOG, paths::OVERVIEW];
+const WITH_PARAMETERS: &[&str] = &[paths::SKUS, paths::AVAILABILITY, paths::ORDERS, paths::EVENTS, paths::ROLL, paths::PLACE, paths::ACCESS_LOG, paths::OVERVIEW];
 /// Calls that show what is wrong with a node. It answers them also when it cannot prove that its access policy is current.
 const ABOUT_THE_NODE: &[&str] = &[paths::CLUSTER, paths::MEMBERS, paths::METRICS, paths::OVERVIEW];
 const UNAVAILABLE: &[P] = &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin];
@@ -183,6 +184,14 @@ pub const CALLS: &[Call] = &[
     RELEASE_ORDER,
     CANCEL_ORDER,
     EXTEND_ORDER,
+    SET_LINE,
+    DRAW_LINE,
+    END_LINE,
+    READ_BOARD,
+    READ_ROLL,
+    JOIN_LINE,
+    READ_PLACE,
+    LEAVE_LINE,
     FOLLOW_EVENTS,
     READ_OVERVIEW,
     Call { answer: "ServerTime", may: Permission::Anyone, ..call("readTime", "GET", paths::TIME, Listener::Both, "Reads cluster time.") },

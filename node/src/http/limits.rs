@@ -18,6 +18,10 @@ pub const PARSE_INLINE_BYTES: usize = 64 << 10;
 pub const MAX_EVENT_STREAMS: usize = 1_024;
 /// Maximum number of open event streams on the api listener, unless configured.
 pub const MAX_BUYER_STREAMS: usize = 10_000;
+/// Maximum number of requests that wait for a place's turn.
+pub const MAX_PLACE_POLLS: usize = 4_096;
+/// Such a request pauses this long for each open one between two looks at its place.
+pub const POLL_PAUSE_EACH: Duration = Duration::from_micros(100);
 /// Time that a starting node asks clients to wait, in milliseconds. Short, because they go to another node.
 pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
 /// Attempts to change settings whose version changes meanwhile, if the caller allows any version.

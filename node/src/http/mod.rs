@@ -16,7 +16,7 @@
 //! | `starting`, `front`, `router` | the entry point, and the paths of the handlers |
 //! | `head`, `origin`, `asked`, `plain_head`, `body`, `deadline`, `json`, `shape`, `params`, `paging`, `order_body` | reading and checking requests |
 //! | `order_json`, `problem`, `problem_reply`, `request_id` | answers |
-//! | `orders`, `skus`, `events`, `access`, `cluster`, `members`, `level`, `health`, `scrape` | the calls |
+//! | `orders`, `skus`, `line`, `events`, `access`, `cluster`, `members`, `level`, `health`, `scrape` | the calls |
 //! | `calls`, `order_calls`, `openapi`, `response_headers` | the description of the calls |
 //! | `pages`, `overview` | the pages for browsers, and the call behind the console |
 //! | `feed` | the streams behind `events` |
@@ -39,6 +39,7 @@ mod health;
 mod json;
 mod level;
 pub mod limits;
+mod line;
 mod members;
 pub mod openapi;
 mod order_body;

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use axum::response::Response;
 use bytes::Bytes;
-use holdfast_api::{ActQuery, AvailabilityQuery, EventQuery, OrderQuery, OverviewQuery, PageQuery, RemovalQuery, headers, paths};
+use holdfast_api::{ActQuery, AvailabilityQuery, EventQuery, OrderQuery, OverviewQuery, PageQuery, PlaceQuery, RemovalQuery, RollQuery, headers, paths};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, PathItem, PathsBuilder};
@@ -22,6 +22,8 @@ use crate::door::Permission;
 const SKU: &str = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$";
 /// Pattern of order ids. Few strings that match it are valid ids.
 const TOKEN: &str = "^[0-7][0-9a-hjkmnp-tv-z]{25}$";
+/// Pattern of the ids of places.
+const PLACE: &str = "^[0-7][0-9a-hjkmnp-tv-z]{25}[0-9a-f]{6}$";
 
 /// Pattern of the names of keys.
 const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
@@ -44,6 +46,12 @@ const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
     holdfast_api::OrderStatus,
     holdfast_api::OrderList,
     holdfast_api::BatchAnswer,
+    holdfast_api::SetLine,
+    holdfast_api::DrawLine,
+    holdfast_api::Board,
+    holdfast_api::Roll,
+    holdfast_api::JoinLine,
+    holdfast_api::Place,
     holdfast_api::Event,
     holdfast_api::Overview,
     holdfast_api::ServerTime,
@@ -110,6 +118,7 @@ fn generated() -> Document {
 fn method(call: &Call) -> HttpMethod {
     match call.method {
         "POST" => HttpMethod::Post,
+        "PUT" => HttpMethod::Put,
         "PATCH" => HttpMethod::Patch,
         "DELETE" => HttpMethod::Delete,
         _ => HttpMethod::Get,
@@ -132,6 +141,9 @@ fn operation(call: &Call) -> Operation {
     }
     if call.path.contains("{id}") {
         operation = operation.parameter(text("id", ParameterIn::Path, Required::True, TOKEN, "The order's id."));
+    }
+    if call.path.contains("{place}") {
+        operation = operation.parameter(text("place", ParameterIn::Path, Required::True, PLACE, "The place's id."));
     }
     if call.path.contains("{node}") {
         operation = operation.parameter(text("node", ParameterIn::Path, Required::True, "^[1-9][0-9]{0,18}$", "The member's id."));
@@ -193,6 +205,8 @@ fn query(call: &Call) -> Vec<Parameter> {
         ("GET", paths::OVERVIEW) => OverviewQuery::into_params(place),
         ("GET", paths::SKUS) => PageQuery::into_params(place),
         ("GET", paths::EVENTS) => EventQuery::into_params(place),
+        ("GET", paths::ROLL) => RollQuery::into_params(place),
+        ("GET", paths::PLACE) => PlaceQuery::into_params(place),
         ("GET", paths::AVAILABILITY) => AvailabilityQuery::into_params(place),
         ("GET", paths::ACCESS_LOG) => ActQuery::into_params(place),
         ("DELETE", paths::MEMBER) => RemovalQuery::into_params(place),

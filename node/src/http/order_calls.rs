@@ -84,6 +84,7 @@ const ORDER_PROBLEMS: &[P] = &[
     P::KeyInProgress,
     P::NotOpen,
     P::Closed,
+    P::InLine,
     P::BuyerLimit,
     P::InsufficientStock,
     P::SoldOut,

@@ -5,6 +5,7 @@ use holdfast_api::{ProblemType, Time};
 use holdfast_inventory::desk::Answer;
 use holdfast_inventory::{LogIndex, Refusal, SkuId, SkuRefusal, Stamp};
 
+use super::line::problems as line;
 use super::port::Unavailable;
 pub(crate) use super::problem_reply::Reply;
 use super::{problem_reply, status_word};
@@ -53,6 +54,13 @@ pub(crate) fn of_refusal(
                 .with(|problem| problem.available = Some(available))
         }
         Refusal::SoldOut { sku, is_final } => sold_out(about, sku, is_final),
+        Refusal::InLine { sku, waiting } => line::in_line(&name(sku), waiting),
+        Refusal::NoLine { sku } => line::no_line(&name(sku)),
+        Refusal::LineFull { sku } => line::full(&name(sku)),
+        Refusal::TooManyUnits { most, .. } => line::too_many_units(most),
+        Refusal::OtherPlace { .. } => line::other_place(),
+        Refusal::UnknownPlace => line::unknown_place(),
+        Refusal::PlaceServed { .. } => line::served(),
         Refusal::UnknownOrder => {
             Reply::new(ProblemType::UnknownOrder, "This order does not exist, or it is too old to change. Check the id.")
         }
@@ -124,7 +132,7 @@ pub(crate) fn of_answer(answer: &Answer) -> Option<Reply> {
         Answer::OutcomeUnknown => {
             (ProblemType::OutcomeUnknown, "It is not known yet whether the request took effect. Repeat it with the same key to find out.")
         }
-        Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::Refused { .. } => return None,
+        Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::Refused { .. } => return None,
     };
     Some(Reply::new(kind, detail))
 }
@@ -165,6 +173,13 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, index: LogIndex, s
         )
         .with(|problem| problem.version = Some(version.0)),
         SkuRefusal::KeyReused => key_reused(),
+        SkuRefusal::NoLine => line::no_line(name),
+        SkuRefusal::LineFixed => line::fixed(),
+        SkuRefusal::NoBeacon => Reply::new(ProblemType::LineFixed, "This line has no beacon, so it takes no number."),
+        SkuRefusal::DrawEarly { at } => {
+            Reply::new(ProblemType::LineFixed, format!("Buyers can join the draw until {}. Enter the number after that.", Time(at.0)))
+        }
+        SkuRefusal::DrawPast => line::draw_past(),
         SkuRefusal::InUse { held, confirmed } => Reply::new(
             ProblemType::SkuInUse,
             format!("Orders hold {held} units of {name} and have bought {confirmed}. Close the SKU, or remove it when all have come back."),

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
-use axum::routing::{delete, get, patch as patch_member, post};
+use axum::routing::{delete, get, patch as patch_member, post, put};
 use holdfast_api::{ProblemType, paths};
 use http::request::Parts;
 
 use super::calls::Listener;
+use super::line::{board, join, operate, place};
 use super::orders::{batch, create, list, read, transition};
 use super::port::Port;
 use super::problem::Reply;
@@ -37,6 +38,8 @@ pub fn admin_router<P: Port>(gate: Arc<Gate<P>>) -> Router {
         .route(paths::OPEN, post(sale::open::<P>))
         .route(paths::OVERVIEW, get(overview::overview::<P>))
         .route(paths::AUDIT, get(audit::audit::<P>))
+        .route(paths::LINE, put(operate::set::<P>).delete(operate::end::<P>))
+        .route(paths::DRAW, post(operate::draw::<P>))
         .route(paths::CLUSTER, get(cluster::cluster::<P>))
         .route(paths::LEVEL, post(level::raise::<P>))
         .route(paths::MEMBERS, get(members::list::<P>))
@@ -60,6 +63,9 @@ fn both<P: Port>() -> Router<Arc<Gate<P>>> {
         .route(paths::CANCEL, post(transition::cancel::<P>))
         .route(paths::EXTEND, post(transition::extend::<P>))
         .route(paths::AVAILABILITY, get(availability::availability::<P>))
+        .route(paths::LINE, get(board::board::<P>).post(join::join::<P>))
+        .route(paths::ROLL, get(board::roll::<P>))
+        .route(paths::PLACE, get(place::read::<P>).delete(join::leave::<P>))
         .route(paths::TIME, get(health::time::<P>))
         .route(paths::LIVEZ, get(health::livez::<P>))
         .route(paths::READYZ, get(health::readyz::<P>))

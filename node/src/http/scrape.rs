@@ -1,13 +1,14 @@
 //! `/metrics`: the node's counters, and gauges of its current state.
 
 use axum::response::{IntoResponse, Response};
-use holdfast_inventory::{NodeId, Sku, SkuId, Standing};
+use holdfast_inventory::{Inventory, NodeId, Sku, SkuId, Standing};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use std::collections::BTreeSet;
 
 use super::App;
 use super::json::NO_STORE;
 use super::limits::SKUS_PER_LOCK;
+use super::line::board;
 use super::port::{ClusterView, Port};
 use crate::door::Caller;
 use crate::metrics::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
@@ -27,7 +28,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         let count = inventory.sku_numbers();
         let first = count.saturating_sub(u32::try_from(MAX_SKU_SERIES).unwrap_or(u32::MAX));
         let skus = (first..count).filter_map(|id| inventory.sku(SkuId(id)));
-        let skus = skus.map(|sku| numbers(sku, session.map_or(0, |session| sku.slice(session)))).collect();
+        let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
         let seats = inventory.seats();
         let gone = seats.iter().map(|seat| seat.node).filter(|node| seats.standing(*node) == Some(Standing::Gone)).collect();
         (skus, inventory.expiry_lag(), inventory.gauges(), gone)
@@ -40,6 +41,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         expiry_lag,
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,
+        places: records.places,
         time_error: caller.port.time().error,
         is_leader,
         has_leader: view.leader.is_some(),
@@ -69,7 +71,7 @@ fn members(view: &ClusterView, gone: Vec<NodeId>) -> Vec<MemberVote> {
     present.chain(gone.into_iter().map(|node| MemberVote { node, state: "gone", votes: false })).collect()
 }
 
-fn numbers(sku: &Sku, own_slice: u64) -> SkuNumbers {
+fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
     SkuNumbers {
         sku: sku.name.as_str().into(),
         stock: sku.stock,
@@ -78,6 +80,8 @@ fn numbers(sku: &Sku, own_slice: u64) -> SkuNumbers {
         own_slice,
         held: sku.held,
         confirmed: sku.confirmed,
+        waiting: board::waiting(inventory, sku),
+        awaits_number: board::awaits_number(inventory, sku),
     }
 }
 

@@ -41,6 +41,10 @@ metrics! {
         "Answered order requests, single or in a batch, by outcome: `accepted`, `replayed` (same key again), or as in `holdfast_problems_total`.";
     TRANSITIONS = "holdfast_transitions_total", Counter, "outcome",
         "Answered confirm, release, cancel and extend requests, by outcome: `changed`, `unchanged`, or as in `holdfast_problems_total`.";
+    JOINS = "holdfast_joins_total", Counter, "outcome",
+        "Answered requests to join a line, by outcome: `joined`, `repeated` (the buyer had that place), or as in `holdfast_problems_total`.";
+    PLACE_POLLS = "holdfast_place_polls", Gauge, "",
+        "Requests that wait for the turn of a place.";
     PROBLEMS = "holdfast_problems_total", Counter, "type",
         "Error answers to any call, by problem type. `apply-before-passed` counts requests whose `Apply-Before` had passed when they arrived: they are answered `overloaded`, but the caller's clock is the cause.";
     ACCESS_REFUSALS = "holdfast_access_refusals_total", Counter, "reason",
@@ -89,6 +93,12 @@ metrics! {
         "Units in held orders.";
     CONFIRMED = "holdfast_confirmed_units", Gauge, "sku",
         "Units in confirmed orders.";
+    LINE_WAITING = "holdfast_line_waiting_places", Gauge, "sku",
+        "Places that wait in the line of a SKU.";
+    LINE_AWAITS_NUMBER = "holdfast_line_awaits_number", Gauge, "sku",
+        "1 from a line's `draw_at` until an operator enters its number, else 0. Nobody is served meanwhile.";
+    PLACES = "holdfast_places", Gauge, "",
+        "Places of all lines in memory, waiting or not. Ending a line frees them.";
     STRANDED = "holdfast_stranded_units", Gauge, "",
         "Units in slices of unreachable nodes. Nobody can sell them until the leader reclaims them. Measured on the leader; 0 elsewhere.";
     EXPIRY_LAG = "holdfast_expiry_lag_seconds", Gauge, "",

@@ -38,6 +38,10 @@ pub struct Metrics {
     pub orders_accepted: Counter,
     /// [`c::TRANSITIONS`].
     pub transitions: Labelled,
+    /// [`c::JOINS`].
+    pub joins: Labelled,
+    /// [`c::PLACE_POLLS`].
+    pub place_polls: Gauge,
     /// [`c::PROBLEMS`].
     pub problems: Labelled,
     /// [`c::ACCESS_REFUSALS`].
@@ -79,6 +83,8 @@ impl Metrics {
             orders_accepted: orders.register("accepted"),
             orders,
             transitions,
+            joins: labelled(&c::JOINS),
+            place_polls: gauge(&c::PLACE_POLLS),
             problems,
             access_refusals: labelled(&c::ACCESS_REFUSALS),
             event_streams: gauge(&c::EVENT_STREAMS),

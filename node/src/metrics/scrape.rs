@@ -27,6 +27,8 @@ pub struct Scrape {
     pub remembered: u64,
     /// See [`c::REMEMBERED_ORDERS`].
     pub remembered_orders: u64,
+    /// See [`c::PLACES`].
+    pub places: u64,
     /// See [`c::TIME_ERROR`].
     pub time_error: Millis,
     /// See [`c::IS_LEADER`].
@@ -77,6 +79,10 @@ pub struct SkuNumbers {
     pub held: u64,
     /// See [`c::CONFIRMED`].
     pub confirmed: u64,
+    /// See [`c::LINE_WAITING`]; `None` without a line.
+    pub waiting: Option<u32>,
+    /// See [`c::LINE_AWAITS_NUMBER`].
+    pub awaits_number: bool,
 }
 
 impl Scrape {
@@ -90,6 +96,10 @@ impl Scrape {
         per_sku(page, &c::OWN_SLICE, &self.skus, |sku| sku.own_slice);
         per_sku(page, &c::HELD, &self.skus, |sku| sku.held);
         per_sku(page, &c::CONFIRMED, &self.skus, |sku| sku.confirmed);
+        let lines: Vec<_> = self.skus.iter().filter(|sku| sku.waiting.is_some()).cloned().collect();
+        per_sku(page, &c::LINE_WAITING, &lines, |sku| sku.waiting.unwrap_or(0).into());
+        per_sku(page, &c::LINE_AWAITS_NUMBER, &lines, |sku| flag(sku.awaits_number));
+        single(page, &c::PLACES, self.places);
         single(page, &c::STRANDED, self.stranded);
         single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
         single(page, &c::REMEMBERED, self.remembered);
@@ -164,7 +174,7 @@ mod tests {
         for counter in [&metrics.reproposals, &metrics.refills, &metrics.probes, &metrics.sessions] {
             counter.increment(1);
         }
-        let sku = SkuNumbers { sku: "tee-m".into(), stock: 10, pool: 4, slices: 3, own_slice: 1, held: 2, confirmed: 1 };
+        let sku = SkuNumbers { sku: "tee-m".into(), stock: 10, pool: 4, slices: 3, own_slice: 1, held: 2, confirmed: 1, waiting: Some(7), awaits_number: false };
         let odd = SkuNumbers { sku: r#"5" \ größer"#.into(), ..sku.clone() };
         let members = vec![MemberVote { node: NodeId(3), state: "gone", votes: false }];
         let skus = vec![sku, odd];

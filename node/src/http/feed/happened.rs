@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use axum::response::sse::Event as Frame;
-use holdfast_api::{Change, Event, Time};
+use holdfast_api::{Change, Event, Time, hex};
 use holdfast_inventory::{self as core, EventKind, Lines, LogIndex, OrderRef, SkuId, Stamp, Status};
 use holdfast_storage::{Missing, Place};
 
@@ -24,7 +24,7 @@ pub(super) enum What {
     Order(Arc<core::Order>, Status),
     /// A part of an order was returned. The order has the lines that are left.
     Reduced(Arc<core::Order>, Status, Lines),
-    /// Stock changed. Only operators see this.
+    /// Stock or a line changed. Only operators see this.
     Stock(Box<Change>),
 }
 
@@ -73,6 +73,14 @@ pub(super) fn reported<P: Port>(app: &App<P>, place: Place, kind: EventKind, mis
         }
         EventKind::SoldOut { sku } => What::Stock(Box::new(Change::SoldOut { sku: name(app, sku) })),
         EventKind::BackInStock { sku } => What::Stock(Box::new(Change::BackInStock { sku: name(app, sku) })),
+        EventKind::Drawn { sku, count, seed } => {
+            What::Stock(Box::new(Change::LineDrawn { sku: name(app, sku), drawn: count, seed: hex::encode(&seed) }))
+        }
+        EventKind::Served { place: at, order, buyer } => {
+            let Ok(seal) = app.seal() else { return Ok(Reported::ContentMissing) };
+            let (place, order_id) = (seal.place_id(at, &buyer), seal.token(order));
+            What::Stock(Box::new(Change::PlaceServed { sku: name(app, at.sku), place, ticket: at.ticket.0, order_id }))
+        }
     };
     Ok(Reported::Event(what))
 }

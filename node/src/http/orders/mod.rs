@@ -17,5 +17,5 @@ pub(crate) mod transition;
 pub use fast::FastOrders;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(super) use fast::{AVAILABILITY_UNDER, REQUEST_LINE, STEP_UNDER};
-pub(super) use find::{behind, blocking};
+pub(super) use find::{behind, blocking, find as find_order};
 pub(crate) use reply::to_api;

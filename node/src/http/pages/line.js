@@ -99,7 +99,7 @@ async function leave() {
 export function moment() {
   if (!board) return;
   const mine = place(), waits = mine.status == "waiting";
-  const own = waits ? { terms: `Ticket ${number(mine.ticket)}, receipt ${mine.receipt}`, leave } : {};
+  const own = waits ? { terms: `Ticket ${mine.ticket}, receipt ${mine.receipt}`, leave } : {};
   if (board.state == "closed") return { head: "The sale is closed", text: waits ? "You keep your place in case it goes on." : "", ...own };
   return { ...(waits ? inside(mine) : outside()), ...own };
 }

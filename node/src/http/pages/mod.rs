@@ -45,6 +45,10 @@ pub(super) fn find(listener: Listener, head: &Parts) -> Option<Response> {
     if path.strip_prefix("/shop/").is_some_and(|sku| !sku.is_empty() && !sku.contains('/')) {
         return Some(file(HTML, include_str!("shop.html"), ONE_FILE_POLICY, "max-age=300"));
     }
+    // No SKU's page has a second segment.
+    if path == "/shop/page/line.js" {
+        return Some(file(SCRIPT, include_str!("line.js"), ONE_FILE_POLICY, "max-age=300"));
+    }
     let of_console = path.strip_prefix(paths::CONSOLE).filter(|_| listener == Listener::Admin);
     if let Some((_, kind, content)) = CONSOLE.iter().find(|(name, ..)| Some(*name) == of_console) {
         // Never cached, so that an upgrade does not mix the files of two builds.

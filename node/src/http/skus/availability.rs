@@ -16,6 +16,7 @@ use http::{HeaderValue, StatusCode};
 use super::{command, reply};
 use crate::door::Caller;
 use crate::http::json::NO_STORE;
+use crate::http::line::board;
 use crate::http::params::{PathParam, QueryOf};
 use crate::http::port::{Port, Unavailable};
 use crate::http::problem::{self, Reply};
@@ -73,6 +74,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, proven: Option<Stamp>) -> Result<Avai
         title: sku.settings.title.as_deref().map(str::to_owned),
         per_buyer_limit: sku.settings.per_buyer_limit,
         hold_ttl_ms: Some(sku.settings.hold_ttl.0),
+        waiting: board::waiting(&inventory, sku),
     })
 }
 

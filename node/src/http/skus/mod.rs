@@ -14,4 +14,5 @@ pub(crate) mod sale;
 mod settings;
 pub(crate) mod survey;
 
-pub(crate) use command::known as known_sku;
+pub(crate) use command::{known as known_sku, run as run_on_sku};
+pub(crate) use reply::sale_state;

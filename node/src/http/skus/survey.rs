@@ -10,6 +10,7 @@ use super::audit::slices;
 use super::reply::sale_state;
 use crate::http::App;
 use crate::http::limits::SKUS_PER_LOCK;
+use crate::http::line::board;
 use crate::http::port::Port;
 
 /// The result of a look at all SKUs.
@@ -64,5 +65,7 @@ fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOverview {
         slices: slices(sku, inventory),
         held: sku.held,
         confirmed: sku.confirmed,
+        waiting: board::waiting(inventory, sku),
+        awaits_number: board::awaits_number(inventory, sku),
     }
 }

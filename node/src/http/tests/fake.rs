@@ -166,6 +166,7 @@ impl Fake {
             Outcome::Accepted { order, status } => Answer::Accepted { order, status, index, stamp },
             Outcome::Replayed { order } => Answer::Replayed { order },
             Outcome::Transitioned(step) => Answer::Transitioned { step, index, stamp },
+            Outcome::Placed { place, changed } => Answer::Placed { place, changed, index, stamp },
             Outcome::Refused(refusal) => Answer::Refused { refusal, index, stamp },
             other @ Outcome::Returned { .. } => panic!("{other:?}"),
         }

@@ -11,6 +11,8 @@ mod fast;
 mod front;
 mod headers;
 mod level;
+mod line;
+mod line_draw;
 mod listing;
 mod members;
 mod names;

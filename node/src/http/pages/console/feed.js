@@ -15,6 +15,8 @@ const KINDS = {
   "order-cancelled": ["cancelled", "quiet"],
   "sold-out": ["has no units left", "bad"],
   "back-in-stock": ["is available again", "good"],
+  "line-drawn": ["is drawn", "good"],
+  "place-served": ["offered to the next in line", "quiet"],
 };
 
 /** An overview looks only a little back, so earlier events stay until newer ones replace them. @type {FeedEvent[]} */

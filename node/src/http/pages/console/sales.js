@@ -14,6 +14,7 @@ export function drawSales({ skus, matching, now_ms, cluster }, searched) {
     say(find("b.sold", row), number(sale.confirmed));
     say(find("b.held", row), number(sale.held));
     say(find("b.left", row), number(left(sale)));
+    say(find(".queue", row), sale.waiting === undefined ? "" : `${counted(sale.waiting, "buyer")} in line`);
     drawBar(find(".bar", row), sale, cluster.members);
     offer(find(".adjust", row), "Change stock", sale.sku, adjust(sale));
     offer(find(".switch", row), sale.stopped ? "Resume" : "Stop", sale.sku, sale.stopped ? resume(sale) : stop(sale));
@@ -31,8 +32,9 @@ const left = (sale) => sale.stock - sale.held - sale.confirmed;
 function state(sale, now) {
   if (sale.stopped) return ["stopped", "bad"];
   if (sale.state === "closed") return ["over", "quiet"];
+  if (sale.awaits_number) return ["the draw needs its number", "warn"];
   if (sale.state === "not_open") return [opening(Date.parse(sale.opens_at ?? ""), now), "quiet"];
-  if (left(sale) > 0) return ["on sale", "good"];
+  if (left(sale) > 0) return [sale.waiting === undefined ? "on sale" : "sold in turn", "good"];
   return sale.held > 0 ? [`all taken, ${number(sale.held)} may come back`, "warn"] : ["sold out", "quiet"];
 }
 

@@ -43,6 +43,8 @@ interface Sale {
   slices: { node: number; units: number }[];
   held: number;
   confirmed: number;
+  waiting?: number;
+  awaits_number: boolean;
 }
 
 type Lines = { sku: string; quantity: number }[];

@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+"""The line on the shop page and in the console, behind deploy/nginx/shop.conf. Needs what shop.py needs."""
+
+import json
+import time
+from datetime import datetime, timedelta, timezone
+from typing import Any
+
+import jwt
+from playwright.sync_api import expect
+
+from shop import NGINX, choose, orders, says, sell, start_nginx, visit
+from stage import PAGES, Stage, http, staged, until
+
+
+def after(seconds: int) -> str:
+    return (datetime.now(timezone.utc) + timedelta(seconds=seconds)).isoformat(timespec="seconds")
+
+
+def join(stage: Stage, sku: str, buyer: str) -> Any:
+    return stage.call("POST", f"/v1/skus/{sku}/line", {"buyer": buyer})
+
+
+def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
+    page = visit(stage, sell(stage, "drawn", stock=500, opens_at=after(3600)))
+    asked: list[str] = []
+    page.on("request", lambda request: asked.append(request.url))
+    stage.holdfast("line", "set", "drawn", "--draw-at", after(30), "--beacon", "the lottery", "--offer-ttl-ms", "60000", "--any-name")
+    others = [join(stage, "drawn", f"buyer-{number}") for number in range(30)]
+    says(page, "30 people wait for 500 units. Everyone who joins by")
+    stage.look(page, "line-join")
+    choose(page, "Join the draw")
+    says(page, "You are in the draw")
+    page.reload()
+    says(page, "then an offer waits 60 seconds for you")
+    stage.look(page, "line-before")
+    console = visit(stage, f"{stage.admin(1)}/console")
+    expect(console.locator("#sales")).to_contain_text("the draw needs its number")
+    expect(console.locator("#sales")).to_contain_text("31 buyers in line")
+    stage.look(console, "line-console")
+    console.close()
+
+    stage.holdfast("line", "draw", "drawn", "--beacon", "4 8 15")
+    says(page, "Yours at about")
+    stage.look(page, "line-drawn")
+    assert not any("/v1/places/" in url for url in asked), "a waiting page asked a node"
+    draw = json.loads(stage.holdfast("line", "verify", "drawn", "--json", "--api", stage.url(NGINX)))["draw"]
+    rank_of = "async (given) => (await import('/shop/page/line.js')).rankOf(...given)"
+    for place in others[:5]:
+        assert page.evaluate(rank_of, [place["ticket"], 31, draw["seed"]]) == stage.call("GET", f"/v1/places/{place['id']}")["rank"]
+    assert page.request.patch(f"{stage.admin(1)}/v1/skus/drawn", data={"opens_at": None}, headers={"If-Match": "*"}).ok
+    says(page, "It is yours, for now")
+    says(page, "10:")  # The minute of the offer, extended by the SKU's ten.
+
+
+def a_waiting_list_for_two_together(stage: Stage) -> None:
+    url = sell(stage, "pair", stock=2)
+    stage.holdfast("line", "set", "pair", "--max-quantity", "2")
+    ann, bob, cy = (join(stage, "pair", buyer) for buyer in ("ann", "bob", "cy"))
+    page = visit(stage, url)
+    page.get_by_label("How many?").select_option("2")
+    choose(page, "Join the line")
+    says(page, "At most 1 ahead; 2 held units may come back.")
+    stage.look(page, "line-waiting")
+    choose(page, "Leave the line")
+    says(page, "You are not in line any more.")
+    choose(page, "Join the line")
+    says(page, "Ticket 3,")
+    stage.holdfast("line", "leave", cy["id"])
+    stage.holdfast("order", "release", ann["order"]["id"])
+    says(page, "Waiting for 2 together")
+    stage.holdfast("order", "confirm", bob["order"]["id"])
+    says(page, "Only cancellations or new stock can help. You keep your place.")
+    stage.holdfast("order", "cancel", bob["order"]["id"])
+    says(page, "2 are yours, for now")
+
+    line = "/v1/skus/pair/line"
+    for method, path in [("PUT", line), ("DELETE", line), ("POST", f"{line}/draw"), ("GET", f"/v1/places/{cy['id']}?wait_ms=9")]:
+        status, text = http(method, stage.url(NGINX) + path)
+        assert status == 404 and "nginx" in text, f"{method} {path} was passed on"
+
+
+def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stage) -> None:
+    stage.ask_for_keys()
+    name, secret = stage.holdfast("key", "create", "web", "--role", "shop").rsplit(".", 1)
+    token = jwt.encode({"sub": "ann", "exp": int(time.time()) + 600}, secret, headers={"kid": name})
+    (stage.dir / "shop.html").write_text((PAGES / "shop.html").read_text().replace('data-token-url=""', 'data-token-url="/token"'))
+    (stage.dir / "line.js").write_text((PAGES / "line.js").read_text().replace("Join the line", "Queue up"))
+    url = sell(stage, "signed", stock=1)
+    stage.holdfast("line", "set", "signed", "--max-quantity", "2")
+    bob = join(stage, "signed", "bob")
+    for quantity in "12":
+        page = stage.page()
+        page.context.unroute_all()
+        page.route("**/token", lambda route: route.fulfill(body=token))
+        page.goto(url)
+        page.get_by_label("How many?").select_option(quantity)
+        choose(page, "Queue up")
+        says(page, "Ticket 1,")
+    stage.holdfast("order", "release", bob["order"]["id"])
+    says(page, "It is yours, for now")
+    until("one order each", lambda: [order["buyer"] for order in orders(stage, "signed")] == ["ann", "bob"])
+
+
+if __name__ == "__main__":
+    with staged(__doc__) as running:
+        start_nginx(running)
+        running.play(
+            a_draw_from_joining_to_the_offer,
+            a_waiting_list_for_two_together,
+            in_mode_keys_a_token_joins_and_finds_its_place_on_another_device,
+        )
