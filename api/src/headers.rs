@@ -8,6 +8,20 @@ pub const IDEMPOTENCY_REPLAYED: &str = "idempotency-replayed";
 pub const APPLY_BEFORE: &str = "apply-before";
 /// Answer: cluster time in milliseconds at which a definite answer was true. A batch carries the lowest of its definite answers.
 pub const HOLDFAST_STAMP: &str = "holdfast-stamp";
+/// Request: the number that solves the [`Puzzle`](crate::Puzzle) of an order.
+pub const HOLDFAST_SOLUTION: &str = "holdfast-solution";
+/// Request: the addresses from which proxies got it.
+pub const FORWARDED_FOR: &str = "x-forwarded-for";
+/// Request: its signature (RFC 9421).
+pub const SIGNATURE: &str = "signature";
+/// Request: what its signature covers, who made it, and when.
+pub const SIGNATURE_INPUT: &str = "signature-input";
+/// Signed request: the hash of its body (RFC 9530).
+pub const CONTENT_DIGEST: &str = "content-digest";
+/// Answer: the tightest limit, the orders that it leaves, and the seconds until it is one more: `"buyer";r=3;t=6`.
+pub const RATE_LIMIT: &str = "ratelimit";
+/// Answer: orders and seconds of that limit: `"buyer";q=10;w=60`.
+pub const RATE_LIMIT_POLICY: &str = "ratelimit-policy";
 /// Request of the change feed: id of the last event that the client received.
 pub const LAST_EVENT_ID: &str = "last-event-id";
 

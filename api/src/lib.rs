@@ -20,6 +20,7 @@
 //! | `overview` | what the console shows |
 //! | `cluster`, `members`, `health` | cluster status, changes of members, and health, for operators |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
+//! | `order_limits` | how much callers may order |
 //! | `fuzz` | fuzz targets; not part of the product |
 
 mod access;
@@ -39,6 +40,7 @@ mod idempotency_key;
 pub mod limits;
 mod members;
 mod order;
+mod order_limits;
 mod order_list;
 mod overview;
 pub mod paths;
@@ -62,6 +64,7 @@ pub use health::*;
 pub use idempotency_key::*;
 pub use members::*;
 pub use order::*;
+pub use order_limits::*;
 pub use order_list::*;
 pub use overview::*;
 pub use problem::*;

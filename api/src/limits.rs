@@ -23,6 +23,14 @@ pub const MAX_TITLE_CHARS: usize = 500;
 pub const MAX_TEXT_CHARS: usize = 200;
 /// Longest metadata of an order, in bytes of JSON without spaces.
 pub const MAX_METADATA_BYTES: usize = 1 << 10;
+/// Most orders in one period of a rate limit; the fewest is 1.
+pub const MAX_RATE_ORDERS: u32 = 1_000_000;
+/// Longest period of a rate limit, in seconds; the shortest is 1.
+pub const MAX_RATE_SECONDS: u32 = 86_400;
+/// Most zero bits that a puzzle asks for; the fewest is 1.
+pub const MAX_PUZZLE_BITS: u32 = 32;
+/// Most SKUs that ask for a standing.
+pub const MAX_STANDING_SKUS: usize = 100;
 /// Most entries of one page of a list.
 pub const MAX_PAGE: u32 = 1_000;
 /// Entries of one page of a list when the request names no limit.

@@ -50,6 +50,8 @@ pub const MEMBERS: &str = "/v1/cluster/members";
 pub const MEMBER: &str = "/v1/cluster/members/{node}";
 /// Hand the leadership over.
 pub const LEADER: &str = "/v1/cluster/leader";
+/// How much callers may order.
+pub const LIMITS: &str = "/v1/limits";
 /// Who may ask: the mode and the keys.
 pub const ACCESS: &str = "/v1/access";
 /// Create a key.

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{OrderStatus, ProblemType, Time};
+use crate::{OrderStatus, ProblemType, Puzzle, Time};
 
 /// What went wrong.
 ///
@@ -48,7 +48,7 @@ pub struct Problem {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub available: Option<u64>,
     /// `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that the
-    /// order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds.
+    /// order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// `buyer-limit`: units that the buyer already has, held and confirmed together.
@@ -77,6 +77,12 @@ pub struct Problem {
     /// body; or `header/<name>`, `path`, `query` or `query/<name>`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
+    /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing` or `delay`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule: Option<String>,
+    /// `rate-limited`: work that takes this order past the limit, if the operator allows that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub puzzle: Option<Puzzle>,
     /// How long to wait before a retry, in milliseconds. The `Retry-After` header has the same time rounded up to seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_ms: Option<u64>,

@@ -4,9 +4,9 @@ use std::fmt::Write;
 
 use crate::ProblemType;
 
-/// When a node answers with this type, and the extension fields of its body. `None` for reserved types, which no node answers.
-fn description(kind: ProblemType) -> Option<(&'static str, &'static str)> {
-    Some(match kind {
+/// When a node answers with this type, and the extension fields of its body.
+fn description(kind: ProblemType) -> (&'static str, &'static str) {
+    match kind {
         ProblemType::SoldOut => ("no node has a unit to sell; `final` if no order holds one either", "`sku`, `final`, `index`"),
         ProblemType::InsufficientStock => ("some units are left, but fewer than the order asks for", "`sku`, `available`, `index`"),
         ProblemType::BuyerLimit => ("the order would exceed the SKU's limit per buyer", "`sku`, `limit`, `bought`, `index`"),
@@ -47,11 +47,14 @@ fn description(kind: ProblemType) -> Option<(&'static str, &'static str)> {
         ProblemType::NotJson => ("`Content-Type` is not `application/json`, or the body has a `Content-Encoding`", ""),
         ProblemType::IdempotencyKeyReused => ("an earlier request with different content used this key", "`index`"),
         ProblemType::Unauthorized => ("the request has no key or token, or it is not valid: `detail` says why", ""),
-        ProblemType::Forbidden => ("the key or token is valid and does not allow the call", ""),
+        ProblemType::Forbidden => (
+            "the key or token is valid and does not allow the call. With `rule`: the SKU asks for a higher standing",
+            "`rule`, `sku`, `limit`",
+        ),
         ProblemType::NoLeader => ("the cluster is electing a leader, or no majority is reachable", "`retry_after_ms`"),
         ProblemType::Overloaded => (
-            "a queue is full, or the request expired before it was processed. With `pointer`: `Apply-Before` had passed when the request arrived",
-            "`pointer`, `server_time`, `retry_after_ms`",
+            "a queue is full, the node sheds requests, or the request expired before it was processed. With `pointer`: `Apply-Before` had passed when the request arrived",
+            "`rule`, `pointer`, `server_time`, `retry_after_ms`",
         ),
         ProblemType::Draining => ("the node is shutting down", "`retry_after_ms`"),
         ProblemType::Refilling => ("enough units exist and are being moved to this node", "`sku`, `retry_after_ms`"),
@@ -63,8 +66,12 @@ fn description(kind: ProblemType) -> Option<(&'static str, &'static str)> {
             "`pointer`",
         ),
         ProblemType::Internal => ("a defect; the node's log has the request id", "`retry_after_ms`"),
-        ProblemType::SignatureInvalid | ProblemType::RateLimited | ProblemType::OneAtATime => return None,
-    })
+        ProblemType::SignatureInvalid => ("the signature does not fit the request, covers too little or is too old", ""),
+        ProblemType::RateLimited => {
+            ("the buyer, the address or the key has reached its limit on orders", "`rule`, `puzzle`, `retry_after_ms`")
+        }
+        ProblemType::OneAtATime => ("another order of the buyer has no answer yet", "`rule`, `retry_after_ms`"),
+    }
 }
 
 /// The problem types that nodes answer, as a Markdown table: what `docs/reference/problems.md` has below its introduction.
@@ -72,7 +79,7 @@ pub fn reference_table() -> String {
     let mut out = String::from("| type | status | title | when | extensions | retry may help | certainly no effect |\n");
     out.push_str("|---|---|---|---|---|---|---|\n");
     for kind in ProblemType::ALL {
-        let Some((when, extensions)) = description(kind) else { continue };
+        let (when, extensions) = description(kind);
         let extensions = if extensions.is_empty() { "–" } else { extensions };
         let (retry, effect) = (yes_or_no(kind.retry_may_help()), yes_or_no(kind.certainly_no_effect()));
         let row = format!("| `{kind}` | {} | {} | {when} | {extensions} | {retry} | {effect} |", kind.status(), kind.title());
@@ -91,13 +98,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_type_but_the_reserved_ones_has_a_row_of_seven_cells() {
-        use ProblemType::{OneAtATime, RateLimited, SignatureInvalid};
+    fn every_type_has_a_row_of_seven_cells() {
         let table = reference_table();
         let rows: Vec<_> = table.lines().skip(2).collect();
-        let answered = || ProblemType::ALL.into_iter().filter(|kind| ![SignatureInvalid, RateLimited, OneAtATime].contains(kind));
-        assert_eq!(rows.len(), answered().count());
-        for (row, kind) in rows.iter().zip(answered()) {
+        assert_eq!(rows.len(), ProblemType::ALL.len());
+        for (row, kind) in rows.iter().zip(ProblemType::ALL) {
             assert!(row.starts_with(&format!("| `{}` | {} |", kind.name(), kind.status())), "{row}");
             assert_eq!(row.matches('|').count(), 8, "{row}");
         }

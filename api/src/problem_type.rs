@@ -74,15 +74,15 @@ pub enum ProblemType {
     NotJson,
     /// An earlier request with different content used this key.
     IdempotencyKeyReused,
-    /// Reserved: the signature is not valid. This version never answers it.
+    /// The signature is not valid.
     SignatureInvalid,
     /// The call needs a valid key or token.
     Unauthorized,
     /// The caller's key or token does not allow the call.
     Forbidden,
-    /// Reserved: the caller exceeds its request rate. This version never answers it.
+    /// The caller exceeds its request rate.
     RateLimited,
-    /// Reserved: the buyer's earlier request has no answer yet. This version never answers it.
+    /// The buyer's earlier request has no answer yet.
     OneAtATime,
     /// The cluster has no leader.
     NoLeader,

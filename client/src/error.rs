@@ -19,7 +19,8 @@ pub enum ClientError {
         /// The last failure.
         detail: String,
     },
-    /// No node could serve the call. No attempt had an effect, and none will. A later call may succeed.
+    /// No node could serve the call. No attempt had an effect, and none will. A later call may succeed. After `rate-limited`, the
+    /// problem's `retry_after_ms` says when.
     #[error("nothing was done: {detail}")]
     Unavailable {
         /// The last problem that a node answered, if any.

@@ -115,6 +115,7 @@ mod fate;
 pub mod limits;
 #[cfg(feature = "oracle")]
 pub mod oracle;
+mod order_limits;
 mod orders;
 mod pace;
 mod place;

@@ -19,3 +19,5 @@ pub const IDLE_CONNECTIONS: usize = 64;
 pub const IDLE_KEPT: Duration = Duration::from_secs(30);
 /// Longest silence of the change feed before another node is asked. A node sends a comment more often.
 pub const FEED_SILENCE: Duration = Duration::from_mins(1);
+/// Longest wait after `rate-limited` while an earlier attempt of the order is open, in milliseconds.
+pub(crate) const OPEN_ATTEMPT_WAIT_MS: u64 = 200;

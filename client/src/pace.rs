@@ -63,6 +63,11 @@ impl<'a> Pace<'a> {
         Instant::now() + self.config.attempt_timeout
     }
 
+    /// Time in which another attempt may start.
+    pub(crate) fn left(&self) -> Duration {
+        self.last_begin.saturating_duration_since(Instant::now())
+    }
+
     /// Waits before the next attempt: `wait`, plus a random part of the growing pause, so that calls that failed together do not return
     /// together. Returns false at once if the call's time or the retry budget is used up.
     pub(crate) async fn pause(&mut self, wait: Option<Duration>) -> bool {

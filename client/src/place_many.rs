@@ -29,6 +29,8 @@ struct Batch<'a> {
     states: Vec<DraftState>,
     /// Longest pause that the last answer asked for.
     wait: Option<Duration>,
+    /// Time in which another attempt may start.
+    left: Duration,
 }
 
 impl Client {
@@ -45,7 +47,7 @@ impl Client {
         loop {
             let call = batch.call()?;
             let attempt = self.attempt(&call, pace.attempt_deadline(), |effect, until| batch.note_sent(effect, until)).await?;
-            batch.take(attempt);
+            batch.take(attempt, pace.left());
             if batch.is_done() || !pace.pause(batch.wait).await {
                 return Ok(batch.finish(&call));
             }
@@ -57,7 +59,7 @@ impl<'a> Batch<'a> {
     fn new(drafts: &'a mut [OrderDraft]) -> Self {
         let state = |draft: &OrderDraft| DraftState { before: draft.fate, result: None, last: (None, String::new()) };
         let states = drafts.iter().map(state).collect();
-        Self { drafts, states, wait: None }
+        Self { drafts, states, wait: None, left: Duration::ZERO }
     }
 
     fn is_done(&self) -> bool {
@@ -83,8 +85,8 @@ impl<'a> Batch<'a> {
         }
     }
 
-    fn take(&mut self, attempt: Attempt) {
-        self.wait = None;
+    fn take(&mut self, attempt: Attempt, left: Duration) {
+        (self.wait, self.left) = (None, left);
         match attempt.answer {
             Ok(reply) if reply.status.is_success() => self.take_results(&reply, attempt.apply_before),
             Ok(reply) => {
@@ -127,7 +129,7 @@ impl<'a> Batch<'a> {
     /// Judges the problem that `next` returns for each open draft; `None` means that the order was accepted.
     fn take_problems(&mut self, reply: &Reply, apply_before: Option<u64>, mut next: impl FnMut(&mut DraftState) -> Option<Problem>) {
         let (stamp, retry_after) = (reply.stamp_ms(), reply.retry_after());
-        let mut longest = None;
+        let (mut longest, left) = (None, self.left);
         for (draft, state) in self.open() {
             let Some(problem) = next(state) else {
                 draft.fate = Fate::Settled;
@@ -138,6 +140,10 @@ impl<'a> Batch<'a> {
             match judge(&problem, context, &mut draft.fate) {
                 Verdict::Refused => state.result = Some(Err(ClientError::Refused(Box::new(problem)))),
                 Verdict::Invalid => state.result = Some(Err(ClientError::Protocol { detail: problem.to_string() })),
+                // One buyer who must wait for minutes does not end the retries of the others.
+                Verdict::Retry { wait: Some(wait) } if wait >= left && draft.fate.is_settled() => {
+                    state.result = Some(Err(ClientError::Unavailable { detail: problem.to_string(), problem: Some(Box::new(problem)) }));
+                }
                 Verdict::Retry { wait } => {
                     longest = longest.max(wait);
                     state.last = (Some(problem.clone()), problem.to_string());

@@ -5,7 +5,7 @@ use std::time::Duration;
 use holdfast_api::{Problem, ProblemType};
 
 use crate::fate::{Effect, Fate};
-use crate::limits::FOREIGN_REQUEST_MS;
+use crate::limits::{FOREIGN_REQUEST_MS, OPEN_ATTEMPT_WAIT_MS};
 
 /// What a problem means for the call.
 #[derive(Debug, PartialEq, Eq)]
@@ -46,6 +46,10 @@ pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) 
     }
     if problem.retry_may_help() {
         let asked = problem.retry_after_ms.map(Duration::from_millis).or(context.retry_after);
+        if problem.kind() == Some(ProblemType::RateLimited) && !fate.is_settled() {
+            // The open attempt may have emptied the bucket itself. Once its order exists, no limit refuses the key.
+            return Verdict::Retry { wait: asked.map(|wait| wait.min(Duration::from_millis(OPEN_ATTEMPT_WAIT_MS))) };
+        }
         return Verdict::Retry { wait: asked };
     }
     if !problem.certainly_no_effect() && context.effect != Effect::None {

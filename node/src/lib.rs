@@ -7,6 +7,7 @@
 //! | `config`, `wiring` | reads `cluster.toml`; passes its values to the components |
 //! | `listen`, `http` | accept connections; answer requests |
 //! | `access`, `door` | who asks; who may make which call |
+//! | `throttle` | counts how much callers order |
 //! | `runtime` | connects requests, the Desk and Raft |
 //! | `metrics`, `log` | what operators observe |
 //! | `descriptors`, `last_resort` | keep a node able to write, and able to end |
@@ -36,4 +37,5 @@ pub mod runtime;
 pub mod server;
 #[cfg(feature = "simulation")]
 pub mod simulated;
+mod throttle;
 mod wiring;

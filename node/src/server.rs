@@ -247,6 +247,7 @@ pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerList
         return Err(ServeError::Failed("the runtime did not accept its Raft node".into()));
     };
     let gate = Gate::new(port, Arc::clone(&metrics), wiring::http_limits(&options.config), secret);
+    gate.trust(&options.config.http.trusted_proxies);
     Ok(Node { runtime, raft, gate, metrics })
 }
 

@@ -14,8 +14,8 @@ use tokio::process::Command;
 /// `dev` uses ports from here on unless it is given a base; the pages print them.
 const PRINTED_BASE: u16 = 7_100;
 
-/// In this order: from the third page on the cluster asks for keys.
-const PAGES: [&str; 4] = ["README.md", "docs/shops.md", "docs/operating/access.md", BUYERS];
+/// In this order: from the fourth page on the cluster asks for keys.
+const PAGES: [&str; 5] = ["README.md", "docs/shops.md", "docs/operating/limits.md", "docs/operating/access.md", BUYERS];
 
 /// Its commands send a token that its program makes.
 const BUYERS: &str = "docs/buyers.md";

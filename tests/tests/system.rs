@@ -21,6 +21,7 @@ mod kill_in_sale;
 mod large_calls;
 mod last_units;
 mod level;
+mod limited;
 mod lists;
 mod load_balancer;
 mod lost_answer;

@@ -4,6 +4,7 @@
 
 mod access;
 mod feed;
+mod limited;
 mod many;
 mod operators;
 mod orders;

@@ -4,13 +4,13 @@ use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 use std::sync::Arc;
 
-use holdfast_api::AccessSecret;
+use holdfast_api::{AccessSecret, Credential};
 
 use super::key_name::ROOT;
 use super::limits::MAX_CREDENTIAL_BYTES;
 use super::policy::{KeyEntry, PolicyDoc};
 use super::proof::{self, Proof, Prover};
-use super::{Mode, Refused, Role, Root, token};
+use super::{BadSignature, Mode, Refused, Role, Root, Signature, token};
 
 /// Who sends a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,12 +95,32 @@ impl Keyring {
         let credential = bearer(header).ok_or(Refused::Malformed)?;
         let (name, proof) = credential.rsplit_once('.').ok_or(Refused::Malformed)?;
         let (holder, number) = name.split_once('.').ok_or(Refused::Malformed)?;
-        // Between the points a key has its number, and a token its claims, which begin with a letter.
-        if number.is_empty() || !number.bytes().all(|byte| byte.is_ascii_digit()) {
+        if !is_key(number) {
             return self.buyer(name, proof, now_ms);
         }
         let proof = proof::decode(proof).ok_or(Refused::BadProof)?;
         if holder == ROOT { self.root_key(name, number, &proof, now_ms) } else { self.key(name, &proof, now_ms) }
+    }
+
+    /// The credential whose last part made `signature`. [`identify`](Self::identify) says whether it is valid.
+    ///
+    /// Operators cannot sign: a signed request can be replayed for some seconds, and a replayed `open` would resume a stopped sale.
+    pub(crate) fn signer(&self, signature: &Signature) -> Result<Credential, BadSignature> {
+        let name = signature.key_id.as_str();
+        let (first, second) = name.split_once('.').ok_or(Refused::UnknownKey)?;
+        if first == ROOT {
+            return Err(BadSignature::Role);
+        }
+        let (key, secret) = if is_key(second) {
+            self.held(name).map(|key| (key, proof::encode(&key.proof)))?
+        } else {
+            let shop = token::signer(first).map_err(|_| Refused::UnknownKey)?;
+            self.held(&shop).map(|key| (key, proof::encode(&key.signer.prove(name.as_bytes()))))?
+        };
+        if !signature.is_made_with(secret.as_bytes()) {
+            return Err(BadSignature::Mismatch);
+        }
+        if key.role == Some(Role::Shop) { Ok(Credential::new(&format!("{name}.{secret}"))) } else { Err(BadSignature::Role) }
     }
 
     fn key(&self, name: &str, proof: &Proof, now_ms: u64) -> Result<Identity, Refused> {
@@ -161,6 +181,11 @@ impl HeldKey {
     fn check_valid(&self, now_ms: u64) -> Result<(), Refused> {
         if self.entry.is_valid_at(now_ms) { Ok(()) } else { Err(Refused::Revoked) }
     }
+}
+
+/// Between the points a key has its number, and a token its claims, which begin with a letter.
+fn is_key(between: &str) -> bool {
+    !between.is_empty() && between.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// The credential of an `Authorization` header.

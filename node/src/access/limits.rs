@@ -19,6 +19,10 @@ pub(crate) const MAX_CREDENTIAL_BYTES: usize = 4 << 10;
 pub(crate) const MAX_TOKEN_LIFE: Duration = Duration::from_hours(30 * 24);
 /// A token may begin this much later than now, because the clocks of shops differ.
 pub(crate) const TOKEN_MAY_BEGIN_IN: Duration = Duration::from_mins(1);
+/// Longest time between `created` of a signature and cluster time. An order that was refused could buy if it were replayed much later.
+pub(crate) const MAX_SIGNATURE_AGE_SECONDS: u64 = 30;
+/// Most components that a signature covers.
+pub(crate) const MAX_SIGNED_COMPONENTS: usize = 32;
 
 /// Default lifetime of the key of `holdfast key root`.
 pub(crate) const ROOT_KEY_LIFE: Duration = Duration::from_hours(1);

@@ -17,18 +17,20 @@
 //! | module | holds |
 //! |---|---|
 //! | `root`, `key_name`, `proof` | the access secret, and keys made from it |
-//! | `policy`, `steps`, `refusal` | the policy as it is written, and its changes |
-//! | `keyring`, `token`, `refused` | who sends a request |
+//! | `policy`, `steps`, `order_limits`, `refusal` | the policy as it is written, and its changes |
+//! | `keyring`, `token`, `signature`, `refused` | who sends a request |
 //! | `limits` | bounds |
 
 mod key_name;
 mod keyring;
 pub(crate) mod limits;
+mod order_limits;
 mod policy;
 mod proof;
 mod refusal;
 mod refused;
 mod root;
+mod signature;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -41,3 +43,4 @@ pub(crate) use policy::PolicyDoc;
 pub(crate) use refusal::PolicyRefusal;
 pub(crate) use refused::Refused;
 pub(crate) use root::{Root, RootError};
+pub(crate) use signature::{BadSignature, Signature, check_digest};

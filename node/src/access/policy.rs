@@ -12,6 +12,7 @@ use serde_json::{Map, Value};
 use thiserror::Error;
 
 use super::key_name::{BadName, KeyName};
+use super::order_limits::LimitsEntry;
 use super::{Mode, Role};
 
 /// Who may ask. [`Default`] is the policy of a cluster that never had one: everybody.
@@ -30,6 +31,8 @@ pub(crate) struct PolicyDoc {
     pub(super) keys: Vec<KeyEntry>,
     #[serde(default)]
     pub(super) refused_buyers: BTreeSet<String>,
+    #[serde(default, skip_serializing_if = "LimitsEntry::is_off")]
+    pub(super) order_limits: LimitsEntry,
     #[serde(flatten)]
     later: Map<String, Value>,
 }

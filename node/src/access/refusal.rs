@@ -1,6 +1,7 @@
 //! Why a change of the policy is refused.
 
 use holdfast_api::ProblemType;
+use holdfast_api::limits::{MAX_PUZZLE_BITS, MAX_RATE_ORDERS, MAX_RATE_SECONDS, MAX_STANDING_SKUS};
 use thiserror::Error;
 
 use super::Role;
@@ -30,6 +31,12 @@ pub(crate) enum PolicyRefusal {
     Buyer,
     #[error("The tokens of {MAX_REFUSED_BUYERS} buyers are refused, which is the most. Accept some again first.")]
     TooManyBuyers,
+    #[error("A rate has 1 to {MAX_RATE_ORDERS} orders in 1 to {MAX_RATE_SECONDS} seconds.")]
+    Rate { at: &'static str },
+    #[error("A puzzle has 1 to {MAX_PUZZLE_BITS} bits.")]
+    Puzzle,
+    #[error("At most {MAX_STANDING_SKUS} SKUs may ask for a standing. Switch it off for some first.")]
+    TooManyStandings,
 }
 
 impl PolicyRefusal {
@@ -49,6 +56,9 @@ impl PolicyRefusal {
             Self::Name(_) | Self::Reserved => Some("/name"),
             Self::Grace => Some("/grace_ms"),
             Self::Buyer | Self::TooManyBuyers => Some("/refuse_buyers"),
+            Self::Rate { at } => Some(at),
+            Self::Puzzle => Some("/puzzle_bits"),
+            Self::TooManyStandings => Some("/standing"),
             Self::TooManyKeys => Some(""),
             Self::NoSecret | Self::OtherSecret | Self::Exists { .. } | Self::Unknown { .. } => None,
         }

@@ -17,6 +17,7 @@ mod failure;
 mod key;
 mod leader;
 mod level;
+mod limit;
 mod list;
 mod member;
 mod order;
@@ -63,6 +64,7 @@ enum Command {
     Level(level::LevelArgs),
     Access(access::AccessArgs),
     Key(key::KeyArgs),
+    Limit(limit::LimitArgs),
     Audit(audit::AuditArgs),
     Deploy(deploy::DeployArgs),
     Bench(bench::BenchArgs),
@@ -109,6 +111,7 @@ impl Command {
             Self::Level(args) => args.json(),
             Self::Access(args) => args.json(),
             Self::Key(args) => args.json(),
+            Self::Limit(args) => args.json(),
             Self::Audit(args) => args.json(),
             Self::Deploy(args) => args.json(),
             Self::Bench(args) => args.json(),
@@ -129,6 +132,7 @@ impl Command {
             Self::Level(args) => Box::pin(level::run(args)).await,
             Self::Access(args) => Box::pin(access::run(args)).await,
             Self::Key(args) => Box::pin(key::run(args)).await,
+            Self::Limit(args) => Box::pin(limit::run(args)).await,
             Self::Audit(args) => Box::pin(audit::run(args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Bench(args) => Box::pin(bench::run(args)).await,

@@ -3,6 +3,8 @@
 use holdfast_inventory::Millis;
 use serde::{Deserialize, Serialize};
 
+use crate::throttle::Network;
+
 /// Limits of the api and admin listeners.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -35,6 +37,8 @@ pub struct HttpSection {
     pub drain_timeout_ms: Millis,
     /// Names by which browsers may call the admin listener, besides addresses, `localhost` and the members' hosts.
     pub admin_names: Vec<String>,
+    /// Proxies whose `X-Forwarded-For` is believed.
+    pub trusted_proxies: Vec<Network>,
 }
 
 impl Default for HttpSection {
@@ -54,6 +58,7 @@ impl Default for HttpSection {
             max_buyer_streams: 10_000,
             drain_timeout_ms: Millis(10_000),
             admin_names: Vec::new(),
+            trusted_proxies: Vec::new(),
         }
     }
 }

@@ -27,6 +27,7 @@ use std::time::Duration;
 use holdfast_inventory::{Millis, NodeId, Params};
 use serde::{Deserialize, Serialize};
 
+pub use crate::throttle::Network;
 pub use access::AccessSection;
 pub use cluster::{ClusterSection, Member};
 pub use error::ConfigError;

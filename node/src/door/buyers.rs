@@ -56,7 +56,7 @@ impl<P: Port> Caller<P> {
     }
 
     #[cold]
-    fn breach(&self, refusal: Refusal) -> Result<(), Reply> {
+    pub(super) fn breach(&self, refusal: Refusal) -> Result<(), Reply> {
         if let Who::Known(known) = &self.who
             && !known.is_enforced
         {

@@ -3,7 +3,7 @@
 use std::future::Future;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use axum::extract::MatchedPath;
 use axum::response::Response;
@@ -24,12 +24,14 @@ use crate::http::limits::PROOF_LOOK;
 use crate::http::port::Port;
 use crate::http::{App, HttpLimits, Reply};
 use crate::metrics::Metrics;
+use crate::throttle::Network;
 
 /// The gate of a node. Both listeners share it.
 pub struct Gate<P> {
     /// The node. Handlers get it from their [`Caller`].
     pub(super) app: Arc<App<P>>,
     pub(super) policy: KnownPolicy,
+    pub(super) proxies: OnceLock<Vec<Network>>,
     /// Requests that mode `keys` would have refused.
     would_refuse: AtomicU64,
     last_refused: Mutex<Option<(&'static Call, Refusal)>>,
@@ -39,7 +41,12 @@ impl<P: Port> Gate<P> {
     /// The gate of the node behind `port`. `root` is its access secret.
     pub(crate) fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Option<Root>) -> Arc<Self> {
         let (app, policy) = (App::new(port, metrics, limits), KnownPolicy::new(root));
-        Arc::new(Self { app, policy, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) })
+        Arc::new(Self { app, policy, proxies: OnceLock::new(), would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) })
+    }
+
+    /// Names the proxies whose `X-Forwarded-For` is believed. Only the first call has an effect.
+    pub(crate) fn trust(&self, proxies: &[Network]) {
+        self.proxies.get_or_init(|| proxies.to_vec());
     }
 
     /// Lets a request in, or refuses and counts it.

@@ -6,7 +6,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use holdfast_api::AccessSecret;
+use holdfast_api::{AccessSecret, Limits};
 
 use crate::access::{Keyring, Mode, PolicyDoc, Root};
 use crate::http::port::Port;
@@ -26,12 +26,15 @@ pub(super) struct KnownPolicy {
     /// The version at which mode `open` was found. Always [`NEVER`] on a node with an access secret, which must not believe in `open` without a
     /// proof.
     open_at: AtomicU64,
+    /// The version at which all limits on orders were found to be off.
+    unlimited_at: AtomicU64,
     now: RwLock<Known>,
 }
 
 struct Known {
     version: u64,
     keyring: Arc<Keyring>,
+    limits: Option<Arc<Limits>>,
     /// Why this node cannot enforce the policy.
     flaw: Option<&'static str>,
 }
@@ -40,7 +43,7 @@ impl KnownPolicy {
     pub(super) fn new(root: Option<Root>) -> Self {
         let keyring = Arc::new(Keyring::new(&PolicyDoc::default(), root.as_ref()));
         let open_at = AtomicU64::new(if root.is_some() { NEVER } else { 0 });
-        Self { root, open_at, now: RwLock::new(Known { version: 0, keyring, flaw: None }) }
+        Self { root, open_at, unlimited_at: AtomicU64::new(0), now: RwLock::new(Known { version: 0, keyring, limits: None, flaw: None }) }
     }
 
     /// Whether nobody needs a key, and this node need not prove that this is still so.
@@ -51,6 +54,14 @@ impl KnownPolicy {
     /// The keys of the policy.
     pub(super) fn keyring(&self, port: &impl Port) -> Arc<Keyring> {
         self.look(port, |known| Arc::clone(&known.keyring))
+    }
+
+    /// The limits on orders, unless all are off.
+    pub(super) fn limits(&self, port: &impl Port) -> Option<Arc<Limits>> {
+        if self.unlimited_at.load(Ordering::Acquire) == port.policy_version() {
+            return None;
+        }
+        self.look(port, |known| known.limits.clone())
     }
 
     /// Why this node cannot enforce the policy, if it cannot.
@@ -71,6 +82,7 @@ impl KnownPolicy {
             *now = self.read(port);
             let is_open = now.keyring.mode() == Mode::Open && self.root.is_none();
             self.open_at.store(if is_open { now.version } else { NEVER }, Ordering::Release);
+            self.unlimited_at.store(if now.limits.is_none() { now.version } else { NEVER }, Ordering::Release);
         }
         see(&now)
     }
@@ -78,15 +90,15 @@ impl KnownPolicy {
     fn read(&self, port: &impl Port) -> Known {
         let policy = port.inventory().policy().clone();
         let (version, root) = (policy.version, self.root.as_ref());
-        let (keyring, flaw) = match PolicyDoc::read(&policy.bytes) {
+        let (keyring, limits, flaw) = match PolicyDoc::read(&policy.bytes) {
             Ok(document) => {
                 let keyring = Keyring::new(&document, root);
                 let flaw = lacks_secret(&keyring);
-                (keyring, flaw)
+                (keyring, document.limits(), flaw)
             }
             Err(error) => {
                 tracing::error!(version, %error, "the access policy cannot be read");
-                (Keyring::closed(root), Some(UNREADABLE))
+                (Keyring::closed(root), Limits::default(), Some(UNREADABLE))
             }
         };
         tracing::info!(version, mode = %keyring.mode(), "this node follows a new access policy");
@@ -95,7 +107,7 @@ impl KnownPolicy {
         }
         // In mode `observe` the node serves everybody, so it stays ready.
         let flaw = flaw.filter(|_| keyring.mode() == Mode::Keys);
-        Known { version, keyring: Arc::new(keyring), flaw }
+        Known { version, keyring: Arc::new(keyring), limits: (limits != Limits::default()).then(|| Arc::new(limits)), flaw }
     }
 }
 

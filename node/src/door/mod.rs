@@ -14,6 +14,8 @@
 //! | `permission` | the roles: what each may do |
 //! | `gate`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
 //! | `caller`, `buyers` | who asks; what buyers may do with orders |
+//! | `signed` | verifies signed requests |
+//! | `ordering` | limits and shedding: whether a new order goes to the Desk |
 //! | `lasting` | ends event streams whose caller may not read them any more |
 //! | `refusal` | why a request is refused |
 //! | `policy_change` | changes the policy |
@@ -23,11 +25,14 @@ mod caller;
 mod gate;
 mod known_policy;
 mod lasting;
+mod ordering;
 mod permission;
 mod policy_change;
 mod refusal;
+mod signed;
 
 pub(crate) use caller::Caller;
 pub(crate) use gate::Gate;
+pub(crate) use ordering::Limited;
 pub(crate) use permission::Permission;
 pub(crate) use policy_change::Changed;

@@ -1,6 +1,6 @@
 //! Changes the replicated policy: each change is a step from the newest document to the next one.
 
-use holdfast_api::{Access, ProblemType};
+use holdfast_api::{Access, Limits, ProblemType};
 use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
 
 use super::Caller;
@@ -21,6 +21,11 @@ impl<P: Port> Caller<P> {
     pub(crate) fn access(&self) -> Result<Access, Reply> {
         let (version, document) = self.document()?;
         Ok(self.described(version, &document))
+    }
+
+    /// The limits on orders that this node has applied.
+    pub(crate) fn order_limits(&self) -> Result<Limits, Reply> {
+        Ok(self.document()?.1.limits())
     }
 
     /// Takes `step` from the newest policy, and again from a newer one if another change was faster. The log of acts calls it `deed`.

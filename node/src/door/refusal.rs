@@ -3,7 +3,7 @@
 use holdfast_api::ProblemType;
 
 use super::Permission;
-use crate::access::{Identity, Refused, Role};
+use crate::access::{BadSignature, Identity, Refused, Role};
 use crate::http::port::Unavailable;
 use crate::http::{Reply, of_unavailable};
 
@@ -14,6 +14,10 @@ pub(crate) enum Refusal {
     NoKey(Permission),
     /// The key or token is not valid.
     Credential(Refused),
+    /// The signature is not valid.
+    Signature(BadSignature),
+    /// A SKU asks for a higher standing than the token has.
+    Standing,
     /// The role may not make the call.
     Role(Permission, &'static str),
     /// What only a shop's server may ask for.
@@ -45,6 +49,8 @@ impl Refusal {
             Self::Credential(_) => "invalid-key",
             Self::Role(..) | Self::ShopsOnly(_) => "role",
             Self::OtherBuyer | Self::OthersOrder => "other-buyer",
+            Self::Signature(_) => "signature",
+            Self::Standing => "standing",
             Self::Unproven => "stale",
         }
     }
@@ -54,6 +60,8 @@ impl Refusal {
         match self {
             Self::NoKey(_) => "no key".to_owned(),
             Self::Credential(refused) => refused.to_string(),
+            Self::Signature(bad) => bad.to_string(),
+            Self::Standing => "a SKU asks for a higher standing".to_owned(),
             Self::Role(_, has) => format!("{has} does not allow it"),
             Self::ShopsOnly(what) => format!("{what} needs a shop's key"),
             Self::OtherBuyer | Self::OthersOrder => "a buyer's token, and the order of another buyer".to_owned(),
@@ -71,6 +79,10 @@ impl Refusal {
             }
             Self::Credential(refused) if refused.is_nodes_fault() => Reply::new(ProblemType::Stale, refused.to_string()),
             Self::Credential(refused) => Reply::new(ProblemType::Unauthorized, refused.to_string()),
+            Self::Signature(bad) => Reply::new(ProblemType::SignatureInvalid, bad.to_string()),
+            Self::Standing => {
+                Reply::new(ProblemType::Forbidden, "A SKU of the order asks for a higher standing than the buyer's token has.")
+            }
             Self::Role(may, has) => {
                 Reply::new(ProblemType::Forbidden, format!("This call is for {}. The request has {has}.", may.callers()))
             }

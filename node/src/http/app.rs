@@ -24,6 +24,7 @@ use super::request_id::RequestIds;
 use super::sku_names::SkuNames;
 use crate::metrics::Metrics;
 use crate::planted::{self, Planted};
+use crate::throttle::Salt;
 
 /// Configured bounds of the HTTP handlers.
 #[derive(Clone, Copy, Debug)]
@@ -67,6 +68,7 @@ pub struct App<P> {
 pub(crate) struct Seal {
     /// Hashes of keys, buyers and request content, under the cluster's secret.
     pub(crate) hashes: Hashes,
+    pub(crate) salt: Salt,
     secret: Secret,
     epoch: Epoch,
     bounds: OrderBounds,
@@ -127,6 +129,7 @@ impl<P: Port> App<P> {
         }
         Ok(self.seal.get_or_init(|| Seal {
             hashes: Hashes::new(*inventory.secret()),
+            salt: Salt::new(&Hashes::new(*inventory.secret())),
             secret: *inventory.secret(),
             epoch: inventory.epoch(),
             bounds: inventory.params().into(),

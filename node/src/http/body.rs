@@ -42,13 +42,17 @@ const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads a body of at most `limit` bytes, without its byte order mark.
 pub(crate) async fn read(body: Body, limit: usize) -> Result<Bytes, Reply> {
+    let mut bytes = read_as_sent(body, limit).await?;
+    if bytes.starts_with(BYTE_ORDER_MARK) {
+        bytes.advance(BYTE_ORDER_MARK.len());
+    }
+    Ok(bytes)
+}
+
+/// Reads a body of at most `limit` bytes.
+pub(crate) async fn read_as_sent(body: Body, limit: usize) -> Result<Bytes, Reply> {
     match gather(Limited::new(body, limit)).await {
-        Ok(mut bytes) => {
-            if bytes.starts_with(BYTE_ORDER_MARK) {
-                bytes.advance(BYTE_ORDER_MARK.len());
-            }
-            Ok(bytes)
-        }
+        Ok(bytes) => Ok(bytes),
         Err(error) if is_caused_by::<LengthLimitError>(&*error) => Err(too_large(limit)),
         Err(error) if is_caused_by::<BodyTimedOut>(&*error) => {
             Err(Reply::malformed_at("", "The body did not arrive in time. Send the request again."))

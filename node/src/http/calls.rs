@@ -6,6 +6,7 @@ use http::Method;
 use ProblemType as P;
 
 use super::order_calls::{CANCEL_ORDER, CONFIRM_ORDER, CREATE_ORDER, EXTEND_ORDER, FOLLOW_EVENTS, READ_AVAILABILITY, RELEASE_ORDER};
+use super::order_limits::{PATCH_LIMITS, READ_LIMITS};
 use super::overview::READ_OVERVIEW;
 use crate::door::Permission;
 
@@ -54,6 +55,8 @@ pub enum Header {
     KeyOfPart,
     /// `Apply-Before`, optional.
     ApplyBefore,
+    /// `Holdfast-Solution`, optional.
+    Solution,
     /// `If-Match`, required.
     IfMatch,
     /// `If-Match`, optional.
@@ -170,7 +173,7 @@ pub const CALLS: &[Call] = &[
     Call {
         answer: "OrderList",
         may: Permission::ReadOrders,
-        problems: &[P::UnknownSku, P::NoLeader, P::Draining, P::Stale],
+        problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
         ..call("listOrders", "GET", paths::ORDERS, Listener::Both, "Lists orders, newest first.")
     },
     Call {
@@ -185,6 +188,8 @@ pub const CALLS: &[Call] = &[
     EXTEND_ORDER,
     FOLLOW_EVENTS,
     READ_OVERVIEW,
+    READ_LIMITS,
+    PATCH_LIMITS,
     Call { answer: "ServerTime", may: Permission::Anyone, ..call("readTime", "GET", paths::TIME, Listener::Both, "Reads cluster time.") },
     Call {
         answer: "ClusterStatus",
@@ -331,7 +336,7 @@ impl Call {
     pub fn all_problems(&self) -> Vec<ProblemType> {
         let with_body: &[P] = if self.has_body() { JSON } else { &[P::Malformed] };
         let with_log: &[P] = if self.method == "GET" { &[] } else { UNAVAILABLE };
-        let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::Unauthorized, P::Forbidden] };
+        let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
         // A starting node answers `stale`, except about its health.
         let always: &[P] = if self.answer == "Health" { &[P::Internal] } else { &[P::Stale, P::Internal] };
         let is_possible =

@@ -73,6 +73,21 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
         if let Err(reply) = checked {
             return Box::pin(async move { Ok(gate.respond(Err(reply))) });
         }
+        if gate.must_verify(&request) {
+            let mut front = self.clone();
+            return Box::pin(async move {
+                match gate.verified(front.listener, request).await {
+                    Ok(request) => front.route(gate, request).await,
+                    Err(reply) => Ok(gate.respond(Err(reply))),
+                }
+            });
+        }
+        self.route(gate, request)
+    }
+}
+
+impl<P: Port> Front<P> {
+    fn route(&mut self, gate: Arc<Gate<P>>, request: Request<Body>) -> <Self as Service<Request<Body>>>::Future {
         if request.method() == Method::POST && request.uri().path() == paths::ORDERS && request.uri().query().is_none() {
             return match gate.enter(&CREATE_ORDER, request.headers()) {
                 Ok(caller) => Box::pin(async move { Ok(caller.guarded(create::serve(&caller, request)).await) }),

@@ -16,7 +16,7 @@
 //! | `starting`, `front`, `router` | the entry point, and the paths of the handlers |
 //! | `head`, `origin`, `asked`, `plain_head`, `body`, `deadline`, `json`, `shape`, `params`, `paging`, `order_body` | reading and checking requests |
 //! | `order_json`, `problem`, `problem_reply`, `request_id` | answers |
-//! | `orders`, `skus`, `events`, `access`, `cluster`, `members`, `level`, `health`, `scrape` | the calls |
+//! | `orders`, `skus`, `events`, `access`, `order_limits`, `cluster`, `members`, `level`, `health`, `scrape` | the calls |
 //! | `calls`, `order_calls`, `openapi`, `response_headers` | the description of the calls |
 //! | `pages`, `overview` | the pages for browsers, and the call behind the console |
 //! | `feed` | the streams behind `events` |
@@ -44,6 +44,7 @@ pub mod openapi;
 mod order_body;
 mod order_calls;
 mod order_json;
+mod order_limits;
 mod orders;
 mod origin;
 mod overview;
@@ -67,10 +68,11 @@ pub(crate) mod tests;
 mod text;
 
 pub use app::{App, HttpLimits};
+pub(crate) use body::read_as_sent;
 pub use front::Front;
 pub use orders::FastOrders;
 pub use origin::AdminNames;
-pub(crate) use problem::{Reply, of_unavailable};
+pub(crate) use problem::{Reply, of_answer, of_unavailable};
 pub use router::{admin_router, api_router};
 pub use starting::Entrance;
 

@@ -54,6 +54,8 @@ const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
     holdfast_api::MemberChanged,
     holdfast_api::TransferLeader,
     holdfast_api::Leader,
+    holdfast_api::Limits,
+    holdfast_api::PatchLimits,
     holdfast_api::Access,
     holdfast_api::PatchAccess,
     holdfast_api::CreateKey,
@@ -215,6 +217,9 @@ fn header(header: Header) -> Parameter {
             "^[0-9]+$",
             "Deadline in milliseconds of cluster time, as `/v1/time` returns it. The request certainly has no effect at that time or later.",
         ),
+        Header::Solution => {
+            of("Holdfast-Solution", Required::False, "^[0-9]{1,19}$", "The number that solves the `puzzle` of an earlier `rate-limited`.")
+        }
         Header::IfMatch | Header::IfMatchOptional => of(
             "If-Match",
             required(header == Header::IfMatch),

@@ -19,7 +19,7 @@ pub(super) const CREATE_ORDER: Call = Call {
     status: 201,
     answer: "Order",
     may: Permission::Order,
-    headers: &[Header::Key, Header::ApplyBefore],
+    headers: &[Header::Key, Header::ApplyBefore, Header::Solution],
     problems: ORDER_PROBLEMS,
     ..call("createOrder", "POST", paths::ORDERS, Listener::Both, "Creates an order that holds units or buys them, at most once per key.")
 };
@@ -82,6 +82,8 @@ const ORDER_PROBLEMS: &[P] = &[
     P::UnknownSku,
     P::IdempotencyKeyReused,
     P::KeyInProgress,
+    P::RateLimited,
+    P::OneAtATime,
     P::NotOpen,
     P::Closed,
     P::BuyerLimit,

@@ -88,6 +88,14 @@ pub(super) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
     })
 }
 
+/// The lines of a header in a plain head. For headers that only some clusters need, so that the others do not pay for them.
+pub(super) fn lines<'a>(head: &'a [u8], name: &'static str) -> impl DoubleEndedIterator<Item = &'a [u8]> {
+    head.split(|byte| *byte == b'\n').filter_map(move |line| {
+        let (start, rest) = line.split_at_checked(name.len())?;
+        rest.strip_prefix(b":").filter(|_| start.eq_ignore_ascii_case(name.as_bytes())).map(<[u8]>::trim_ascii)
+    })
+}
+
 /// Parses the header fields after a valid first line.
 fn read_fields<'a, T>(bytes: &'a [u8], take: impl Fn(Fields<'a>, usize) -> Option<T>) -> Read<T> {
     let mut fields = [httparse::EMPTY_HEADER; MAX_HEADERS];
@@ -156,7 +164,7 @@ enum Field {
     Connection,
     /// Whether a page of another site sent the request.
     FetchSite,
-    /// Changes how the body or the connection must be read.
+    /// Changes how the body or the connection must be read, or who sends the request.
     Special,
     Other,
 }
@@ -169,6 +177,7 @@ impl Field {
             4 if is("host") => Self::Host,
             6 if is("expect") => Self::Special,
             7 if is("upgrade") || is("trailer") => Self::Special,
+            9 if is(headers::SIGNATURE) => Self::Special,
             10 if is("connection") => Self::Connection,
             12 if is("content-type") => Self::ContentType,
             12 if is(headers::APPLY_BEFORE) => Self::ApplyBefore,
@@ -176,6 +185,7 @@ impl Field {
             14 if is("content-length") => Self::ContentLength,
             14 if is("sec-fetch-site") => Self::FetchSite,
             15 if is(headers::IDEMPOTENCY_KEY) => Self::IdempotencyKey,
+            15 if is(headers::SIGNATURE_INPUT) => Self::Special,
             16 if is("content-encoding") || is("proxy-connection") => Self::Special,
             17 if is("transfer-encoding") => Self::Special,
             _ => Self::Other,
@@ -251,6 +261,8 @@ mod tests {
             "Content-Encoding: gzip",
             "TE: trailers",
             "Trailer: x",
+            "Signature: x",
+            "Signature-Input: x",
             "Sec-Fetch-Site: cross-site",
             "Content-Length: 12",
             "Host: y",

@@ -18,6 +18,8 @@ use holdfast_storage::OrderLog;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::throttle::Meter;
+
 /// The node as the handlers see it.
 pub trait Port: Send + Sync + 'static {
     /// Submits one request to the Desk and waits for its answer.
@@ -64,6 +66,12 @@ pub trait Port: Send + Sync + 'static {
 
     /// Watches that version.
     fn policy_changes(&self) -> watch::Receiver<u64>;
+
+    /// The counts of the rate limits.
+    fn meter(&self) -> &Meter;
+
+    /// Whether the node is too far behind to take this work now.
+    fn sheds(&self, work: Work) -> bool;
 
     /// Whether this node can accept orders now; otherwise the reason.
     fn readiness(&self) -> Result<(), String>;
@@ -167,6 +175,14 @@ impl<P: Port> Port for Arc<P> {
         (**self).policy_changes()
     }
 
+    fn meter(&self) -> &Meter {
+        (**self).meter()
+    }
+
+    fn sheds(&self, work: Work) -> bool {
+        (**self).sheds(work)
+    }
+
     fn readiness(&self) -> Result<(), String> {
         (**self).readiness()
     }
@@ -216,6 +232,15 @@ impl<P: Port> Port for Arc<P> {
     fn stopping(&self) -> CancellationToken {
         (**self).stopping()
     }
+}
+
+/// What an overloaded node may shed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Work {
+    /// A new order.
+    Order,
+    /// A list of orders.
+    List,
 }
 
 /// Why a call to the cluster got no answer.

@@ -10,6 +10,7 @@ use http::{HeaderName, HeaderValue, StatusCode};
 use super::deadline;
 use super::json::NO_STORE;
 use super::order_json::put_number;
+use crate::throttle::Allowance;
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const STAMP: HeaderName = HeaderName::from_static(headers::HOLDFAST_STAMP);
@@ -30,12 +31,14 @@ pub(crate) struct Reply {
     pub(crate) problem: Box<Problem>,
     /// Cluster time at which a definite answer was true.
     pub(crate) stamp: Option<Stamp>,
+    /// The empty bucket of `rate-limited`.
+    pub(crate) allowance: Option<Allowance>,
 }
 
 impl Reply {
     /// A problem without extensions. `detail` says what happened and what the caller can do.
     pub(crate) fn new(kind: ProblemType, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
-        Self { kind, problem: Box::new(Problem::new(kind, detail)), stamp: None }
+        Self { kind, problem: Box::new(Problem::new(kind, detail)), stamp: None, allowance: None }
     }
 
     /// A malformed request; `pointer` is the faulty part: see [`Problem::pointer`].
@@ -93,10 +96,10 @@ impl Reply {
         self
     }
 
-    /// Sets the retry time if a retry may help. `jitter` is a random number below 2^16.
+    /// Sets the retry time if a retry may help, unless a bucket has set the exact one. `jitter` is a random number below 2^16.
     #[must_use]
     pub(crate) fn with_retry_after(mut self, jitter: u16) -> Self {
-        if let Some(least) = least_wait_ms(self.kind) {
+        if let Some(least) = least_wait_ms(self.kind).filter(|_| self.allowance.is_none()) {
             self.problem.retry_after_ms = Some(least + least * u64::from(jitter) / u64::from(u16::MAX));
         }
         self
@@ -134,8 +137,11 @@ impl Reply {
         if let Some(id) = &self.problem.request_id {
             field(&REQUEST_ID, &|out| out.extend_from_slice(id.as_bytes()));
         }
-        if self.kind == ProblemType::Unauthorized {
+        if self.status() == StatusCode::UNAUTHORIZED {
             field(&WWW_AUTHENTICATE, &|out| out.extend_from_slice(BEARER.as_bytes()));
+        }
+        if let Some(allowance) = self.allowance {
+            allowance.write_head(out);
         }
     }
 
@@ -161,8 +167,11 @@ impl Reply {
         if let Some(id) = self.problem.request_id.as_deref().and_then(|id| HeaderValue::from_str(id).ok()) {
             headers.insert(REQUEST_ID, id);
         }
-        if self.kind == ProblemType::Unauthorized {
+        if self.status() == StatusCode::UNAUTHORIZED {
             headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static(BEARER));
+        }
+        if let Some(allowance) = self.allowance {
+            allowance.set_headers(headers);
         }
         response
     }
@@ -180,9 +189,9 @@ pub(super) fn no_such_sku(name: &str) -> String {
 fn least_wait_ms(kind: ProblemType) -> Option<u64> {
     match kind {
         ProblemType::Refilling => Some(100),
-        ProblemType::KeyInProgress => Some(200),
+        ProblemType::KeyInProgress | ProblemType::OneAtATime => Some(200),
         ProblemType::NoLeader | ProblemType::Overloaded | ProblemType::Stale | ProblemType::OutcomeUnknown => Some(500),
-        ProblemType::Draining | ProblemType::Internal | ProblemType::OneAtATime | ProblemType::RateLimited => Some(1_000),
+        ProblemType::Draining | ProblemType::Internal | ProblemType::RateLimited => Some(1_000),
         ProblemType::Capacity => Some(30_000),
         _ => None,
     }

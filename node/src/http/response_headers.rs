@@ -28,7 +28,15 @@ const REQUEST_ID: Header = ("X-Request-Id", Type::String, "The `request_id` of t
 
 const WWW_AUTHENTICATE: Header = ("WWW-Authenticate", Type::String, "`Bearer`: how to send a key or a token.");
 
-const ALL: [Header; 9] = [CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
+const RATE_LIMIT: Header = (
+    "RateLimit",
+    Type::String,
+    "The tightest limit on orders, how many it leaves, and the seconds until it is one more: `\"buyer\";r=3;t=6`.",
+);
+const RATE_POLICY: Header = ("RateLimit-Policy", Type::String, "Orders and seconds of that limit: `\"buyer\";q=10;w=60`.");
+
+const ALL: [Header; 11] =
+    [RATE_LIMIT, RATE_POLICY, CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
 
 /// Every header, for the document's components.
 pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
@@ -50,6 +58,9 @@ pub(super) fn of_success(response: ResponseBuilder, call: &Call) -> ResponseBuil
         "SkuList" | "OrderList" => headers.push(LINK),
         _ => {}
     }
+    if call.method == "POST" && [paths::ORDERS, paths::ORDERS_BATCH].contains(&call.path) {
+        headers.extend([RATE_LIMIT, RATE_POLICY]);
+    }
     if call.status == 201 && call.answer != "GivenKey" {
         headers.push(LOCATION);
     }
@@ -64,6 +75,9 @@ pub(super) fn of_problem<'a>(response: ResponseBuilder, kinds: &(impl Iterator<I
     let mut headers = vec![CACHE_CONTROL, REQUEST_ID, STAMP];
     headers.extend(kinds.clone().any(|kind| kind.retry_may_help()).then_some(RETRY_AFTER));
     headers.extend(kinds.clone().any(|kind| *kind == ProblemType::Unauthorized).then_some(WWW_AUTHENTICATE));
+    if kinds.clone().any(|kind| *kind == ProblemType::RateLimited) {
+        headers.extend([RATE_LIMIT, RATE_POLICY]);
+    }
     add(response, &headers)
 }
 

@@ -1,6 +1,7 @@
 //! Accepts connections, and drains them on shutdown.
 
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use tokio::net::{TcpListener, TcpStream};
@@ -10,7 +11,7 @@ use tokio_util::task::TaskTracker;
 
 use super::signal::Signal;
 use super::socket::Socket;
-use super::{FastPath, ListenConfig, Ordinary, connection, refusal};
+use super::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 use crate::limits::ACCEPT_PAUSE;
 
 /// Serves connections of `listener` until `shutdown` is cancelled, then finishes the requests in progress.
@@ -39,7 +40,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
             accepted = listener.accept() => accepted,
         };
         match accepted {
-            Ok((stream, _)) => acceptor.admit(stream, &router, &fast),
+            Ok((stream, peer)) => acceptor.admit(stream, peer.ip(), &router, &fast),
             Err(error) => pause_after(&error).await,
         }
     }
@@ -62,11 +63,11 @@ struct Acceptor {
 }
 
 impl Acceptor {
-    fn admit<S: Ordinary, F: FastPath>(&self, stream: TcpStream, router: &S, fast: &F) {
+    fn admit<S: Ordinary, F: FastPath>(&self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
         if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
             let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
             let (mut finish, cut) = (self.finish.subscribe(), self.cut.subscribe());
-            self.tasks.spawn(async move {
+            self.tasks.spawn(with_peer(peer, async move {
                 // Not inside the `match`, where its future would take memory until the connection ends.
                 let opened = Socket::open(stream, &config, &mut finish).await;
                 match opened {
@@ -74,7 +75,7 @@ impl Acceptor {
                     Err(error) => tracing::debug!(%error, "a connection closed before its first request"),
                 }
                 drop(place);
-            });
+            }));
         } else if let Ok(place) = Arc::clone(&self.refusals).try_acquire_owned() {
             let takes_tls = self.config.tls.is_some();
             self.tasks.spawn(async move {

@@ -12,7 +12,7 @@
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
-//! | `connection`, `serving` | the loop that serves a connection |
+//! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
 //! | `requests`, `waits`, `fast_path`, `plain`, `answer` | what the loop reads, waits for and writes |
 //! | `library`, `stream`, `body`, `phase` | what the HTTP library serves, with its timeouts and bounds |
 //! | `refusal`, `linger`, `signal` | connections that are not served, closing, shutdown |
@@ -28,6 +28,7 @@ mod kinds;
 mod library;
 mod linger;
 mod memory;
+mod peer;
 mod phase;
 mod plain;
 mod refusal;
@@ -49,5 +50,6 @@ pub use config::ListenConfig;
 pub use fast_path::{FastPath, NoFastPath, Parsed};
 pub use kinds::Ordinary;
 pub use memory::{MemoryFull, RequestMemory};
+pub(crate) use peer::{peer, with_peer};
 pub(crate) use tls::read_pem;
 pub use tls::{Tls, TlsError, TlsStatus};

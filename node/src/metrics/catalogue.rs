@@ -44,7 +44,11 @@ metrics! {
     PROBLEMS = "holdfast_problems_total", Counter, "type",
         "Error answers to any call, by problem type. `apply-before-passed` counts requests whose `Apply-Before` had passed when they arrived: they are answered `overloaded`, but the caller's clock is the cause.";
     ACCESS_REFUSALS = "holdfast_access_refusals_total", Counter, "reason",
-        "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `role`, `other-buyer`, or `stale` if the node could not prove that its access policy is current.";
+        "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `signature`, `role`, `other-buyer`, `standing`, or `stale` if the node could not prove that its access policy is current.";
+    LIMIT_REFUSALS = "holdfast_limit_refusals_total", Counter, "rule",
+        "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and lists that were shed.";
+    DELAY_SECONDS = "holdfast_delay_seconds", Gauge, "",
+        "Time that a new order would wait for a processor and behind full batches. Orders are shed above a quarter of `orders.request_ttl_ms`.";
     EVENT_STREAMS = "holdfast_event_streams", Gauge, "",
         "Open event streams.";
     REQUEST_MEMORY = "holdfast_request_memory_bytes", Gauge, "",

@@ -42,6 +42,10 @@ pub struct Metrics {
     pub problems: Labelled,
     /// [`c::ACCESS_REFUSALS`].
     pub access_refusals: Labelled,
+    /// [`c::LIMIT_REFUSALS`].
+    pub limit_refusals: Labelled,
+    /// [`c::DELAY_SECONDS`].
+    pub delay_seconds: Gauge,
     /// [`c::EVENT_STREAMS`].
     pub event_streams: Gauge,
     /// Request memory and TLS.
@@ -81,6 +85,8 @@ impl Metrics {
             transitions,
             problems,
             access_refusals: labelled(&c::ACCESS_REFUSALS),
+            limit_refusals: labelled(&c::LIMIT_REFUSALS),
+            delay_seconds: gauge(&c::DELAY_SECONDS),
             event_streams: gauge(&c::EVENT_STREAMS),
             listeners: ListenerMetrics::new(counter, gauge),
             batch_requests: histogram(&c::BATCH_REQUESTS),

@@ -158,6 +158,7 @@ mod tests {
         metrics.transitions.add("changed", 1);
         metrics.problems.add("sold-out", 2);
         metrics.access_refusals.add("no-key", 4);
+        metrics.limit_refusals.add("buyer", 5);
         metrics.batch_requests.record(17.0);
         metrics.group_batches.record(2.0);
         metrics.commit_seconds.record(0.003);

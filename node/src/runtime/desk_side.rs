@@ -24,6 +24,7 @@ impl Runtime {
             let records = StateRecords::new(core.raft.inventory(), self.config.node);
             let now = self.clock.moment();
             let result = act(&mut desk, &records, now);
+            self.delay.queued(desk.queued(), self.config.desk.max_batch_requests);
             (result, desk.take_effects(), desk.wake_at(), desk.is_drained())
         };
         self.carry_out(effects);
@@ -137,6 +138,7 @@ impl Runtime {
             let since = self.proposed_at.swap(0, Ordering::AcqRel);
             if since != 0 {
                 let took = self.clock.moment().0.saturating_sub(since);
+                self.delay.committed(took);
                 self.metrics.commit_seconds.record(took as f64 / 1e6);
             }
         }

@@ -60,6 +60,14 @@ pub const HAND_OVER_LOOK: Duration = Duration::from_millis(250);
 pub const HAND_OVER_PAUSE: Duration = Duration::from_secs(5);
 /// A leader hands over if its disk has taken nothing for this long while the others commit. Syncs of a busy disk take less.
 pub const STALL_BEFORE_HAND_OVER: Duration = Duration::from_secs(1);
+/// Interval at which a busy node samples its delay.
+pub const DELAY_LOOK: Millis = Millis(25);
+/// The least of this many samples is the wait for a processor.
+pub const DELAY_SAMPLES: usize = 5;
+/// New orders are shed above a delay of `orders.request_ttl_ms` divided by this.
+pub const SHED_ORDERS_AT_PART: u64 = 4;
+/// Lists of orders are shed above a delay of `orders.request_ttl_ms` divided by this.
+pub const SHED_LISTS_AT_PART: u64 = 2;
 /// Pause between two attempts to open a session.
 pub const SESSION_PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which a drained or leaving node looks whether its session has units that nobody returns.

@@ -11,6 +11,7 @@ use holdfast_inventory::{
 use serde::{Deserialize, Serialize};
 
 use crate::metrics::Counted;
+use crate::throttle::Charge;
 
 /// A message to another node, which answers with a [`Reply`].
 #[derive(Debug, Serialize, Deserialize)]
@@ -31,6 +32,8 @@ pub(crate) enum Message {
     RaiseLevelBy(Level, Who),
     /// Requests the receiver's counters, for `GET /v1/overview`.
     Counters,
+    /// What the sender has charged to rate limits. Sent to every member, and only at [`Level::ACCESS`] or above.
+    Charges(Vec<Charge>),
 }
 
 /// A node's report to the leader.
@@ -120,6 +123,8 @@ pub(crate) enum Reply {
         /// What it has counted since.
         counted: Counted,
     },
+    /// The reply to [`Message::Charges`].
+    Charged,
 }
 
 /// The outcomes that are sent between nodes.

@@ -14,12 +14,15 @@
 //! | `leader_side`, `peer_reports`, `hand_over` | the leader's policy, the reports that it receives, and when it lets another node lead |
 //! | `links`, `answers`, `message` | messages to the leader and from other nodes |
 //! | `clock`, `steering`, `alarm`, `locks` | time, timers and locks |
+//! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
 //! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
 
 mod alarm;
 mod answers;
+mod charges;
 mod clock;
 mod counters;
+mod delay;
 mod desk_side;
 mod errands;
 mod group;
@@ -52,7 +55,9 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::metrics::Metrics;
+use crate::throttle::Meter;
 use alarm::Alarm;
+use delay::Delay;
 use group::{Batch, Group};
 use peer_reports::PeerReports;
 use waiter::Waiter;
@@ -108,6 +113,8 @@ pub struct Runtime {
     /// Version of the access policy that this node has applied: for a look at every request, and to wait for a change.
     access: AtomicU64,
     access_changes: watch::Sender<u64>,
+    meter: Meter,
+    delay: Delay,
     policy: Mutex<Reconciler>,
     policy_wanted: Notify,
     reports: Mutex<PeerReports>,
@@ -170,6 +177,8 @@ impl Runtime {
             proof: watch::Sender::new(None),
             access: AtomicU64::new(0),
             access_changes: watch::Sender::new(0),
+            meter: Meter::default(),
+            delay: Delay::default(),
             policy: Mutex::new(Reconciler::new(config.reconcile.clone())),
             policy_wanted: Notify::new(),
             reports: Mutex::new(PeerReports::default()),
@@ -208,6 +217,8 @@ impl Runtime {
         self.spawn(Self::run_retirement(Arc::clone(self)));
         self.spawn(Self::run_probes(Arc::clone(self)));
         self.spawn(Self::run_reports(Arc::clone(self)));
+        self.spawn(Self::run_charges(Arc::clone(self)));
+        self.spawn(Self::run_delay(Arc::clone(self)));
         self.spawn(Self::run_leadership(Arc::clone(self)));
         self.spawn(Self::run_policy(Arc::clone(self)));
         self.spawn(Self::run_hand_overs(Arc::clone(self)));

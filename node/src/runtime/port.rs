@@ -14,7 +14,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::waiter::{Many, Waiter};
 use super::{Runtime, limits, read};
-use crate::http::port::{ClusterView, Port, RaiseError, Unavailable};
+use crate::http::port::{ClusterView, Port, RaiseError, Unavailable, Work};
+use crate::throttle::Meter;
 
 /// A started runtime with its Raft node. Handlers exist only after consensus has started.
 #[derive(Clone)]
@@ -115,6 +116,14 @@ impl Port for Serving {
 
     fn policy_changes(&self) -> watch::Receiver<u64> {
         self.runtime.access_changes.subscribe()
+    }
+
+    fn meter(&self) -> &Meter {
+        &self.runtime.meter
+    }
+
+    fn sheds(&self, work: Work) -> bool {
+        self.runtime.delay.sheds(work, self.request_ttl())
     }
 
     fn readiness(&self) -> Result<(), String> {

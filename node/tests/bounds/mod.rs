@@ -36,6 +36,8 @@ const TOPICS: [(&str, &[Limit]); 4] = [
             ("Lines in one order", "api", "MAX_LINES"),
             ("Units in one line", "api", "MAX_QUANTITY"),
             ("Orders in one batch call", "api", "MAX_BATCH_ORDERS"),
+            ("Orders in one period of a rate limit", "api", "MAX_RATE_ORDERS"),
+            ("SKUs that ask for a standing", "api", "MAX_STANDING_SKUS"),
             ("Entries on one page of a list", "api", "MAX_PAGE"),
             ("Entries on one page of a list if the request sets no limit", "api", "DEFAULT_PAGE"),
         ],

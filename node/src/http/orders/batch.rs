@@ -12,12 +12,13 @@ use std::collections::HashMap;
 use super::batch_body::{self, Draft, Drafts};
 use super::find::{Found, find_whole};
 use super::{create, reply};
-use crate::door::Caller;
+use crate::door::{Caller, Limited};
 use crate::http::deadline::Deadline;
 use crate::http::order_json::OrderView;
 use crate::http::port::Port;
 use crate::http::problem::Reply;
 use crate::http::{App, body, json};
+use crate::throttle::{Allowance, Pass};
 
 /// Creates many independent orders.
 pub(crate) async fn create_many<P: Port>(caller: Caller<P>, request: Request) -> Response {
@@ -30,10 +31,31 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let deadline = caller.deadline(body::apply_before(&headers))?;
     let mut drafts = batch_body::read(caller, bytes, deadline.apply_before).await?;
     reach(caller, &mut drafts).await;
+    let limited = caller.limited_by(&headers).map(|limited| limited.without_puzzle());
+    let passes = admit(caller, limited.as_ref(), &mut drafts);
     let (asks, drafts) = split(drafts);
     let answers = caller.port.submit_many(asks).await;
+    let charged = passes.into_iter().zip(&answers).filter_map(|(pass, answer)| pass?.settle(answer));
+    let allowance = Allowance::tightest(charged.chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
     let replays = replayed(caller, &drafts, &answers).await;
-    Ok(render(caller, drafts, &answers, replays, deadline))
+    let mut response = render(caller, drafts, &answers, replays, deadline);
+    if let Some(allowance) = allowance {
+        allowance.set_headers(response.headers_mut());
+    }
+    Ok(response)
+}
+
+/// Refuses the orders that are shed or over a limit. Returns one entry for each order that remains.
+fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: &mut Drafts) -> Vec<Option<Box<Pass<'a>>>> {
+    let mut passes = Vec::with_capacity(drafts.len());
+    for place in drafts {
+        let Ok((draft, ask)) = place else { continue };
+        match caller.admit_order(limited, ask, &draft.lines) {
+            Ok(pass) => passes.push(pass),
+            Err(reply) => *place = Err(reply),
+        }
+    }
+    passes
 }
 
 /// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.

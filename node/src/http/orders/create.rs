@@ -4,7 +4,7 @@
 //! for both. Tests check both ways against the same contract.
 //!
 //! The checks have a fixed order, and the first that fails answers: declared as JSON, length, key, `Apply-Before`, valid JSON, form, known
-//! SKU, what the caller may do, then those of the Desk and of the log.
+//! SKU, what the caller may do, shedding and limits, then those of the Desk and of the log.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -14,13 +14,14 @@ use holdfast_inventory::{Answer, Ask, Line, Lines, LogIndex, OrderRef, Refusal, 
 use super::purchase::Purchase;
 use super::terms::Terms;
 use super::{ask, find, reply};
-use crate::door::Caller;
+use crate::door::{Caller, Limited};
 use crate::http::deadline::Deadline;
 use crate::http::order_json::OrderView;
 use crate::http::port::Port;
 use crate::http::problem::Reply;
 use crate::http::{App, body, json, order_body, problem};
 use crate::planted::{self, Planted};
+use crate::throttle::Allowance;
 
 /// Creates an order.
 pub(crate) async fn create<P: Port>(caller: Caller<P>, request: Request) -> Response {
@@ -64,10 +65,11 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
         }
         prepared => prepared?,
     };
+    let limited = caller.limited_by(&head.headers);
     // Frees the request's memory while the order waits for the log.
     drop((bytes, key));
     drop(head);
-    match place(caller, prepared).await? {
+    match place(caller, prepared, limited.as_deref()).await? {
         Placed::Accepted(accepted) => Ok((accepted.into_response(caller)?, Origin::New)),
         Placed::Replayed(found) => Ok((reply::replayed(caller, &found)?, Origin::Replayed)),
     }
@@ -120,17 +122,25 @@ pub(super) struct Accepted {
     index: LogIndex,
     stamp: Stamp,
     content: Content,
+    /// What the limits leave the caller.
+    pub(super) allowance: Option<Allowance>,
 }
 
 /// Submits a checked request if the caller may place it, and returns its order.
-pub(super) async fn place<P: Port>(caller: &Caller<P>, Prepared { ask, content }: Prepared) -> Result<Placed, Reply> {
+pub(super) async fn place<P: Port>(
+    caller: &Caller<P>,
+    Prepared { ask, content }: Prepared,
+    limited: Option<&Limited>,
+) -> Result<Placed, Reply> {
     let terms = &content.purchase.terms;
     caller.may_place(&content.buyer, terms.confirm, terms.hold_ttl().is_some())?;
     caller.reach(ask.request.level()).await?;
+    let pass = caller.admit_order(limited, &ask, &content.lines)?;
     let answer = caller.port.submit(ask).await;
+    let allowance = pass.and_then(|pass| pass.settle(&answer));
     let found = match answer {
         Answer::Accepted { order: at, status, index, stamp } => {
-            return Ok(Placed::Accepted(Accepted { at, status, index, stamp, content }));
+            return Ok(Placed::Accepted(Accepted { at, status, index, stamp, content, allowance }));
         }
         Answer::Replayed { order } => Some(find::find_whole(caller, order).await?),
         // Boxed, because every waiting order would have the memory for it.
@@ -158,7 +168,11 @@ impl Accepted {
     fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {
         let id = self.id(app)?;
         drop(app.names.sold(&self.content.lines, || app.port.inventory()));
-        Ok(reply::created(&id, reply::json(app, &self.view(app, &id)), self.stamp))
+        let mut response = reply::created(&id, reply::json(app, &self.view(app, &id)), self.stamp);
+        if let Some(allowance) = self.allowance {
+            allowance.set_headers(response.headers_mut());
+        }
+        Ok(response)
     }
 }
 

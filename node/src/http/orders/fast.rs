@@ -23,7 +23,7 @@ use http_body_util::BodyExt;
 use super::create::{self, Accepted, Placed, Prepared};
 use super::reply;
 use super::transition::{self, Step, Stepped};
-use crate::door::{Caller, Gate};
+use crate::door::{Caller, Gate, Limited};
 use crate::http::deadline::Deadline;
 use crate::http::json::NO_STORE;
 use crate::http::order_calls::{CREATE_ORDER, READ_AVAILABILITY};
@@ -70,7 +70,7 @@ pub struct FastRequest<P>(Caller<P>, Call);
 
 #[allow(clippy::large_enum_variant, reason = "nearly all are orders, which would each be allocated once more")]
 enum Call {
-    Order(Prepared),
+    Order(Prepared, Option<Box<Limited>>),
     Step { order: OrderRef, step: Step, deadline: Deadline },
     Availability(SkuId),
 }
@@ -153,7 +153,8 @@ impl<P: Port> FastOrders<P> {
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
         self.let_in(&CREATE_ORDER, head.authorization, end, |app| {
             let deadline = app.deadline(head.apply_before).ok()?;
-            create::prepare(app, content, &head.key, deadline).ok().map(Call::Order)
+            let prepared = create::prepare(app, content, &head.key, deadline).ok()?;
+            Some(Call::Order(prepared, app.limited(|name| plain_head::lines(&bytes[..head.bytes], name))))
         })
     }
 
@@ -193,7 +194,7 @@ impl<P: Port> FastOrders<P> {
         call: &'static calls::Call,
         authorization: Option<&[u8]>,
         end: usize,
-        read: impl FnOnce(&App<P>) -> Option<Call>,
+        read: impl FnOnce(&Caller<P>) -> Option<Call>,
     ) -> Parsed<FastRequest<P>> {
         let Ok(caller) = self.gate.admit(call, authorization) else { return Parsed::NotFast };
         match read(&caller) {
@@ -205,15 +206,15 @@ impl<P: Port> FastOrders<P> {
 
 async fn run<P: Port>(caller: &Caller<P>, call: Call) -> Kind {
     let answer = match call {
-        Call::Order(prepared) => place(caller, prepared).await,
+        Call::Order(prepared, limited) => place(caller, prepared, limited.as_deref()).await,
         Call::Step { order, step, deadline } => take(caller, order, step, deadline).await,
         Call::Availability(sku) => availability::local(caller, sku).await.map(Kind::Availability),
     };
     answer.unwrap_or_else(|reply| Kind::Refused(caller.finish(reply)))
 }
 
-async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared) -> Result<Kind, Reply> {
-    let placed = create::place(caller, prepared).await;
+async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<&Limited>) -> Result<Kind, Reply> {
+    let placed = create::place(caller, prepared, limited).await;
     create::count(caller, placed.as_ref().map(Placed::origin));
     match placed? {
         Placed::Accepted(accepted) => accepted.id(caller).map(|id| Kind::Accepted(accepted, id)),
@@ -234,6 +235,9 @@ fn write_accepted<P: Port>(app: &App<P>, accepted: &Accepted, id: &str, last: bo
     write_order(&view, &names, view.created, last, out, |out| {
         out.extend_from_slice(b"HTTP/1.1 201 Created\r\nlocation: /v1/orders/");
         out.extend_from_slice(id.as_bytes());
+        if let Some(allowance) = accepted.allowance {
+            allowance.write_head(out);
+        }
     });
 }
 

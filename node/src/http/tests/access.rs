@@ -5,90 +5,20 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::body::Body;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures_util::StreamExt as _;
-use hmac::{Hmac, KeyInit as _, Mac as _};
-use holdfast_api::{CreateKey, PatchAccess};
-use holdfast_inventory::{Deed, Level, SetPolicy, Who};
-use http::{HeaderValue, Request};
-use sha2::Sha256;
+use holdfast_inventory::Level;
+use http::Request;
 
 use super::fake::START;
+use super::guarded::{Guarded, signed, step};
 use super::roles::TABLE;
-use super::{Reply, Shop, get, json, one, order};
-use crate::access::{KeyName, Mode, PolicyDoc, Role, Root};
+use super::{Shop, get, json, one, order};
+use crate::access::{KeyName, Mode};
 use crate::door::Gate;
 use crate::http::calls::{CALLS, Call, Listener};
 use crate::http::{FastOrders, HttpLimits};
 use crate::listen::{FastPath as _, Parsed};
 use crate::metrics::Metrics;
-
-/// A node with an access secret, and the holders of keys.
-struct Guarded {
-    shop: Shop,
-    root: Root,
-    policy: PolicyDoc,
-    operator: String,
-    seller: String,
-    viewer: String,
-}
-
-impl Guarded {
-    fn new(mode: Mode) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let root = Root::create(&folder.path().join("access.secret")).unwrap();
-        let (mut policy, mut keys) = (PolicyDoc::default(), Vec::new());
-        for (name, role) in [("ops", Role::Operator), ("shop-web", Role::Shop), ("board", Role::Viewer)] {
-            let (next, given) = policy.create_key(&CreateKey { name: name.into(), role }, Some(&root), START).unwrap();
-            policy = next;
-            keys.push(given.key.reveal().to_owned());
-        }
-        let [operator, seller, viewer] = keys.try_into().unwrap();
-        let policy = policy.patch(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, Some(&root)).unwrap();
-        let shop = Shop::with_secret(9, HttpLimits::default(), Some(root.clone()));
-        shop.node.raise(Level::ACCESS, None);
-        let guarded = Self { shop, root, policy, operator, seller, viewer };
-        guarded.set(0, &guarded.policy);
-        guarded
-    }
-
-    /// Replaces the policy as another node would.
-    fn set(&self, if_version: u64, policy: &PolicyDoc) {
-        let set = SetPolicy { if_version, bytes: policy.write().unwrap(), deed: Deed::new("access change", "", "") };
-        self.shop.node.command(set.by(Who::new("elsewhere")));
-    }
-
-    /// A token that the shop signs for a buyer, as `PyJWT` writes it.
-    fn token(&self, buyer: &str) -> String {
-        let (name, proof) = self.seller.rsplit_once('.').unwrap();
-        let head = URL_SAFE_NO_PAD.encode(format!(r#"{{"alg":"HS256","kid":"{name}","typ":"JWT"}}"#));
-        let claims = URL_SAFE_NO_PAD.encode(format!(r#"{{"sub":"{buyer}","exp":{}}}"#, START / 1_000 + 900));
-        let mut mac = Hmac::<Sha256>::new_from_slice(proof.as_bytes()).unwrap();
-        mac.update(format!("{head}.{claims}").as_bytes());
-        format!("{head}.{claims}.{}", URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
-    }
-
-    async fn api(&self, key: &str, request: Request<Body>) -> Reply {
-        self.shop.api(signed(request, key)).await
-    }
-
-    async fn admin(&self, key: &str, request: Request<Body>) -> Reply {
-        self.shop.admin(signed(request, key)).await
-    }
-}
-
-/// The request with a key or a token; without one if it is empty.
-fn signed(mut request: Request<Body>, key: &str) -> Request<Body> {
-    if !key.is_empty() {
-        request.headers_mut().insert("authorization", HeaderValue::try_from(format!("Bearer {key}")).unwrap());
-    }
-    request
-}
-
-fn step(id: &str, step: &str) -> Request<Body> {
-    json("POST", &format!("/v1/orders/{id}/{step}"), &[], "")
-}
 
 fn request(call: &Call) -> Request<Body> {
     let path = call.path.replace("{sku}", "tee").replace("{id}", "x").replace("{node}", "1").replace("{name}", "nobody");

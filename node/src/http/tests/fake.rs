@@ -17,7 +17,8 @@ use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::http::port::{ClusterView, MemberView, Port, RaiseError, Unavailable};
+use crate::http::port::{ClusterView, MemberView, Port, RaiseError, Unavailable, Work};
+use crate::throttle::Meter;
 
 pub(crate) struct Fake {
     inventory: RwLock<Inventory>,
@@ -48,6 +49,9 @@ pub(crate) struct Fake {
     seats: Mutex<Seats>,
     /// Makes changes of members fail.
     pub(crate) member_error: Mutex<Option<MemberError>>,
+    meter: Meter,
+    /// What the node sheds.
+    pub(crate) shed: Mutex<Vec<Work>>,
     /// Cluster time.
     pub(crate) now: AtomicU64,
     pub(crate) stopping: CancellationToken,
@@ -82,6 +86,8 @@ impl Fake {
             has_older_member: AtomicBool::new(false),
             seats: Mutex::new(three_seats()),
             member_error: Mutex::default(),
+            meter: Meter::default(),
+            shed: Mutex::default(),
             now: AtomicU64::new(START),
             stopping: CancellationToken::new(),
         };
@@ -255,6 +261,14 @@ impl Port for Fake {
 
     fn policy_changes(&self) -> watch::Receiver<u64> {
         self.policy.subscribe()
+    }
+
+    fn meter(&self) -> &Meter {
+        &self.meter
+    }
+
+    fn sheds(&self, work: Work) -> bool {
+        self.shed.lock().unwrap().contains(&work)
     }
 
     fn readiness(&self) -> Result<(), String> {

@@ -9,8 +9,10 @@ mod description;
 mod fake;
 mod fast;
 mod front;
+mod guarded;
 mod headers;
 mod level;
+mod limited;
 mod listing;
 mod members;
 mod names;
@@ -19,6 +21,7 @@ mod pages;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod roles;
+mod signatures;
 mod starting;
 mod stock;
 mod watching;

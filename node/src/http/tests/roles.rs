@@ -22,6 +22,8 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("extendOrder", "bso"),
     ("followEvents", "bsvo"),
     ("readOverview", "vo"),
+    ("readLimits", "vo"),
+    ("patchLimits", "o"),
     ("readTime", "nbsvo"),
     ("readCluster", "vo"),
     ("raiseLevel", "o"),

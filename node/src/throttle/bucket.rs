@@ -1,0 +1,101 @@
+//! One caller's token bucket, and what is left in it.
+
+use holdfast_api::{OrderRate, headers};
+use http::{HeaderMap, HeaderValue};
+
+use super::Salt;
+use super::debts::TICKS_PER_MS;
+
+/// Whose orders a bucket counts. The numbers go into hashes that nodes send each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Counted {
+    Buyer = 0,
+    Address = 1,
+    Key = 2,
+}
+
+/// The bucket of one buyer, address or key.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Bucket {
+    pub(super) id: u64,
+    counted: Counted,
+    rate: OrderRate,
+}
+
+/// What is left in a bucket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Allowance {
+    pub(crate) counted: Counted,
+    pub(crate) rate: OrderRate,
+    /// Orders that the caller may place now.
+    pub(crate) left: u32,
+    /// Time until it is one more.
+    pub(crate) more_in_ms: u32,
+}
+
+impl Counted {
+    /// The name of the rule in problems, headers and metrics.
+    pub(crate) fn rule(self) -> &'static str {
+        match self {
+            Self::Buyer => "buyer",
+            Self::Address => "address",
+            Self::Key => "key",
+        }
+    }
+}
+
+impl Bucket {
+    /// The rate is part of the hash: after an operator has corrected a limit, nobody owes anything by the old one.
+    pub(crate) fn new(salt: Salt, counted: Counted, rate: OrderRate, whose: &[u8]) -> Self {
+        let id = salt.hash(&[&[counted as u8], &rate.orders.to_le_bytes(), &rate.seconds.to_le_bytes(), whose]);
+        Self { id, counted, rate }
+    }
+
+    /// Ticks that one order adds to the debt.
+    pub(super) fn cost(self) -> u64 {
+        (u64::from(self.rate.seconds) * 1_000 * TICKS_PER_MS / u64::from(self.rate.orders.max(1))).max(1)
+    }
+
+    /// What is left at this debt. With the charges of other nodes the debt may exceed the size of the bucket.
+    pub(super) fn allowance(self, debt: u64) -> Allowance {
+        let cost = self.cost();
+        let size = cost * u64::from(self.rate.orders);
+        let left = size.saturating_sub(debt) / cost;
+        let more_in_ms = (debt + (left + 1) * cost - size).div_ceil(TICKS_PER_MS);
+        let [left, more_in_ms] = [left, more_in_ms].map(|number| u32::try_from(number).unwrap_or(u32::MAX));
+        Allowance { counted: self.counted, rate: self.rate, left, more_in_ms }
+    }
+}
+
+impl Allowance {
+    /// The one that stops a caller first, and then for longest.
+    pub(crate) fn tightest(all: impl Iterator<Item = Self>) -> Option<Self> {
+        all.min_by_key(|allowance| (allowance.left, u32::MAX - allowance.more_in_ms))
+    }
+
+    /// Appends `RateLimit` and `RateLimit-Policy`, each with a line break before it.
+    pub(crate) fn write_head(self, out: &mut Vec<u8>) {
+        for (name, value) in self.fields() {
+            for part in ["\r\n", name, ": ", &value] {
+                out.extend_from_slice(part.as_bytes());
+            }
+        }
+    }
+
+    /// Sets the same headers as [`write_head`](Self::write_head).
+    pub(crate) fn set_headers(self, headers: &mut HeaderMap) {
+        for (name, value) in self.fields() {
+            if let Ok(value) = HeaderValue::try_from(value) {
+                headers.insert(name, value);
+            }
+        }
+    }
+
+    fn fields(self) -> [(&'static str, String); 2] {
+        let rule = self.counted.rule();
+        [
+            (headers::RATE_LIMIT, format!("\"{rule}\";r={};t={}", self.left, self.more_in_ms.div_ceil(1_000))),
+            (headers::RATE_LIMIT_POLICY, format!("\"{rule}\";q={};w={}", self.rate.orders, self.rate.seconds)),
+        ]
+    }
+}

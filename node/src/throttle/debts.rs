@@ -1,0 +1,120 @@
+//! What each caller owes, in a table of fixed size.
+//!
+//! A token bucket needs one number: the time at which it is full again (GCRA). A cell has that time and 20 bits of the bucket's hash. Other
+//! bits choose a row of eight cells. A full row forgets the smallest debt, so a crowd cannot push a greedy caller out. In a full table, one
+//! caller in 130,000 shares a cell with another one.
+
+use super::limits::TABLE_BYTES;
+
+/// Debts are times, in ticks of 100 ns.
+pub(super) const TICKS_PER_MS: u64 = 10_000;
+
+const ROW: usize = 8;
+const CELLS: usize = TABLE_BYTES / size_of::<u64>();
+/// The bits of a cell that have its time: enough for 20 days.
+const TIME: u64 = (1 << 44) - 1;
+
+/// The debts of all buckets, by their hashes.
+#[derive(Default)]
+pub(super) struct Debts {
+    /// Empty until the first charge.
+    cells: Vec<u64>,
+    /// The latest time that was passed in.
+    now_ms: u64,
+    /// The same time as the cells count it.
+    now: u64,
+}
+
+impl Debts {
+    /// Lets time pass. It never runs backwards here, although a follower's estimate of cluster time may.
+    pub(super) fn advance(&mut self, now_ms: u64) {
+        self.now = self.now.saturating_add(now_ms.saturating_sub(self.now_ms).saturating_mul(TICKS_PER_MS));
+        self.now_ms = self.now_ms.max(now_ms);
+        if self.now > TIME / 2 {
+            // Every ten days the cells start to count from zero again.
+            let passed = std::mem::take(&mut self.now);
+            self.cells.iter_mut().filter(|cell| **cell != 0).for_each(|cell| *cell -= passed.min(*cell & TIME));
+        }
+    }
+
+    /// Ticks until the bucket is full again.
+    pub(super) fn of(&self, id: u64) -> u64 {
+        if self.cells.is_empty() { 0 } else { self.find(id).1 }
+    }
+
+    pub(super) fn charge(&mut self, id: u64, ticks: u64) {
+        if self.cells.is_empty() {
+            self.cells = vec![0; CELLS];
+        }
+        let (place, debt) = self.find(id);
+        self.cells[place] = id & !TIME | (self.now + debt).saturating_add(ticks).min(TIME);
+    }
+
+    /// Takes back an earlier charge.
+    pub(super) fn refund(&mut self, id: u64, ticks: u64) {
+        let (place, debt) = self.find(id);
+        self.cells[place] -= ticks.min(debt);
+    }
+
+    /// The cell of a bucket and its debt. For an unknown bucket, the cell to replace and no debt.
+    fn find(&self, id: u64) -> (usize, u64) {
+        #[expect(clippy::cast_possible_truncation, reason = "the low bits choose the row")]
+        let first = id as usize % (CELLS / ROW) * ROW;
+        let (mut place, mut least) = (first, (first, u64::MAX));
+        let cells = self.cells.as_slice();
+        while place < first + ROW {
+            let (tag, time) = (cells[place] & !TIME, cells[place] & TIME);
+            if tag == id & !TIME {
+                return (place, time.saturating_sub(self.now));
+            }
+            if time < least.1 {
+                least = (place, time);
+            }
+            place += 1;
+        }
+        (least.0, 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY_MS: u64 = 86_400_000;
+
+    /// As even as the hash of a buyer, and faster in a build without optimization.
+    fn id(buyer: u64) -> u64 {
+        let mixed = buyer.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let mixed = (mixed ^ mixed >> 32).wrapping_mul(0xd6e8_feb8_6659_fd93);
+        mixed ^ mixed >> 32
+    }
+
+    #[test]
+    fn ten_million_buyers_take_32_mib_and_push_no_greedy_one_out() {
+        let (greedy, crowd, strangers) = (0..1_000, 1_000..10_000_000, 10_000_000..10_100_000);
+        let mut debts = Debts::default();
+        assert_eq!((debts.of(id(1)), debts.cells.capacity()), (0, 0));
+        greedy.clone().for_each(|buyer| debts.charge(id(buyer), 1_000));
+        crowd.for_each(|buyer| debts.charge(id(buyer), 100));
+        assert!(debts.cells.capacity() * size_of::<u64>() <= 32 << 20);
+        assert!(debts.cells.iter().filter(|cell| **cell != 0).count() > 4_000_000);
+        assert_eq!(greedy.filter(|buyer| debts.of(id(*buyer)) < 1_000).count(), 0);
+        let mistaken = strangers.filter(|buyer| debts.of(id(*buyer)) > 0).count();
+        assert!(mistaken <= 5, "{mistaken} of 100,000 owe what others ordered");
+    }
+
+    #[test]
+    fn debts_are_exact_for_longer_than_a_cell_can_count() {
+        let mut debts = Debts::default();
+        for day in 20_000..20_025 {
+            debts.advance(day * DAY_MS);
+            debts.charge(id(day), (DAY_MS + 1) * TICKS_PER_MS);
+            debts.advance((day + 1) * DAY_MS);
+            debts.advance(0);
+            assert_eq!((debts.of(id(day)), debts.of(id(day - 1))), (TICKS_PER_MS, 0), "day {day}");
+        }
+        debts.charge(id(1), u64::MAX);
+        debts.advance(u64::MAX);
+        assert_eq!(debts.of(id(1)), 0);
+    }
+}

@@ -1,0 +1,12 @@
+//! Bounds of the rate limits.
+
+use std::time::Duration;
+
+/// Size of the table of debts: four million callers.
+pub(crate) const TABLE_BYTES: usize = 32 << 20;
+/// A node sends its charges to the others at most this often, and waits this long for their answers.
+pub(crate) const SHARE_EVERY: Duration = Duration::from_millis(100);
+/// Most buckets whose charges wait to be sent. Further ones count on this node only.
+pub(crate) const MAX_UNSHARED: usize = 32_768;
+/// A puzzle changes at this interval, and the one before it stays valid.
+pub(crate) const PUZZLE_PERIOD_MS: u64 = 60_000;
