@@ -118,6 +118,7 @@ pub mod limits;
 mod line;
 #[cfg(feature = "oracle")]
 pub mod oracle;
+mod order_limits;
 mod orders;
 mod pace;
 mod place;

@@ -7,6 +7,7 @@ use ProblemType as P;
 
 use super::line::calls::{DRAW_LINE, END_LINE, JOIN_LINE, LEAVE_LINE, READ_BOARD, READ_PLACE, READ_ROLL, SET_LINE};
 use super::order_calls::{CANCEL_ORDER, CONFIRM_ORDER, CREATE_ORDER, EXTEND_ORDER, FOLLOW_EVENTS, READ_AVAILABILITY, RELEASE_ORDER};
+use super::order_limits::{PATCH_LIMITS, READ_LIMITS};
 use super::overview::READ_OVERVIEW;
 use crate::door::Permission;
 
@@ -55,6 +56,8 @@ pub enum Header {
     KeyOfPart,
     /// `Apply-Before`, optional.
     ApplyBefore,
+    /// `Holdfast-Solution`, optional.
+    Solution,
     /// `If-Match`, required.
     IfMatch,
     /// `If-Match`, optional.
@@ -171,7 +174,7 @@ pub const CALLS: &[Call] = &[
     Call {
         answer: "OrderList",
         may: Permission::ReadOrders,
-        problems: &[P::UnknownSku, P::NoLeader, P::Draining, P::Stale],
+        problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
         ..call("listOrders", "GET", paths::ORDERS, Listener::Both, "Lists orders, newest first.")
     },
     Call {
@@ -194,6 +197,8 @@ pub const CALLS: &[Call] = &[
     LEAVE_LINE,
     FOLLOW_EVENTS,
     READ_OVERVIEW,
+    READ_LIMITS,
+    PATCH_LIMITS,
     Call { answer: "ServerTime", may: Permission::Anyone, ..call("readTime", "GET", paths::TIME, Listener::Both, "Reads cluster time.") },
     Call {
         answer: "ClusterStatus",
@@ -340,7 +345,7 @@ impl Call {
     pub fn all_problems(&self) -> Vec<ProblemType> {
         let with_body: &[P] = if self.has_body() { JSON } else { &[P::Malformed] };
         let with_log: &[P] = if self.method == "GET" { &[] } else { UNAVAILABLE };
-        let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::Unauthorized, P::Forbidden] };
+        let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
         // A starting node answers `stale`, except about its health.
         let always: &[P] = if self.answer == "Health" { &[P::Internal] } else { &[P::Stale, P::Internal] };
         let is_possible =

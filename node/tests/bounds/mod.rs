@@ -36,6 +36,8 @@ const TOPICS: [(&str, &[Limit]); 4] = [
             ("Lines in one order", "api", "MAX_LINES"),
             ("Units in one line", "api", "MAX_QUANTITY"),
             ("Orders in one batch call", "api", "MAX_BATCH_ORDERS"),
+            ("Orders in one period of a rate limit", "api", "MAX_RATE_ORDERS"),
+            ("SKUs that ask for a standing", "api", "MAX_STANDING_SKUS"),
             ("Places in all lines of buyers together", "api", "MAX_PLACES"),
             ("Units that one place asks for", "api", "MAX_PLACE_QUANTITY"),
             ("Length of a draw's beacon, or of its number", "api", "MAX_BEACON_BYTES"),

@@ -30,6 +30,8 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("leaveLine", "bso"),
     ("followEvents", "bsvo"),
     ("readOverview", "vo"),
+    ("readLimits", "vo"),
+    ("patchLimits", "o"),
     ("readTime", "nbsvo"),
     ("readCluster", "vo"),
     ("raiseLevel", "o"),
