@@ -39,7 +39,10 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::UnknownOrder => ("the order does not exist, or it is too old to change", "`index`"),
         ProblemType::UnknownMember => ("no member ever had this id", ""),
         ProblemType::InLine => ("buyers wait in the line of a SKU of the order: join it instead", "`sku`, `waiting`, `index`"),
-        ProblemType::LineFixed => ("a change of a line's order after somebody joined, or a draw that is not due or was made with another number", "`sku`, `index`"),
+        ProblemType::LineFixed => (
+            "a change of a line's order after somebody joined, or a draw that is not due or was made with another number",
+            "`sku`, `index`",
+        ),
         ProblemType::LineFull => ("the line has given out its `max_places` tickets", "`sku`, `index`"),
         ProblemType::PlaceState => ("the buyer has a place on other terms, or the place to leave has an order", "`place`, `index`"),
         ProblemType::NoLine => ("the SKU has no line", "`sku`, `index`"),

@@ -112,7 +112,11 @@ fn is_of(session: &Session<'_>, event: &Event) -> bool {
         | Change::OrderExpired { order }
         | Change::OrderCancelled { order }
         | Change::OrderReduced { order, .. } => order.lines.first().map(|line| &line.sku),
-        Change::StockAdjusted { sku, .. } | Change::SoldOut { sku } | Change::BackInStock { sku } | Change::PlaceServed { sku, .. } | Change::LineDrawn { sku, .. } => Some(sku),
+        Change::StockAdjusted { sku, .. }
+        | Change::SoldOut { sku }
+        | Change::BackInStock { sku }
+        | Change::PlaceServed { sku, .. }
+        | Change::LineDrawn { sku, .. } => Some(sku),
         Change::Unknown => return true,
     };
     sku.is_some_and(|sku| session.is_own(sku))

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{Answer, Ask, KeyHash, Line};
+use holdfast_inventory::{Answer, Ask, BuyerHash, KeyHash, Line};
 use http::{HeaderMap, HeaderValue};
 
 use super::Caller;
@@ -59,7 +59,7 @@ impl<P: Port> Caller<P> {
         let judged = match limited {
             _ if self.port.sheds(Work::Order) => Err(shed()),
             None => return Ok(None),
-            Some(limited) => self.check_standing(&limited.limits, lines).and_then(|()| self.charge(limited, ask)),
+            Some(limited) => self.check_standing(&limited.limits, lines).and_then(|()| self.charge(limited, ask.buyer.zip(ask.key))),
         };
         match judged {
             // Boxed, because every waiting order would have the memory for it.
@@ -69,12 +69,24 @@ impl<P: Port> Caller<P> {
         }
     }
 
+    /// Admits a request to join a line as if it were an order. A refusal is not [counted](Self::counted) yet: the buyer may have a place.
+    pub(crate) fn admit_join(&self, limited: Option<&Limited>, buyer: &str, wanted: Line) -> Result<Option<Pass<'_>>, Ruled> {
+        if self.port.sheds(Work::Order) {
+            return Err(shed());
+        }
+        let Some(limited) = limited else { return Ok(None) };
+        self.check_standing(&limited.limits, &[wanted])?;
+        let order = self.seal().ok().map(|seal| (seal.hashes.buyer(buyer), seal.hashes.key("join", buyer, &wanted.sku.0.to_string())));
+        self.charge(limited, order).map(Some)
+    }
+
     /// Refuses a list of orders if the node is too far behind.
     pub(crate) fn admit_list(&self) -> Result<(), Reply> {
         if self.port.sheds(Work::List) { Err(self.counted(shed())) } else { Ok(()) }
     }
 
-    fn counted(&self, (rule, reply): Ruled) -> Reply {
+    /// Counts a refusal, and names its rule.
+    pub(crate) fn counted(&self, (rule, reply): Ruled) -> Reply {
         let Some(rule) = rule else { return reply };
         self.metrics.limit_refusals.add(rule, 1);
         reply.with(|problem| problem.rule = Some(rule.to_owned()))
@@ -98,8 +110,8 @@ impl<P: Port> Caller<P> {
         })
     }
 
-    fn charge(&self, limited: &Limited, ask: &Ask) -> Result<Pass<'_>, Ruled> {
-        let (Ok(seal), Some(buyer), Some(key)) = (self.seal(), ask.buyer, ask.key) else { return Err((None, Reply::internal())) };
+    fn charge(&self, limited: &Limited, order: Option<(BuyerHash, KeyHash)>) -> Result<Pass<'_>, Ruled> {
+        let (Ok(seal), Some((buyer, key))) = (self.seal(), order) else { return Err((None, Reply::internal())) };
         let (limits, salt, now) = (&limited.limits, seal.salt, self.port.time().now.0);
         let is_solved =
             limited.puzzle_bits.zip(limited.solution).is_some_and(|(bits, found)| puzzle::is_solved(salt, key, bits, now, found));

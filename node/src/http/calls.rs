@@ -68,7 +68,8 @@ pub enum Header {
 
 const JSON: &[P] = &[P::NotJson, P::TooLarge, P::Malformed];
 /// Calls whose URL may have parameters.
-const WITH_PARAMETERS: &[&str] = &[paths::SKUS, paths::AVAILABILITY, paths::ORDERS, paths::EVENTS, paths::ROLL, paths::PLACE, paths::ACCESS_LOG, paths::OVERVIEW];
+const WITH_PARAMETERS: &[&str] =
+    &[paths::SKUS, paths::AVAILABILITY, paths::ORDERS, paths::EVENTS, paths::ROLL, paths::PLACE, paths::ACCESS_LOG, paths::OVERVIEW];
 /// Calls that show what is wrong with a node. It answers them also when it cannot prove that its access policy is current.
 const ABOUT_THE_NODE: &[&str] = &[paths::CLUSTER, paths::MEMBERS, paths::METRICS, paths::OVERVIEW];
 const UNAVAILABLE: &[P] = &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin];

@@ -4,7 +4,9 @@ use std::sync::OnceLock;
 
 use axum::response::Response;
 use bytes::Bytes;
-use holdfast_api::{ActQuery, AvailabilityQuery, EventQuery, OrderQuery, OverviewQuery, PageQuery, PlaceQuery, RemovalQuery, RollQuery, headers, paths};
+use holdfast_api::{
+    ActQuery, AvailabilityQuery, EventQuery, OrderQuery, OverviewQuery, PageQuery, PlaceQuery, RemovalQuery, RollQuery, headers, paths,
+};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, PathItem, PathsBuilder};

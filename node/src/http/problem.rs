@@ -132,7 +132,11 @@ pub(crate) fn of_answer(answer: &Answer) -> Option<Reply> {
         Answer::OutcomeUnknown => {
             (ProblemType::OutcomeUnknown, "It is not known yet whether the request took effect. Repeat it with the same key to find out.")
         }
-        Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::Refused { .. } => return None,
+        Answer::Accepted { .. }
+        | Answer::Replayed { .. }
+        | Answer::Transitioned { .. }
+        | Answer::Placed { .. }
+        | Answer::Refused { .. } => return None,
     };
     Some(Reply::new(kind, detail))
 }

@@ -50,7 +50,9 @@ pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
 /// Adds the headers of a call's success.
 pub(super) fn of_success(response: ResponseBuilder, call: &Call) -> ResponseBuilder {
     let mut headers = vec![CACHE_CONTROL];
-    if ["Sku", "SkuList", "Audit", "Availability", "Order", "OrderList", "BatchAnswer", "Board", "Place"].contains(&call.answer) || call.status == 204 {
+    if ["Sku", "SkuList", "Audit", "Availability", "Order", "OrderList", "BatchAnswer", "Board", "Place"].contains(&call.answer)
+        || call.status == 204
+    {
         headers.push(STAMP);
     }
     match call.answer {
@@ -58,7 +60,7 @@ pub(super) fn of_success(response: ResponseBuilder, call: &Call) -> ResponseBuil
         "SkuList" | "OrderList" => headers.push(LINK),
         _ => {}
     }
-    if call.method == "POST" && [paths::ORDERS, paths::ORDERS_BATCH].contains(&call.path) {
+    if call.method == "POST" && [paths::ORDERS, paths::ORDERS_BATCH, paths::LINE].contains(&call.path) {
         headers.extend([RATE_LIMIT, RATE_POLICY]);
     }
     if [201, 202].contains(&call.status) && call.answer != "GivenKey" {

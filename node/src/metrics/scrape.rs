@@ -175,7 +175,17 @@ mod tests {
         for counter in [&metrics.reproposals, &metrics.refills, &metrics.probes, &metrics.sessions] {
             counter.increment(1);
         }
-        let sku = SkuNumbers { sku: "tee-m".into(), stock: 10, pool: 4, slices: 3, own_slice: 1, held: 2, confirmed: 1, waiting: Some(7), awaits_number: false };
+        let sku = SkuNumbers {
+            sku: "tee-m".into(),
+            stock: 10,
+            pool: 4,
+            slices: 3,
+            own_slice: 1,
+            held: 2,
+            confirmed: 1,
+            waiting: Some(7),
+            awaits_number: false,
+        };
         let odd = SkuNumbers { sku: r#"5" \ größer"#.into(), ..sku.clone() };
         let members = vec![MemberVote { node: NodeId(3), state: "gone", votes: false }];
         let skus = vec![sku, odd];

@@ -106,10 +106,10 @@ impl Meter {
 
 impl Pass<'_> {
     /// Ends the flight. A replay costs nothing, and neither does an attempt that the caller must repeat through no fault of their own.
-    /// Returns what a charged order has left.
+    /// A repeated join is charged, because it takes room in the log. Returns what a charged order has left.
     pub(crate) fn settle(mut self, answer: &Answer) -> Option<Allowance> {
         self.is_refunded = match answer {
-            Answer::Accepted { .. } | Answer::Transitioned { .. } | Answer::OutcomeUnknown => false,
+            Answer::Accepted { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::OutcomeUnknown => false,
             Answer::Refused { refusal, .. } => matches!(refusal, Refusal::TooLate | Refusal::Refilling { .. }),
             Answer::Replayed { .. } | Answer::KeyInProgress | Answer::Overloaded | Answer::Draining | Answer::Stale | Answer::NoLeader => {
                 true

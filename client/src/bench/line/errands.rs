@@ -45,7 +45,8 @@ impl Errand for Join {
 
     fn write(&self, out: &mut Vec<u8>, host: &str, buyer: u32) {
         let (path, body) = (&self.path, format!(r#"{{"buyer":"{}"}}"#, self.names.buyer(buyer.into())));
-        let head = format!("POST {path} HTTP/1.1\r\nHost: {host}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n", body.len());
+        let head =
+            format!("POST {path} HTTP/1.1\r\nHost: {host}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n", body.len());
         out.extend_from_slice(head.as_bytes());
         out.extend_from_slice(body.as_bytes());
     }

@@ -66,7 +66,12 @@ pub struct Sale {
 }
 
 /// Runs the sales and closes their SKUs. Fails when `stop` becomes true, because half a sale has no figures.
-pub async fn compare(settings: &Settings, plan: Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Comparison, BenchError> {
+pub async fn compare(
+    settings: &Settings,
+    plan: Plan,
+    watcher: &dyn Watcher,
+    stop: watch::Receiver<bool>,
+) -> Result<Comparison, BenchError> {
     if !(1..=plan.buyers).contains(&plan.units) || plan.connections == 0 {
         return Err(ClientError::Usage { detail: "a sale needs a connection, a unit, and at least as many buyers as units".into() }.into());
     }

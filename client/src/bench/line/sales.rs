@@ -61,7 +61,8 @@ async fn announce(session: &Session<'_>, sku: &str, plan: Plan) -> Result<Instan
     let after = |time| Some(Time(now_ms + millis(time)));
     let patch = PatchSku { opens_at: Some(after(until_draw + LINE_PAUSE)), ..PatchSku::default() };
     client.patch_sku(sku, client.sku(sku).await?.version, &patch).await?;
-    let line = SetLine { order: LineOrder::Draw, draw_at: after(until_draw), max_places: Some(plan.buyers), any_name: true, ..SetLine::default() };
+    let line =
+        SetLine { order: LineOrder::Draw, draw_at: after(until_draw), max_places: Some(plan.buyers), any_name: true, ..SetLine::default() };
     client.set_line(sku, &line).await?;
     Ok(asked + until_draw + LINE_PAUSE)
 }

@@ -133,7 +133,9 @@ async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .
     let mut place = client.join_line(&sku, &JoinLine { buyer, quantity, confirm }).await?;
     while wait && place.status == PlaceStatus::Waiting {
         let read = client.line_place(&place.id, LONGEST_POLL).await;
-        place = read.map_err(|error| Failure::Failed(format!("place {} is kept, but cannot be read: {}", place.id, Failure::from(error).detail())))?;
+        place = read.map_err(|error| {
+            Failure::Failed(format!("place {} is kept, but cannot be read: {}", place.id, Failure::from(error).detail()))
+        })?;
     }
     Ok(place)
 }

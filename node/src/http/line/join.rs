@@ -24,7 +24,7 @@ pub(crate) async fn join<P: Port>(caller: Caller<P>, name: PathParam, request: H
     let outcome = try_join(&caller, &name, request).await;
     let counted_as = outcome.as_ref().map_or_else(Reply::counted_as, |(_, is_new)| if *is_new { "joined" } else { "repeated" });
     caller.metrics.joins.add(counted_as, 1);
-    caller.respond(outcome.map(|(response, _)| response))
+    caller.respond(outcome.map(|(response, _)| response).map_err(problems::without_key))
 }
 
 /// Also returns whether the request changed the line.
@@ -89,12 +89,11 @@ pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, headers: He
             answer => Err(deadline.explain(refused(&caller, &answer, place.at.sku, &place.buyer))),
         }
     };
-    caller.respond(outcome.await)
+    caller.respond(outcome.await.map_err(problems::without_key))
 }
 
 fn refused<P: Port>(app: &App<P>, answer: &Answer, sku: SkuId, buyer: &str) -> Reply {
     create::refused(app, answer, &[Line { sku, units: 1 }]).with(|problem| {
-        problem.detail = problem.detail.replace(" with the same key", "").into();
         if let Answer::Refused { refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place }, .. } = *answer {
             problem.place = app.seal().ok().map(|seal| seal.place_id(place, buyer));
         }

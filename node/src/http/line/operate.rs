@@ -65,14 +65,17 @@ fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: 
     if any_name || caller.access()?.mode == Mode::Keys {
         return Ok(());
     }
-    let detail = "Outside mode keys, one person can join a draw under many names. Change the mode, or accept that with any_name (--any-name).";
+    let detail =
+        "Outside mode keys, one person can join a draw under many names. Change the mode, or accept that with any_name (--any-name).";
     Err(Reply::malformed_at("/any_name", detail))
 }
 
 fn terms(asked: &SetLine, params: &Params) -> Result<LineTerms, Reply> {
     let order = match (asked.order, asked.draw_at, asked.beacon.as_deref()) {
         (LineOrder::Arrival, None, None) => core::LineOrder::Arrival,
-        (LineOrder::Arrival, ..) => return Err(Reply::malformed_at("/order", "Only a draw has draw_at and a beacon, and it needs draw_at.")),
+        (LineOrder::Arrival, ..) => {
+            return Err(Reply::malformed_at("/order", "Only a draw has draw_at and a beacon, and it needs draw_at."));
+        }
         (LineOrder::Draw, None, _) => return Err(Reply::malformed_at("/draw_at", "A draw needs draw_at: until when buyers can join it.")),
         (LineOrder::Draw, Some(at), text) => core::LineOrder::Draw { at: Stamp(at.0), beacon: text.map(beacon).transpose()? },
     };

@@ -51,7 +51,8 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
 
 /// Returns when the place waits no more, or after `wait`.
 async fn poll<P: Port>(caller: &Caller<P>, place: PlaceRef, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
-    let full = |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");
+    let full =
+        |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");
     let _open = OpenStream::new(caller.metrics.place_polls.clone(), caller.polls.clone().try_acquire_owned().map_err(full)?);
     let (stopping, mut applied) = (caller.port.stopping(), caller.port.applied());
     let is_waiting = || caller.port.inventory().place(place).is_some_and(|place| place.status.is_waiting());
@@ -76,7 +77,8 @@ impl Seen {
     /// The place with this id. One that the caller may not see does not exist.
     pub(super) async fn named<P: Port>(caller: &Caller<P>, id: &str) -> Result<Self, Reply> {
         let seal = caller.seal()?;
-        let at = seal.open_place(id).ok_or_else(|| Reply::malformed_at("path", "This is not a place of this cluster. Copy its whole id."))?;
+        let at =
+            seal.open_place(id).ok_or_else(|| Reply::malformed_at("path", "This is not a place of this cluster. Copy its whole id."))?;
         let seen = if let Ok(seen) = Self::read(caller, at) {
             seen
         } else {

@@ -53,3 +53,9 @@ pub(crate) fn fixed() -> Reply {
 pub(crate) fn draw_past() -> Reply {
     Reply::malformed_at("/draw_at", "draw_at has passed, so nobody could join the draw. Check its date and its time zone.")
 }
+
+/// Joining and leaving share the problems of orders, but have no key to repeat.
+pub(super) fn without_key(reply: Reply) -> Reply {
+    let mentions = [" with the same key", " with the same Idempotency-Key", " with this Idempotency-Key"];
+    reply.with(|problem| problem.detail = mentions.iter().fold(problem.detail.to_string(), |text, key| text.replace(key, "")).into())
+}

@@ -46,7 +46,10 @@ async fn lined_up(stock: u64) -> Shop {
 async fn a_returned_unit_goes_to_the_next_who_still_waits() {
     let shop = lined_up(1).await;
     let [ann, bob, cy] = [shop.api(join("ann")).await, shop.api(join("bob")).await, shop.api(join("cy")).await];
-    assert_eq!(value!([ann.status.as_u16(), ann.body["order"]["status"], cy.body["status"], cy.body["rank"]]), value!([202, "held", "waiting", 2]));
+    assert_eq!(
+        value!([ann.status.as_u16(), ann.body["order"]["status"], cy.body["status"], cy.body["rank"]]),
+        value!([202, "held", "waiting", 2])
+    );
     assert_eq!(shop.api(join("bob")).await.body["id"], bob.body["id"]);
     let other = shop.api(json("POST", LINE, &[], r#"{"buyer":"bob","quantity":2}"#)).await;
     assert_eq!((other.problem(), &other.body["place"]), ("place-state", &bob.body["id"]));
@@ -101,7 +104,8 @@ async fn bad_requests_name_their_field_and_leave_the_level() {
         let reply = shop.admin(json(method, LINE, &[], body)).await;
         assert_eq!((reply.problem(), reply.body["pointer"].as_str()), ("malformed", Some(pointer)), "{body}");
     }
-    for request in [join("ann"), get(LINE), json("DELETE", LINE, &[], ""), json("POST", &format!("{LINE}/draw"), &[], r#"{"beacon":"7"}"#)] {
+    for request in [join("ann"), get(LINE), json("DELETE", LINE, &[], ""), json("POST", &format!("{LINE}/draw"), &[], r#"{"beacon":"7"}"#)]
+    {
         assert_eq!(shop.admin(request).await.problem(), "no-line");
     }
     assert_eq!(shop.get("/v1/places/x").await.problem(), "malformed");
@@ -172,7 +176,10 @@ async fn limits_stop_new_places_and_never_hide_an_existing_one() {
 #[tokio::test(start_paused = true)]
 async fn a_token_is_good_for_its_own_place_and_cannot_confirm() {
     let door = Guarded::new(Mode::Keys);
-    assert_eq!(door.admin(&door.operator, json("PUT", LINE, &[], r#"{"order":"draw","draw_at":"2030-01-01T00:00:00Z"}"#)).await.status, 200);
+    assert_eq!(
+        door.admin(&door.operator, json("PUT", LINE, &[], r#"{"order":"draw","draw_at":"2030-01-01T00:00:00Z"}"#)).await.status,
+        200
+    );
     let (ann, bob, confirmed) = (door.token("ann"), door.token("bob"), || json("POST", LINE, &[], r#"{"buyer":"bob","confirm":true}"#));
     let joined = door.api(&ann, join("ann")).await;
     assert_eq!([door.api(&bob, join("ann")).await.problem(), door.api(&bob, confirmed()).await.problem()], ["forbidden"; 2]);

@@ -51,7 +51,8 @@ async fn a_draw_verifies_and_no_forgery_of_it_does() {
     }
     assert_eq!([draw(&shop, "7").await.status, draw(&shop, "7").await.status, draw(&shop, "8").await.status], [200, 200, 409]);
 
-    let (board, pages): (Board, Vec<Roll>) = (read(&shop, "").await, vec![read(&shop, "/roll").await, read(&shop, "/roll?from=1000").await]);
+    let (board, pages): (Board, Vec<Roll>) =
+        (read(&shop, "").await, vec![read(&shop, "/roll").await, read(&shop, "/roll?from=1000").await]);
     assert_eq!((pages[0].next, pages[1].next), (Some(1_000), None));
     assert!(read::<Roll>(&shop, "/roll?from=4294967295").await.receipts.is_empty());
     let winners = verify(&board, &frozen, &pages).unwrap().winners;
