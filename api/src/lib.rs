@@ -16,10 +16,12 @@
 //! | `problem_type`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability` | stock |
 //! | `order`, `batch`, `order_list`, `event` | orders |
+//! | `line`, `place`, `hex` | lines, and the places of buyers in them |
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
 //! | `overview` | what the console shows |
 //! | `cluster`, `members`, `health` | cluster status, changes of members, and health, for operators |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
+//! | `order_limits` | how much callers may order |
 //! | `fuzz` | fuzz targets; not part of the product |
 
 mod access;
@@ -35,13 +37,17 @@ mod event;
 pub mod fuzz;
 pub mod headers;
 mod health;
+pub mod hex;
 mod idempotency_key;
 pub mod limits;
+mod line;
 mod members;
 mod order;
+mod order_limits;
 mod order_list;
 mod overview;
 pub mod paths;
+mod place;
 mod problem;
 mod problem_reference;
 mod problem_type;
@@ -60,10 +66,13 @@ pub use credential::*;
 pub use event::*;
 pub use health::*;
 pub use idempotency_key::*;
+pub use line::*;
 pub use members::*;
 pub use order::*;
+pub use order_limits::*;
 pub use order_list::*;
 pub use overview::*;
+pub use place::*;
 pub use problem::*;
 pub use problem_reference::*;
 pub use problem_type::*;

@@ -58,9 +58,19 @@ impl<'a> Pace<'a> {
         Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0 }
     }
 
+    /// For a call that waits at the node: an attempt that breaks late is still repeated.
+    pub(crate) fn longer(self, by: Duration) -> Self {
+        Self { last_begin: self.last_begin + by, ..self }
+    }
+
     /// The deadline of an attempt that starts now.
     pub(crate) fn attempt_deadline(&self) -> Instant {
         Instant::now() + self.config.attempt_timeout
+    }
+
+    /// Time in which another attempt may start.
+    pub(crate) fn left(&self) -> Duration {
+        self.last_begin.saturating_duration_since(Instant::now())
     }
 
     /// Waits before the next attempt: `wait`, plus a random part of the growing pause, so that calls that failed together do not return

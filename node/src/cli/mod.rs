@@ -17,6 +17,8 @@ mod failure;
 mod key;
 mod leader;
 mod level;
+mod limit;
+mod line;
 mod list;
 mod member;
 mod order;
@@ -56,6 +58,7 @@ enum Command {
     Serve(serve::ServeArgs),
     Sku(sku::SkuArgs),
     Buy(buy::BuyArgs),
+    Line(line::LineArgs),
     Order(order::OrderArgs),
     Status(status::StatusArgs),
     Member(member::MemberArgs),
@@ -63,6 +66,7 @@ enum Command {
     Level(level::LevelArgs),
     Access(access::AccessArgs),
     Key(key::KeyArgs),
+    Limit(limit::LimitArgs),
     Audit(audit::AuditArgs),
     Deploy(deploy::DeployArgs),
     Bench(bench::BenchArgs),
@@ -102,6 +106,7 @@ impl Command {
             Self::Dev(_) | Self::Serve(_) => false,
             Self::Sku(args) => args.json(),
             Self::Buy(args) => args.json(),
+            Self::Line(args) => args.json(),
             Self::Order(args) => args.json(),
             Self::Status(args) => args.json(),
             Self::Member(args) => args.json(),
@@ -109,6 +114,7 @@ impl Command {
             Self::Level(args) => args.json(),
             Self::Access(args) => args.json(),
             Self::Key(args) => args.json(),
+            Self::Limit(args) => args.json(),
             Self::Audit(args) => args.json(),
             Self::Deploy(args) => args.json(),
             Self::Bench(args) => args.json(),
@@ -122,6 +128,7 @@ impl Command {
             Self::Serve(args) => Box::pin(serve::run(args, disk)).await,
             Self::Sku(args) => Box::pin(sku::run(args)).await,
             Self::Buy(args) => Box::pin(buy::run(args)).await,
+            Self::Line(args) => Box::pin(line::run(args)).await,
             Self::Order(args) => Box::pin(order::run(args)).await,
             Self::Status(args) => Box::pin(status::run(args)).await,
             Self::Member(args) => Box::pin(member::run(args)).await,
@@ -129,6 +136,7 @@ impl Command {
             Self::Level(args) => Box::pin(level::run(args)).await,
             Self::Access(args) => Box::pin(access::run(args)).await,
             Self::Key(args) => Box::pin(key::run(args)).await,
+            Self::Limit(args) => Box::pin(limit::run(args)).await,
             Self::Audit(args) => Box::pin(audit::run(args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Bench(args) => Box::pin(bench::run(args)).await,

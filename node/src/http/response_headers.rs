@@ -28,7 +28,15 @@ const REQUEST_ID: Header = ("X-Request-Id", Type::String, "The `request_id` of t
 
 const WWW_AUTHENTICATE: Header = ("WWW-Authenticate", Type::String, "`Bearer`: how to send a key or a token.");
 
-const ALL: [Header; 9] = [CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
+const RATE_LIMIT: Header = (
+    "RateLimit",
+    Type::String,
+    "The tightest limit on orders, how many it leaves, and the seconds until it is one more: `\"buyer\";r=3;t=6`.",
+);
+const RATE_POLICY: Header = ("RateLimit-Policy", Type::String, "Orders and seconds of that limit: `\"buyer\";q=10;w=60`.");
+
+const ALL: [Header; 11] =
+    [RATE_LIMIT, RATE_POLICY, CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
 
 /// Every header, for the document's components.
 pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
@@ -42,7 +50,9 @@ pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
 /// Adds the headers of a call's success.
 pub(super) fn of_success(response: ResponseBuilder, call: &Call) -> ResponseBuilder {
     let mut headers = vec![CACHE_CONTROL];
-    if ["Sku", "SkuList", "Audit", "Availability", "Order", "OrderList", "BatchAnswer"].contains(&call.answer) || call.status == 204 {
+    if ["Sku", "SkuList", "Audit", "Availability", "Order", "OrderList", "BatchAnswer", "Board", "Place"].contains(&call.answer)
+        || call.status == 204
+    {
         headers.push(STAMP);
     }
     match call.answer {
@@ -50,7 +60,10 @@ pub(super) fn of_success(response: ResponseBuilder, call: &Call) -> ResponseBuil
         "SkuList" | "OrderList" => headers.push(LINK),
         _ => {}
     }
-    if call.status == 201 && call.answer != "GivenKey" {
+    if call.method == "POST" && [paths::ORDERS, paths::ORDERS_BATCH, paths::LINE].contains(&call.path) {
+        headers.extend([RATE_LIMIT, RATE_POLICY]);
+    }
+    if [201, 202].contains(&call.status) && call.answer != "GivenKey" {
         headers.push(LOCATION);
     }
     if call.method == "POST" && [paths::ORDERS, paths::ADJUSTMENTS, paths::RELEASE, paths::CANCEL].contains(&call.path) {
@@ -64,6 +77,9 @@ pub(super) fn of_problem<'a>(response: ResponseBuilder, kinds: &(impl Iterator<I
     let mut headers = vec![CACHE_CONTROL, REQUEST_ID, STAMP];
     headers.extend(kinds.clone().any(|kind| kind.retry_may_help()).then_some(RETRY_AFTER));
     headers.extend(kinds.clone().any(|kind| *kind == ProblemType::Unauthorized).then_some(WWW_AUTHENTICATE));
+    if kinds.clone().any(|kind| *kind == ProblemType::RateLimited) {
+        headers.extend([RATE_LIMIT, RATE_POLICY]);
+    }
     add(response, &headers)
 }
 

@@ -5,16 +5,17 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
-use axum::routing::{delete, get, patch as patch_member, post};
+use axum::routing::{delete, get, patch as patch_member, post, put};
 use holdfast_api::{ProblemType, paths};
 use http::request::Parts;
 
 use super::calls::Listener;
+use super::line::{board, join, operate, place};
 use super::orders::{batch, create, list, read, transition};
 use super::port::Port;
 use super::problem::Reply;
 use super::skus::{adjust, audit, availability, create as create_sku, patch, read as read_sku, remove, sale};
-use super::{access, cluster, events, health, level, members, openapi, overview, pages, scrape};
+use super::{access, cluster, events, health, level, members, openapi, order_limits, overview, pages, scrape};
 use crate::door::Gate;
 
 /// The calls for shops.
@@ -37,11 +38,14 @@ pub fn admin_router<P: Port>(gate: Arc<Gate<P>>) -> Router {
         .route(paths::OPEN, post(sale::open::<P>))
         .route(paths::OVERVIEW, get(overview::overview::<P>))
         .route(paths::AUDIT, get(audit::audit::<P>))
+        .route(paths::LINE, put(operate::set::<P>).delete(operate::end::<P>))
+        .route(paths::DRAW, post(operate::draw::<P>))
         .route(paths::CLUSTER, get(cluster::cluster::<P>))
         .route(paths::LEVEL, post(level::raise::<P>))
         .route(paths::MEMBERS, get(members::list::<P>))
         .route(paths::MEMBER, patch_member(members::patch::<P>).delete(members::remove::<P>))
         .route(paths::LEADER, post(members::transfer::<P>))
+        .route(paths::LIMITS, get(order_limits::read::<P>).patch(order_limits::patch::<P>))
         .route(paths::ACCESS, get(access::read::<P>).patch(access::patch::<P>))
         .route(paths::ACCESS_KEYS, post(access::create_key::<P>))
         .route(paths::ACCESS_KEY, delete(access::revoke_key::<P>))
@@ -60,6 +64,9 @@ fn both<P: Port>() -> Router<Arc<Gate<P>>> {
         .route(paths::CANCEL, post(transition::cancel::<P>))
         .route(paths::EXTEND, post(transition::extend::<P>))
         .route(paths::AVAILABILITY, get(availability::availability::<P>))
+        .route(paths::LINE, get(board::board::<P>).post(join::join::<P>))
+        .route(paths::ROLL, get(board::roll::<P>))
+        .route(paths::PLACE, get(place::read::<P>).delete(join::leave::<P>))
         .route(paths::TIME, get(health::time::<P>))
         .route(paths::LIVEZ, get(health::livez::<P>))
         .route(paths::READYZ, get(health::readyz::<P>))

@@ -41,10 +41,18 @@ metrics! {
         "Answered order requests, single or in a batch, by outcome: `accepted`, `replayed` (same key again), or as in `holdfast_problems_total`.";
     TRANSITIONS = "holdfast_transitions_total", Counter, "outcome",
         "Answered confirm, release, cancel and extend requests, by outcome: `changed`, `unchanged`, or as in `holdfast_problems_total`.";
+    JOINS = "holdfast_joins_total", Counter, "outcome",
+        "Answered requests to join a line, by outcome: `joined`, `repeated` (the buyer had that place), or as in `holdfast_problems_total`.";
+    PLACE_POLLS = "holdfast_place_polls", Gauge, "",
+        "Requests that wait for the turn of a place.";
     PROBLEMS = "holdfast_problems_total", Counter, "type",
         "Error answers to any call, by problem type. `apply-before-passed` counts requests whose `Apply-Before` had passed when they arrived: they are answered `overloaded`, but the caller's clock is the cause.";
     ACCESS_REFUSALS = "holdfast_access_refusals_total", Counter, "reason",
-        "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `role`, `other-buyer`, or `stale` if the node could not prove that its access policy is current.";
+        "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `signature`, `role`, `other-buyer`, `standing`, or `stale` if the node could not prove that its access policy is current.";
+    LIMIT_REFUSALS = "holdfast_limit_refusals_total", Counter, "rule",
+        "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and lists that were shed.";
+    DELAY_SECONDS = "holdfast_delay_seconds", Gauge, "",
+        "Time that a new order would wait for a processor and behind full batches. Orders are shed above a quarter of `orders.request_ttl_ms`.";
     EVENT_STREAMS = "holdfast_event_streams", Gauge, "",
         "Open event streams.";
     REQUEST_MEMORY = "holdfast_request_memory_bytes", Gauge, "",
@@ -89,6 +97,12 @@ metrics! {
         "Units in held orders.";
     CONFIRMED = "holdfast_confirmed_units", Gauge, "sku",
         "Units in confirmed orders.";
+    LINE_WAITING = "holdfast_line_waiting_places", Gauge, "sku",
+        "Places that wait in the line of a SKU.";
+    LINE_AWAITS_NUMBER = "holdfast_line_awaits_number", Gauge, "sku",
+        "1 from a line's `draw_at` until an operator enters its number, else 0. Nobody is served meanwhile.";
+    PLACES = "holdfast_places", Gauge, "",
+        "Places of all lines in memory, waiting or not. Ending a line frees them.";
     STRANDED = "holdfast_stranded_units", Gauge, "",
         "Units in slices of unreachable nodes. Nobody can sell them until the leader reclaims them. Measured on the leader; 0 elsewhere.";
     EXPIRY_LAG = "holdfast_expiry_lag_seconds", Gauge, "",

@@ -38,10 +38,18 @@ pub struct Metrics {
     pub orders_accepted: Counter,
     /// [`c::TRANSITIONS`].
     pub transitions: Labelled,
+    /// [`c::JOINS`].
+    pub joins: Labelled,
+    /// [`c::PLACE_POLLS`].
+    pub place_polls: Gauge,
     /// [`c::PROBLEMS`].
     pub problems: Labelled,
     /// [`c::ACCESS_REFUSALS`].
     pub access_refusals: Labelled,
+    /// [`c::LIMIT_REFUSALS`].
+    pub limit_refusals: Labelled,
+    /// [`c::DELAY_SECONDS`].
+    pub delay_seconds: Gauge,
     /// [`c::EVENT_STREAMS`].
     pub event_streams: Gauge,
     /// Request memory and TLS.
@@ -79,8 +87,12 @@ impl Metrics {
             orders_accepted: orders.register("accepted"),
             orders,
             transitions,
+            joins: labelled(&c::JOINS),
+            place_polls: gauge(&c::PLACE_POLLS),
             problems,
             access_refusals: labelled(&c::ACCESS_REFUSALS),
+            limit_refusals: labelled(&c::LIMIT_REFUSALS),
+            delay_seconds: gauge(&c::DELAY_SECONDS),
             event_streams: gauge(&c::EVENT_STREAMS),
             listeners: ListenerMetrics::new(counter, gauge),
             batch_requests: histogram(&c::BATCH_REQUESTS),
