@@ -79,6 +79,7 @@ mod types;
 mod watcher;
 mod wire;
 
+pub use chance::draw_secret;
 pub use blocking::blocking;
 pub use config::*;
 pub use error::*;

@@ -57,6 +57,10 @@ impl Call {
         call.header("content-type", "application/json")
     }
 
+    pub(crate) fn put(target: impl Into<String>, body: &Value) -> Self {
+        Self { method: "PUT".into(), ..Self::post(target, body) }
+    }
+
     pub(crate) fn patch(target: impl Into<String>, body: &Value) -> Self {
         Self { method: "PATCH".into(), ..Self::post(target, body) }
     }

@@ -15,6 +15,7 @@
 //! | `cluster` | the nodes, their disks and wall clocks |
 //! | `network`, `call` | connections, cuts; calls of buyers |
 //! | `shopkeeper`, `shop`, `buyers`, `recorder` | the sale, its buyers, the final check |
+//! | `line` | with some seeds a sale by line, and its checks |
 //! | `operator`, `acts`, `wishes`, `settle` | changes of members: who asks for them, what a seed draws, what must become of them |
 //! | `progress`, `directory` | what the parts of a run tell each other; the nodes that buyers know |
 //! | `trace`, `outcome`, `limits` | events; results; all bounds |
@@ -26,6 +27,7 @@ mod call;
 mod cluster;
 mod directory;
 mod limits;
+mod line;
 mod network;
 mod operator;
 mod outcome;
@@ -42,4 +44,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
+pub use plan::LINES_FROM;
 pub use world::run;

@@ -47,6 +47,15 @@ pub(crate) const RETRY_PAUSE_MS: std::ops::Range<u64> = 5..60;
 /// Length of a brief hold.
 pub(crate) const BRIEF_HOLD_MS: u64 = 1_500;
 
+/// Buyers who join the line.
+pub(crate) const JOINERS: u32 = 30;
+
+/// Stock of the SKU with the line.
+pub(crate) const LINE_UNITS: u32 = 4;
+
+/// How long an offer of the line is held.
+pub(crate) const OFFER_MS: u64 = 300;
+
 /// Longest frame between buyers and nodes.
 pub(crate) const MAX_FRAME_BYTES: usize = 64 << 20;
 

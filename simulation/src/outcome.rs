@@ -15,6 +15,8 @@ pub struct Counts {
     pub acknowledged: usize,
     /// Orders in the ledger.
     pub orders: usize,
+    /// Places that lines served.
+    pub served: usize,
     /// Calls with an unknown outcome.
     pub unknown: usize,
     /// Syncs of files.
@@ -40,6 +42,7 @@ impl Counts {
         self.calls += other.calls;
         self.acknowledged += other.acknowledged;
         self.orders += other.orders;
+        self.served += other.served;
         self.unknown += other.unknown;
         self.syncs += other.syncs;
         self.leaders += other.leaders;
@@ -55,10 +58,10 @@ impl Counts {
 
 impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { simulated, calls, acknowledged, orders, unknown, syncs, leaders, gaps, faults, acts } = self;
+        let Self { simulated, calls, acknowledged, orders, served, unknown, syncs, leaders, gaps, faults, acts } = self;
         let seconds = simulated.as_secs_f64();
         writeln!(f, "{seconds:.1} s simulated, {calls} calls, {acknowledged} acknowledged, {unknown} unknown, {orders} orders")?;
-        writeln!(f, "{syncs} syncs, {leaders} leaders, {gaps} gaps filled")?;
+        writeln!(f, "{syncs} syncs, {leaders} leaders, {gaps} gaps filled, {served} places served")?;
         faults.iter().try_for_each(|(kind, count)| writeln!(f, "fired: {kind} {count}"))?;
         acts.iter().try_for_each(|(kind, count)| writeln!(f, "members: {kind} {count}"))
     }

@@ -7,6 +7,9 @@ use rand::{RngExt, SeedableRng};
 
 use crate::acts::{self, PlannedAct, SPARES};
 
+/// The million seeds from this one on all have a line. Of the others three in sixteen have, but none that once found a bug.
+pub const LINES_FROM: u64 = 1_000_000_000;
+
 /// The target of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
@@ -86,6 +89,8 @@ pub(crate) struct Plan {
     /// Whether buyers have something noted on orders. The first such order raises the level of the cluster. Never with seeds that leave 2
     /// or 3 when divided by four: those that once found a bug are among them, and so repeat their run.
     pub(crate) notes: bool,
+    /// Whether one more SKU is sold by a line.
+    pub(crate) line: bool,
     pub(crate) faults: Vec<Planned>,
     /// Changes of members, one after the other.
     pub(crate) acts: Vec<PlannedAct>,
@@ -119,6 +124,7 @@ impl Plan {
             snapshot_every: random.random_range(20..150),
             keep_entries: random.random_range(1..40),
             notes: matches!(seed % 8, 0 | 4 | 5),
+            line: matches!(seed % 16, 4 | 6 | 15) || (LINES_FROM..LINES_FROM + 1_000_000).contains(&seed),
             faults,
             acts,
         };

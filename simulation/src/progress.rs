@@ -21,6 +21,8 @@ pub(crate) struct Progress {
     pub(crate) violations: RefCell<Vec<String>>,
     /// The oracle's result.
     pub(crate) judgement: RefCell<Option<Judgement>>,
+    /// Places that the line served.
+    pub(crate) served: Cell<usize>,
     /// What the operator wants of machines, which only the world can do.
     pub(crate) errands: RefCell<Vec<Errand>>,
     /// Faults that belong to the operator's acts.

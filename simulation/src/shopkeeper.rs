@@ -16,6 +16,7 @@ use crate::call::Call;
 use crate::cluster::{Cluster, host};
 use crate::directory::Directory;
 use crate::limits::{ATTEMPT_WITHIN, LIVE_AGAIN_WITHIN, LOOK_EVERY, PROBE_WITHIN, QUIET_WITHIN};
+use crate::line::{LineSale, is_of_the_line};
 use crate::operator::Operator;
 use crate::plan::Plan;
 use crate::progress::Progress;
@@ -55,12 +56,27 @@ impl Shopkeeper {
         for ware in WARES {
             self.until("the sale to open", QUIET_WITHIN, async || self.create(&ware.creation()).await).await?;
         }
+        let line = self.plan.line.then(|| LineSale::new(&self.directory, self.seed, self.plan.load));
+        if let Some(line) = &line {
+            self.until("the SKU of the line", QUIET_WITHIN, async || self.create(&LineSale::creation()).await).await?;
+            self.until("the line to open", QUIET_WITHIN, async || line.open().await).await?;
+        }
         self.progress.opened.set(Some(trace::now()));
         trace::log(format_args!("the sale is open"));
         // A buyer that waits for a node which does not sell may end long after the healing.
-        let ((), members) = tokio::join!(self.let_buyers_come(), self.change_members());
+        let ((), members) = tokio::join!(self.let_buyers_come(line.as_ref()), self.change_members());
         let members = members?;
-        let (ledgers, closing) = self.close(&members).await?;
+        let rested = match &line {
+            Some(line) => Some((line, self.until("serving the whole line", QUIET_WITHIN, async || line.at_rest().await).await?)),
+            None => None,
+        };
+        let (histories, closing) = self.close(&members).await?;
+        let (ledgers, feeds): (Vec<_>, Vec<_>) = histories.into_iter().unzip();
+        if let Some((line, (board, roll))) = rested {
+            for feed in feeds {
+                self.progress.served.set(line.judge(&board, &roll, &feed).map_err(|error| format!("the line: {error:#}"))?);
+            }
+        }
         self.judge(&ledgers, &closing);
         Ok(())
     }
@@ -94,7 +110,7 @@ impl Shopkeeper {
         None
     }
 
-    async fn let_buyers_come(&self) {
+    async fn let_buyers_come(&self, line: Option<&LineSale<'_>>) {
         let until = Instant::now() + self.plan.load;
         let come = |number: u64| {
             let seed = self.seed.wrapping_mul(1_000_003).wrapping_add(number);
@@ -102,6 +118,9 @@ impl Shopkeeper {
             tokio::task::spawn_local(buyer.come(self.plan.pace_ms, until))
         };
         let buyers: Vec<_> = (0..self.plan.buyers).map(come).collect();
+        if let Some(line) = line {
+            line.run().await;
+        }
         for buyer in buyers {
             if buyer.await.is_err() {
                 self.progress.violation("a buyer panicked");
@@ -153,7 +172,7 @@ impl Shopkeeper {
     }
 
     /// The ledger of every node, and their final reports.
-    async fn close(&self, members: &Members) -> Timely<(Vec<Ledger>, Closing)> {
+    async fn close(&self, members: &Members) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
         let first = members.present.first().copied().unwrap_or(1);
         for sku in [BRIEF.sku, TINY.sku] {
             self.until("brief holds to end", QUIET_WITHIN, async || self.audit(first, sku).await.filter(|audit| audit.held == 0)).await?;
@@ -202,16 +221,22 @@ impl Shopkeeper {
         None
     }
 
-    async fn ledger(&self, node: u64) -> Option<Ledger> {
+    /// A node's ledger, and apart from it the events of the line.
+    async fn ledger(&self, node: u64) -> Option<(Ledger, Vec<Event>)> {
         let call = Call::get("/v1/events?from=1").admin().until(&format!("\"{THE_END}\""));
         let feed = call.ask(&host(node), ATTEMPT_WITHIN).await.ok()?.body;
         let (mut ledger, mut history) = (Ledger::default(), self.recorder.history.borrow_mut());
+        let mut of_the_line = Vec::new();
         for line in feed.lines() {
             let Some(data) = line.strip_prefix("data:") else { continue };
             let event: Event = serde_json::from_str(data).ok()?;
+            if is_of_the_line(&event) {
+                of_the_line.push(event);
+                continue;
+            }
             ledger.push(&event, &mut history.names);
             if matches!(&event.change, Change::StockAdjusted { reference: Some(reference), .. } if reference == THE_END) {
-                return Some(ledger);
+                return Some((ledger, of_the_line));
             }
         }
         None

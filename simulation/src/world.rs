@@ -168,6 +168,7 @@ impl World {
         }
         counts.simulated = self.sim.elapsed();
         counts.syncs = self.cluster.members.values().map(|machine| machine.disk.syncs()).sum();
+        counts.served = self.progress.served.get();
         counts.acts = self.progress.acts.take();
         counts.calls = self.recorder.history.borrow().calls().len();
         if let Some(judgement) = &*self.progress.judgement.borrow() {

@@ -4,7 +4,7 @@ use holdfast_client::oracle::Invariant as Judged;
 use holdfast_inventory::planted::Planted;
 use holdfast_tests::sim::{self, Invariant};
 
-/// A bug is found within so many seeds.
+/// A bug is found within so many seeds, or as many that all have lines.
 const SEEDS: u64 = 200;
 
 /// What a bug is named for: any of these tells of it.
@@ -27,13 +27,17 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::IdOfTheEntryBefore => &[Invariant::IdsGrow],
         Planted::CancelTwice | Planted::TrustOldLines => &[Invariant::OneLife],
         Planted::AnswerIndexOfSession => &[Invariant::RealTime],
-        Planted::ReadDeadlinesLate => &[Invariant::SnapshotIsReplay],
+        Planted::ReadDeadlinesLate | Planted::ForgetAside => &[Invariant::SnapshotIsReplay],
         Planted::QueueWithoutBound => &[Invariant::Bounded],
         Planted::ForgetWaitersOfSession => &[Invariant::Live],
         Planted::ReturnUnitTooMany => &[Invariant::NoPanic],
         Planted::KeepSessionOfRemoved => &[Invariant::RemovedHasNothing],
         Planted::ChangeTwoVotes => &[Invariant::OneVoteAtATime],
         Planted::StayJoint => &[Invariant::ChangesEnd],
+        Planted::SellPastTheLine | Planted::ServeByTicket => &[Invariant::InTurn],
+        Planted::KeepReturnedUnit => &[Invariant::NoIdleUnit],
+        Planted::ServeTwice | Planted::ServeLeftPlace => &[Invariant::OnePlace],
+        Planted::CountLateJoiners => &[Invariant::FairDraw],
     }
 }
 
@@ -49,7 +53,7 @@ fn every_planted_bug_is_caught_by_what_it_breaks() {
 /// Looks for the bug seed by seed, on this thread, where it is planted. Prints what caught it.
 fn search(bug: Planted) -> bool {
     sim::plant(Some(bug));
-    for seed in 0..SEEDS {
+    for seed in (0..SEEDS).chain(sim::LINES_FROM..sim::LINES_FROM + SEEDS) {
         if let Some(violation) = sim::run(seed, false).violation.filter(|violation| named_for(bug).contains(&violation.invariant)) {
             println!("{bug:?} → seed {seed} → {violation}");
             return true;

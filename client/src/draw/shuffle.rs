@@ -13,6 +13,11 @@ pub struct Shuffle {
 }
 
 impl Shuffle {
+    /// The order that a seed gives to the first `drawn` tickets.
+    pub fn new(seed: [u8; 32], drawn: u32) -> Self {
+        Self { seed, drawn }
+    }
+
     /// The shuffle that a board claims; `None` before the draw.
     pub fn of(draw: &Draw) -> Option<Self> {
         Some(Self { seed: hex::decode(draw.seed.as_ref()?)?, drawn: draw.drawn? })

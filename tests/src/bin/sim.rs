@@ -14,7 +14,7 @@ struct Options {
     /// How many seeds.
     #[arg(long, default_value_t = 10_000)]
     seeds: u64,
-    /// The first of them.
+    /// The first of them. The million from 1000000000 on all have lines.
     #[arg(long, default_value_t = 0)]
     from: u64,
     /// Only this one, told step by step.

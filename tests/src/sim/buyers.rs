@@ -50,6 +50,13 @@ impl World {
             Operation::ReturnPart => self.return_part(),
             Operation::LongestHold => self.allow_longer_holds(),
             Operation::RemoveSku => self.remove_sku(),
+            Operation::SetLine => {
+                let sku = self.any_sku();
+                self.set_line(sku);
+            }
+            Operation::DrawLine => self.draw_line(),
+            Operation::JoinLine => self.join_line(),
+            Operation::LeaveLine => self.leave_line(),
         }
     }
 
@@ -100,7 +107,7 @@ impl World {
                 lines.sort_unstable();
                 Wish::Part { key, order, cancels, lines }
             }
-            Wish::Step { .. } => return,
+            Wish::Step { .. } | Wish::Line(_) => return,
         };
         self.tally.did(Operation::OtherBody);
         let node = self.random.place(self.nodes.len());
@@ -170,7 +177,9 @@ impl World {
     /// A buyer hears an answer, or has hung up; who has not got what he wants may try again.
     pub(super) fn hears(&mut self, attempt: usize, answer: &Answer) {
         match answer {
-            Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } => self.tally.acknowledged += 1,
+            Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } => {
+                self.tally.acknowledged += 1
+            }
             Answer::OutcomeUnknown => self.tally.unknown += 1,
             _ => self.tally.refused += 1,
         }
@@ -216,7 +225,7 @@ impl World {
     fn reaches(&mut self, at: usize, level: Level) -> bool {
         let is_reached = self.nodes[at].inventory.level() >= level;
         if !is_reached {
-            self.tell_leader(at, Message::Propose(codec::encode(&Command::RaiseLevel { to: level }).into()));
+            self.tell_leader(at, Message::Propose(codec::encode(&self.raising(level)).into()));
         }
         is_reached
     }

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Ask, Content, Hashes, KeyHash, Level, Lines, Millis, Moment, Note, OrderRef, OrderRequest, OrderWith, Part, Refusal, Request,
-    Stamp, Transition,
+    Answer, Ask, Content, Hashes, Join, KeyHash, Level, Lines, Millis, Moment, Note, OrderRef, OrderRequest, OrderWith, Part, PlaceRef,
+    Refusal, Request, SkuId, Stamp, Transition,
 };
 
 use super::tally::Operation;
@@ -19,6 +19,22 @@ pub(super) enum Wish {
     Step { step: Operation, order: OrderRef },
     /// Some units of an order go back, under a key of their own. The lines are sorted, so that equal returns are equal wishes.
     Part { key: String, order: OrderRef, cancels: bool, lines: Lines },
+    /// A place in a line, or no longer.
+    Line(LineWish),
+}
+
+/// What a buyer wants of a line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum LineWish {
+    Join { sku: SkuId, buyer: String, quantity: u32, confirm: bool },
+    Leave(PlaceRef),
+}
+
+impl LineWish {
+    pub(super) fn sku(&self) -> SkuId {
+        let (Self::Join { sku, .. } | Self::Leave(PlaceRef { sku, .. })) = self;
+        *sku
+    }
 }
 
 /// What an order asks for beside its lines.
@@ -40,7 +56,7 @@ impl Wish {
     /// The order that it changes.
     pub(super) fn order(&self) -> Option<OrderRef> {
         match self {
-            Wish::Order { .. } => None,
+            Wish::Order { .. } | Wish::Line(_) => None,
             Wish::Step { order, .. } | Wish::Part { order, .. } => Some(*order),
         }
     }
@@ -50,6 +66,7 @@ impl Wish {
         match self {
             Wish::Order { terms, .. } if terms.hold_ttl.is_some() || !terms.note.is_empty() => Level::SHOPS,
             Wish::Part { .. } => Level::SHOPS,
+            Wish::Line(_) => Level::LINES,
             Wish::Order { .. } | Wish::Step { .. } => Level::RELEASED,
         }
     }
@@ -78,7 +95,11 @@ impl Attempt {
     /// Whether the buyer was told that this attempt certainly has no effect.
     pub(super) fn is_without_effect(&self) -> bool {
         self.answer.is_some_and(|(_, answer)| match answer {
-            Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::OutcomeUnknown => false,
+            Answer::Accepted { .. }
+            | Answer::Replayed { .. }
+            | Answer::Transitioned { .. }
+            | Answer::Placed { .. }
+            | Answer::OutcomeUnknown => false,
             Answer::Refused { .. } | Answer::KeyInProgress | Answer::Overloaded | Answer::Draining | Answer::Stale | Answer::NoLeader => {
                 true
             }
@@ -156,6 +177,10 @@ impl History {
             Wish::Step { step: Operation::Cancel, order } => Request::Cancel(step(order)),
             Wish::Step { step: Operation::Extend, order } => Request::Extend(step(order)),
             Wish::Step { order, .. } => Request::Confirm(step(order)),
+            &Wish::Line(LineWish::Join { sku, ref buyer, quantity, confirm }) => {
+                Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: *apply_before })
+            }
+            Wish::Line(LineWish::Leave(place)) => Request::Leave { place: *place, apply_before: *apply_before },
             Wish::Part { key, order, cancels, lines } => {
                 let (caller, key, lines) = (Cow::Borrowed(""), Cow::Owned(key.clone()), lines.clone());
                 let part = Box::new(Part { step: step(order), caller, key, lines });
@@ -169,7 +194,7 @@ impl History {
 /// Whether the same key may be tried again with hope.
 pub(super) fn is_worth_repeating(answer: &Answer) -> bool {
     match answer {
-        Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } => false,
+        Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } => false,
         Answer::Refused { refusal, .. } => {
             matches!(refusal, Refusal::TooLate | Refusal::Capacity { .. } | Refusal::Refilling { .. } | Refusal::OrderChanged)
         }

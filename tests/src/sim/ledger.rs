@@ -12,6 +12,7 @@ use super::history::{History, Wish};
 use super::parts::Returned;
 use super::sold::{Sold, values_at};
 use super::tally::{Seen, Tally};
+use super::turns::Turns;
 use super::violation::{Checked, hold};
 
 /// Units of one SKU after a part of an entry.
@@ -69,6 +70,7 @@ pub(super) struct Ledger {
     /// How many orders counted towards the bound on remembered ones after every entry.
     pub(super) remembered: Vec<u64>,
     pub(super) sessions: BTreeMap<SessionId, Track>,
+    pub(super) turns: Turns,
     adjusted: BTreeMap<Box<str>, Stamp>,
     last_order: Option<OrderRef>,
     /// Buyers whose units this entry changed, and what they have now.
@@ -94,6 +96,7 @@ impl Ledger {
             remembered: vec![0; usize::try_from(index.0).unwrap_or_default()],
             sessions: BTreeMap::new(),
             adjusted: BTreeMap::new(),
+            turns: Turns::default(),
             last_order: None,
             recounted: Vec::new(),
         }
@@ -137,6 +140,10 @@ impl Ledger {
         self.note_time(command, applied)?;
         self.note_session(applied, head, tally)?;
         let mut makers = Makers::default();
+        if let Some((_, command)) = command {
+            self.turns.note(command, applied, head, history, tally)?;
+            makers.orders.extend(self.turns.makers(applied));
+        }
         if let Some((_, Command::Batch(batch))) = command
             && let CommandOutcome::Batch(taken) = &applied.outcome
             && let BatchResult::Judged(outcomes) = &taken.result
@@ -237,6 +244,7 @@ impl Ledger {
                 }
                 step.changed
             }
+            Outcome::Placed { changed, .. } => *changed,
             _ => false,
         };
         if has_effect {
@@ -325,6 +333,8 @@ impl Ledger {
             | EventKind::BackInStock { .. }
             | EventKind::BuyerForgotten { .. }
             | EventKind::Noted { .. }
+            | EventKind::Served { .. }
+            | EventKind::Drawn { .. }
             | EventKind::Acted(_) => Ok(()),
         }
     }

@@ -1,14 +1,19 @@
 //! The allowed status changes of an order.
 
-use holdfast_inventory::{Event, EventKind, Inventory, LateConfirm, Millis, OrderRef, Stamp, Status};
+use holdfast_inventory::{BY_THE_LINE, Event, EventKind, Inventory, LateConfirm, Line, Millis, OrderRef, Stamp, Status};
 
-use super::history::{Attempt, History, Wish};
+use super::history::{Attempt, History, LineWish, Wish};
 use super::sold::Sold;
 use super::tally::{Seen, Tally};
 use super::violation::{Checked, hold};
 
 /// Whether an order is what the attempt that made it asked for, at its node.
 pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, history: &History) -> Checked {
+    if let &Wish::Line(LineWish::Join { sku, ref buyer, quantity, confirm }) = &attempt.wish {
+        let same = sold.buyer == *buyer && *sold.lines == [Line { sku, units: quantity }] && sold.node == BY_THE_LINE;
+        hold!(Acknowledged, same && status.is_live() && (!confirm || status == Status::Confirmed), "{:?} became {sold:?}", attempt.wish);
+        return Ok(());
+    }
     let Wish::Order { key, buyer, lines, terms } = &attempt.wish else {
         hold!(NoPhantom, false, "an order came of {:?}", attempt.wish);
         return Ok(());

@@ -59,9 +59,17 @@ impl World {
     }
 
     fn raise_with_seats(&mut self, leader: usize) {
+        self.append(leader, &codec::encode(&self.raising(Level::MEMBERS)));
+    }
+
+    /// The command that raises the cluster to a level.
+    pub(super) fn raising(&self, to: Level) -> Command<'static> {
         let first = |node: &Node| FirstSeat { node: node.id, disk: node.disk, weight: 1, votes: true };
-        let seats = self.nodes.iter().map(first).collect();
-        self.append(leader, &codec::encode(&Command::RaiseWithSeats { to: Level::MEMBERS, seats }));
+        if to < Level::MEMBERS {
+            Command::RaiseLevel { to }
+        } else {
+            Command::RaiseWithSeats { to, seats: self.nodes.iter().map(first).collect() }
+        }
     }
 
     fn seat_command(&mut self, act: Act, leader: usize) -> Option<SeatCommand> {

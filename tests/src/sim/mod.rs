@@ -21,8 +21,9 @@
 //! | `bus`, `clock`, `faults` | network, clocks and faults |
 //! | `node`, `leader` | a process; the leader's policy |
 //! | `members`, `steward` | nodes that join, change and leave; the leader's steward, and Raft's part in its steps |
-//! | `buyers`, `shops`, `history` | requests and answers |
+//! | `buyers`, `shops`, `lines`, `history` | requests and answers |
 //! | `ledger`, `sold`, `parts`, `audit`, `life`, `verdict`, `invariants`, `settle` | checks |
+//! | `turns` | checks of the lines |
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
 //! | `runner`, `regressions` | runs many seeds; seeds that once found a bug |
@@ -40,6 +41,7 @@ mod invariants;
 mod leader;
 mod ledger;
 mod life;
+mod lines;
 mod log;
 mod members;
 mod node;
@@ -57,6 +59,7 @@ mod sold;
 mod steward;
 mod tally;
 mod trace;
+mod turns;
 mod verdict;
 mod violation;
 mod world;
@@ -66,6 +69,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use holdfast_client::oracle::Judgement;
 use holdfast_inventory::{Answer, Moment, SkuId};
 
+pub use plan::LINES_FROM;
 use plan::Plan;
 #[cfg(feature = "planted-bugs")]
 pub use planting::plant;

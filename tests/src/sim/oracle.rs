@@ -1,8 +1,9 @@
 //! Runs the oracle of `holdfast-client`, which also judges chaos and bench, on a simulated run. Its only input is the buyers' answers and
 //! the log.
 //!
-//! It judges the first moment of rest after the faults. It assumes constant settings, orders that stay whole, keys that outlive the history,
-//! and cluster time that passes at a normal rate, so it skips runs without these. The simulator's own checks judge every run at every step.
+//! It judges the first moment of rest after the faults. It assumes constant settings, orders that are bought directly and stay whole,
+//! keys that outlive the history, and cluster time that passes at a normal rate, so it skips runs without these. The simulator's own checks
+//! judge every run at every step.
 
 use holdfast_client::api::{OrderStatus, ProblemType};
 use holdfast_client::oracle::{
@@ -32,6 +33,7 @@ impl World {
         let bends_time = [Fault::ClockJump, Fault::TimeSkip];
         !self.plan.operations.contains(&Operation::Settings)
             && !self.plan.uses_shops()
+            && !self.plan.uses_lines()
             && !self.plan.drift
             && !bends_time.iter().any(|fault| self.plan.faults.contains(fault))
             && self.ledger.forgotten.is_empty()
@@ -90,6 +92,7 @@ impl World {
                 };
                 Asked::Step { order: order_name(*order, &mut history.names), step }
             }
+            Wish::Line(_) => unreachable!("the oracle judges no run with lines"),
             // Not in the runs that the oracle judges.
             Wish::Part { order, cancels, .. } => {
                 let step = if *cancels { Step::Cancel } else { Step::Release };
@@ -118,6 +121,7 @@ impl World {
                 of(order, order.index, status, true, names)
             }
             Answer::Refused { refusal, index, .. } => refused(refusal, index, names),
+            Answer::Placed { .. } => unreachable!("the oracle judges no run with lines"),
             Answer::KeyInProgress => problem(ProblemType::KeyInProgress),
             Answer::Overloaded => problem(ProblemType::Overloaded),
             Answer::Draining => problem(ProblemType::Draining),
@@ -148,6 +152,13 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         Refusal::HoldExpired { .. } => (ProblemType::HoldExpired, None),
         Refusal::OrderState { .. } | Refusal::OrderChanged => (ProblemType::OrderState, None),
         Refusal::HoldTooLong { sku, .. } | Refusal::MoreThanLeft { sku, .. } => (ProblemType::OrderState, Some(sku)),
+        Refusal::InLine { .. }
+        | Refusal::NoLine { .. }
+        | Refusal::LineFull { .. }
+        | Refusal::TooManyUnits { .. }
+        | Refusal::OtherPlace { .. }
+        | Refusal::UnknownPlace
+        | Refusal::PlaceServed { .. } => unreachable!("the oracle judges no run with lines"),
     };
     let sku = about.map(|sku| sku_name(sku, names));
     let available = if let Refusal::InsufficientStock { available, .. } = refusal { Some(available) } else { None };
@@ -168,6 +179,8 @@ fn ledger_of(feed: &[(LogIndex, Stamp, Vec<Event>)], names: &mut Names) -> Ledge
                 | EventKind::BuyerForgotten { .. }
                 | EventKind::Noted { .. }
                 | EventKind::Acted(_)
+                | EventKind::Served { .. }
+                | EventKind::Drawn { .. }
                 | EventKind::Reduced { .. } => continue,
                 EventKind::Changed { order, status, .. } => {
                     let Some(number) = ledger.number(order_name(*order, names)) else { continue };

@@ -86,6 +86,9 @@ const HAPPENING: [Fault; 14] = [
 const SHOPS: [Operation; 5] =
     [Operation::OwnTerms, Operation::ReturnPart, Operation::ReturnPart, Operation::LongestHold, Operation::RemoveSku];
 
+/// The million seeds from this one on all have lines. Of the others one in eight has.
+pub const LINES_FROM: u64 = 1_000_000_000;
+
 impl Plan {
     /// The run of a seed. Half of all seeds also use a random half of what `Level::SHOPS` added. A quarter changes members, in a random
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
@@ -100,7 +103,19 @@ impl Plan {
             plan.acts = half_of(random, Act::ALL);
             plan.act_every = Millis(random.one([10, 25, 60]));
         }
+        if seed % 8 == 5 || (LINES_FROM..LINES_FROM + 1_000_000).contains(&seed) {
+            plan.operations.extend([Operation::JoinLine; 5]);
+            plan.operations.push(Operation::DrawLine);
+            plan.operations.extend(half_of(random, &[Operation::SetLine, Operation::LeaveLine, Operation::LeaveLine]));
+            // A line needs a crowd.
+            plan.operate_every = plan.operate_every.min(Millis(5));
+        }
         plan
+    }
+
+    /// Whether SKUs get lines.
+    pub(super) fn uses_lines(&self) -> bool {
+        self.operations.contains(&Operation::JoinLine)
     }
 
     /// Whether members come and go.

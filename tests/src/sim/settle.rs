@@ -16,6 +16,9 @@ impl World {
     pub(super) fn settle(&mut self) {
         self.come_to_first_rest();
         self.ask_oracle();
+        if self.plan.uses_lines() {
+            self.finish_lines();
+        }
         if self.plan.changes_members() {
             self.change_a_weight();
         }

@@ -36,6 +36,10 @@ counted! {
         ReturnPart = "partial returns",
         LongestHold = "changes of the longest hold",
         RemoveSku = "removals of a SKU",
+        SetLine = "terms of a line",
+        DrawLine = "draws and ends of a line",
+        JoinLine = "joins",
+        LeaveLine = "places to leave",
     }
 }
 
@@ -137,6 +141,11 @@ counted! {
         Dropped = "a member dropped",
         DroppedInSession = "a member dropped with its session open",
         DeadRemoved = "a dead node removed so that a change could go on",
+        Drawn = "a line of several places drawn",
+        Served = "a place served",
+        SetAside = "a place set aside",
+        InLine = "an order refused because others wait",
+        PlaceRefused = "a join or a leave refused by its line",
     }
 }
 

@@ -4,7 +4,7 @@
 
 use holdfast_inventory::{Answer, LogIndex, Millis, Moment, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status};
 
-use super::history::{Attempt, History, Terms, Wish};
+use super::history::{Attempt, History, LineWish, Terms, Wish};
 use super::ledger::Ledger;
 use super::log::Log;
 use super::sold::Sold;
@@ -49,6 +49,12 @@ impl Court<'_> {
                 self.is_later(attempt, index, applied)?;
                 let judged = self.was_judged(at, index, |outcome| *outcome == Outcome::Transitioned(step));
                 hold!(Acknowledged, judged, "attempt {at} was told {step:?} at {index}");
+                self.is_stamped(index, stamp)
+            }
+            Answer::Placed { place, changed, index, stamp } => {
+                self.is_later(attempt, index, applied)?;
+                let judged = self.was_judged(at, index, |outcome| *outcome == Outcome::Placed { place, changed });
+                hold!(Acknowledged, judged, "attempt {at} was given {place:?} at {index}");
                 self.is_stamped(index, stamp)
             }
             Answer::Refused { refusal, index, stamp } => self.judge_refusal(at, refusal, index, stamp, tally),
@@ -101,6 +107,7 @@ impl Court<'_> {
         let is_effect = |outcome: &Outcome| match outcome {
             Outcome::Accepted { .. } => true,
             Outcome::Transitioned(step) => step.changed,
+            Outcome::Placed { changed, .. } => *changed,
             _ => false,
         };
         let effect = self.ledger.judged.get(&at).and_then(|judged| judged.iter().find(|(_, outcome)| is_effect(outcome)));
@@ -145,6 +152,21 @@ impl Court<'_> {
                 hold!(HonestRefusal, passes, "{wanted} of {sku} are refused to one who has {bought} and may have {limit}");
                 self.has_bought(attempt, sku, bought, index)
             }
+            Refusal::InLine { sku, waiting } => {
+                self.wanted(at, sku)?;
+                hold!(HonestRefusal, self.ledger.turns.had_waiting(sku, waiting, index), "{waiting} are told to wait for {sku} at {index}");
+                self.is_fresh(attempt, sku, index)
+            }
+            // Only apply gives these, and the record of the lines saw at the entry whether they were true.
+            Refusal::NoLine { .. }
+            | Refusal::LineFull { .. }
+            | Refusal::TooManyUnits { .. }
+            | Refusal::OtherPlace { .. }
+            | Refusal::UnknownPlace
+            | Refusal::PlaceServed { .. } => {
+                hold!(HonestRefusal, judged && matches!(attempt.wish, Wish::Line(_)), "attempt {at} hears {refusal:?} at {index}");
+                Ok(())
+            }
             Refusal::NotOpen { sku, .. } | Refusal::Closed { sku } => {
                 self.is_fresh(attempt, sku, index)?;
                 self.is_not_on_sale(sku, index, stamp, matches!(refusal, Refusal::Closed { .. }))
@@ -175,6 +197,8 @@ impl Court<'_> {
         let attempt = &self.history.attempts[at];
         let lines = match &attempt.wish {
             Wish::Order { lines, .. } => Some(lines),
+            Wish::Line(LineWish::Join { sku: of, quantity, .. }) if *of == sku => return Ok(u64::from(*quantity)),
+            Wish::Line(_) => None,
             Wish::Step { .. } | Wish::Part { .. } => attempt.content.as_ref().map(|content| &content.lines),
         };
         let line = lines.and_then(|lines| lines.iter().find(|line| line.sku == sku));
@@ -187,7 +211,7 @@ impl Court<'_> {
         let (key, buyer, lines, terms) = match &attempt.wish {
             Wish::Order { key, buyer, lines, terms } => (key, buyer, lines, terms),
             Wish::Part { .. } => return self.is_reused_return(attempt, index),
-            Wish::Step { .. } => {
+            Wish::Step { .. } | Wish::Line(_) => {
                 hold!(HonestRefusal, false, "a step has no key and is told that it was used");
                 return Ok(());
             }
@@ -208,7 +232,7 @@ impl Court<'_> {
         let (key, buyer, lines, terms) = match &attempt.wish {
             Wish::Order { key, buyer, lines, terms } => (key, buyer, lines, terms),
             Wish::Part { .. } => return self.is_not_made(attempt, index, stamp),
-            Wish::Step { .. } => return Ok(()),
+            Wish::Step { .. } | Wish::Line(_) => return Ok(()),
         };
         let owner = self.ledger.owners.get(&self.history.key(buyer, key)).filter(|order| order.index <= index);
         let Some(sold) = owner.and_then(|order| self.ledger.orders.get(order)) else { return Ok(()) };
@@ -255,7 +279,7 @@ impl Court<'_> {
     }
 
     fn has_bought(&self, attempt: &Attempt, sku: SkuId, bought: u32, index: LogIndex) -> Checked {
-        let Wish::Order { buyer, .. } = &attempt.wish else { return Ok(()) };
+        let (Wish::Order { buyer, .. } | Wish::Line(LineWish::Join { buyer, .. })) = &attempt.wish else { return Ok(()) };
         let history = self.ledger.bought.get(&(buyer.clone(), sku));
         let had = history.map_or(bought == 0, |history| {
             let from = history.partition_point(|(at, _)| *at < index).saturating_sub(1);
@@ -321,5 +345,12 @@ fn seen(refusal: &Refusal, judged: bool) -> Seen {
         Refusal::OrderChanged => Seen::OrderChanged,
         Refusal::MoreThanLeft { .. } => Seen::MoreThanLeft,
         Refusal::HoldExpired { .. } => Seen::HoldExpired,
+        Refusal::InLine { .. } => Seen::InLine,
+        Refusal::NoLine { .. }
+        | Refusal::LineFull { .. }
+        | Refusal::TooManyUnits { .. }
+        | Refusal::OtherPlace { .. }
+        | Refusal::UnknownPlace
+        | Refusal::PlaceServed { .. } => Seen::PlaceRefused,
     }
 }

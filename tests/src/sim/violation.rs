@@ -57,6 +57,14 @@ pub enum Invariant {
     SlicesFollowWeights,
     /// An id and a disk belong together for ever.
     IdsUsedOnce,
+    /// Nobody overtakes an earlier rank that could be served, from within the line or from outside.
+    InTurn,
+    /// No free unit idles while a waiting place could take it, apart from hours, pace and bounds.
+    NoIdleUnit,
+    /// A buyer waits with one place, and only a waiting place gets an order, once.
+    OnePlace,
+    /// A line is drawn once, among those who joined in time, with the seed that its public data give.
+    FairDraw,
     /// The core did not stop itself by an assertion.
     NoPanic,
 }

@@ -4,7 +4,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::limits::{DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_PLACE_QUANTITY, MAX_PLACES, RECEIPT_BYTES};
 use holdfast_api::{DrawLine, LineOrder, SetLine};
-use holdfast_inventory::{self as core, Command, DrawSecret, LineCommand, LineTerms, Millis, Params, SkuId, Stamp};
+use holdfast_inventory::{self as core, Command, LineCommand, LineTerms, Millis, Params, SkuId, Stamp};
 
 use super::board::{self, with_line};
 use crate::access::Mode;
@@ -28,7 +28,7 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
             caller.prove_fresh().await?;
             check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
         }
-        run(&caller, &name, LineCommand::Set { sku, terms, secret: DrawSecret(rand::random()) }).await
+        run(&caller, &name, LineCommand::Set { sku, terms, secret: holdfast_raft::draw_secret() }).await
     };
     caller.respond(outcome.await)
 }

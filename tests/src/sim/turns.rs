@@ -1,0 +1,298 @@
+//! An independent record of the lines: a plain list of places, in an order that the client's shuffle gives. After every entry it checks who
+//! was served, and who was not.
+
+use std::collections::BTreeMap;
+
+use holdfast_client::draw::Shuffle;
+use holdfast_inventory::{
+    Applied, BatchApplied, BatchResult, Command, CommandOutcome, EMPTY_ROLL, EventKind, Hashes, Inventory, LineCommand, LineTerms,
+    LogIndex, Millis, Mode, OrderRef, Outcome, PlaceRef, PlaceStatus, Refusal, SaleState, Sku, SkuId, Stamp, Ticket, draw_seed, next_roll,
+};
+
+use super::history::{History, LineWish, Wish};
+use super::sold::values_at;
+use super::tally::{Seen, Tally};
+use super::violation::{Checked, hold};
+
+/// A line rests no longer than this when the cluster can remember no more orders.
+const PAUSE: Millis = Millis(1_000);
+
+/// All lines.
+#[derive(Debug, Default)]
+pub(super) struct Turns {
+    lines: BTreeMap<SkuId, Queue>,
+}
+
+#[derive(Debug)]
+struct Queue {
+    terms: LineTerms,
+    secret: [u8; 32],
+    /// The beacon's number.
+    number: Option<Box<str>>,
+    places: Vec<Spot>,
+    /// The tickets of the draw by rank, once they are known.
+    drawn: Option<Vec<usize>>,
+    ended: bool,
+    /// Its pace or a full cluster excuse free units before this.
+    rests_until: Stamp,
+    /// Every number of waiting places that it had.
+    waited: Vec<(LogIndex, usize)>,
+}
+
+#[derive(Debug)]
+struct Spot {
+    buyer: String,
+    /// Quantity, and whether to confirm at once.
+    wants: (u32, bool),
+    joined: Stamp,
+    /// The attempt that last made it wait.
+    attempt: usize,
+    waits: bool,
+    served: bool,
+}
+
+impl Turns {
+    /// Whether so many waited at an entry: before, in or after it.
+    pub(super) fn had_waiting(&self, sku: SkuId, waiting: u32, index: LogIndex) -> bool {
+        let counts = self.lines.get(&sku).map_or(&[][..], |line| values_at(&line.waited, index, |(at, _)| *at));
+        waiting > 0 && counts.iter().any(|(_, count)| *count == waiting as usize)
+    }
+
+    /// The orders that an entry gave to places, each with the attempt that joined.
+    pub(super) fn makers(&self, applied: &Applied) -> impl Iterator<Item = (OrderRef, usize)> {
+        served(applied).filter_map(|(place, order)| Some((order, self.spot(place)?.attempt)))
+    }
+
+    /// Takes an entry that was applied to the state `head`.
+    pub(super) fn note(
+        &mut self,
+        command: &Command<'_>,
+        applied: &Applied,
+        head: &Inventory,
+        history: &History,
+        tally: &mut Tally,
+    ) -> Checked {
+        match (command, &applied.outcome) {
+            (Command::Line(command), CommandOutcome::Sku(Ok(_))) => self.note_command(command, applied.stamp)?,
+            (Command::RemoveSku { sku, .. }, CommandOutcome::Sku(Ok(_))) => {
+                self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?
+            }
+            (Command::Batch(batch), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
+                for (request, outcome) in batch.requests.iter().zip(&judged.outcomes) {
+                    let Some(attempt) = history.attempt_of(request) else { continue };
+                    self.note_outcome(attempt, &history.attempts[attempt].wish, *outcome, applied)?;
+                }
+            }
+            _ => {}
+        }
+        for (id, line) in &mut self.lines {
+            if let Some(sku) = head.sku(*id) {
+                line.note_draw(*id, applied, head, tally)?;
+                line.note_passed_over(sku, head, tally)?;
+                line.note_served(sku, applied, tally)?;
+                line.compare(sku, head)?;
+            }
+            line.count(applied.index);
+        }
+        Ok(())
+    }
+
+    fn spot(&self, place: PlaceRef) -> Option<&Spot> {
+        self.lines.get(&place.sku)?.places.get(place.ticket.0 as usize)
+    }
+
+    fn note_command(&mut self, command: &LineCommand, stamp: Stamp) -> Checked {
+        match (command, self.lines.get_mut(&command.sku())) {
+            (LineCommand::Set { terms, .. }, Some(line)) if line.terms.order == terms.order => line.terms = terms.clone(),
+            (LineCommand::Set { sku, terms, secret }, line) => {
+                hold!(FairDraw, line.is_none_or(|line| line.places.is_empty() && !line.ended), "the order of {sku} changes after a join");
+                self.lines.insert(*sku, Queue::new(terms.clone(), secret.0));
+            }
+            (LineCommand::Draw { sku, number }, Some(line)) => {
+                let is_first = line.number.get_or_insert_with(|| number.clone()) == number;
+                hold!(
+                    FairDraw,
+                    is_first && line.terms.order.draw_at() <= Some(stamp),
+                    "{sku} takes the number {number} at {stamp}: {line:?}"
+                );
+            }
+            (LineCommand::End { .. }, Some(line)) => (line.ended, line.places) = (true, Vec::new()),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn note_outcome(&mut self, attempt: usize, wish: &Wish, outcome: Outcome, applied: &Applied) -> Checked {
+        match (wish, outcome) {
+            (Wish::Order { lines, .. }, Outcome::Accepted { order, .. }) => {
+                let passed = lines.iter().find(|units| self.lines.get(&units.sku).is_some_and(|line| line.waiting() > 0));
+                hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");
+            }
+            (Wish::Line(wish), Outcome::Placed { place, changed }) => {
+                let line = self.lines.get_mut(&place.sku).filter(|line| !line.ended && wish.sku() == place.sku);
+                hold!(OnePlace, line.is_some(), "{wish:?} gets {place:?}");
+                let Some(line) = line else { return Ok(()) };
+                let ticket = place.ticket.0 as usize;
+                if let LineWish::Join { buyer, quantity, confirm, .. } = wish {
+                    let (buyer, wants) = (buyer.clone(), (*quantity, *confirm));
+                    line.note_join(ticket, changed, Spot { buyer, wants, joined: applied.stamp, attempt, waits: true, served: false })?;
+                } else {
+                    let waited = line.places.get_mut(ticket).filter(|spot| !spot.served).map(|spot| std::mem::take(&mut spot.waits));
+                    hold!(OnePlace, *wish == LineWish::Leave(place) && waited == Some(changed), "{wish:?} comes to {outcome:?}");
+                }
+                line.count(applied.index);
+            }
+            (Wish::Line(wish), Outcome::Refused(refusal)) => {
+                hold!(HonestRefusal, self.is_true(wish, refusal), "{wish:?} hears {refusal:?}")
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Judges the refusals that only lines give.
+    fn is_true(&self, wish: &LineWish, refusal: Refusal) -> bool {
+        let line = self.lines.get(&wish.sku()).filter(|line| !line.ended);
+        match (wish, refusal) {
+            (_, Refusal::NoLine { .. }) => line.is_none(),
+            (_, Refusal::LineFull { .. }) => line.is_some_and(|line| line.places.len() >= line.terms.max_places as usize),
+            (LineWish::Join { quantity, .. }, Refusal::TooManyUnits { most, .. }) => {
+                *quantity > most && line.is_some_and(|line| line.terms.max_quantity == most)
+            }
+            (LineWish::Join { buyer, quantity, confirm, .. }, Refusal::OtherPlace { place }) => self
+                .spot(place)
+                .is_some_and(|spot| spot.buyer == *buyer && (spot.waits || spot.served) && spot.wants != (*quantity, *confirm)),
+            (LineWish::Leave(place), Refusal::UnknownPlace) => self.spot(*place).is_none(),
+            (LineWish::Leave(place), Refusal::PlaceServed { .. }) => self.spot(*place).is_some_and(|spot| spot.served),
+            _ => matches!(refusal, Refusal::TooLate | Refusal::UnknownSku { .. } | Refusal::Closed { .. } | Refusal::BuyerLimit { .. }),
+        }
+    }
+}
+
+impl Queue {
+    fn new(terms: LineTerms, secret: [u8; 32]) -> Self {
+        let drawn = terms.order.draw_at().is_none().then(Vec::new);
+        Self { terms, secret, number: None, places: Vec::new(), drawn, ended: false, rests_until: Stamp(0), waited: Vec::new() }
+    }
+
+    fn waiting(&self) -> usize {
+        self.places.iter().filter(|spot| spot.waits).count()
+    }
+
+    fn count(&mut self, index: LogIndex) {
+        self.waited.push((index, self.waiting()));
+    }
+
+    /// The ticket of the earliest rank that `free` units can serve.
+    fn next(&self, free: u64) -> Option<usize> {
+        let drawn = self.drawn.as_ref().filter(|_| !self.ended)?;
+        let mut tickets = drawn.iter().copied().chain(drawn.len()..self.places.len());
+        tickets.find(|ticket| self.places[*ticket].waits && u64::from(self.places[*ticket].wants.0) <= free)
+    }
+
+    fn note_join(&mut self, ticket: usize, changed: bool, new: Spot) -> Checked {
+        let latest = self.places.iter().rposition(|spot| spot.buyer == new.buyer);
+        if ticket == self.places.len() {
+            hold!(OnePlace, changed && latest.is_none_or(|latest| !self.places[latest].waits), "{new:?} waits with {latest:?} already");
+            hold!(Bounded, ticket < self.terms.max_places as usize, "ticket {ticket} is given under {:?}", self.terms);
+            self.places.push(new);
+            return Ok(());
+        }
+        hold!(OnePlace, latest == Some(ticket), "{new:?} gets ticket {ticket} and has {latest:?}");
+        let old = &mut self.places[ticket];
+        hold!(OnePlace, changed != (old.waits || old.served) && (changed || old.wants == new.wants), "{new:?} finds {old:?}");
+        if changed {
+            *old = Spot { joined: old.joined, ..new };
+        }
+        Ok(())
+    }
+
+    /// The entry draws if and only if the time or the number has come, and among those who joined in time.
+    fn note_draw(&mut self, sku: SkuId, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
+        let Some(at) = self.terms.order.draw_at().filter(|at| *at <= applied.stamp && !self.ended) else { return Ok(()) };
+        let told = applied.events.iter().find_map(|event| match event.kind {
+            EventKind::Drawn { sku: of, count, seed } if of == sku => Some((count, seed)),
+            _ => None,
+        });
+        let is_due = self.drawn.is_none() && (self.number.is_some() || self.terms.order.beacon().is_none());
+        let own = is_due.then(|| self.draw(sku, at, Hashes::new(*head.secret())));
+        hold!(FairDraw, told == own, "{sku} is drawn as {told:?} and not as {own:?}");
+        if own.is_some_and(|(count, _)| count > 1) {
+            tally.saw(Seen::Drawn);
+        }
+        Ok(())
+    }
+
+    /// Gives the number of tickets in the draw, and its seed.
+    fn draw(&mut self, sku: SkuId, at: Stamp, hashes: Hashes) -> (u32, [u8; 32]) {
+        let in_time = (0..).map(Ticket).zip(&self.places).filter(|(_, spot)| spot.joined < at);
+        let receipts: Vec<_> = in_time.map(|(ticket, spot)| hashes.receipt(PlaceRef { sku, ticket }, &spot.buyer)).collect();
+        let count = u32::try_from(receipts.len()).unwrap_or_default();
+        let roll = receipts.into_iter().fold(EMPTY_ROLL, |roll, receipt| next_roll(&roll, receipt));
+        let seed = draw_seed(&self.secret, &roll, self.number.as_deref().unwrap_or_default());
+        let shuffle = Shuffle::new(seed, count);
+        self.drawn = Some((0..count).map(|rank| shuffle.ticket(rank) as usize).collect());
+        (count, seed)
+    }
+
+    /// Serving only adds to what a buyer has, so a limit that stopped a place still does after the entry.
+    fn note_passed_over(&mut self, sku: &Sku, head: &Inventory, tally: &mut Tally) -> Checked {
+        for (ticket, spot) in (0..).map(Ticket).zip(&mut self.places).filter(|(_, spot)| spot.waits && sku.changed_at == head.last_index())
+        {
+            match head.place(PlaceRef { sku: sku.id, ticket }).map(|place| place.status) {
+                Some(PlaceStatus::OverLimit) => {
+                    let buyer = head.buyer_hash(&spot.buyer);
+                    let is_over = sku.settings.per_buyer_limit.is_some_and(|limit| head.buyer_units(buyer, sku.id) + spot.wants.0 > limit);
+                    let is_full = head.has_room(Some(buyer)) == Err(Refusal::Capacity { of_buyer: true });
+                    hold!(InTurn, is_over || is_full, "{spot:?} is passed over");
+                    spot.waits = false;
+                }
+                Some(PlaceStatus::Aside) => tally.saw(Seen::SetAside),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn note_served(&mut self, sku: &Sku, applied: &Applied, tally: &mut Tally) -> Checked {
+        let tickets = || served(applied).filter(|(place, _)| place.sku == sku.id).map(|(place, _)| place.ticket.0 as usize);
+        let mut free = sku.pool + tickets().filter_map(|ticket| self.places.get(ticket)).map(|spot| u64::from(spot.wants.0)).sum::<u64>();
+        for ticket in tickets() {
+            let (spot, next) = (self.places.get(ticket), self.next(free));
+            hold!(OnePlace, spot.is_some_and(|spot| spot.waits), "ticket {ticket} of {} is served and does not wait: {spot:?}", sku.id);
+            hold!(InTurn, next == Some(ticket), "ticket {ticket} of {} is served before {next:?}", sku.id);
+            hold!(InTurn, is_open(sku, applied.stamp), "{sku:?} serves at {}", applied.stamp);
+            let spot = &mut self.places[ticket];
+            (spot.waits, spot.served) = (false, true);
+            free -= u64::from(spot.wants.0);
+            let gap = self.terms.per_second.map_or(0, |pace| 1_000_u64.div_ceil(pace.into()));
+            self.rests_until = self.rests_until.max(applied.stamp + Millis(gap));
+            tally.saw(Seen::Served);
+        }
+        Ok(())
+    }
+
+    fn compare(&mut self, sku: &Sku, head: &Inventory) -> Checked {
+        hold!(OnePlace, sku.waiting.map(|waiting| waiting as usize) == Some(self.waiting()), "{} wait for {sku:?}", self.waiting());
+        hold!(NoIdleUnit, sku.mode == Mode::Pooled, "{sku:?} has a line");
+        if head.has_room(None).is_err() {
+            self.rests_until = head.clock() + PAUSE;
+        }
+        let Some(next) = self.next(sku.pool).filter(|_| is_open(sku, head.clock())) else { return Ok(()) };
+        hold!(NoIdleUnit, head.clock() < self.rests_until, "ticket {next} waits, and {} units of {} are free", sku.pool, sku.id);
+        let is_woken = head.next_deadline().is_some_and(|due| due <= self.rests_until) || !is_open(sku, self.rests_until);
+        hold!(NoIdleUnit, is_woken, "no tick is due for ticket {next} of {}", sku.id);
+        Ok(())
+    }
+}
+
+fn is_open(sku: &Sku, stamp: Stamp) -> bool {
+    sku.view(None).sale_state(stamp) == SaleState::Open
+}
+
+fn served(applied: &Applied) -> impl Iterator<Item = (PlaceRef, OrderRef)> {
+    applied
+        .events
+        .iter()
+        .filter_map(|event| if let EventKind::Served { place, order, .. } = event.kind { Some((place, order)) } else { None })
+}
