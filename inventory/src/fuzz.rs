@@ -8,7 +8,7 @@ use std::borrow::Cow;
 pub use target::Target;
 
 use crate::{
-    Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, Entry, Epoch, FirstSeat,
+    DrawSecret, Join, LineCommand, LineOrder, LineTerms, PlaceRef, Ticket, Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, Entry, Epoch, FirstSeat,
     Incarnation, Inventory, Level, Line, Lines, LogIndex, Millis, MoreSettings, NodeId, Note, OpenSession, OrderRef, OrderRequest,
     OrderWith, Params, Part, PatchSku, Request, SeatChange, SeatCommand, Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId,
     SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS, Transition, Version, Who, codec, seal, unseal,
@@ -29,7 +29,7 @@ fn log_entry(bytes: &[u8]) {
     let Ok((stamp, command)) = codec::read_entry(bytes) else { return };
     let again = codec::stamp_entry(stamp, &codec::encode(&command));
     assert!(codec::read_entry(&again).is_ok_and(|read| read == (stamp, command.clone())), "{command:?} does not read back");
-    for mut state in [sold(), sold_in_shops(), seated(), governed()] {
+    for mut state in [sold(), sold_in_shops(), seated(), governed(), lined()] {
         let next = LogIndex(state.last_index().0 + 1);
         state.apply(next, &Entry::Command(stamp, command.clone()));
         assert!(state.skus().all(Sku::is_conserved));
@@ -67,7 +67,7 @@ fn order_id(text: &[u8]) {
 }
 
 fn snapshots() -> Vec<Vec<u8>> {
-    [sold(), sold_in_shops(), seated(), governed()].map(|state| state.snapshot().flatten().collect()).into()
+    [sold(), sold_in_shops(), seated(), governed(), lined()].map(|state| state.snapshot().flatten().collect()).into()
 }
 
 fn commands() -> [Command<'static>; 5] {
@@ -98,7 +98,7 @@ fn log_entries() -> Vec<Vec<u8>> {
         Command::RemoveSku { sku: SkuId(0), if_version: Some(Version(1)) },
         Command::Tick,
     ];
-    let more = more.into_iter().chain(seat_commands()).chain(acts());
+    let more = more.into_iter().chain(seat_commands()).chain(acts()).chain(line_commands());
     commands().into_iter().chain(more).map(|command| codec::stamp_entry(Stamp(1_000), &codec::encode(&command)).to_vec()).collect()
 }
 
@@ -188,6 +188,34 @@ fn governed() -> Inventory {
         state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(1_000), command));
     }
     state
+}
+
+fn line_commands() -> [Command<'static>; 6] {
+let (sku, apply_before) = (SkuId(0), Stamp(u64::MAX));
+let order = LineOrder::Draw { at: Stamp(1_003), beacon: Some("lottery".into()) };
+let terms = LineTerms { order, offer_ttl: Some(Millis(50)), per_second: Some(100), max_quantity: 16, max_places: 9 };
+let join = |buyer: &'static str, quantity| Request::Join(Join { sku, buyer: buyer.into(), quantity, confirm: false, apply_before });
+let leave = Request::Leave { place: PlaceRef { sku, ticket: Ticket(1) }, apply_before };
+let batch = |seq, requests| Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests });
+let next = sold().session(SessionId(3)).expect("opened").last_seq.0 + 1;
+[
+Command::RaiseWithSeats { to: Level::LINES, seats: vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }] },
+Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([8; 32]) }),
+batch(next, vec![join("bob", 1), join("cleo", 16), join("dora", 2)]),
+Command::Line(LineCommand::Draw { sku, number: "7".into() }),
+batch(next + 1, vec![join("eve", 1), leave]),
+Command::Line(LineCommand::End { sku }),
+]
+}
+
+/// A state at [`Level::LINES`], with a line that is drawn.
+fn lined() -> Inventory {
+let mut state = sold();
+for (stamp, command) in (1_000..1_004).zip(line_commands()) {
+state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command));
+}
+assert!(state.board(SkuId(0)).is_some_and(|board| board.served > 0));
+state
 }
 
 #[cfg(test)]

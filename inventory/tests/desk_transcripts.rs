@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod bench;
+mod desk_lines;
 
 use bench::Bench;
 use holdfast_inventory::{Batch, Command, DeskConfig, Incarnation, Millis, NodeId, Params, Seq, codec};

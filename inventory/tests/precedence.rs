@@ -16,10 +16,11 @@ const ELSEWHERE: SkuId = SkuId(3);
 const FEW: SkuId = SkuId(4);
 const NONE: SkuId = SkuId(5);
 const PLENTY: SkuId = SkuId(6);
+const LINED: SkuId = SkuId(7);
 const CLOCK: Stamp = Stamp(5_000);
 
 /// In order of precedence. Each line is added as the first, so that the order of lines never decides.
-const CAUSES: [Cause; 10] = [
+const CAUSES: [Cause; 11] = [
     ("key reused", |ask| ask.key = "used".into(), |no| matches!(no, Refusal::KeyReused)),
     ("too late", |ask| ask.apply_before = CLOCK, |no| matches!(no, Refusal::TooLate)),
     ("capacity", |ask| ask.buyer = "full".into(), |no| matches!(no, Refusal::Capacity { of_buyer: true })),
@@ -27,6 +28,7 @@ const CAUSES: [Cause; 10] = [
     ("not open", |ask| line(ask, LATER, 1), |no| matches!(no, Refusal::NotOpen { sku: LATER, .. })),
     ("closed", |ask| line(ask, STOPPED, 1), |no| matches!(no, Refusal::Closed { sku: STOPPED })),
     ("limit", |ask| line(ask, LIMITED, 1), |no| matches!(no, Refusal::BuyerLimit { sku: LIMITED, limit: 1, bought: 1 })),
+    ("in line", |ask| line(ask, LINED, 1), |no| matches!(no, Refusal::InLine { sku: LINED, waiting: 1 })),
     ("refilling", |ask| line(ask, ELSEWHERE, 1), |no| matches!(no, Refusal::Refilling { sku: ELSEWHERE })),
     ("insufficient", |ask| line(ask, FEW, 2), |no| matches!(no, Refusal::InsufficientStock { sku: FEW, available: 1 })),
     ("sold out", |ask| line(ask, NONE, 1), |no| matches!(no, Refusal::SoldOut { sku: NONE, is_final: true })),
@@ -55,6 +57,11 @@ fn world() -> World {
         accepted(world.request(1, Request::Order(order(buyer, "limit", &[(LIMITED, 1)]))));
     }
     accepted(world.request(1, Request::Order(order("full", "third", &[(PLENTY, 1)]))));
+    world.raise(Level::LINES);
+    world.create("lined", 0, bought_at_once());
+    let terms = LineTerms { order: LineOrder::Arrival, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 1 };
+    world.apply(Command::Line(LineCommand::Set { sku: LINED, terms, secret: DrawSecret([0; 32]) }));
+    world.request(1, Request::Join(Join { sku: LINED, buyer: "first".into(), quantity: 1, confirm: false, apply_before: CLOCK }));
     world.clock = CLOCK.0;
     world
 }
@@ -147,7 +154,7 @@ fn precedence_numbers_follow_the_table() {
             }
         })
         .collect();
-    assert_eq!(numbers, (0..10).collect::<Vec<_>>());
+    assert_eq!(numbers, (0..11).collect::<Vec<_>>());
 }
 
 #[test]

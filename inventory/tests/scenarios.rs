@@ -6,6 +6,8 @@
 #[allow(dead_code)]
 mod world;
 
+mod lines;
+
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -150,6 +152,7 @@ impl Transcript {
                 format!("{}{}", word(status), if changed { "" } else { " already" })
             }
             Outcome::Returned { units, .. } => format!("{units} returned"),
+            Outcome::Placed { place, .. } => format!("ticket {}", place.ticket),
             Outcome::Refused(refusal) => format!("no: {refusal:?}"),
         };
         self.tell(&text);

@@ -70,6 +70,12 @@ fn request() -> impl Strategy<Value = Request<'static>> {
         }),
         1 => part().prop_map(part_of).prop_map(Request::ReleasePart),
         1 => part().prop_map(part_of).prop_map(Request::CancelPart),
+        3 => (number(), ".{0,30}", number(), any::<bool>()).prop_map(|(sku, buyer, quantity, confirm)| Request::Join(Join {
+            sku: SkuId(sku as u32), buyer: buyer.into(), quantity: quantity as u32, confirm, apply_before: Stamp(u64::MAX),
+        })),
+        1 => (number(), number(), number()).prop_map(|(sku, ticket, before)| Request::Leave {
+            place: PlaceRef { sku: SkuId(sku as u32), ticket: Ticket(ticket as u32) }, apply_before: Stamp(before),
+        }),
         1 => step().prop_map(Request::Confirm),
         1 => step().prop_map(Request::Release),
         1 => step().prop_map(Request::Cancel),
@@ -87,6 +93,19 @@ fn settings() -> impl Strategy<Value = SettingsPatch> {
             per_buyer_limit: Some(limit.map(|limit| limit as u32)),
             hold_ttl: ttl.map(Millis),
             late_confirm: Some(LateConfirm::Reacquire),
+        },
+    )
+}
+
+fn terms() -> impl Strategy<Value = LineTerms> {
+    let maybe = || prop::option::of(number());
+    (maybe(), prop::option::of(".{0,3}"), maybe(), maybe(), 0_u32..18, number()).prop_map(
+        |(at, beacon, ttl, pace, max_quantity, places)| LineTerms {
+            order: at.map_or(LineOrder::Arrival, |at| LineOrder::Draw { at: Stamp(at), beacon: beacon.map(Into::into) }),
+            offer_ttl: ttl.map(Millis),
+            per_second: pace.map(|pace| pace as u32),
+            max_quantity,
+            max_places: places as u32,
         },
     )
 }
@@ -123,6 +142,9 @@ fn plain_command() -> impl Strategy<Value = Command<'static>> {
         1 => (sku(), any::<bool>()).prop_map(|(sku, pooled)| Command::SetMode {
             skus: vec![sku, sku], mode: if pooled { Mode::Pooled } else { Mode::Sliced },
         }),
+        3 => (sku(), terms()).prop_map(|(sku, terms)| Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([1; 32]) })),
+        1 => (sku(), ".{0,3}").prop_map(|(sku, number)| Command::Line(LineCommand::Draw { sku, number: number.into() })),
+        1 => sku().prop_map(|sku| Command::Line(LineCommand::End { sku })),
         1 => Just(Command::Tick),
         1 => Just(Command::RaiseLevel { to: Level::NEWEST }),
         1 => Just(Command::RaiseWithSeats {

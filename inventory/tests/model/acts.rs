@@ -6,6 +6,7 @@ impl Model {
     pub(super) fn act(&mut self, index: LogIndex, command: &OperatorCommand) -> CommandOutcome {
         let plain = match command.clone() {
             OperatorCommand::SetPolicy(set) => return CommandOutcome::Policy(self.set_policy(&set)),
+            OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
             OperatorCommand::Seat(command) if self.level >= Level::ACCESS => Command::Seat(command),
             OperatorCommand::Seat(_) => return CommandOutcome::Seat(Err(SeatRefusal::Level)),
             OperatorCommand::RaiseLevel { .. } => return CommandOutcome::Done,

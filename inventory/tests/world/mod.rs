@@ -41,6 +41,11 @@ impl World {
         self.entry(&Entry::Command(stamp, command))
     }
 
+    pub(crate) fn raise(&mut self, to: Level) {
+        let seats = [1, 2].map(|node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
+        self.apply(Command::RaiseWithSeats { to, seats });
+    }
+
     pub(crate) fn open(&mut self, node: u64, attempt: u64) -> Applied {
         self.apply(Command::OpenSession(OpenSession { node: NodeId(node), incarnation: Incarnation(1), attempt: Attempt(attempt) }))
     }

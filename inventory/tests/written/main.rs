@@ -4,6 +4,7 @@
 //! line here ever changes: a new format adds lines.
 
 mod access;
+mod lines;
 mod members;
 mod run;
 mod shops;
@@ -32,8 +33,16 @@ fn pinned() -> Vec<(&'static str, Vec<u8>)> {
 #[test]
 fn every_byte_and_digest_is_as_it_always_was() {
     let released = run::run();
-    let written =
-        [values::all(), run::parts("", &released.state), run::digests("", released), shops::all(), members::all(), access::all()].concat();
+    let written = [
+        values::all(),
+        run::parts("", &released.state),
+        run::digests("", released),
+        shops::all(),
+        members::all(),
+        access::all(),
+        lines::all(),
+    ]
+    .concat();
     let pinned = pinned();
     for ((name, bytes), (pinned_name, pinned_bytes)) in written.iter().zip(&pinned) {
         assert_eq!((name.as_str(), hex(bytes)), (*pinned_name, hex(pinned_bytes)));
@@ -65,7 +74,7 @@ fn every_command_and_event_that_was_ever_written_is_read() {
 #[test]
 fn a_snapshot_of_pinned_parts_gives_the_state_and_the_same_bytes() {
     let runs = [("part ", 3, run::run()), ("raised part ", 4, shops::run()), ("seated part ", 4, members::run())];
-    for (prefix, version, run) in runs.into_iter().chain([("governed part ", 4, access::run())]) {
+    for (prefix, version, run) in runs.into_iter().chain([("governed part ", 4, access::run()), ("lined part ", 4, lines::run())]) {
         let mut bytes = vec![b'H', b'F', b'I', b'S', version, 0];
         for (_, part) in pinned().into_iter().filter(|(name, _)| name.starts_with(prefix)) {
             bytes.extend((part.len() as u64).to_le_bytes());

@@ -1,0 +1,137 @@
+//! Measures a long line: memory a place, and the longest `apply` while buyers join, the order is drawn, a snapshot is held and offers expire.
+//! Single-threaded; needs Linux. Exits with 1 above 60 bytes a place or 20 ms of processor time for an entry.
+//!
+//! Run it with `--release`. The arguments are the number of places and the length of a name (default: 10000000 21).
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)] // An example may look at a clock and read a file; the core may not.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use holdfast_inventory::{
+    Attempt, Batch, Bootstrap, Command, CreateSku, DiskId, DrawSecret, Entry, FirstSeat, Incarnation, Inventory, Join, Level, LineCommand,
+    LineOrder, LineTerms, LogIndex, MAX_PLACES, Millis, NodeId, OpenSession, Params, Request, Secret, Seq, SettingsPatch, SkuId, SkuName,
+    SnapshotReader, Stamp,
+};
+
+const MOST_BYTES: u64 = 60;
+const LONGEST: Duration = Duration::from_millis(20);
+
+const SKU: SkuId = SkuId(0);
+const NODE: NodeId = NodeId(1);
+const UNITS: u64 = 10_000;
+const DRAW_AT: Stamp = Stamp(1_000_000);
+const OFFER: Millis = Millis(60_000);
+const TICK: Millis = Millis(20);
+
+#[derive(Default)]
+struct Sale {
+    state: Inventory,
+    clock: Stamp,
+    joined: u64,
+    /// Processor time and elapsed time of each entry since the last report.
+    took: Vec<(Duration, Duration)>,
+    longest: Duration,
+}
+
+fn main() -> ExitCode {
+    let argument = |at, default| std::env::args().nth(at).map_or(default, |text| text.parse().expect("a number"));
+    let (places, name_bytes): (usize, usize) = (argument(1, 10_000_000), argument(2, 21));
+    let mut sale = Sale::found();
+    let before = resident_bytes();
+    println!("{:<28}{:>8}{:>12}{:>12}{:>18}", "processor time", "entries", "median", "longest", "longest elapsed");
+    sale.join(places, name_bytes);
+    let bytes = (resident_bytes() - before).div_ceil(sale.joined);
+    sale.report("joins, full batches");
+
+    let (snapshot, written_places) = (sale.state.snapshot(), sale.joined);
+    sale.join(places / 100, name_bytes);
+    sale.report("the same during a snapshot");
+    sale.clock = DRAW_AT;
+    for phase in ["draw and first offers", "all expire and pass on"] {
+        while sale.state.next_deadline().is_some_and(|due| due <= sale.clock) {
+            sale.apply(Command::Tick);
+            sale.clock = sale.clock + TICK;
+        }
+        sale.report(phase);
+        sale.clock = sale.clock + OFFER + Millis(1_000);
+    }
+    assert_eq!(sale.state.board(SKU).map(|board| u64::from(board.served)), Some(sale.joined.min(2 * UNITS)));
+
+    let (began, mut reader, mut written) = (processor_time(), SnapshotReader::new(), 0);
+    for chunk in snapshot {
+        written += chunk.len() as u64;
+        reader.push(&chunk).expect("its own part");
+    }
+    assert_eq!(reader.finish().expect("its own snapshot").gauges().places, written_places);
+    let copied = processor_time().saturating_sub(began);
+    sale.apply(Command::Line(LineCommand::End { sku: SKU }));
+    sale.report("the line ends");
+
+    println!("{places} places, names of {name_bytes} bytes: {bytes} bytes a place, longest apply {:.1?}", sale.longest);
+    println!("snapshot: {} bytes a place, written and read in {copied:.1?}", written / written_places);
+    ExitCode::from(u8::from(bytes > MOST_BYTES || sale.longest > LONGEST))
+}
+
+impl Sale {
+    fn found() -> Self {
+        let mut sale = Self::default();
+        sale.state.apply(LogIndex(1), &Entry::Members(vec![NODE].into()));
+        sale.apply(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([5; 16]) }));
+        sale.apply(Command::RaiseWithSeats {
+            to: Level::LINES,
+            seats: vec![FirstSeat { node: NODE, disk: DiskId(1), weight: 1, votes: true }],
+        });
+        sale.apply(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
+        let name = SkuName::new("tee").expect("a name");
+        sale.apply(Command::CreateSku(CreateSku { name, stock: UNITS, settings: SettingsPatch::default() }));
+        let order = LineOrder::Draw { at: DRAW_AT, beacon: None };
+        let terms = LineTerms { order, offer_ttl: Some(OFFER), per_second: None, max_quantity: 1, max_places: MAX_PLACES };
+        sale.apply(Command::Line(LineCommand::Set { sku: SKU, terms, secret: DrawSecret([8; 32]) }));
+        sale.took.clear();
+        sale
+    }
+
+    fn join(&mut self, buyers: usize, name_bytes: usize) {
+        let name = |number: u64| format!("{number:0name_bytes$}").into();
+        let join = |number| Request::Join(Join { sku: SKU, buyer: name(number), quantity: 1, confirm: false, apply_before: DRAW_AT });
+        let all = self.joined + buyers as u64;
+        while self.joined < all {
+            let next = all.min(self.joined + u64::from(self.state.params().max_batch_requests));
+            let session = self.state.session_of(NODE).expect("opened");
+            let batch = Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests: (self.joined..next).map(join).collect() };
+            self.apply(Command::Batch(batch));
+            self.joined = next;
+        }
+    }
+
+    fn apply(&mut self, command: Command<'_>) {
+        let entry = Entry::Command(self.clock, command);
+        let (used, began) = (processor_time(), Instant::now());
+        self.state.apply(LogIndex(self.state.last_index().0 + 1), &entry);
+        let elapsed = began.elapsed();
+        self.took.push((processor_time().saturating_sub(used), elapsed));
+    }
+
+    fn report(&mut self, phase: &str) {
+        let mut took = std::mem::take(&mut self.took);
+        took.sort_unstable();
+        let (Some(&(longest, _)), Some(elapsed)) = (took.last(), took.iter().map(|(_, elapsed)| elapsed).max()) else { return };
+        println!("{phase:<28}{:>8}{:>12.1?}{longest:>12.1?}{elapsed:>18.1?}", took.len(), took[took.len() / 2].0);
+        self.longest = self.longest.max(longest);
+    }
+}
+
+fn processor_time() -> Duration {
+    // The kernel updates the figure when the thread sleeps, and otherwise only every few milliseconds.
+    std::thread::sleep(Duration::from_nanos(1));
+    Duration::from_nanos(number_after("/proc/thread-self/schedstat", ""))
+}
+
+fn resident_bytes() -> u64 {
+    number_after("/proc/self/status", "VmRSS:") * 1_024
+}
+
+fn number_after(path: &str, label: &str) -> u64 {
+    let text = std::fs::read_to_string(path).expect("Linux");
+    text.split_once(label).and_then(|(_, rest)| rest.split_whitespace().next()?.parse().ok()).expect("a number")
+}
