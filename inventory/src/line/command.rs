@@ -27,7 +27,7 @@ pub enum LineCommand {
         /// The number, spelled as the beacon's description says.
         number: Box<str>,
     },
-    /// Forget all places. Orders and the board stay. The SKU gets no other line, so nobody can draw until the result pleases.
+    /// Forget all places. Orders and the board stay. If anybody has joined, the SKU gets no other line: its tickets are used.
     End {
         /// The SKU.
         sku: SkuId,

@@ -6,7 +6,7 @@ pub const MAX_PLACE_UNITS: u32 = 16;
 /// Most places in one line, and in all lines together.
 pub const MAX_PLACES: u32 = 50_000_000;
 
-/// Most SKUs with a line, ended or not.
+/// Most lines that have not ended.
 pub const MAX_LINES: usize = 65_536;
 
 /// Highest pace that a line may set, in places served per second.

@@ -228,6 +228,26 @@ fn a_late_confirm_does_not_pass_the_line() {
 }
 
 #[test]
+fn a_late_confirm_takes_units_that_a_closed_line_cannot_use() {
+    let settings =
+        SettingsPatch { late_confirm: Some(LateConfirm::Reacquire), closes_at: Some(Some(Stamp(1_050))), ..SettingsPatch::default() };
+    let mut world = World::with_line(Params::default(), 1, settings, LineTerms { offer_ttl: Some(Millis(100)), ..ARRIVAL });
+    world.crowd(SKU, "ann", 2, 1);
+    world.tick_at(2_000);
+    let late = world.step(world.state.place(place(0)).and_then(|place| place.order).expect("served"), true);
+    assert!(matches!(world.request(1, Request::Confirm(late)), Outcome::Transitioned(Transitioned { changed: true, .. })));
+    assert_eq!((world.board().waiting, world.board().available), (1, 0));
+}
+
+#[test]
+fn a_line_that_nobody_joined_may_begin_again() {
+    let mut world = World::with_line(Params::default(), 1, SettingsPatch::default(), ARRIVAL);
+    assert_eq!([LineCommand::End { sku: SKU }, set(SKU, ARRIVAL)].map(|command| world.operate(command)), [Ok(false); 2]);
+    world.crowd(SKU, "ann", 1, 1);
+    assert_eq!(world.board().served, 1);
+}
+
+#[test]
 fn an_ended_line_frees_its_places_and_never_begins_again() {
     let mut world = World::with_line(Params::default(), 1, SettingsPatch::default(), draw(2_000, None));
     world.crowd(SKU, "ann", 3, 1);

@@ -103,9 +103,13 @@ impl Turns {
 
     fn note_command(&mut self, command: &LineCommand, stamp: Stamp) -> Checked {
         match (command, self.lines.get_mut(&command.sku())) {
-            (LineCommand::Set { terms, .. }, Some(line)) if line.terms.order == terms.order => line.terms = terms.clone(),
+            (LineCommand::Set { terms, .. }, Some(line)) if line.terms.order == terms.order && !line.ended => line.terms = terms.clone(),
             (LineCommand::Set { sku, terms, secret }, line) => {
-                hold!(FairDraw, line.is_none_or(|line| line.places.is_empty() && !line.ended), "the order of {sku} changes after a join");
+                hold!(
+                    FairDraw,
+                    line.is_none_or(|line| line.waited.iter().all(|(_, waiting)| *waiting == 0)),
+                    "the order of {sku} changes after a join"
+                );
                 self.lines.insert(*sku, Queue::new(terms.clone(), secret.0));
             }
             (LineCommand::Draw { sku, number }, Some(line)) => {

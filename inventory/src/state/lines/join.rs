@@ -89,7 +89,7 @@ impl Inventory {
         Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting })
     }
 
-    pub(super) fn is_live(&self, place: PlaceRef, status: PlaceStatus) -> bool {
+    fn is_live(&self, place: PlaceRef, status: PlaceStatus) -> bool {
         status.is_waiting() || self.order_of_place(place).and_then(|order| self.order(order)).is_some_and(|now| now.status.status.is_live())
     }
 }

@@ -31,7 +31,7 @@ use std::sync::Arc;
 use super::Inventory;
 use super::entry::EntryContext;
 use super::hashing::{Keyed, StateHash};
-use crate::{SkuId, Stamp};
+use crate::{MAX_LINES, SkuId, Stamp};
 use line::WaitingLine;
 
 /// All lines. Clones share each until it changes.
@@ -67,6 +67,10 @@ impl LineTable {
     pub(super) fn remove(&mut self, sku: SkuId) {
         self.set_due(sku, None);
         self.places -= self.by_sku.remove(&sku).map_or(0, |line| u64::from(line.places.len()));
+    }
+
+    fn is_full(&self) -> bool {
+        self.len() >= MAX_LINES && self.by_sku.values().filter(|line| !line.head.ended).count() >= MAX_LINES
     }
 
     fn get(&self, sku: SkuId) -> Option<&WaitingLine> {

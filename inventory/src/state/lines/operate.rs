@@ -7,9 +7,7 @@ use crate::line::is_beacon_text;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{
-    DrawSecret, Drawn, EventKind, Level, LineCommand, LineOrder, LineTerms, MAX_LINES, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed,
-};
+use crate::{DrawSecret, Drawn, EventKind, Level, LineCommand, LineOrder, LineTerms, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed};
 
 impl Inventory {
     pub(in crate::state) fn operate_line(&mut self, cx: &mut EntryContext, command: &LineCommand) -> Result<SkuDone, SkuRefusal> {
@@ -53,8 +51,9 @@ impl Inventory {
 
     /// True if the line has these terms already.
     fn judge_terms(&self, clock: Stamp, sku: SkuId, terms: &LineTerms) -> Result<bool, SkuRefusal> {
-        let head = self.lines.get(sku).map(|line| &line.head);
-        if !terms.is_in_bounds(self.params()) || head.is_none() && self.lines.len() >= MAX_LINES {
+        // A line that ended before anybody joined has promised nothing.
+        let head = self.lines.get(sku).map(|line| &line.head).filter(|head| !head.ended || head.joined > 0);
+        if !terms.is_in_bounds(self.params()) || head.is_none() && self.lines.is_full() {
             return Err(SkuRefusal::OutOfBounds);
         }
         let reorders = head.is_none_or(|head| head.terms.order != terms.order);
@@ -84,7 +83,7 @@ impl Inventory {
 
     fn set_terms(&mut self, cx: &mut EntryContext, sku: SkuId, terms: &LineTerms, secret: DrawSecret) {
         self.set_mode(cx, &[sku], Mode::Pooled);
-        if self.lines.get(sku).is_none_or(|line| line.head.terms.order != terms.order) {
+        if self.lines.get(sku).is_none_or(|line| line.head.ended || line.head.terms.order != terms.order) {
             // Nobody has joined. The old secret may be public, after a draw among nobody.
             self.lines.remove(sku);
             let line = WaitingLine::new(Head::new(terms.clone(), secret), *self.secret());

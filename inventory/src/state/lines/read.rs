@@ -33,11 +33,6 @@ impl Inventory {
         self.lines.get(sku)?.places.find(buyer).map(|ticket| PlaceRef { sku, ticket })
     }
 
-    /// Whether a buyer has a live place, which a join would find.
-    pub fn is_in_line(&self, sku: SkuId, buyer: &str) -> bool {
-        self.place_of(sku, buyer).is_some_and(|place| self.claim(place).is_some_and(|(_, claim)| self.is_live(place, claim.status)))
-    }
-
     /// The receipts of a line by ticket, up to its last one.
     pub fn receipts(&self, sku: SkuId, from: Ticket) -> impl Iterator<Item = Receipt> {
         let places = (from.0..u32::MAX).map(move |ticket| PlaceRef { sku, ticket: Ticket(ticket) });

@@ -159,7 +159,9 @@ impl Inventory {
             }
         }
         judge_limit(sku, buyer, line.units)?;
+        // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
         if let Some(waiting @ 1..) = sku.waiting
+            && sku.closed_since(self.clock).is_none()
             && !planted::is(Planted::SellPastTheLine)
         {
             return Err(Refusal::InLine { sku: sku.id, waiting });
