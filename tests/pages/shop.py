@@ -62,6 +62,13 @@ def orders(stage: Stage, sku: str, node: int = 1) -> Any:
     return stage.call("GET", f"/v1/orders?sku={quote(sku, safe='')}", node=node)["orders"]
 
 
+def sign_in(page: Page, shop_key: str, **claims: object) -> None:
+    """Plays the shop's server, which gives the page its token."""
+    name, secret = shop_key.rsplit(".", 1)
+    token = jwt.encode({"exp": int(time.time()) + 900, **claims}, secret, headers={"kid": name})
+    page.route("**/token", lambda route: route.fulfill(body=token))
+
+
 def nginx_passes_only_what_buyers_need(stage: Stage) -> None:
     front, order = stage.url(NGINX), {"buyer": "ann", "lines": [{"sku": "demo", "quantity": 1}]}
     own = "/v1/orders/" + json.loads(http("POST", f"{front}/v1/orders", order)[1])["id"]
@@ -190,15 +197,10 @@ def problems_that_the_page_does_not_know_get_true_texts(stage: Stage) -> None:
 
 def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     stage.ask_for_keys()
-    name, secret = stage.holdfast("key", "create", "web", "--role", "shop").rsplit(".", 1)
     url = sell(stage, "signed", per_buyer_limit=1)
     page = visit(stage, url)
     choose(page, "Hold for me")
     says(page, "Please sign in to the shop first. Nothing was ordered.")
-
-    def sign_in(**claims: object) -> None:
-        token = jwt.encode({"sub": "ann", "exp": int(time.time()) + 900, **claims}, secret, headers={"kid": name})
-        page.route("**/token", lambda route: route.fulfill(body=token))
 
     copy = (PAGES / "shop.html").read_text().replace('data-token-url=""', 'data-token-url="/token"')
     (stage.dir / "shop.html").write_text(copy.replace('data-checkout=""', 'data-checkout="/pay?order={order}"'))
@@ -206,10 +208,9 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     page.context.unroute_all()
     page.goto(url)
     says(page, "Please sign in")
-    sign_in()
+    sign_in(page, stage.holdfast("key", "create", "web", "--role", "shop"), sub="ann")
     says(page, "On sale now")
-    name, secret = stage.holdfast("key", "rotate", "web").rsplit(".", 1)
-    sign_in()
+    sign_in(page, stage.holdfast("key", "rotate", "web"), sub="ann")
     choose(page, "Hold for me")
     says(page, "It is yours")
     stage.look(page, "shop-held")
@@ -221,6 +222,25 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     page.goto(url)
     choose(page, "Hold for me")
     says(page, "The limit is 1 a person, and you have 1.")
+
+
+def standing_and_rate_limits_are_explained(stage: Stage) -> None:
+    """Goes on with the mode and the copy of the scene before."""
+    url, key = sell(stage, "members"), stage.holdfast("key", "create", "club", "--role", "shop")
+    stage.holdfast("limit", "standing", "members", "2")
+    page = stage.page()
+    page.context.unroute_all()
+    sign_in(page, key, sub="bob", standing=1)
+    page.goto(url)
+    choose(page, "Hold for me")
+    says(page, "Your account does not qualify for this sale. Nothing was ordered.")
+    stage.holdfast("limit", "buyer", "1/10m")
+    sign_in(page, key, sub="bob", standing=2)
+    page.reload()
+    for button in ("Hold for me", "Give back", "Hold for me"):
+        choose(page, button)
+    says(page, "Too many requests. Nothing was ordered. Try again in")
+    assert len(orders(stage, "members")) == 1
 
 
 if __name__ == "__main__":
@@ -235,4 +255,5 @@ if __name__ == "__main__":
             a_refusal_is_final_only_after_every_unanswered_attempt,
             problems_that_the_page_does_not_know_get_true_texts,
             in_mode_keys_a_shops_copy_orders_with_a_token,
+            standing_and_rate_limits_are_explained,
         )
