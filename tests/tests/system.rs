@@ -35,6 +35,7 @@ mod readme;
 mod refused_start;
 mod released_data;
 mod sellout;
+mod sheets;
 mod starting_node;
 mod unread_log;
 mod verify_data;

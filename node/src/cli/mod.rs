@@ -32,6 +32,7 @@ mod stop;
 mod tests;
 mod values;
 mod verify;
+mod whole_file;
 
 use std::process::ExitCode;
 

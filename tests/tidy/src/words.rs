@@ -18,6 +18,14 @@ const NOT_USED: [(&str, &str); 12] = [
     ("handle_data", "a name that says what is done"),
 ];
 
+/// Pages that must spell the headings of other programs' exports.
+const QUOTE_OTHERS: [&str; 4] = [
+    "node/src/cli/sku/import/source.rs",
+    "node/src/cli/sku/import/tests.rs",
+    "node/src/cli/sku/import/fixtures/",
+    "docs/operating/spreadsheets.md",
+];
+
 /// Ends of type names that say nothing.
 const EMPTY_NAMES: [&str; 3] = ["Manager", "Helper", "Util"];
 
@@ -26,7 +34,8 @@ const MACHINE_PATHS: [&str; 5] = ["/home/", "/Users/", "/root/", "/work/", "/pri
 
 #[test]
 fn the_words_are_those_of_the_project() {
-    none(&written_here().iter().flat_map(wrong_words).collect::<Vec<_>>());
+    let is_own = |page: &&Page| !QUOTE_OTHERS.iter().any(|path| page.path.starts_with(path));
+    none(&written_here().iter().filter(is_own).flat_map(wrong_words).collect::<Vec<_>>());
 }
 
 #[test]

@@ -79,7 +79,7 @@ pub(super) fn show(list: &OrderList, json: bool) -> Result<(), Failure> {
     }
 }
 
-fn read_status(text: &str) -> Result<OrderStatus, String> {
+pub(super) fn read_status(text: &str) -> Result<OrderStatus, String> {
     let all = [OrderStatus::Held, OrderStatus::Confirmed, OrderStatus::Released, OrderStatus::Expired, OrderStatus::Cancelled];
     let found = all.into_iter().find(|status| status.word() == text);
     found.ok_or_else(|| format!("must be one of {}", all.map(OrderStatus::word).join(", ")))

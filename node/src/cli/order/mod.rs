@@ -1,5 +1,6 @@
 //! `holdfast order`: shows orders and changes their status.
 
+mod export;
 mod give_back;
 mod list;
 mod show;
@@ -8,6 +9,7 @@ mod tests;
 
 use clap::{Args, Subcommand};
 
+use self::export::ExportArgs;
 use self::give_back::GiveBackArgs;
 use self::list::ListArgs;
 pub(super) use self::show::show;
@@ -15,7 +17,7 @@ use super::endpoints::Endpoints;
 use super::failure::Failure;
 use super::output;
 
-/// Show, confirm, release, cancel or extend orders.
+/// Show, confirm, release, cancel, extend or export orders.
 #[derive(Debug, Args)]
 pub(super) struct OrderArgs {
     #[command(subcommand)]
@@ -36,6 +38,8 @@ enum OrderCommand {
     Extend(OneOrder),
     /// List orders, newest first.
     List(ListArgs),
+    /// Write all orders as CSV, newest first, with a row for each line of an order. With --json: one order on each line.
+    Export(ExportArgs),
 }
 
 #[derive(Debug, Args)]
@@ -57,6 +61,7 @@ impl OrderCommand {
         match self {
             Self::Show(one) | Self::Confirm(one) | Self::Extend(one) => &one.endpoints,
             Self::Release(args) | Self::Cancel(args) => &args.endpoints,
+            Self::Export(args) => &args.endpoints,
             Self::List(list) => &list.endpoints,
         }
     }
@@ -72,6 +77,7 @@ pub(super) async fn run(args: OrderArgs) -> Result<(), Failure> {
         OrderCommand::Release(args) => args.release(&client).await?,
         OrderCommand::Cancel(args) => args.cancel(&client).await?,
         OrderCommand::Extend(one) => client.extend(&one.id).await?,
+        OrderCommand::Export(args) => return args.run(&client).await,
         OrderCommand::List(args) => return list::show(&list::collect(&client, args).await?, json),
     };
     if json { output::json(&order) } else { show(&order) }

@@ -12,6 +12,18 @@ pub(super) struct CreateArgs {
     /// Number of units on sale.
     #[arg(long)]
     stock: u64,
+    #[command(flatten)]
+    terms: Terms,
+    /// Title for people.
+    #[arg(long)]
+    title: Option<String>,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+// The settings that an import gives to all its new SKUs alike.
+#[derive(Debug, Args)]
+pub(super) struct Terms {
     /// Most units that one buyer may order. Default: no limit.
     #[arg(long, value_name = "UNITS")]
     per_buyer_limit: Option<u32>,
@@ -30,26 +42,19 @@ pub(super) struct CreateArgs {
     /// Accept a confirm after the hold has expired, if there are still enough units.
     #[arg(long)]
     late_confirm: bool,
-    /// Title for people.
-    #[arg(long)]
-    title: Option<String>,
-    #[command(flatten)]
-    pub(super) endpoints: Endpoints,
+}
+
+impl Terms {
+    pub(super) fn of(&self, sku: String, stock: u64, title: Option<String>) -> CreateSku {
+        let Self { per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm } = *self;
+        let late_confirm = late_confirm.then_some(LateConfirm::Reacquire);
+        CreateSku { sku, stock, per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm, title }
+    }
 }
 
 impl From<CreateArgs> for CreateSku {
     fn from(args: CreateArgs) -> Self {
-        Self {
-            sku: args.sku,
-            stock: args.stock,
-            per_buyer_limit: args.per_buyer_limit,
-            hold_ttl_ms: args.hold_ttl_ms,
-            max_hold_ttl_ms: args.max_hold_ttl_ms,
-            opens_at: args.opens_at,
-            closes_at: args.closes_at,
-            late_confirm: args.late_confirm.then_some(LateConfirm::Reacquire),
-            title: args.title,
-        }
+        args.terms.of(args.sku, args.stock, args.title)
     }
 }
 

@@ -3,6 +3,7 @@
 mod adjust;
 mod audit;
 mod create;
+mod import;
 mod list;
 
 use clap::{Args, Subcommand};
@@ -13,6 +14,7 @@ use self::adjust::AdjustArgs;
 use self::audit::AuditArgs;
 pub(super) use self::audit::{audits, conserved};
 use self::create::CreateArgs;
+use self::import::ImportArgs;
 pub(super) use self::list::all;
 use super::endpoints::Endpoints;
 use super::failure::Failure;
@@ -29,6 +31,8 @@ pub(super) struct SkuArgs {
 enum SkuCommand {
     /// Create a SKU and put it on sale.
     Create(CreateArgs),
+    /// Create SKUs from a spreadsheet: your own, or a shop's export. Shows what it would do until you add --apply.
+    Import(ImportArgs),
     /// List all SKUs.
     List(EndpointsOnly),
     /// Show a SKU.
@@ -69,6 +73,7 @@ impl SkuCommand {
     fn endpoints(&self) -> &Endpoints {
         match self {
             Self::Create(args) => &args.endpoints,
+            Self::Import(args) => &args.endpoints,
             Self::List(args) => &args.endpoints,
             Self::Show(args) | Self::Close(args) | Self::Open(args) | Self::Remove(args) => &args.endpoints,
             Self::Adjust(args) => &args.endpoints,
@@ -88,6 +93,7 @@ pub(super) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Open(args) => client.open_sku(&args.sku).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
         SkuCommand::Remove(args) => return remove(&client, &args.sku, json).await,
+        SkuCommand::Import(args) => return args.run(&client).await,
         SkuCommand::List(_) => return list::show(&all(&client).await?, json),
         SkuCommand::Audit(args) => return args.run(&client).await,
     };

@@ -1,0 +1,141 @@
+//! `holdfast order export`: writes all orders as a spreadsheet, a page at a time.
+
+use std::borrow::Cow;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use holdfast_client::Client;
+use holdfast_client::api::limits::MAX_PAGE;
+use holdfast_client::api::{Order, OrderQuery, OrderStatus};
+
+use super::list::read_status;
+use crate::cli::endpoints::Endpoints;
+use crate::cli::failure::Failure;
+use crate::cli::output::{self, counted};
+use crate::cli::whole_file::WholeFile;
+
+const HEADINGS: [&str; 8] = ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at"];
+/// Without it Excel does not read a file as UTF-8.
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+#[derive(Debug, Args)]
+pub(super) struct ExportArgs {
+    /// Write to this file, which appears only when it is complete. Default: standard output.
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Only orders that contain this SKU, with all their lines.
+    #[arg(long)]
+    sku: Option<String>,
+    /// Only orders of this buyer.
+    #[arg(long)]
+    buyer: Option<String>,
+    /// Only orders with this status: held, confirmed, released, expired or cancelled.
+    #[arg(long, value_parser = read_status)]
+    status: Option<OrderStatus>,
+    /// Between the cells: comma, semicolon or tab. Excel expects semicolons where numbers have a decimal comma.
+    #[arg(long, default_value = "comma", value_parser = read_separator, conflicts_with = "json")]
+    separator: u8,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+impl ExportArgs {
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        match &self.out {
+            Some(path) => self.save(client, path).await.map_err(|failure| match failure {
+                Failure::Io(error) => Failure::Failed(format!("cannot write {}: {error}", path.display())),
+                other => other,
+            }),
+            None => match self.write(client, &mut io::stdout()).await {
+                // The reader has seen enough, as `head` does.
+                Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+                written => written.map(drop),
+            },
+        }
+    }
+
+    async fn save(&self, client: &Client, path: &Path) -> Result<(), Failure> {
+        let mut whole = WholeFile::create(path)?;
+        if !self.endpoints.json {
+            whole.file().write_all(BYTE_ORDER_MARK.as_bytes())?;
+        }
+        let orders = self.write(client, whole.file()).await?;
+        whole.finish()?;
+        if self.endpoints.json { Ok(()) } else { output::line(&format!("{} written to {}", counted(orders, "order"), path.display())) }
+    }
+
+    /// Returns the number of orders.
+    async fn write(&self, client: &Client, out: &mut impl Write) -> Result<u64, Failure> {
+        let (sku, buyer) = (self.sku.clone(), self.buyer.clone());
+        let mut query = OrderQuery { sku, buyer, status: self.status, limit: Some(MAX_PAGE), ..OrderQuery::default() };
+        let mut written = 0;
+        loop {
+            let page = client.orders(&query).await?;
+            let text =
+                if self.endpoints.json { json_lines(&page.orders) } else { rows(&page.orders, self.separator, query.cursor.is_none()) };
+            out.write_all(&text?)?;
+            written += page.orders.len() as u64;
+            query.cursor = page.next;
+            if query.cursor.is_none() {
+                return Ok(written);
+            }
+        }
+    }
+}
+
+fn json_lines(orders: &[Order]) -> io::Result<Vec<u8>> {
+    let mut text = Vec::new();
+    for order in orders {
+        serde_json::to_writer(&mut text, order)?;
+        text.push(b'\n');
+    }
+    Ok(text)
+}
+
+/// Every cell is quoted: a spreadsheet that splits at commas and semicolons alike would otherwise find a formula in `a;=1+1`.
+fn rows(orders: &[Order], separator: u8, with_header: bool) -> io::Result<Vec<u8>> {
+    let mut sheet = csv::WriterBuilder::new().delimiter(separator).quote_style(csv::QuoteStyle::Always).from_writer(Vec::new());
+    if with_header {
+        sheet.write_record(HEADINGS)?;
+    }
+    for order in orders {
+        let (buyer, reference) = (as_text(&order.buyer), as_text(order.reference.as_deref().unwrap_or_default()));
+        let (created, expires) = (order.created_at.to_string(), order.expires_at.map(|time| time.to_string()).unwrap_or_default());
+        for line in &order.lines {
+            let (sku, units) = (as_text(&line.sku), line.quantity.to_string());
+            sheet.write_record([order.id.as_str(), order.status.word(), &buyer, &reference, &sku, &units, &created, &expires])?;
+        }
+    }
+    sheet.into_inner().map_err(csv::IntoInnerError::into_error)
+}
+
+/// Buyers choose some of these texts, and a spreadsheet runs a cell that begins like a formula.
+fn as_text(text: &str) -> Cow<'_, str> {
+    let is_formula = text.starts_with(['\t', '\r']) || text.trim_start().starts_with(['=', '+', '-', '@']);
+    if is_formula { format!("'{text}").into() } else { text.into() }
+}
+
+fn read_separator(text: &str) -> Result<u8, String> {
+    match text {
+        "comma" | "," => Ok(b','),
+        "semicolon" | ";" => Ok(b';'),
+        "tab" | "\t" => Ok(b'\t'),
+        _ => Err("must be comma, semicolon or tab".into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_that_begins_like_a_formula_gets_an_apostrophe() {
+        for formula in ["=SUM(A1)", "+1", "-1", "@a", "\ta", "\ra", " =1"] {
+            assert_eq!(as_text(formula), format!("'{formula}"));
+        }
+        for plain in ["", "tee-m", "a@b", "00123"] {
+            assert_eq!(as_text(plain), plain);
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! Bounds of `holdfast sku import`.
+
+/// Largest sheet. It is read into memory whole, so that a wrong last line is found before the first change.
+pub(super) const MAX_SHEET_BYTES: u64 = 64 << 20;
+/// Most rows below the header.
+pub(super) const MAX_SHEET_ROWS: usize = 1_000_000;
+/// The header must be among this many first rows.
+pub(super) const HEADER_WITHIN_ROWS: usize = 20;
+/// Most characters of a cell, or of a list of cells, that a message repeats.
+pub(super) const MAX_SHOWN_CHARS: usize = 200;
+/// How often a SKU may go from one stock to the same other one while the cluster remembers the keys.
+pub(super) const MAX_EQUAL_UPDATES: u32 = 1_000;
