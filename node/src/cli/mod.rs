@@ -32,6 +32,7 @@ mod stop;
 mod tests;
 mod values;
 mod verify;
+mod webhook;
 mod whole_file;
 
 use std::process::ExitCode;
@@ -67,6 +68,7 @@ enum Command {
     Key(key::KeyArgs),
     Limit(limit::LimitArgs),
     Audit(audit::AuditArgs),
+    Webhook(webhook::WebhookArgs),
     Deploy(deploy::DeployArgs),
     Bench(bench::BenchArgs),
     Verify(verify::VerifyArgs),
@@ -114,6 +116,7 @@ impl Command {
             Self::Key(args) => args.json(),
             Self::Limit(args) => args.json(),
             Self::Audit(args) => args.json(),
+            Self::Webhook(args) => args.json(),
             Self::Deploy(args) => args.json(),
             Self::Bench(args) => args.json(),
             Self::Verify(args) => args.json(),
@@ -135,6 +138,7 @@ impl Command {
             Self::Key(args) => Box::pin(key::run(args)).await,
             Self::Limit(args) => Box::pin(limit::run(args)).await,
             Self::Audit(args) => Box::pin(audit::run(args)).await,
+            Self::Webhook(args) => Box::pin(webhook::run(args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Bench(args) => Box::pin(bench::run(args)).await,
             Self::Verify(args) => Box::pin(verify::run(args)).await,

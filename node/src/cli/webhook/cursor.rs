@@ -1,0 +1,98 @@
+//! The file that says where to continue.
+
+use std::fs::{self, File, TryLockError};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use holdfast_api::EventId;
+use serde::{Deserialize, Serialize};
+
+use crate::cli::whole_file::WholeFile;
+
+/// A cursor file that this process has for itself.
+#[derive(Debug)]
+pub(super) struct Cursor {
+    path: PathBuf,
+    saved: Saved,
+    _lock: File,
+}
+
+/// The content of the file.
+#[derive(Debug, Serialize, Deserialize)]
+struct Saved {
+    /// In another cluster the same position would skip events silently.
+    cluster: String,
+    index: u64,
+    position: u16,
+}
+
+impl Cursor {
+    /// Opens the file, or creates it at the log index `first`.
+    pub(super) fn open(path: &Path, cluster: &str, first: u64) -> io::Result<Self> {
+        // A lock on the cursor itself would be lost when that is replaced.
+        let lock = File::create(path.with_added_extension("lock"))?;
+        lock.try_lock().map_err(|error| match error {
+            TryLockError::WouldBlock => io::Error::other("another process uses this cursor: give each its own"),
+            TryLockError::Error(error) => error,
+        })?;
+        let saved = match fs::read(path) {
+            Ok(bytes) => serde_json::from_slice(&bytes).map_err(|_| io::Error::other("this is not a cursor: name a new file"))?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved { cluster: cluster.into(), index: first, position: 0 },
+            Err(error) => return Err(error),
+        };
+        if saved.cluster != cluster {
+            let way_out = format!("Remove the file. If this cluster was restored from that one, start with --from {}", saved.index);
+            return Err(io::Error::other(format!("this is a cursor of the cluster {}, not of {cluster}. {way_out}", saved.cluster)));
+        }
+        // At once: after a crash before the first event, a new start would otherwise begin later than this one.
+        write(path, &saved)?;
+        Ok(Self { path: path.to_owned(), saved, _lock: lock })
+    }
+
+    /// The first event that the receiver may lack.
+    pub(super) fn next(&self) -> EventId {
+        EventId { index: self.saved.index, position: self.saved.position }
+    }
+
+    pub(super) fn save(&mut self, next: EventId) -> io::Result<()> {
+        if next != self.next() {
+            let saved = Saved { cluster: self.saved.cluster.clone(), index: next.index, position: next.position };
+            write(&self.path, &saved).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
+            self.saved = saved;
+        }
+        Ok(())
+    }
+}
+
+fn write(path: &Path, saved: &Saved) -> io::Result<()> {
+    let mut whole = WholeFile::create(path)?;
+    writeln!(whole.file(), "{}", serde_json::to_string(saved)?)?;
+    whole.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cursor_continues_for_one_process_and_one_cluster() {
+        let dir = tempfile::tempdir().unwrap();
+        let [path, copy, foreign] = ["cursor", "copy", "foreign"].map(|name| dir.path().join(name));
+        let mut cursor = Cursor::open(&path, "ours", 5).unwrap();
+        fs::copy(&path, &foreign).unwrap();
+        cursor.save(EventId { index: 7, position: 3 }).unwrap();
+        fs::copy(&path, &copy).unwrap();
+        assert_eq!(Cursor::open(&copy, "ours", 99).unwrap().next().to_string(), "7-3");
+        assert!(Cursor::open(&path, "ours", 99).unwrap_err().to_string().contains("another process"));
+        assert!(Cursor::open(&foreign, "theirs", 99).unwrap_err().to_string().ends_with("--from 5"));
+    }
+
+    #[test]
+    fn another_file_is_not_overwritten() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("notes");
+        fs::write(&path, "notes").unwrap();
+        assert!(Cursor::open(&path, "ours", 1).unwrap_err().to_string().contains("not a cursor"));
+        assert_eq!(fs::read_to_string(&path).unwrap(), "notes");
+    }
+}

@@ -1,0 +1,27 @@
+//! Bounds of `holdfast webhook`.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// Most events that were read and are not yet accepted. Further ones wait in the cluster's history.
+pub(super) const MAX_WAITING_EVENTS: usize = 10_000;
+/// Most requests at a time that `--parallel` may ask for.
+pub(super) const MAX_PARALLEL: i64 = 512;
+/// Longest time for one attempt, from connecting to the end of the answer.
+pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(15);
+/// Most bytes of an answer that are read in order to use its connection again.
+pub(super) const MAX_ANSWER_BYTES: usize = 64 << 10;
+/// How long an unused connection is kept. Common servers close theirs after 2 to 5 s, and a request that meets the close fails.
+pub(super) const IDLE_KEPT: Duration = Duration::from_secs(1);
+/// Shortest pause before an event is sent again.
+pub(super) const MIN_PAUSE: Duration = Duration::from_millis(50);
+/// Longest pause that a receiver can ask for with `Retry-After`.
+pub(super) const MAX_ASKED_PAUSE: Duration = Duration::from_hours(1);
+/// A pause is longer by a random part of up to this, so that events that failed together do not return together.
+pub(super) const JITTER: f64 = 0.1;
+/// How often the cursor is written if it has moved.
+pub(super) const SAVE_EVERY: Duration = Duration::from_secs(1);
+/// Pause before the nodes are asked again after none of them served the feed.
+pub(super) const FEED_PAUSE: Duration = Duration::from_secs(1);
+/// Length of a secret, by the specification.
+pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;

@@ -1,0 +1,152 @@
+//! One attempt: posts a signed event and judges the answer. Redirects are not followed.
+
+use std::error::Error;
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use holdfast_api::Event;
+use http::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
+use http::{HeaderMap, Request, StatusCode, Uri};
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_util::client::legacy::{Client, connect::HttpConnector};
+use hyper_util::rt::{TokioExecutor, TokioTimer};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::{ClientConfig, RootCertStore};
+use tokio::time::{Instant, timeout_at};
+
+use super::limits::{ANSWER_WITHIN, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_ASKED_PAUSE};
+use super::signer::Signer;
+
+/// The server that gets the events.
+pub(super) struct Receiver {
+    url: Uri,
+    signer: Signer,
+    connections: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Answer {
+    Accepted,
+    /// The receiver wants no more events.
+    Gone,
+    Failed {
+        cause: String,
+        asked_pause: Duration,
+    },
+}
+
+/// Checks a receiver's address. An error never repeats it: its path may be a secret.
+pub(super) fn read_url(text: &str) -> Result<Uri, String> {
+    let url = text.trim().parse::<Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
+    // Anything besides host and port would be ignored: a password, or a port that is no number.
+    let is_plain = |url: &Uri| {
+        let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+        url.authority().is_some_and(|all| !all.host().is_empty() && all.as_str() == format!("{}{port}", all.host()))
+    };
+    url.filter(is_plain).ok_or_else(|| "--url must be like https://shop.example/hooks, without a user or password".into())
+}
+
+impl Receiver {
+    /// Trusts the certificates in `authorities`, or else those of the system.
+    pub(super) fn new(url: Uri, signer: Signer, authorities: Option<&Path>) -> Result<Self, String> {
+        let roots = match (url.scheme_str(), authorities) {
+            (Some("https"), _) => roots(authorities)?,
+            (_, None) => RootCertStore::empty(),
+            (_, Some(_)) => return Err("--receiver-ca needs a URL with https".into()),
+        };
+        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
+        let tls = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+        let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
+        let tls = tls.with_root_certificates(roots).with_no_client_auth();
+        let mut tcp = HttpConnector::new();
+        tcp.enforce_http(false);
+        tcp.set_nodelay(true);
+        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().wrap_connector(tcp);
+        let connections = Client::builder(TokioExecutor::new()).pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_KEPT).build(connector);
+        Ok(Self { url, signer, connections })
+    }
+
+    pub(super) async fn post(&self, event: &Event) -> Answer {
+        self.exchange(event).await.unwrap_or_else(|error| {
+            let causes = std::iter::successors(Some(&*error as &(dyn Error + 'static)), |error| (*error).source());
+            Answer::Failed { cause: causes.map(ToString::to_string).collect::<Vec<_>>().join(": "), asked_pause: Duration::ZERO }
+        })
+    }
+
+    async fn exchange(&self, event: &Event) -> Result<Answer, Box<dyn Error + Send + Sync>> {
+        let body = serde_json::json!({ "type": event.change.name(), "timestamp": event.at, "data": event }).to_string();
+        // The time of the attempt, not of the event: receivers refuse old signatures.
+        let (id, seconds) = (event.id().to_string(), SystemTime::UNIX_EPOCH.elapsed()?.as_secs());
+        let request = Request::post(&self.url)
+            .header(CONTENT_TYPE, "application/json")
+            .header(USER_AGENT, concat!("holdfast/", env!("CARGO_PKG_VERSION")))
+            .header("webhook-id", &id)
+            .header("webhook-timestamp", seconds)
+            .header("webhook-signature", self.signer.sign(&id, seconds, body.as_bytes()))
+            .body(Full::from(body))?;
+        let deadline = Instant::now() + ANSWER_WITHIN;
+        let answer = timeout_at(deadline, self.connections.request(request)).await;
+        let (head, body) = answer.map_err(|_| format!("no answer within {ANSWER_WITHIN:?}"))??.into_parts();
+        // Only the status counts. Reading the body frees the connection for the next event.
+        drop(timeout_at(deadline, Limited::new(body, MAX_ANSWER_BYTES).collect()).await);
+        Ok(judge(head.status, &head.headers))
+    }
+}
+
+fn roots(file: Option<&Path>) -> Result<RootCertStore, String> {
+    let certificates: Vec<CertificateDer<'_>> = match file {
+        Some(file) => {
+            CertificateDer::pem_file_iter(file).and_then(Iterator::collect).map_err(|error| format!("{}: {error}", file.display()))?
+        }
+        None => rustls_native_certs::load_native_certs().certs,
+    };
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(certificates);
+    if roots.is_empty() {
+        return Err("there is no certificate to trust: install ca-certificates, or name a PEM file with --receiver-ca".into());
+    }
+    Ok(roots)
+}
+
+fn judge(status: StatusCode, headers: &HeaderMap) -> Answer {
+    match status {
+        _ if status.is_success() => Answer::Accepted,
+        StatusCode::GONE => Answer::Gone,
+        _ => {
+            let advice = if status.is_redirection() { "; redirects are not followed, so correct --url" } else { "" };
+            let asked_pause = asked_pause(headers).unwrap_or_default().min(MAX_ASKED_PAUSE);
+            Answer::Failed { cause: format!("the receiver answered {status}{advice}"), asked_pause }
+        }
+    }
+}
+
+fn asked_pause(headers: &HeaderMap) -> Option<Duration> {
+    let text = headers.get(RETRY_AFTER)?.to_str().ok()?;
+    text.parse().ok().map(Duration::from_secs).or_else(|| httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_is_used_whole_or_refused() {
+        for good in ["https://shop.example", "http://127.0.0.1:8000/a?b=c", "http://[::1]:8000/"] {
+            assert!(read_url(good).is_ok(), "{good}");
+        }
+        for bad in ["", "shop.example", "ftp://shop.example", "https://a:b@shop.example", "http://shop.example:99999", "http://:80/"] {
+            assert!(read_url(bad).is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_receiver_may_ask_for_a_pause_within_a_bound() {
+        for (asked, seconds) in [("7", 7), ("999999999", 3600), ("Fri, 01 Jan 2100 00:00:00 GMT", 3600), ("soon", 0)] {
+            let answer = judge(StatusCode::TOO_MANY_REQUESTS, &HeaderMap::from_iter([(RETRY_AFTER, asked.parse().unwrap())]));
+            assert!(matches!(answer, Answer::Failed { asked_pause, .. } if asked_pause.as_secs() == seconds), "{asked}");
+        }
+    }
+}

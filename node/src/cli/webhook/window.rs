@@ -1,0 +1,118 @@
+//! The events between the feed and the receiver: which may be sent, and where a restart must begin. Pure.
+
+use std::collections::{BTreeSet, HashMap, VecDeque};
+
+use holdfast_api::{Change, Event, EventId};
+
+use super::limits::MAX_WAITING_EVENTS;
+
+/// Of each order and each SKU one event is under way at a time. So a failing event delays only those that must follow it.
+pub(super) struct Window {
+    /// Earlier events were read already.
+    unread: EventId,
+    unaccepted: BTreeSet<EventId>,
+    /// For each subject with an event under way, the events behind that one.
+    queues: HashMap<Subject, VecDeque<Event>>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+enum Subject {
+    Order(String),
+    Sku(String),
+    Unknown,
+}
+
+impl Window {
+    pub(super) fn new(cursor: EventId) -> Self {
+        Self { unread: cursor, unaccepted: BTreeSet::new(), queues: HashMap::new() }
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        self.unaccepted.len() < MAX_WAITING_EVENTS
+    }
+
+    /// Takes the feed's next event, and returns it if it may be sent now.
+    pub(super) fn push(&mut self, event: Event) -> Option<Event> {
+        // The feed begins with a whole log entry, and the cursor may be in its middle.
+        if event.id() < self.unread {
+            return None;
+        }
+        self.pass(event.id());
+        self.unaccepted.insert(event.id());
+        let subject = subject(&event);
+        if let Some(queue) = self.queues.get_mut(&subject) {
+            queue.push_back(event);
+            return None;
+        }
+        self.queues.insert(subject, VecDeque::new());
+        Some(event)
+    }
+
+    /// Moves past an event of the feed without sending it.
+    pub(super) fn pass(&mut self, EventId { index, position }: EventId) {
+        let next = position.checked_add(1).map_or(EventId { index: index + 1, position: 0 }, |position| EventId { index, position });
+        self.unread = self.unread.max(next);
+    }
+
+    /// Notes that the receiver has accepted `event`, and returns the event that waited for that.
+    pub(super) fn accepted(&mut self, event: &Event) -> Option<Event> {
+        self.unaccepted.remove(&event.id());
+        let subject = subject(event);
+        let next = self.queues.get_mut(&subject)?.pop_front();
+        if next.is_none() {
+            self.queues.remove(&subject);
+        }
+        next
+    }
+
+    /// The receiver has accepted every event before this one.
+    pub(super) fn cursor(&self) -> EventId {
+        self.unaccepted.first().copied().unwrap_or(self.unread)
+    }
+}
+
+fn subject(event: &Event) -> Subject {
+    match &event.change {
+        Change::OrderHeld { order }
+        | Change::OrderConfirmed { order }
+        | Change::OrderReleased { order }
+        | Change::OrderExpired { order }
+        | Change::OrderCancelled { order }
+        | Change::OrderReduced { order, .. } => Subject::Order(order.id.clone()),
+        Change::StockAdjusted { sku, .. } | Change::SoldOut { sku } | Change::BackInStock { sku } => Subject::Sku(sku.clone()),
+        Change::Unknown => Subject::Unknown,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_api::Time;
+
+    use super::*;
+
+    fn event(position: u16, sku: &str) -> Event {
+        Event { index: 7, position, at: Time(0), change: Change::SoldOut { sku: sku.into() } }
+    }
+
+    #[test]
+    fn an_unaccepted_event_holds_back_its_own_subject_and_the_cursor() {
+        let [old, first, second, other] = [event(0, "a"), event(1, "a"), event(2, "a"), event(u16::MAX, "b")];
+        let mut window = Window::new(first.id());
+        assert_eq!([&old, &first, &second, &other].map(|event| window.push(event.clone()).is_some()), [false, true, false, true]);
+        assert_eq!((window.accepted(&other), window.cursor()), (None, first.id()));
+        assert_eq!((window.accepted(&first), window.cursor()), (Some(second.clone()), second.id()));
+        assert_eq!((window.accepted(&second), window.cursor()), (None, EventId { index: 8, position: 0 }));
+        assert!(window.queues.is_empty());
+    }
+
+    #[test]
+    fn a_full_window_has_room_again_after_an_answer() {
+        let mut window = Window::new(event(0, "a").id());
+        for position in 0..u16::try_from(MAX_WAITING_EVENTS).unwrap() {
+            window.push(event(position, "a"));
+        }
+        assert!(!window.has_room());
+        window.accepted(&event(0, "a"));
+        assert!(window.has_room());
+    }
+}
