@@ -55,5 +55,6 @@ pub(crate) fn leave(sentence: String, exit: Exit) -> ! {
     if thread::Builder::new().name("last-word".into()).spawn(write).is_ok() {
         _ = is_done.recv_timeout(LAST_WORD_WITHIN);
     }
+    crate::stay_down::instead_of(exit);
     process::exit(exit as i32)
 }

@@ -37,5 +37,6 @@ pub mod runtime;
 pub mod server;
 #[cfg(feature = "simulation")]
 pub mod simulated;
+mod stay_down;
 mod throttle;
 mod wiring;

@@ -37,6 +37,7 @@ mod released_data;
 mod sellout;
 mod sheets;
 mod starting_node;
+mod stay_down;
 mod unread_log;
 mod verify_data;
 mod verify_live;

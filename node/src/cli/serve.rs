@@ -6,10 +6,12 @@ use clap::Args;
 use holdfast_inventory::NodeId;
 use holdfast_raft::Join;
 use holdfast_storage::Disk;
+use tokio_util::sync::CancellationToken;
 
 use super::failure::Failure;
 use super::stop;
-use crate::config::Config;
+use crate::config::{Config, LogSection};
+use crate::exit::Exit;
 use crate::server::{self, ServeOptions};
 
 /// Run one node of a cluster.
@@ -29,6 +31,13 @@ pub(super) struct ServeArgs {
     bootstrap: bool,
     #[command(flatten)]
     join: JoinArgs,
+    /// Do not exit with code 3 or 4, but close everything and wait for a signal. For Kubernetes and Docker, which would restart the node
+    /// on its failed disk.
+    #[arg(long)]
+    stay_down: bool,
+    /// Only wait for a signal, then exit with this code. A node that stays down passes it to itself.
+    #[arg(long, hide = true)]
+    down_with: Option<i32>,
     /// Milliseconds added to this node's wall clock, to test a wrong clock.
     #[arg(long, hide = true, default_value_t = 0, allow_hyphen_values = true)]
     clock_offset_ms: i64,
@@ -64,6 +73,12 @@ pub(super) async fn run(args: ServeArgs, disk: Disk) -> Result<(), Failure> {
     if args.stop_on_stdin_close {
         stop::on_input_end(stop.clone())?;
     }
+    if let Some(code) = args.down_with {
+        return wait_down(code, &stop).await;
+    }
+    if args.stay_down {
+        crate::stay_down::enable(&stop);
+    }
     let (config, node) = (Config::load(&args.config)?, NodeId(args.node));
     config.require_member(&args.config, node)?;
     crate::log::start(&config.log).map_err(Failure::Failed)?;
@@ -74,6 +89,13 @@ pub(super) async fn run(args: ServeArgs, disk: Disk) -> Result<(), Failure> {
     let (bootstrap, join, clock_offset_ms) = (args.bootstrap, args.join.wanted(), args.clock_offset_ms);
     server::serve(ServeOptions { config, node, data, disk, bootstrap, join, clock_offset_ms, stop }).await?;
     Ok(())
+}
+
+async fn wait_down(code: i32, stop: &CancellationToken) -> Result<(), Failure> {
+    crate::log::start(&LogSection::default()).map_err(Failure::Failed)?;
+    tracing::error!("this node stays down instead of exiting with code {code}: mend the cause above, then restart it");
+    stop.cancelled().await;
+    Err(Failure::Node { sentence: "the node was down when it was stopped".into(), exit: Exit::from_code(code) })
 }
 
 fn data_beside(config: &Path, node: NodeId) -> PathBuf {

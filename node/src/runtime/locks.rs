@@ -16,5 +16,6 @@ pub(crate) fn read<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
 fn broken() -> ! {
     tracing::error!("a task panicked while it changed shared state: the node exits because that state may be inconsistent");
     crate::log::flush();
+    crate::stay_down::instead_of(crate::exit::Exit::Disk);
     std::process::exit(crate::exit::Exit::Disk as i32)
 }
