@@ -4,6 +4,8 @@ global:
   # A flash sale lasts seconds; a scrape per minute would miss it.
   scrape_interval: 5s
   scrape_timeout: 4s
+  # The default of a minute would delay every alert by up to two.
+  evaluation_interval: 5s
 
 rule_files:
   - alerts.yml

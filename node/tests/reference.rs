@@ -63,6 +63,14 @@ fn every_alert_names_metrics_of_the_catalogue_and_a_section_of_the_manual() {
 }
 
 #[test]
+fn the_dashboard_names_metrics_of_the_catalogue() {
+    let dashboard = std::fs::read_to_string(top().join("deploy/grafana/holdfast.json")).unwrap();
+    let known: Vec<&str> = holdfast_node::metrics::catalogue::CATALOGUE.iter().map(|metric| metric.name).collect();
+    let (exported, unknown): (Vec<&str>, Vec<&str>) = metrics_in(&dashboard).partition(|name| is_exported(name, &known));
+    assert!(!exported.is_empty() && unknown.is_empty(), "the dashboard uses {unknown:?}, which no node exports");
+}
+
+#[test]
 fn an_unknown_metric_is_found() {
     let known = ["holdfast_ready", "holdfast_commit_seconds"];
     let named: Vec<&str> = metrics_in("expr: holdfast_ready == 0 or holdfast_redy{a=\"b\"}").collect();

@@ -1,0 +1,83 @@
+#!/usr/bin/env python3
+"""A real Prometheus scrapes a sale: every query of the dashboard has a value, and alerts fire when nodes die. Needs prometheus."""
+
+import json
+import re
+import shutil
+from contextlib import suppress
+from typing import Any
+from urllib.error import HTTPError
+from urllib.parse import urlencode
+
+from harness import NODES, TOP, Site, arguments, call, run, until
+
+FILES = TOP / "deploy/prometheus"
+VARIABLES = {"$job": "holdfast", "$sku": ".*", "$__rate_interval": "20s"}
+
+
+def start_prometheus(site: Site) -> None:
+    """With the committed configuration: only the addresses differ."""
+    config, count = re.subn(r"10\.0\.0\.(\d):7111", lambda found: site.address(int(found[1]), "admin"), (FILES / "prometheus.yml").read_text())
+    assert count == config.count("targets:") == len(NODES)
+    (site.dir / "prometheus.yml").write_text(config)
+    shutil.copy(FILES / "alerts.yml", site.dir)
+    listen = f"--web.listen-address=127.0.0.1:{site.base_port}"
+    site.start("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=series", listen)
+
+
+def prometheus(site: Site, path: str, **query: str) -> Any:
+    return call(f"http://127.0.0.1:{site.base_port}/api/v1/{path}?{urlencode(query)}")["data"]
+
+
+def queries() -> list[tuple[str, list[str]]]:
+    """Each query of the dashboard, and the labels that its legend or variable needs."""
+    text = (TOP / "deploy/grafana/holdfast.json").read_text()
+    for name, value in VARIABLES.items():
+        text = text.replace(name, value)
+    dashboard = json.loads(text)
+    targets = [target for panel in dashboard["panels"] if panel["type"] != "row" for target in panel["targets"]]
+    found = [(target["expr"], re.findall(r"{{(\w+)}}", target.get("legendFormat", ""))) for target in targets]
+    for variable in dashboard["templating"]["list"]:
+        found += [(query, [label]) for query, label in re.findall(r"label_values\((.*), (\w+)\)", variable["query"])]
+    return found
+
+
+def has_value_in_a_sale(site: Site, query: str, labels: list[str]) -> bool:
+    for node, sku in zip(NODES, ["demo", "demo", "rare"]):
+        orders = f"http://{site.address(node, 'api')}/v1/orders"
+        # The rare one sells out.
+        with suppress(HTTPError):
+            order = call(orders, {"buyer": f"buyer-{node}", "lines": [{"sku": sku, "quantity": 1}]})
+            call(f"{orders}/{order['id']}/confirm", {})
+    series = prometheus(site, "query", query=query)["result"]
+    return any(one["value"][1] != "NaN" and all(label in one["metric"] for label in labels) for one in series)
+
+
+def firing(site: Site) -> set[str]:
+    return {alert["labels"]["alertname"] for alert in prometheus(site, "alerts")["alerts"] if alert["state"] == "firing"}
+
+
+def main() -> None:
+    with Site(arguments(__doc__)) as site:
+        run("promtool", "check", "config", FILES / "prometheus.yml")
+        run("promtool", "test", "rules", FILES / "alerts.test.yml")
+        print("ok: promtool check config, promtool test rules")
+        site.dev()
+        site.ask("sku", "create", "rare", "--stock", 5)
+        start_prometheus(site)
+        for query, labels in queries():
+            until(f"a series of {query}", lambda: has_value_in_a_sale(site, query, labels))
+        print(f"ok: each of {len(queries())} queries returns a series")
+        rules = [rule for group in prometheus(site, "rules")["groups"] for rule in group["rules"]]
+        assert rules and all(rule["health"] == "ok" for rule in rules), rules
+        until("a healthy cluster to raise no alert", lambda: not firing(site))
+        site.kill(3)
+        until("HoldfastNodeDown", lambda: "HoldfastNodeDown" in firing(site))
+        assert "HoldfastMajorityLost" not in firing(site)
+        site.kill(2)
+        until("HoldfastMajorityLost", lambda: "HoldfastMajorityLost" in firing(site))
+        print(f"ok: {len(rules)} rules are evaluated; a dead node and a lost majority raise their alerts")
+
+
+if __name__ == "__main__":
+    main()
