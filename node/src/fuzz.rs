@@ -18,7 +18,7 @@ pub const TARGETS: &[Target] = &[
         seeds: || vec![ORDER.to_vec(), br#"{"lines":[],"buyer":"\u0062"}"#.to_vec(), LISTED.to_vec()],
     },
     Target { name: "order_head", check: order_head, seeds: || vec![HEAD.to_vec(), HEAD_WITH_TWO_LENGTHS.to_vec(), STEP_HEAD.to_vec()] },
-    Target { name: "cluster_file", check: cluster_file, seeds: || vec![include_bytes!("../../cluster.toml").to_vec()] },
+    Target { name: "cluster_file", check: cluster_file, seeds: || vec![include_bytes!("../cluster.toml").to_vec()] },
 ];
 
 const ORDER: &[u8] = br#"{"buyer":"ann","lines":[{"sku":"tee-m","quantity":2},{"sku":"tee-l","quantity":1}],"confirm":true}"#;

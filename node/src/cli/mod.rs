@@ -25,6 +25,7 @@ mod output;
 mod reference;
 mod screen;
 mod serve;
+mod shell_help;
 mod sku;
 mod status;
 mod stop;
@@ -70,6 +71,8 @@ enum Command {
     Audit(audit::AuditArgs),
     Webhook(webhook::WebhookArgs),
     Deploy(deploy::DeployArgs),
+    Completions(shell_help::CompletionsArgs),
+    Man(shell_help::ManArgs),
     Bench(bench::BenchArgs),
     Verify(verify::VerifyArgs),
 }
@@ -104,7 +107,7 @@ pub fn main_on(disk: Disk) -> ExitCode {
 impl Command {
     fn json(&self) -> bool {
         match self {
-            Self::Dev(_) | Self::Serve(_) => false,
+            Self::Dev(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) => false,
             Self::Sku(args) => args.json(),
             Self::Buy(args) => args.json(),
             Self::Order(args) => args.json(),
@@ -140,6 +143,8 @@ impl Command {
             Self::Audit(args) => Box::pin(audit::run(args)).await,
             Self::Webhook(args) => Box::pin(webhook::run(args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
+            Self::Completions(args) => shell_help::completions(&args),
+            Self::Man(args) => shell_help::man(&args),
             Self::Bench(args) => Box::pin(bench::run(args)).await,
             Self::Verify(args) => Box::pin(verify::run(args)).await,
         }

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use super::path::Position;
 
 /// The reference configuration, which explains every key.
-pub const REFERENCE_FILE: &str = include_str!("../../../cluster.toml");
+pub const REFERENCE_FILE: &str = include_str!("../../cluster.toml");
 
 const HEAD: &str = "# Configuration keys
 

@@ -1,0 +1,19 @@
+# From the top of the repository: docker build -f deploy/docker/Dockerfile -t holdfast .
+ARG BUILDER=docker.io/library/rust:1.95.0-bookworm
+ARG BASE=docker.io/library/debian:bookworm-slim
+
+FROM ${BUILDER} AS build
+WORKDIR /src
+COPY . .
+RUN cargo build --locked --profile shipped && strip --strip-debug -o /holdfast target/shipped/holdfast
+
+FROM ${BASE}
+COPY --from=build /holdfast /usr/local/bin/holdfast
+# For webhooks to https.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
+RUN install -d -m 700 -o 10001 -g 10001 /var/lib/holdfast
+USER 10001:10001
+# api, admin, peer
+EXPOSE 7110 7111 7112
+ENTRYPOINT ["holdfast"]
+CMD ["--help"]
