@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::ProblemType;
-use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, TOKEN_CHARS, seal, seal_place, unseal, unseal_place};
+use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
 use tokio::sync::{Mutex, Semaphore};
 
 use super::deadline::Deadline;
@@ -82,15 +82,14 @@ impl Seal {
         seal(&self.secret, self.epoch, order)
     }
 
-    /// The public id of a place. It ends with a hash of the buyer, because a restored cluster gives lost tickets to other buyers.
+    /// The public id of a place. It has a hash of the buyer, because a restored cluster gives lost tickets to other buyers.
     pub(crate) fn place_id(&self, place: PlaceRef, buyer: &str) -> String {
-        let sealed = seal_place(&self.secret, self.epoch, place);
-        format!("{sealed}{:06x}", self.hashes.key("place", buyer, &sealed).0 & 0xff_ffff)
+        seal_place(&self.secret, place, buyer)
     }
 
     /// The place to look at for this id. It is the right one if [`place_id`](Self::place_id) gives the same id.
     pub(crate) fn open_place(&self, id: &str) -> Option<PlaceRef> {
-        unseal_place(&self.secret, id.get(..TOKEN_CHARS)?).map(|(_, place)| place)
+        unseal_place(&self.secret, id)
     }
 
     /// The order with this public id. A valid id of another epoch is an unknown order.

@@ -22,10 +22,8 @@ use crate::door::Permission;
 
 /// Pattern of SKU names.
 const SKU: &str = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$";
-/// Pattern of order ids. Few strings that match it are valid ids.
+/// Pattern of the ids of orders and places. Few strings that match it are valid ids.
 const TOKEN: &str = "^[0-7][0-9a-hjkmnp-tv-z]{25}$";
-/// Pattern of the ids of places.
-const PLACE: &str = "^[0-7][0-9a-hjkmnp-tv-z]{25}[0-9a-f]{6}$";
 
 /// Pattern of the names of keys.
 const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
@@ -147,7 +145,7 @@ fn operation(call: &Call) -> Operation {
         operation = operation.parameter(text("id", ParameterIn::Path, Required::True, TOKEN, "The order's id."));
     }
     if call.path.contains("{place}") {
-        operation = operation.parameter(text("place", ParameterIn::Path, Required::True, PLACE, "The place's id."));
+        operation = operation.parameter(text("place", ParameterIn::Path, Required::True, TOKEN, "The place's id."));
     }
     if call.path.contains("{node}") {
         operation = operation.parameter(text("node", ParameterIn::Path, Required::True, "^[1-9][0-9]{0,18}$", "The member's id."));

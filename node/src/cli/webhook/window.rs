@@ -79,7 +79,10 @@ fn subject(event: &Event) -> Subject {
         | Change::OrderExpired { order }
         | Change::OrderCancelled { order }
         | Change::OrderReduced { order, .. } => Subject::Order(order.id.clone()),
-        Change::StockAdjusted { sku, .. } | Change::SoldOut { sku } | Change::BackInStock { sku } => Subject::Sku(sku.clone()),
+        Change::PlaceServed { order_id, .. } => Subject::Order(order_id.clone()),
+        Change::StockAdjusted { sku, .. } | Change::SoldOut { sku } | Change::BackInStock { sku } | Change::LineDrawn { sku, .. } => {
+            Subject::Sku(sku.clone())
+        }
         Change::Unknown => Subject::Unknown,
     }
 }
