@@ -61,6 +61,9 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
     page.goto(stage.admin(1))
     expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
     expect(page.locator("#accepted")).to_have_text("0")
+    victim = 3 if stage.call("GET", "/v1/cluster")["leader"] == 2 else 2
+    act(page, f"Let lead: node {victim}", "Hand over")
+    expect(page.locator(f"#nodes [data-key='{victim}'] .chip")).to_have_text("sells and leads")
     with crowd(stage):
         expect(page.locator("#nodes p")).to_have_text([re.compile(r"^[1-9][\d.]* orders")] * 3)
         expect(page.locator("#typical")).to_have_text(SOME)
@@ -69,9 +72,6 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
         expect(page.locator("#refused-why")).to_contain_text("sold out")
         until("a third to be sold", lambda: stage.call("GET", "/v1/skus/tee-m")["available"] < 13000, page)
         stage.look(page, "console-sale")
-        victim = 3 if stage.call("GET", "/v1/cluster")["leader"] == 2 else 2
-        act(page, f"Let lead: node {victim}", "Hand over")
-        expect(page.locator(f"#nodes [data-key='{victim}'] .chip")).to_have_text("sells and leads")
         stage.kill(victim)
         expect(page.locator("#alarms")).to_contain_text(f"node {victim} does not respond")
         expect(page.locator("[data-key=tee-m] .bar")).to_have_attribute("aria-label", re.compile(f" 0 at node {victim}"))
@@ -94,6 +94,14 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
     expect(page.locator("#state")).to_have_text("2 of 3 nodes selling, no alarms")
     act(page, "Resume: node 3", "Resume the node")
     expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
+
+
+def a_hand_over_names_who_was_elected(stage: Stage) -> None:
+    page = console(stage)
+    page.route("**/v1/cluster/leader", lambda route: route.fulfill(json={"leader": 7}))
+    press(page.get_by_role("button", name="Let lead").first)
+    act(page, "Hand over")
+    expect(page.locator("#done")).to_contain_text("Node 7 was elected instead")
 
 
 def rates_are_differences_and_a_restart_makes_no_spike(stage: Stage) -> None:
@@ -193,6 +201,7 @@ if __name__ == "__main__":
     with staged(__doc__) as running:
         running.play(
             a_sale_goes_on_while_its_leader_is_killed,
+            a_hand_over_names_who_was_elected,
             rates_are_differences_and_a_restart_makes_no_spike,
             a_title_is_text_and_a_repeated_adjustment_counts_once,
             a_form_on_another_port_does_not_stop_a_sale,

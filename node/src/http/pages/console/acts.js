@@ -34,12 +34,13 @@ function ask(act) {
     const body = act.adjusts ? { delta: input("#delta").valueAsNumber, reason: input("#reason").value } : act.body;
     const answer = await call(act.path, { within: ANSWER_WITHIN_MS, method: act.method ?? "POST", body, idempotencyKey });
     const isDone = answer.status === 200;
+    const done = typeof act.done === "string" ? act.done : act.done(answer.body);
     // The operator may have closed the dialog meanwhile, or opened another.
-    if (!dialog.open || form.onsubmit !== submit) return announce(isDone ? act.done : `${act.confirm}: ${answer.body.detail ?? "no answer."}`);
+    if (!dialog.open || form.onsubmit !== submit) return announce(isDone ? done : `${act.confirm}: ${answer.body.detail ?? "no answer."}`);
     confirm.ariaDisabled = null;
     if (!isDone) return say(find("#act-problem"), answer.body.detail ?? UNKNOWN);
     dialog.close();
-    announce(act.done);
+    announce(done);
   }
 
   form.reset();

@@ -75,7 +75,7 @@ const lead = (id) => ({
   question: `Let node ${id} lead?`,
   effect: "The leader puts all orders into sequence. Orders wait for a moment while it changes, and none is lost.",
   confirm: "Hand over",
-  done: `The lead was handed to node ${id}.`,
+  done: ({ leader }) => (leader === id ? `The lead was handed to node ${id}.` : `Node ${leader} was elected instead of node ${id}.`),
   path: "/v1/cluster/leader",
   body: { to: id },
 });

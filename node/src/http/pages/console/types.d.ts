@@ -80,7 +80,7 @@ interface Act {
   question: string;
   effect: string;
   confirm: string;
-  done: string;
+  done: string | ((answer: any) => string);
   path: string;
   method?: string;
   body?: object;
