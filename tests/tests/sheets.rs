@@ -70,7 +70,7 @@ async fn an_export_has_every_line_of_every_page_and_no_formula() -> Result<()> {
     let rows: Vec<&str> = text.lines().collect();
     assert_eq!(rows.len(), 1 + 2 + ORDERS);
     assert!(rows[0].starts_with("\u{feff}\"order\",\"status\""), "{}", rows[0]);
-    assert!(rows[1].contains(r#","held","'=1+1","'@""ü""","tee","2","#), "{}", rows[1]);
+    assert!(rows[1].contains(r#","confirmed","'=1+1","'@""ü""","tee","2","#), "{}", rows[1]);
     let exported: BTreeSet<&str> = rows[3..].iter().filter_map(|row| row.split('"').nth(1)).collect();
     assert_eq!(exported, sold.iter().map(String::as_str).collect());
     assert_eq!(ask(&cluster, 1, &["order", "export", "--sku", "cap", "--json"]).await?.json()?["buyer"], "=1+1");
