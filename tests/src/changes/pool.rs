@@ -1,6 +1,7 @@
 //! The shop's list of nodes, with its open connections: what a load balancer is for others.
 //!
-//! Orders take turns at the nodes. A node that broke off a call, refused a connection, or said that it stops gets none for a moment.
+//! Orders take turns at the nodes. A node that broke off a call, refused a connection, or said that it stops gets none until its
+//! `/readyz` answers 200, as the manual asks of a load balancer: a starting node takes connections, and answers every order with 503.
 
 use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -28,6 +29,7 @@ struct Nodes {
 struct Place {
     api: SocketAddr,
     idle: Vec<Line>,
+    /// When to ask whether the node is ready again. None while it is.
     avoided_until: Option<Instant>,
 }
 
@@ -60,11 +62,24 @@ impl Pool {
             if let Some(line) = idle {
                 return (api, line);
             }
-            match timeout(CONNECT_WITHIN, Line::open(api)).await {
-                Ok(Ok(line)) => return (api, line),
+            match timeout(CONNECT_WITHIN, self.connect(api)).await {
+                Ok(Some(line)) => return (api, line),
                 _ => self.avoid(api),
             }
         }
+    }
+
+    /// A new connection, unless the node is down or has not been ready since it failed.
+    async fn connect(&self, api: SocketAddr) -> Option<Line> {
+        let mut line = Line::open(api).await.ok()?;
+        if self.lock().place(api)?.avoided_until.is_some() {
+            let health = line.exchange(b"GET /readyz HTTP/1.1\r\nHost: holdfast\r\n\r\n").await.ok()?;
+            if health.status != 200 || health.closes {
+                return None;
+            }
+            self.lock().place(api)?.avoided_until = None;
+        }
+        Some(line)
     }
 
     /// Keeps a connection for the next order.
