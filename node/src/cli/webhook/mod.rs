@@ -32,7 +32,7 @@ use super::stop;
 use super::values::read_duration;
 use crate::config::{LogFormat, LogSection};
 
-const TYPES: [&str; 9] = [
+const TYPES: [&str; 11] = [
     "order-held",
     "order-confirmed",
     "order-released",
@@ -42,6 +42,8 @@ const TYPES: [&str; 9] = [
     "stock-adjusted",
     "sold-out",
     "back-in-stock",
+    "line-drawn",
+    "place-served",
 ];
 
 /// Post every change of orders and stock to a URL, signed, until it is stopped.
