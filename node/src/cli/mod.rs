@@ -26,6 +26,7 @@ mod output;
 mod reference;
 mod screen;
 mod serve;
+mod shell_help;
 mod sku;
 mod status;
 mod stop;
@@ -33,6 +34,8 @@ mod stop;
 mod tests;
 mod values;
 mod verify;
+mod webhook;
+mod whole_file;
 
 use std::process::ExitCode;
 
@@ -68,7 +71,10 @@ enum Command {
     Key(key::KeyArgs),
     Limit(limit::LimitArgs),
     Audit(audit::AuditArgs),
+    Webhook(webhook::WebhookArgs),
     Deploy(deploy::DeployArgs),
+    Completions(shell_help::CompletionsArgs),
+    Man(shell_help::ManArgs),
     Bench(bench::BenchArgs),
     Verify(verify::VerifyArgs),
 }
@@ -103,7 +109,7 @@ pub fn main_on(disk: Disk) -> ExitCode {
 impl Command {
     fn json(&self) -> bool {
         match self {
-            Self::Dev(_) | Self::Serve(_) => false,
+            Self::Dev(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) => false,
             Self::Sku(args) => args.json(),
             Self::Buy(args) => args.json(),
             Self::Line(args) => args.json(),
@@ -116,6 +122,7 @@ impl Command {
             Self::Key(args) => args.json(),
             Self::Limit(args) => args.json(),
             Self::Audit(args) => args.json(),
+            Self::Webhook(args) => args.json(),
             Self::Deploy(args) => args.json(),
             Self::Bench(args) => args.json(),
             Self::Verify(args) => args.json(),
@@ -138,7 +145,10 @@ impl Command {
             Self::Key(args) => Box::pin(key::run(args)).await,
             Self::Limit(args) => Box::pin(limit::run(args)).await,
             Self::Audit(args) => Box::pin(audit::run(args)).await,
+            Self::Webhook(args) => Box::pin(webhook::run(args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
+            Self::Completions(args) => shell_help::completions(&args),
+            Self::Man(args) => shell_help::man(&args),
             Self::Bench(args) => Box::pin(bench::run(args)).await,
             Self::Verify(args) => Box::pin(verify::run(args)).await,
         }
