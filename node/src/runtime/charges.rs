@@ -4,13 +4,12 @@
 
 use std::sync::Arc;
 
-use futures_util::future::{join, join_all};
 use tokio::time::sleep;
 
 use super::message::{self, Message, Reply};
 use super::{Runtime, read};
 use crate::throttle::Charge;
-use crate::throttle::limits::SHARE_EVERY;
+use crate::throttle::limits::{SHARE_EVERY, SHARE_WITHIN};
 
 impl Runtime {
     /// Sleeps while no limit is set.
@@ -20,8 +19,12 @@ impl Runtime {
             self.meter.charged().await;
             let charges = message::encode(&Message::Charges(self.meter.take_charges()));
             let members = read(raft.inventory()).members().to_vec();
-            let others = members.into_iter().filter(|node| *node != self.config.node);
-            join(join_all(others.map(|node| raft.call(node, charges.clone(), SHARE_EVERY))), sleep(SHARE_EVERY)).await;
+            for node in members.into_iter().filter(|node| *node != self.config.node) {
+                // In a task of its own, so that a slow member delays no other. A call that nobody waits for is not sent.
+                let (raft, charges) = (raft.clone(), charges.clone());
+                self.spawn(async move { drop(raft.call(node, charges, SHARE_WITHIN).await) });
+            }
+            sleep(SHARE_EVERY).await;
         }
     }
 
