@@ -29,6 +29,9 @@ pub struct ClusterStatus {
     pub level: u16,
     /// The file system of the data directory.
     pub disk: Disk,
+    /// Whether the members have room for more orders.
+    #[serde(default)]
+    pub space: Space,
 }
 
 /// Answer to `POST /v1/cluster/level`.
@@ -108,4 +111,15 @@ pub struct Disk {
     pub used_bytes: u64,
     /// Free bytes on its file system.
     pub free_bytes: u64,
+}
+
+/// Whether the disks of the members have room for more orders.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Space {
+    /// Members whose disks are nearly full.
+    pub short: Vec<u64>,
+    /// Whether new orders are answered `capacity`, because the running voters with room are no majority.
+    pub orders_stopped: bool,
+    /// The disk of the answering node counts as nearly full below this many free bytes.
+    pub reserve_bytes: u64,
 }

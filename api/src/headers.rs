@@ -25,9 +25,11 @@ pub const RATE_LIMIT_POLICY: &str = "ratelimit-policy";
 /// Request of the change feed: id of the last event that the client received.
 pub const LAST_EVENT_ID: &str = "last-event-id";
 
-/// Media type of every body except problems and the change feed.
+/// Media type of every body except problems, backups and the change feed.
 pub const JSON: &str = "application/json";
 /// Media type of a problem.
 pub const PROBLEM_JSON: &str = "application/problem+json";
 /// Media type of the change feed.
 pub const EVENT_STREAM: &str = "text/event-stream";
+/// Media type of a backup.
+pub const BACKUP: &str = "application/octet-stream";

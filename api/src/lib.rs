@@ -19,6 +19,7 @@
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
 //! | `overview` | what the console shows |
 //! | `cluster`, `members`, `health` | cluster status, changes of members, and health, for operators |
+//! | `backup` | the query of a backup |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
 //! | `order_limits` | how much callers may order |
 //! | `fuzz` | fuzz targets; not part of the product |
@@ -28,6 +29,7 @@ mod acts;
 mod adjustment;
 mod audit;
 mod availability;
+mod backup;
 mod batch;
 mod cluster;
 mod credential;
@@ -56,6 +58,7 @@ pub use acts::*;
 pub use adjustment::*;
 pub use audit::*;
 pub use availability::*;
+pub use backup::*;
 pub use batch::*;
 pub use cluster::*;
 pub use credential::*;

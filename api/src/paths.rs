@@ -52,6 +52,8 @@ pub const MEMBER: &str = "/v1/cluster/members/{node}";
 pub const LEADER: &str = "/v1/cluster/leader";
 /// How much callers may order.
 pub const LIMITS: &str = "/v1/limits";
+/// Take a backup.
+pub const BACKUP: &str = "/v1/backup";
 /// Who may ask: the mode and the keys.
 pub const ACCESS: &str = "/v1/access";
 /// Create a key.

@@ -59,7 +59,9 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::Draining => ("the node is shutting down", "`retry_after_ms`"),
         ProblemType::Refilling => ("enough units exist and are being moved to this node", "`sku`, `retry_after_ms`"),
         ProblemType::Stale => ("the node is starting, or cannot confirm that its data is current", "`retry_after_ms`"),
-        ProblemType::Capacity => ("the cluster or the buyer has reached the maximum number of stored orders", "`retry_after_ms`"),
+        ProblemType::Capacity => {
+            ("the cluster or the buyer has reached the maximum number of stored orders, or the disks are nearly full", "`retry_after_ms`")
+        }
         ProblemType::OutcomeUnknown => ("the request was forwarded and no answer came in time", "`retry_after_ms`"),
         ProblemType::ForeignOrigin => (
             "a browser sent a change for a page of another site, or to a host that is not a name of the node: see `http.admin_names`",

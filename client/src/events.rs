@@ -147,12 +147,12 @@ impl EventStream {
 }
 
 /// Why a connection could not be opened.
-enum OpenError {
+pub(crate) enum OpenError {
     Fault(String),
     Reply(Reply),
 }
 
-async fn read_refusal(answer: http::Response<Incoming>, deadline: Instant) -> OpenError {
+pub(crate) async fn read_refusal(answer: http::Response<Incoming>, deadline: Instant) -> OpenError {
     let (parts, body) = answer.into_parts();
     match timeout_at(deadline, Limited::new(body, MAX_ANSWER_BYTES).collect()).await {
         Ok(Ok(body)) => OpenError::Reply(Reply { status: parts.status, headers: parts.headers, body: body.to_bytes() }),

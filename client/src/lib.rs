@@ -100,6 +100,7 @@
 //! | `sse` | parser of the change feed |
 
 mod access;
+mod backup;
 #[cfg(feature = "bench")]
 pub mod bench;
 mod call;
@@ -126,6 +127,7 @@ mod transport;
 mod trust;
 mod verdict;
 
+pub use backup::BackupStream;
 pub use client::Client;
 pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};

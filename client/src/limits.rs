@@ -21,3 +21,6 @@ pub const IDLE_KEPT: Duration = Duration::from_secs(30);
 pub const FEED_SILENCE: Duration = Duration::from_mins(1);
 /// Longest wait after `rate-limited` while an earlier attempt of the order is open, in milliseconds.
 pub(crate) const OPEN_ATTEMPT_WAIT_MS: u64 = 200;
+
+/// A backup fails if its node sends nothing for this long.
+pub const BACKUP_SILENCE: Duration = Duration::from_mins(1);

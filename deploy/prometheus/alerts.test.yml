@@ -1,4 +1,4 @@
-# Tests of alerts.yml about members that come and go: promtool test rules deploy/prometheus/alerts.test.yml
+# Tests of alerts.yml: promtool test rules deploy/prometheus/alerts.test.yml
 
 rule_files: [alerts.yml]
 evaluation_interval: 5s
@@ -45,3 +45,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
+  # Node 1 loses 100 MB a minute and node 2 one; then orders stop.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_disk_free_bytes{node="1"}', values: '20000000000-100000000x30'}
+      - {series: 'holdfast_disk_free_bytes{node="2"}', values: '20000000000-1000000x30'}
+      - {series: 'holdfast_disk_reserve_bytes{node="1"}', values: '100000000x30'}
+      - {series: 'holdfast_disk_reserve_bytes{node="2"}', values: '100000000x30'}
+      - {series: 'holdfast_disk_orders_stopped{node="1"}', values: '0x20 1x9'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: HoldfastDiskFullSoon
+        exp_alerts:
+          - exp_labels: {severity: page, node: "1"}
+            exp_annotations: {summary: "At this rate the disk of node 1 is nearly full within four hours.", manual: "docs/operating/alerts.md#holdfastdiskfullsoon"}
+      - {eval_time: 15m, alertname: HoldfastOrdersStopped, exp_alerts: []}
+      - eval_time: 22m
+        alertname: HoldfastOrdersStopped
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "New orders are refused, because too many disks are nearly full.", manual: "docs/operating/alerts.md#holdfastordersstopped"}

@@ -180,3 +180,18 @@ groups:
         annotations:
           summary: "The disk of node {{ $labels.node }} is filling up: {{ $value }} bytes are free. A full disk stops the node."
           manual: docs/operating/alerts.md#holdfastdiskfilling
+
+      - alert: HoldfastDiskFullSoon
+        expr: predict_linear(holdfast_disk_free_bytes[30m], 4 * 3600) < holdfast_disk_reserve_bytes
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "At this rate the disk of node {{ $labels.node }} is nearly full within four hours."
+          manual: docs/operating/alerts.md#holdfastdiskfullsoon
+
+      - alert: HoldfastOrdersStopped
+        expr: max(holdfast_disk_orders_stopped) == 1
+        labels: { severity: page }
+        annotations:
+          summary: "New orders are refused, because too many disks are nearly full."
+          manual: docs/operating/alerts.md#holdfastordersstopped

@@ -10,8 +10,12 @@ pub(crate) fn cluster_alarms(cluster: &ClusterStatus) -> Vec<String> {
     if cluster.leader.is_none() {
         alarms.push(format!("node {} knows no leader and cannot sell: check that a majority of the nodes is running", cluster.node));
     }
+    if cluster.space.orders_stopped {
+        alarms.push("new orders are refused until a majority of the voters is up and has disk space; holds can still be confirmed".into());
+    }
+    alarms.extend(cluster.space.short.iter().map(|node| format!("the disk of node {node} is nearly full: make room or enlarge it")));
     let disk = &cluster.disk;
-    if (disk.free_bytes as f64) < ALARM_FREE_SHARE * (disk.used_bytes as f64) {
+    if !cluster.space.short.contains(&cluster.node) && (disk.free_bytes as f64) < ALARM_FREE_SHARE * (disk.used_bytes as f64) {
         alarms.push(format!(
             "the disk of node {} is filling up: {} bytes are free, its data has {}",
             cluster.node, disk.free_bytes, disk.used_bytes
@@ -77,6 +81,7 @@ mod tests {
             digest: Digest { index: 9, value: String::new() },
             level: 0,
             disk: Disk { used_bytes: 100, free_bytes: 1_000 },
+            space: holdfast_api::Space::default(),
         }
     }
 
@@ -97,13 +102,15 @@ mod tests {
     #[test]
     fn each_trouble_is_an_alarm_that_names_its_node() {
         type Cause = fn(&mut ClusterStatus);
-        let troubles: [(&str, Cause); 6] = [
+        let troubles: [(&str, Cause); 8] = [
             ("node 2 does not respond", |cluster| cluster.members[0].alive = Some(false)),
             ("node 2 has no session", |cluster| cluster.members[0].session = None),
             ("node 2 is 100000 log entries behind", |cluster| cluster.members[0].lag = Some(100_000)),
             ("the clock of node 2 is -9000 ms off", |cluster| cluster.members[0].clock_offset_ms = Some(-9_000)),
             ("node 1 knows no leader", |cluster| cluster.leader = None),
             ("the disk of node 1 is filling up", |cluster| cluster.disk.free_bytes = 1),
+            ("the disk of node 2 is nearly full", |cluster| cluster.space.short = vec![2]),
+            ("new orders are refused", |cluster| cluster.space.orders_stopped = true),
         ];
         for (wanted, cause) in troubles {
             let mut status = cluster(vec![member(2)]);

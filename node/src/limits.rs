@@ -73,6 +73,25 @@ pub const VERIFY_WITHIN: Duration = Duration::from_secs(15);
 pub const VERIFY_ORDERS_WITHIN: Duration = Duration::from_secs(5);
 /// Free space that `verify --data` needs beyond the size of the data, because opening a database writes to it.
 pub const VERIFY_SPARE_BYTES: u64 = 32 << 20;
+
+/// Free space that a node needs besides room for a snapshot: a segment of the Raft log, and the history of the holds that end after new orders
+/// have stopped.
+pub const SPACE_RESERVE_BYTES: u64 = 96 << 20;
+
+/// The next snapshot is expected to exceed the largest one by this part of it at most.
+pub const SPACE_SNAPSHOT_GROWTH_PART: u64 = 2;
+
+/// Room in the next snapshot for each remembered order. A confirmed one takes about 120 bytes, a held one more.
+pub const SPACE_ORDER_BYTES: u64 = 200;
+
+/// A disk that was nearly full has room again with this much more than its reserve.
+pub const SPACE_RESUME_BYTES: u64 = 16 << 20;
+
+/// A restored data directory is expected to take this many times the size of the backup.
+pub const RESTORE_ROOM_FACTOR: u64 = 2;
+
+/// Room for the empty stores of a restored data directory.
+pub const RESTORE_SPARE_BYTES: u64 = 8 << 20;
 /// Pause between two questions of `verify` to the nodes.
 pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
 /// Log indices for which `verify` keeps the reports of the nodes.

@@ -8,7 +8,7 @@ use holdfast_inventory::reconcile::ReconcileConfig;
 use holdfast_raft::{PeerListener, PeerNode, RaftConfig, SnapshotPolicy, Timing};
 
 use crate::access::Root;
-use crate::config::{Config, duration};
+use crate::config::{Config, Member, duration};
 use crate::http::{AdminNames, HttpLimits};
 use crate::runtime::RuntimeConfig;
 use crate::server::{ServeError, ServeOptions};
@@ -55,14 +55,15 @@ pub(crate) fn access_secret(options: &ServeOptions) -> Result<Option<Root>, Serv
     options.config.access.secret_file.as_ref().map(read).transpose()
 }
 
+/// A configured member, whose disk is not known yet.
+pub(crate) fn peer_node(member: &Member) -> PeerNode {
+    PeerNode { peer: member.peer.clone(), api: member.api.clone(), admin: member.admin.clone(), disk: 0, weight: member.weight }
+}
+
 /// Options of consensus.
 pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> RaftConfig {
     let config = &options.config;
-    let members = config.members.iter().map(|member| {
-        let node =
-            PeerNode { peer: member.peer.clone(), api: member.api.clone(), admin: member.admin.clone(), disk: 0, weight: member.weight };
-        (member.id, node)
-    });
+    let members = config.members.iter().map(|member| (member.id, peer_node(member)));
     RaftConfig {
         node: options.node,
         members: members.collect(),

@@ -17,7 +17,7 @@ pub enum StartError {
     #[error(
         "the data directory is empty: check the path and that its disk is mounted. To found a new cluster, start all its members with \
          --bootstrap. To add a new member to a running cluster, start it with --join, and with --replace if it takes the place of a member \
-         whose disk is lost"
+         whose disk is lost. To begin from a backup, make the directory with `holdfast restore`"
     )]
     EmptyDirectory,
     /// The data directory belongs to a cluster of another name.

@@ -26,6 +26,7 @@
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
 //! | `stores`, `replica` | opening a data directory; the state with the stores behind it |
 //! | `replay` | checks a stopped node's directory |
+//! | `backup` | backup files, and the directories of a new cluster from one |
 //! | `retention`, `machine` | how much log is kept; applying entries |
 //! | `network`, `server` | the client and the server side of peer connections |
 //! | `backfill`, `trim` | fetching missing pages of the order log; keeping the Raft log within its size |
@@ -40,6 +41,7 @@
 
 mod alarm;
 mod backfill;
+pub mod backup;
 mod blocking;
 mod chance;
 mod changes;

@@ -194,3 +194,18 @@ pub const REPLAY_BYTES: usize = 4 << 20;
 // Whatever may be proposed or called fits into a frame, and whatever fits into a frame can be decoded.
 const _: () = assert!(MAX_ENTRY_BYTES + APPEND_BYTES < MAX_FRAME_BYTES && MAX_CALL_BYTES < MAX_FRAME_BYTES);
 const _: () = assert!(MAX_FRAME_BYTES < holdfast_inventory::codec::MAX_DECODED_BYTES);
+
+/// Bytes of order pages in one part of a backup.
+pub const BACKUP_PAGES_BYTES: usize = 256 << 10;
+
+/// Longest part of a backup. The longest order page fits.
+pub const BACKUP_PART_BYTES: u32 = 4 << 20;
+
+/// A restore raises the log index by at least this much, whatever the clock says.
+pub const RESTORE_LEAP_ENTRIES: u64 = 1_000_000_000;
+
+/// It adds this much for each millisecond since the backup. No cluster logs 100,000 entries a second: each node has one batch in flight.
+pub const RESTORE_LEAP_ENTRIES_PER_MS: u64 = 100;
+
+/// Highest index at which a restored cluster begins: half of what an order id can hold. A backup reaches it at an age of 44 years.
+pub const RESTORE_MAX_INDEX: u64 = 1 << 47;

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use tokio::process::Command;
 
-/// Size of the file system.
-const DISK_BYTES: u64 = 512 << 20;
+/// Size of the file system: 512 MiB for data, and the reserve below which new orders stop.
+const DISK_BYTES: u64 = 640 << 20;
 
 /// `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`. In Python because an ioctl is `unsafe` in Rust.
 const SHUT_DOWN: &str = "import fcntl, os, struct, sys; \

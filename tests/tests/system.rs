@@ -1,6 +1,7 @@
 //! Suites with real nodes: each module is one.
 
 mod access;
+mod backup;
 mod bad_input;
 mod bridge;
 mod buyer_limit;
@@ -36,6 +37,7 @@ mod refused_start;
 mod released_data;
 mod sellout;
 mod sheets;
+mod space;
 mod starting_node;
 mod stay_down;
 mod unread_log;

@@ -22,6 +22,11 @@ impl<W> Desk<W> {
             return;
         }
         let pending = Pending::new(now, time, self.config.request_ttl, ask, waiter);
+        if self.is_out_of_space && pending.is_order() {
+            // Needs no proof: it says nothing about the state, and apply does not know of disks.
+            self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
+            return;
+        }
         if let Some(refusal) = self.screen(now, time, &pending, records) {
             self.refuse_early(now, pending, refusal, records);
             return;
@@ -33,6 +38,12 @@ impl<W> Desk<W> {
             placement => self.put(now, pending, placement),
         }
         self.launch(now);
+    }
+
+    /// While the disks of the cluster are nearly full, new orders are refused with [`Refusal::Capacity`]. A retry still finds its order, and all
+    /// other requests go on.
+    pub fn set_out_of_space(&mut self, is_out: bool) {
+        self.is_out_of_space = is_out;
     }
 
     pub(super) fn is_full(&self) -> bool {

@@ -101,6 +101,8 @@ pub struct Desk<W> {
     drain: Drain,
     /// Whether the node shuts down.
     is_stopping: bool,
+    /// See [`set_out_of_space`](Self::set_out_of_space).
+    is_out_of_space: bool,
     /// See [`take_effects`](Self::take_effects).
     effects: Vec<Effect<W>>,
 }
@@ -128,6 +130,7 @@ impl<W> Desk<W> {
             next_pump: Moment(0),
             drain: Drain::No,
             is_stopping: false,
+            is_out_of_space: false,
             effects: Vec::new(),
         }
     }

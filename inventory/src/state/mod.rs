@@ -20,6 +20,7 @@
 //! | `sweep` | expiry of holds, keys and other records |
 //! | `tables` | the records, and the collections that hold them |
 //! | `snapshot` | writing and reading snapshots |
+//! | `restore` | the first state of a cluster that is made from a backup |
 //! | `hashes`, `hashing`, `digest` | keyed hashes; the digest by which replicas are compared |
 //! | `read` | read access |
 
@@ -32,6 +33,7 @@ mod hashing;
 mod limits;
 mod read;
 mod requests;
+mod restore;
 mod snapshot;
 mod sweep;
 mod tables;

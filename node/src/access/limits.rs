@@ -28,3 +28,6 @@ pub(crate) const MAX_SIGNED_COMPONENTS: usize = 32;
 pub(crate) const ROOT_KEY_LIFE: Duration = Duration::from_hours(1);
 /// Longest lifetime of the key of `holdfast key root`: who has the secret can make another one at any time.
 pub(crate) const MAX_ROOT_KEY_LIFE: Duration = Duration::from_hours(24);
+
+/// A restore skips so many numbers of keys: the old cluster may have given them out after the backup.
+pub(crate) const RESTORE_SKIPS_KEYS: u64 = 1_000;

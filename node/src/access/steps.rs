@@ -3,7 +3,7 @@
 use holdfast_api::{CreateKey, GivenKey, PatchAccess, RotateKey, Time};
 
 use super::key_name::{KeyName, ROOT};
-use super::limits::{MAX_ENDED_KEYS, MAX_GRACE, MAX_KEYS, MAX_REFUSED_BUYERS};
+use super::limits::{MAX_ENDED_KEYS, MAX_GRACE, MAX_KEYS, MAX_REFUSED_BUYERS, RESTORE_SKIPS_KEYS};
 use super::policy::{KeyEntry, PolicyDoc, Written};
 use super::token::is_buyer;
 use super::{Mode, PolicyRefusal, Role, Root};
@@ -92,6 +92,19 @@ impl PolicyDoc {
             }
         }
         if is_known { Ok(next) } else { Err(PolicyRefusal::Unknown { name: name.to_owned() }) }
+    }
+
+    /// The policy of a cluster that is restored with the secret `root`. `None` if it needs one and has none.
+    pub(crate) fn restored(&self, root: Option<&Root>) -> Option<Self> {
+        let mut next = self.clone();
+        match root {
+            Some(root) => next.adopt(root),
+            None if self.secret_check.is_some() => return None,
+            None => {}
+        }
+        // The same name and number would give the same key, which may have been revoked since.
+        next.last_number = next.last_number.saturating_add(RESTORE_SKIPS_KEYS);
+        Some(next)
     }
 
     /// Checks that `root` is the secret of the cluster, or makes it that if there is none.

@@ -7,6 +7,7 @@
 
 mod access;
 mod audit;
+mod backup;
 mod bench;
 mod buy;
 mod ca;
@@ -70,6 +71,8 @@ enum Command {
     Limit(limit::LimitArgs),
     Audit(audit::AuditArgs),
     Webhook(webhook::WebhookArgs),
+    Backup(backup::take::BackupArgs),
+    Restore(backup::restore::RestoreArgs),
     Deploy(deploy::DeployArgs),
     Completions(shell_help::CompletionsArgs),
     Man(shell_help::ManArgs),
@@ -120,6 +123,8 @@ impl Command {
             Self::Limit(args) => args.json(),
             Self::Audit(args) => args.json(),
             Self::Webhook(args) => args.json(),
+            Self::Backup(args) => args.json(),
+            Self::Restore(args) => args.json(),
             Self::Deploy(args) => args.json(),
             Self::Bench(args) => args.json(),
             Self::Verify(args) => args.json(),
@@ -142,6 +147,8 @@ impl Command {
             Self::Limit(args) => Box::pin(limit::run(args)).await,
             Self::Audit(args) => Box::pin(audit::run(args)).await,
             Self::Webhook(args) => Box::pin(webhook::run(args)).await,
+            Self::Backup(args) => Box::pin(backup::take::run(args)).await,
+            Self::Restore(args) => backup::restore::run(&args),
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),

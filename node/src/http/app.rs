@@ -11,12 +11,12 @@ use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::ProblemType;
 use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, Secret, Stamp, seal, unseal};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Semaphore};
 
 use super::deadline::Deadline;
 use super::feed::Feeds;
 use super::level::FailedRaise;
-use super::limits::{MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS};
+use super::limits::{MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS};
 use super::order_body::OrderBounds;
 use super::port::{Port, Unavailable};
 use super::problem::{self, Reply};
@@ -57,6 +57,8 @@ pub struct App<P> {
     pub(crate) limits: HttpLimits,
     pub(crate) names: SkuNames,
     pub(crate) feeds: Feeds,
+    /// A permit for each backup that is being sent.
+    pub(super) backups: Arc<Semaphore>,
     /// Held by the request that raises the cluster's level.
     pub(super) level_raise: Mutex<Option<FailedRaise>>,
     seal: OnceLock<Seal>,
@@ -112,6 +114,7 @@ impl<P: Port> App<P> {
             limits,
             names: SkuNames::default(),
             feeds: Feeds::new(&limits),
+            backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
             level_raise: Mutex::default(),
             seal: OnceLock::new(),
             ids: RequestIds::new(rand::random()),

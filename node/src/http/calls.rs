@@ -5,6 +5,7 @@ use http::Method;
 
 use ProblemType as P;
 
+use super::backup::CREATE_BACKUP;
 use super::order_calls::{CANCEL_ORDER, CONFIRM_ORDER, CREATE_ORDER, EXTEND_ORDER, FOLLOW_EVENTS, READ_AVAILABILITY, RELEASE_ORDER};
 use super::order_limits::{PATCH_LIMITS, READ_LIMITS};
 use super::overview::READ_OVERVIEW;
@@ -223,6 +224,7 @@ pub const CALLS: &[Call] = &[
         problems: &[P::MemberState, P::NoNextLeader, P::NoLeader, P::OutcomeUnknown],
         ..call("transferLeader", "POST", paths::LEADER, Listener::Admin, "Hands the leadership over to another voter.")
     },
+    CREATE_BACKUP,
     Call {
         answer: "Health",
         may: Permission::Anyone,
@@ -319,7 +321,8 @@ impl Call {
 
     /// Whether the URL may have parameters.
     pub fn has_parameters(&self) -> bool {
-        (self.method == "GET" && WITH_PARAMETERS.contains(&self.path)) || (self.method, self.path) == ("DELETE", paths::MEMBER)
+        (self.method == "GET" && WITH_PARAMETERS.contains(&self.path))
+            || matches!((self.method, self.path), ("DELETE", paths::MEMBER) | ("POST", paths::BACKUP))
     }
 
     /// Whether the request must have a body.

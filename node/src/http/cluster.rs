@@ -37,6 +37,7 @@ fn status(view: ClusterView, node: u64, digest: Digest, level: Level) -> Cluster
         digest,
         level: level.0,
         disk: Disk { used_bytes: view.used_bytes, free_bytes: view.free_bytes },
+        space: view.space,
     }
 }
 

@@ -65,3 +65,5 @@ pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_PROOF_AGE.0
 pub const PROOF_LOOK: Duration = Duration::from_secs(1);
 /// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;
+/// Most backups that a node sends at a time.
+pub const MAX_BACKUPS: usize = 1;

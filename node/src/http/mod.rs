@@ -16,7 +16,7 @@
 //! | `starting`, `front`, `router` | the entry point, and the paths of the handlers |
 //! | `head`, `origin`, `asked`, `plain_head`, `body`, `deadline`, `json`, `shape`, `params`, `paging`, `order_body` | reading and checking requests |
 //! | `order_json`, `problem`, `problem_reply`, `request_id` | answers |
-//! | `orders`, `skus`, `events`, `access`, `order_limits`, `cluster`, `members`, `level`, `health`, `scrape` | the calls |
+//! | `orders`, `skus`, `events`, `access`, `order_limits`, `cluster`, `members`, `level`, `backup`, `health`, `scrape` | the calls |
 //! | `calls`, `order_calls`, `openapi`, `response_headers` | the description of the calls |
 //! | `pages`, `overview` | the pages for browsers, and the call behind the console |
 //! | `feed` | the streams behind `events` |
@@ -25,6 +25,7 @@
 mod access;
 mod app;
 mod asked;
+mod backup;
 mod body;
 pub mod calls;
 mod cluster;

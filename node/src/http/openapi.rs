@@ -165,6 +165,7 @@ fn responses(operation: OperationBuilder, call: &Call) -> OperationBuilder {
     let success = match (call.answer, call.path) {
         ("", paths::EVENTS) => success.content(headers::EVENT_STREAM, schema("Event")),
         ("", paths::METRICS) => success.content("text/plain", Content::new(Some(ObjectBuilder::new().schema_type(Type::String)))),
+        ("", paths::BACKUP) => success.content(headers::BACKUP, Content::default()),
         _ if call.status == 204 => success,
         ("", _) => success.content(headers::JSON, Content::new(Some(ObjectBuilder::new()))),
         (answer, _) => success.content(headers::JSON, schema(answer)),
@@ -197,6 +198,7 @@ fn query(call: &Call) -> Vec<Parameter> {
         ("GET", paths::EVENTS) => EventQuery::into_params(place),
         ("GET", paths::AVAILABILITY) => AvailabilityQuery::into_params(place),
         ("GET", paths::ACCESS_LOG) => ActQuery::into_params(place),
+        ("POST", paths::BACKUP) => holdfast_api::BackupQuery::into_params(place),
         ("DELETE", paths::MEMBER) => RemovalQuery::into_params(place),
         _ => Vec::new(),
     }

@@ -292,6 +292,8 @@ pub struct ClusterView {
     pub used_bytes: u64,
     /// Bytes free on its file system.
     pub free_bytes: u64,
+    /// Whether the members have room for more orders.
+    pub space: holdfast_api::Space,
 }
 
 /// One member as one node sees it.

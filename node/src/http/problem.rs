@@ -32,7 +32,8 @@ pub(crate) fn of_refusal(
         }
         Refusal::Capacity { of_buyer: false } => Reply::new(
             ProblemType::Capacity,
-            "The cluster has the maximum number of stored orders or partial returns. Tell the operator, and repeat later with the same key.",
+            "The cluster has the maximum number of stored orders or partial returns, or its disks are nearly full. Tell the operator, \
+             and repeat later with the same key.",
         ),
         Refusal::UnknownSku { sku } => about(ProblemType::UnknownSku, sku, &problem_reply::no_such_sku),
         Refusal::NotOpen { sku, opens_at } => {

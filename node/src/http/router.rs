@@ -14,7 +14,7 @@ use super::orders::{batch, create, list, read, transition};
 use super::port::Port;
 use super::problem::Reply;
 use super::skus::{adjust, audit, availability, create as create_sku, patch, read as read_sku, remove, sale};
-use super::{access, cluster, events, health, level, members, openapi, order_limits, overview, pages, scrape};
+use super::{access, backup, cluster, events, health, level, members, openapi, order_limits, overview, pages, scrape};
 use crate::door::Gate;
 
 /// The calls for shops.
@@ -43,6 +43,7 @@ pub fn admin_router<P: Port>(gate: Arc<Gate<P>>) -> Router {
         .route(paths::MEMBER, patch_member(members::patch::<P>).delete(members::remove::<P>))
         .route(paths::LEADER, post(members::transfer::<P>))
         .route(paths::LIMITS, get(order_limits::read::<P>).patch(order_limits::patch::<P>))
+        .route(paths::BACKUP, post(backup::create::<P>))
         .route(paths::ACCESS, get(access::read::<P>).patch(access::patch::<P>))
         .route(paths::ACCESS_KEYS, post(access::create_key::<P>))
         .route(paths::ACCESS_KEY, delete(access::revoke_key::<P>))

@@ -50,6 +50,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         members: members(view, gone),
         disk_used: view.used_bytes,
         disk_free: view.free_bytes,
+        space: view.space.clone(),
     }
 }
 

@@ -121,6 +121,10 @@ metrics! {
         "Size of the data directory.";
     DISK_FREE = "holdfast_disk_free_bytes", Gauge, "",
         "Free space on the file system of the data directory.";
+    DISK_RESERVE = "holdfast_disk_reserve_bytes", Gauge, "",
+        "Free space that the node needs for its next snapshot and its logs. With less, its disk counts as nearly full.";
+    DISK_ORDERS_STOPPED = "holdfast_disk_orders_stopped", Gauge, "",
+        "1 while new orders are refused because too many disks are nearly full, else 0.";
 }
 
 /// The metrics reference, in Markdown.

@@ -47,6 +47,8 @@ pub struct Scrape {
     pub disk_used: u64,
     /// See [`c::DISK_FREE`].
     pub disk_free: u64,
+    /// Whether the members have room for more orders.
+    pub space: holdfast_api::Space,
 }
 
 /// Whether a member votes.
@@ -110,6 +112,8 @@ impl Scrape {
         }
         single(page, &c::DISK_USED, self.disk_used);
         single(page, &c::DISK_FREE, self.disk_free);
+        single(page, &c::DISK_RESERVE, self.space.reserve_bytes);
+        single(page, &c::DISK_ORDERS_STOPPED, u64::from(self.space.orders_stopped));
     }
 }
 

@@ -45,6 +45,7 @@ impl Runtime {
             Ok(Message::Standing) => self.standings(raft),
             Ok(Message::RaiseLevel(to)) => self.log_level(raft, to, None).await,
             Ok(Message::RaiseLevelBy(to, by)) => self.log_level(raft, to, Some(by)).await,
+            Ok(Message::Space { is_short }) => self.take_space(from, is_short),
             Err(error) => Reply::Refused(error.to_string()),
         }
     }

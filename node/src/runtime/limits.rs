@@ -68,6 +68,10 @@ pub const DELAY_SAMPLES: usize = 5;
 pub const SHED_ORDERS_AT_PART: u64 = 4;
 /// Lists of orders are shed above a delay of `orders.request_ttl_ms` divided by this.
 pub const SHED_LISTS_AT_PART: u64 = 2;
+/// Interval at which a node measures its free disk space, and tells the leader.
+pub const SPACE_LOOK: Duration = Duration::from_millis(250);
+/// A member that is silent for so many of these intervals no longer counts as one with room. A restart or an election takes less.
+pub const SPACE_SILENT_LOOKS: u32 = 40;
 /// Pause between two attempts to open a session.
 pub const SESSION_PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which a drained or leaving node looks whether its session has units that nobody returns.

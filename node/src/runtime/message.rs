@@ -34,6 +34,8 @@ pub(crate) enum Message {
     Counters,
     /// What the sender has charged to rate limits. Sent to every member, and only at [`Level::ACCESS`] or above.
     Charges(Vec<Charge>),
+    /// Whether the sender's disk is nearly full. An older build answers [`Reply::Refused`].
+    Space { is_short: bool },
 }
 
 /// A node's report to the leader.
@@ -125,6 +127,8 @@ pub(crate) enum Reply {
     },
     /// The reply to [`Message::Charges`].
     Charged,
+    /// The reply to [`Message::Space`].
+    Space(super::space::Disks),
 }
 
 /// The outcomes that are sent between nodes.

@@ -16,6 +16,7 @@
 //! | `clock`, `steering`, `alarm`, `locks` | time, timers and locks |
 //! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
 //! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
+//! | `space` | stopping new orders before the disks are full |
 
 mod alarm;
 mod answers;
@@ -36,6 +37,7 @@ mod message;
 mod peer_reports;
 mod port;
 mod proposals;
+mod space;
 mod standing;
 mod steering;
 mod views;
@@ -118,6 +120,7 @@ pub struct Runtime {
     policy: Mutex<Reconciler>,
     policy_wanted: Notify,
     reports: Mutex<PeerReports>,
+    space: Mutex<space::Space>,
     leads: AtomicBool,
     /// Whether the node had a majority at the last check.
     had_majority: AtomicBool,
@@ -182,6 +185,7 @@ impl Runtime {
             policy: Mutex::new(Reconciler::new(config.reconcile.clone())),
             policy_wanted: Notify::new(),
             reports: Mutex::new(PeerReports::default()),
+            space: Mutex::default(),
             leads: AtomicBool::new(false),
             had_majority: AtomicBool::new(false),
             is_behind: AtomicBool::new(false),
@@ -222,6 +226,11 @@ impl Runtime {
         self.spawn(Self::run_leadership(Arc::clone(self)));
         self.spawn(Self::run_policy(Arc::clone(self)));
         self.spawn(Self::run_hand_overs(Arc::clone(self)));
+        // Simulated disks have no size, and that of the machine must not decide a run.
+        if !cfg!(feature = "simulation") {
+            self.spawn(Self::run_own_space(Arc::clone(self)));
+            self.spawn(Self::run_space(Arc::clone(self)));
+        }
         self.with_desk(|desk, records, now| desk.wake(now, records));
     }
 

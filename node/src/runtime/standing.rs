@@ -38,6 +38,7 @@ impl Runtime {
             members,
             used_bytes,
             free_bytes,
+            space: self.space_view(),
         }
     }
 

@@ -29,9 +29,9 @@ pub use ledger::{Ledger, OrdersByStatus, SkuLedger};
 use crate::StartError;
 use crate::limits::REPLAY_BYTES;
 use crate::log::{committed_in, to_entry};
-use crate::snapshot::read_state;
+use crate::snapshot::{newest, read_state};
 use crate::stores::{last_purged, refuse_gap};
-use crate::types::{LogEntry, log_index, to_state_entry};
+use crate::types::{LogEntry, LogId, log_index, to_state_entry};
 
 /// The result of a replay.
 pub struct Replay {
@@ -109,6 +109,28 @@ pub fn replay(data: &DataDir) -> Result<Replay, ReplayError> {
     history::check_remembered(&orders, &inventory)?;
     let history = behind.map_or_else(|| history::compare(&orders, &inventory), Ok).map_err(ReplayError::OrderLog)?;
     Ok(Replay { inventory, first, entries, snapshot, passed_snapshot, history })
+}
+
+/// Replays the newest good snapshot and all entries after it, as this node would after it had won an election. A follower learns last that an
+/// entry is committed, so acknowledged orders may lie behind its mark. Accepts what a start accepts, because this disk may be the last one.
+/// Returns the state, its history, and its last entry.
+pub(crate) fn replay_to_end(data: &DataDir) -> Result<(Inventory, OrderLog, Option<LogId>), ReplayError> {
+    let (log, orders) = (data.log()?, data.orders()?);
+    let (snapshots, loaded) = data.snapshots_read(read_state)?;
+    let snapshot = loaded.as_ref().map(|loaded| loaded.value.last_index());
+    refuse_lost_log(&log, snapshot.max(orders.appended_index()))?;
+    refuse_gap(&log, &snapshots, data)?;
+    history::jump(&orders, snapshot)?;
+    let (begin, end) = (snapshot.unwrap_or_default().0, log.bounds().last.map_or(0, |(last, _)| last + 1));
+    let inventory = loaded.map(|loaded| loaded.value).unwrap_or_default();
+    let mut replaying = Replaying { inventory, first: LogIndex(begin + 1), entries: 0, passed_snapshot: false };
+    replaying.follow(&log, &orders, begin..end, None)?;
+    let last = if begin < end {
+        log.read(end - 1, end, REPLAY_BYTES)?.pop().map(to_entry).transpose()?.map(|entry| entry.log_id)
+    } else {
+        newest(&snapshots)?.and_then(|newest| newest.meta.last_log_id)
+    };
+    Ok((replaying.inventory, orders, last))
 }
 
 /// The end of the range of entries that were certainly applied, as the log counts.

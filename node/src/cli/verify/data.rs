@@ -17,6 +17,11 @@ use crate::server::ServeError;
 /// Replays a copy of the directory, so that the directory itself is only read. Every log entry passes the assertions of the state machine
 /// and is added to the digest.
 pub(super) fn verify(data: &Path) -> Result<Report, Failure> {
+    on_copy(data, |copy| Ok(report(copy.peek()?.map(|identity| identity.node), &replay(copy)?)))
+}
+
+/// Does `work` on a temporary copy of the directory. Errors name the original.
+pub(in crate::cli) fn on_copy<T>(data: &Path, work: impl FnOnce(&DataDir) -> Result<T, ReplayError>) -> Result<T, Failure> {
     let panicked = keep_first_panic(|| true);
     let room = Room::for_copy_of(data)?;
     let copy = room.copy();
@@ -31,13 +36,12 @@ pub(super) fn verify(data: &Path) -> Result<Report, Failure> {
             ServeError::Failed(text) => ServeError::Failed(names(text)),
         })
     };
-    let checked = catch_unwind(AssertUnwindSafe(|| replay_copy(data, &copy)));
+    let checked = catch_unwind(AssertUnwindSafe(|| work(&DataDir::copy(data, &copy)?).map_err(with_exit_code)));
     let damaged = |_| Err(ServeError::Disk(format!("{} is damaged: its database cannot be read", data.display())));
-    let (node, replay) = checked.unwrap_or_else(damaged).map_err(|error| {
+    checked.unwrap_or_else(damaged).map_err(|error| {
         let failure = of_the_original(error);
         room.explains(&failure).unwrap_or(failure)
-    })?;
-    Ok(report(node, &replay))
+    })
 }
 
 /// Keeps text and location of the first panic that `is_of_interest`, and prints none. A damaged database can make its engine panic, also on
@@ -59,15 +63,12 @@ fn one_line(panic: &PanicHookInfo<'_>) -> String {
     panic.location().map_or_else(|| format!("panic: {text}"), |place| format!("panic at {place}: {text}"))
 }
 
-fn replay_copy(data: &Path, copy: &Path) -> Result<(Option<NodeId>, Replay), ServeError> {
-    let directory = DataDir::copy(data, copy)?;
-    let node = directory.peek()?.map(|identity| identity.node);
-    let replay = replay(&directory).map_err(|error| match error {
+fn with_exit_code(error: ReplayError) -> ServeError {
+    match error {
         ReplayError::Open(error) => error.into(),
         ReplayError::Start(error) => error.into(),
         other => ServeError::Disk(other.to_string()),
-    })?;
-    Ok((node, replay))
+    }
 }
 
 fn report(node: Option<NodeId>, replay: &Replay) -> Report {

@@ -21,6 +21,7 @@ use super::ca::Ca;
 use super::endpoints::addresses;
 use super::failure::Failure;
 use super::list::{self, List};
+pub(super) use data::on_copy;
 
 /// Check the data of a stopped node, or compare running nodes.
 #[derive(Debug, Args)]

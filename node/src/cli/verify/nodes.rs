@@ -381,6 +381,7 @@ mod tests {
             digest: Digest { index: 7, value: "d".into() },
             level: 0,
             disk: Disk { used_bytes: 0, free_bytes: 0 },
+            space: holdfast_api::Space::default(),
         };
         let router = Router::new()
             .route("/v1/cluster", get(async move || Json(status)))

@@ -301,7 +301,17 @@ impl Port for Fake {
             is_drained: false,
         };
         let (leader, term, committed) = (Some(NODE), 1, applied);
-        ClusterView { cluster_id: 9, leader, term, committed, applied, members: vec![member], used_bytes: 1, free_bytes: 2 }
+        ClusterView {
+            cluster_id: 9,
+            leader,
+            term,
+            committed,
+            applied,
+            members: vec![member],
+            used_bytes: 1,
+            free_bytes: 2,
+            space: holdfast_api::Space::default(),
+        }
     }
 
     async fn counters(&self) -> Vec<NodeCounters> {

@@ -2,6 +2,7 @@
 
 mod access;
 mod asked;
+mod backup;
 mod bad_input;
 mod batch;
 mod buying;

@@ -31,6 +31,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("patchMember", "o"),
     ("removeMember", "o"),
     ("transferLeader", "o"),
+    ("createBackup", "o"),
     ("livez", "nbsvo"),
     ("readyz", "nbsvo"),
     ("metrics", "vo"),

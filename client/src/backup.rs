@@ -1,0 +1,74 @@
+//! Downloads a backup.
+
+use bytes::Bytes;
+use holdfast_api::{BackupQuery, paths};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use tokio::time::{timeout, timeout_at};
+
+use crate::call::{Call, give_up, read_problem};
+use crate::endpoints::Listener;
+use crate::events::{OpenError, read_refusal};
+use crate::fate::Fate;
+use crate::limits::BACKUP_SILENCE;
+use crate::pace::Pace;
+use crate::transport::Fault;
+use crate::{Client, ClientError};
+
+/// The bytes of a backup file, as one node sends them.
+#[derive(Debug)]
+pub struct BackupStream {
+    node: String,
+    body: Incoming,
+}
+
+impl Client {
+    /// Begins a backup at the first node that can give one. It has every order that was acknowledged before this call.
+    pub async fn backup(&self, query: BackupQuery) -> Result<BackupStream, ClientError> {
+        let target = format!("{}{}", paths::BACKUP, if query.may_lack_orders { "?may_lack_orders=true" } else { "" });
+        let mut call = Call::read(Listener::Admin, target);
+        call.request.method = http::Method::POST;
+        call.request.authorization.clone_from(&self.authorization);
+        let endpoints = self.shared.endpoints(Listener::Admin);
+        let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
+        // A node's reason says more than a later node's silence.
+        let mut answered = None;
+        loop {
+            let (position, node) =
+                endpoints.current().ok_or_else(|| ClientError::Usage { detail: "a backup needs an admin address".into() })?;
+            let deadline = pace.attempt_deadline();
+            let error = match timeout_at(deadline, self.shared.transport.open(node, &call.request)).await {
+                Ok(Ok(answer)) if answer.status().is_success() => {
+                    return Ok(BackupStream { node: format!("the node at {node}"), body: answer.into_body() });
+                }
+                Ok(Ok(answer)) => read_refusal(answer, deadline).await,
+                Ok(Err(Fault::NotSent(detail) | Fault::NoAnswer(detail))) => OpenError::Fault(detail),
+                Err(_) => OpenError::Fault(format!("{node} did not answer in time")),
+            };
+            let detail = match error {
+                OpenError::Fault(detail) => answered.as_ref().map_or(detail, ToString::to_string),
+                OpenError::Reply(reply) => match read_problem(&reply) {
+                    problem if problem.retry_may_help() => answered.insert(problem).to_string(),
+                    problem => return Err(ClientError::Refused(Box::new(problem))),
+                },
+            };
+            endpoints.fail_over(position);
+            if !pace.pause(None).await {
+                return Err(give_up(&call, Fate::Settled, answered, detail));
+            }
+        }
+    }
+}
+
+impl BackupStream {
+    /// The next bytes; `None` at the end. After an error, discard what came before and begin another backup.
+    pub async fn next(&mut self) -> Result<Option<Bytes>, ClientError> {
+        let detail = match timeout(BACKUP_SILENCE, self.body.frame()).await {
+            Ok(None) => return Ok(None),
+            Ok(Some(Ok(frame))) => return Ok(Some(frame.into_data().unwrap_or_default())),
+            Ok(Some(Err(error))) => format!("{} broke the backup off: {error}", self.node),
+            Err(_) => format!("{} has sent nothing for {} s", self.node, BACKUP_SILENCE.as_secs()),
+        };
+        Err(ClientError::Unavailable { problem: None, detail })
+    }
+}

@@ -1,0 +1,149 @@
+//! The bytes of a backup file. Integers are little-endian.
+//!
+//! `HFBACKUP` and the version (1) are followed by parts: the manifest, chunks of the state's snapshot, blocks of order pages, and the end. A
+//! part is its kind (1), its length (4), its body, and a CRC-32 (4) of all kinds, lengths and bodies so far. So a part that is missing, repeated
+//! or moved is noticed like a changed one.
+
+use std::io::{self, Read};
+
+use crc32fast::Hasher;
+use holdfast_inventory::Level;
+use holdfast_storage::OpenError;
+use thiserror::Error;
+
+use crate::limits::BACKUP_PART_BYTES;
+
+const MAGIC: [u8; 8] = *b"HFBACKUP";
+const VERSION: u8 = 1;
+
+/// Why a backup was not read or not restored.
+#[derive(Debug, Error)]
+pub enum BackupError {
+    /// It is some other file.
+    #[error("it is not a Holdfast backup; if it is compressed or encrypted, unpack it first")]
+    NotABackup,
+    /// A newer build wrote it.
+    #[error("it has format version {0}, which this build does not read: use a newer build")]
+    Version(u8),
+    /// Its cluster used more than this build knows.
+    #[error("it is of level {0}, and this build knows levels up to {newest}: use a newer build", newest = Level::NEWEST)]
+    Level(Level),
+    /// Its end is missing.
+    #[error("it is cut off after {0} bytes: copy it again, or take another backup")]
+    Cut(u64),
+    /// It is not as it was written.
+    #[error("it is damaged before byte {before} ({reason}): copy it again, or take another backup")]
+    Damaged {
+        /// Bytes that were read.
+        before: u64,
+        /// What is wrong.
+        reason: String,
+    },
+    /// Order ids have no room for the index of the new cluster.
+    #[error("its log index is too high to be raised: check the clock of this machine")]
+    IndexTooHigh,
+    /// Reading or writing failed.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    /// A new data directory cannot be used.
+    #[error(transparent)]
+    Open(#[from] OpenError),
+}
+
+/// The kinds of parts, in the order of the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Manifest = 1,
+    State = 2,
+    Pages = 3,
+    End = 4,
+}
+
+/// Makes the bytes of one part after the other.
+#[derive(Default)]
+pub(super) struct PartWriter(Hasher);
+
+impl PartWriter {
+    pub(super) fn part(&mut self, kind: Kind, body: &[u8]) -> io::Result<Vec<u8>> {
+        let length = u32::try_from(body.len()).ok().filter(|length| *length <= BACKUP_PART_BYTES);
+        let length = length.ok_or_else(|| io::Error::other("a part of the backup is over its length limit"))?;
+        let mut bytes = if kind == Kind::Manifest { [&MAGIC[..], &[VERSION]].concat() } else { Vec::new() };
+        for piece in [&[kind as u8][..], &length.to_le_bytes(), body] {
+            self.0.update(piece);
+            bytes.extend_from_slice(piece);
+        }
+        bytes.extend(self.0.clone().finalize().to_le_bytes());
+        Ok(bytes)
+    }
+}
+
+/// Reads and checks one part after the other.
+pub(super) struct PartReader<R> {
+    file: R,
+    sum: Hasher,
+    read_bytes: u64,
+    last: Option<Kind>,
+}
+
+impl<R: Read> PartReader<R> {
+    pub(super) fn open(file: R) -> Result<Self, BackupError> {
+        let mut reader = Self { file, sum: Hasher::new(), read_bytes: 0, last: None };
+        for expected in MAGIC {
+            if reader.array()? != [expected] {
+                return Err(BackupError::NotABackup);
+            }
+        }
+        match reader.array()? {
+            [VERSION] => Ok(reader),
+            [other] => Err(BackupError::Version(other)),
+        }
+    }
+
+    /// The next part. The first is the manifest, and nothing follows the end.
+    pub(super) fn part(&mut self) -> Result<(Kind, Vec<u8>), BackupError> {
+        let head @ [kind, length @ ..] = self.array::<5>()?;
+        let length = u32::from_le_bytes(length);
+        if length > BACKUP_PART_BYTES {
+            return Err(self.damaged("a part is too long"));
+        }
+        let body = self.bytes(length.into())?;
+        self.sum.update(&head);
+        self.sum.update(&body);
+        if u32::from_le_bytes(self.array()?) != self.sum.clone().finalize() {
+            return Err(self.damaged("a checksum is wrong"));
+        }
+        let may_follow: &[Kind] = match self.last {
+            None => &[Kind::Manifest],
+            Some(Kind::Manifest) => &[Kind::State],
+            Some(Kind::State) => &[Kind::State, Kind::Pages, Kind::End],
+            Some(Kind::Pages) => &[Kind::Pages, Kind::End],
+            Some(Kind::End) => &[],
+        };
+        let kind = may_follow.iter().copied().find(|known| *known as u8 == kind).ok_or_else(|| self.damaged("a part is out of order"))?;
+        if kind == Kind::End && self.file.read(&mut [0])? > 0 {
+            return Err(self.damaged("bytes follow its end"));
+        }
+        self.last = Some(kind);
+        Ok((kind, body))
+    }
+
+    /// The checksum of all parts so far.
+    pub(super) fn sum(&self) -> u32 {
+        self.sum.clone().finalize()
+    }
+
+    pub(super) fn damaged(&self, reason: impl std::fmt::Display) -> BackupError {
+        BackupError::Damaged { before: self.read_bytes, reason: reason.to_string() }
+    }
+
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], BackupError> {
+        self.bytes(N as u64)?.try_into().map_err(|_| BackupError::Cut(self.read_bytes))
+    }
+
+    fn bytes(&mut self, length: u64) -> Result<Vec<u8>, BackupError> {
+        let mut bytes = Vec::new();
+        let read = self.file.by_ref().take(length).read_to_end(&mut bytes)? as u64;
+        self.read_bytes += read;
+        if read == length { Ok(bytes) } else { Err(BackupError::Cut(self.read_bytes)) }
+    }
+}

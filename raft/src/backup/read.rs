@@ -1,0 +1,57 @@
+//! Reads a backup file to its end, and checks it.
+
+use std::io::Read;
+
+use holdfast_inventory::{Inventory, SnapshotReader, codec};
+
+use super::file::{Kind, PartReader};
+use super::{BackupError, Manifest};
+
+/// A backup that was found whole. Its history stays in the file.
+pub struct Backup {
+    /// What it says about itself.
+    pub manifest: Manifest,
+    /// The state in it.
+    pub state: Inventory,
+    /// Recognises the file when it is read again.
+    pub(super) sum: u32,
+}
+
+impl Backup {
+    /// Checks all checksums and the state. Needs as much memory as the state took on a node. Blocks.
+    pub fn read(file: impl Read) -> Result<Self, BackupError> {
+        let (mut parts, manifest) = open(file)?;
+        if !manifest.level.is_known() {
+            return Err(BackupError::Level(manifest.level));
+        }
+        let mut snapshot = SnapshotReader::new();
+        loop {
+            match parts.part()? {
+                (Kind::State, chunk) => snapshot.push(&chunk).map_err(|error| parts.damaged(error))?,
+                (Kind::End, _) => break,
+                (Kind::Manifest | Kind::Pages, _) => {}
+            }
+        }
+        let state = snapshot.finish().map_err(|error| parts.damaged(error))?;
+        if (state.last_index(), state.digest(), state.level()) != (manifest.index, manifest.digest, manifest.level) {
+            return Err(parts.damaged("its state is not the one that it names"));
+        }
+        Ok(Self { manifest, state, sum: parts.sum() })
+    }
+}
+
+impl Manifest {
+    /// The manifest of a file whose checksums are all right. Needs little memory. Blocks.
+    pub fn of_whole(file: impl Read) -> Result<Self, BackupError> {
+        let (mut parts, manifest) = open(file)?;
+        while parts.part()?.0 != Kind::End {}
+        Ok(manifest)
+    }
+}
+
+fn open<R: Read>(file: R) -> Result<(PartReader<R>, Manifest), BackupError> {
+    let mut parts = PartReader::open(file)?;
+    let (_, body) = parts.part()?;
+    let manifest = codec::decode(&body).map_err(|error| parts.damaged(error))?;
+    Ok((parts, manifest))
+}

@@ -1,0 +1,149 @@
+//! Writes the data directories of a new cluster from a backup.
+//!
+//! Each looks like that of a member that has just installed a snapshot and purged its whole log. So a start needs no special case. Each gets the
+//! whole history: otherwise it would rest on one disk until the others had fetched it.
+//!
+//! **The log index leaps.** Ids of orders and events are log positions. The old cluster gave out ids after the backup, and shops still have them.
+//! None of them may come to mean another order. The leap grows with the age of the backup, faster than any log does. So it also passes the ids
+//! of an earlier restore of the same file.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+use std::sync::mpsc;
+
+use holdfast_inventory::{FirstSeat, Inventory, LogIndex, NodeId, Stamp, codec};
+use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Roster};
+
+use super::file::{Kind, PartReader};
+use super::{Backup, BackupError};
+use crate::PeerNode;
+use crate::limits::{RESTORE_LEAP_ENTRIES, RESTORE_LEAP_ENTRIES_PER_MS, RESTORE_MAX_INDEX};
+use crate::members::bootstrap::roster_of;
+use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
+use crate::types::{Membership, SnapshotMeta, StoredMembership, Vote};
+
+/// The first snapshot is of this term and this leader. No member has that id, so all begin as followers.
+const FIRST_TERM: u64 = 1;
+const NO_MEMBER: u64 = 0;
+
+/// The cluster that a restore founds.
+pub struct NewCluster {
+    /// Its name.
+    pub name: String,
+    /// Its members. All vote.
+    pub founders: Vec<Founder>,
+    /// Replaces the access policy of the backup, if that has one.
+    pub policy: Option<Vec<u8>>,
+    /// The wall clock.
+    pub now: Stamp,
+}
+
+/// A member of the new cluster.
+pub struct Founder {
+    /// Its id.
+    pub node: NodeId,
+    /// Its addresses and its weight.
+    pub member: PeerNode,
+    /// Its empty directory.
+    pub data: DataDir,
+}
+
+/// The result of a restore.
+#[derive(Clone, Copy, Debug)]
+pub struct Restored {
+    /// Id of the new cluster.
+    pub cluster: ClusterId,
+    /// Its log goes on after this index.
+    pub index: LogIndex,
+}
+
+impl Backup {
+    /// Fills the directories of `new`. `file` is the backup again, from its first byte. Everything is durable when this returns; after an error
+    /// the directories must be discarded. Blocks.
+    pub fn restore(self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
+        let index = self.index_after_leap(new.now)?;
+        let roster = self.found(new)?;
+        let histories = new.founders.iter().map(|founder| founder.data.orders()).collect::<Result<Vec<_>, _>>()?;
+        self.copy_history(file, &histories, LogIndex(index.0 - 1))?;
+
+        let disk = |founder: &Founder| roster.members[&founder.node];
+        let seat = |founder: &Founder| FirstSeat { node: founder.node, disk: disk(founder), weight: founder.member.weight, votes: true };
+        let mut state = self.state;
+        let applied = state.restore(index, &new.founders.iter().map(seat).collect::<Vec<_>>(), new.policy.as_deref());
+        let members = new.founders.iter().map(|founder| (founder.node.0, founder.member.on_disk(disk(founder).0))).collect();
+        for (founder, orders) in new.founders.iter().zip(histories) {
+            orders.append(index, applied.stamp, &applied.events)?;
+            orders.sync_through(index)?;
+            founder.write(&state, &members)?;
+        }
+        Ok(Restored { cluster: roster.cluster, index })
+    }
+
+    fn index_after_leap(&self, now: Stamp) -> Result<LogIndex, BackupError> {
+        let age_ms = now.0.saturating_sub(self.manifest.clock.0);
+        let leap = age_ms.saturating_mul(RESTORE_LEAP_ENTRIES_PER_MS).saturating_add(RESTORE_LEAP_ENTRIES);
+        let index = self.manifest.index.0.saturating_add(leap);
+        if index <= RESTORE_MAX_INDEX { Ok(LogIndex(index)) } else { Err(BackupError::IndexTooHigh) }
+    }
+
+    /// Gives each directory its disk id, the level, and the id of the new cluster.
+    fn found(&self, new: &NewCluster) -> Result<Roster, BackupError> {
+        let identities = new.founders.iter().map(|founder| founder.data.start(founder.node)).collect::<Result<Vec<_>, _>>()?;
+        let roster = roster_of(&new.name, &identities.iter().map(|identity| (identity.node.0, identity.disk.0)).collect());
+        for (founder, mut identity) in new.founders.iter().zip(identities) {
+            identity.level = self.manifest.level;
+            founder.data.set_roster(&mut identity, roster.clone())?;
+        }
+        Ok(roster)
+    }
+
+    /// Fills each order log up to `through`. The entries of the leap have no events: if they counted as missing, nodes would search for them.
+    fn copy_history(&self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
+        let install_all = |block: &PageBlock| histories.iter().try_for_each(|orders| install(orders, block));
+        histories.iter().try_for_each(|orders| orders.jump_to(through))?;
+        let mut parts = PartReader::open(file)?;
+        loop {
+            match parts.part()? {
+                (Kind::Pages, body) => install_all(&codec::decode(&body).map_err(|error| parts.damaged(error))?)?,
+                (Kind::End, _) if parts.sum() == self.sum => break,
+                (Kind::End, _) => return Err(parts.damaged("it changed while it was read")),
+                (Kind::Manifest | Kind::State, _) => {}
+            }
+        }
+        Ok(install_all(&PageBlock { from: (LogIndex(self.manifest.index.0 + 1), 0), next: None, through, pages: Vec::new() })?)
+    }
+}
+
+/// Adds the next block. A gap before it stays missing.
+fn install(orders: &OrderLog, block: &PageBlock) -> io::Result<()> {
+    if let Some(rest) = orders.missing().pop().filter(|rest| rest.from < block.from) {
+        orders.divide(rest, block.from.0);
+    }
+    orders.install(block)
+}
+
+impl Founder {
+    /// Writes the snapshot, the members, and a log that is purged up to the snapshot.
+    fn write(&self, state: &Inventory, members: &BTreeMap<u64, PeerNode>) -> Result<(), BackupError> {
+        let at = state.last_index();
+        // The log counts from 0, Holdfast from 1.
+        let last = LogIdV1 { term: FIRST_TERM, leader: NO_MEMBER, index: at.0 - 1 };
+        let membership = Membership::new(vec![members.keys().copied().collect()], members.clone()).map_err(io::Error::other)?;
+        let meta = SnapshotMeta { last_log_id: Some(last.into()), last_membership: StoredMembership::new(Some(last.into()), membership) };
+        let mut snapshot = self.data.snapshots()?.writer(at.0, FIRST_TERM, to_disk(&SnapshotMetaV1::from(&meta)))?;
+        state.snapshot().try_for_each(|chunk| snapshot.chunk(&chunk))?;
+        snapshot.finish()?;
+
+        if !state.seats().is_empty() {
+            let peers = members.iter().map(|(node, member)| (NodeId(*node), member.peer.clone())).collect();
+            self.data.set_members(&KnownMembers { at, seats: (**state.seats()).clone(), peers, own: self.member.addresses() })?;
+        }
+
+        let log = self.data.log()?;
+        log.purge(last.index, to_disk(&last))?;
+        // The sync of the vote covers the purge before it.
+        let (done, saved) = mpsc::sync_channel(1);
+        log.save_vote(to_disk(&VoteV1::from(&Vote::new(FIRST_TERM, NO_MEMBER))), Box::new(move |result| drop(done.send(result))));
+        Ok(saved.recv().map_err(io::Error::other)??)
+    }
+}

@@ -1,0 +1,151 @@
+//! Backups that are written, spoilt and restored, without a running node.
+
+use holdfast_inventory::*;
+use holdfast_storage::{ClusterId, DataDir, Missing, OpenMode, Roster};
+use tempfile::{TempDir, tempdir};
+
+use super::*;
+use crate::limits::RESTORE_LEAP_ENTRIES;
+use crate::log::to_record;
+use crate::testing::history;
+use crate::{History, PeerNode, replay};
+
+const NOW: Stamp = Stamp(1_000);
+
+fn directory(root: &TempDir, name: &str) -> DataDir {
+    DataDir::open(&root.path().join(name), OpenMode::Create).unwrap()
+}
+
+fn apply(state: &mut Inventory, command: Command<'_>) -> Applied {
+    state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(NOW, command))
+}
+
+/// The backup of a node whose order log has these entries.
+fn file_of(state: &Inventory, events: &[Applied]) -> Vec<u8> {
+    let root = tempdir().unwrap();
+    let orders = directory(&root, "old").orders().unwrap();
+    for applied in events {
+        orders.append(applied.index, applied.stamp, &applied.events).unwrap();
+    }
+    orders.jump_to(state.last_index()).unwrap();
+    BackupChunks::new(ClusterId(7), NodeId(1), state.clone(), orders).flat_map(Result::unwrap).collect()
+}
+
+fn small_file() -> Vec<u8> {
+    let (state, _, events) = history();
+    file_of(&state, &events)
+}
+
+fn new_cluster(root: &TempDir, nodes: &[u64], now: Stamp) -> NewCluster {
+    let founder = |node: &u64| Founder { node: NodeId(*node), member: PeerNode::default(), data: directory(root, &node.to_string()) };
+    NewCluster { name: "new".into(), founders: nodes.iter().map(founder).collect(), policy: Some(b"new".to_vec()), now }
+}
+
+fn restore(file: &[u8], new: &NewCluster) -> Result<Restored, BackupError> {
+    Backup::read(file)?.restore(file, new)
+}
+
+#[test]
+fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
+    for level in (0..=Level::NEWEST.0).map(Level) {
+        let (mut old, _, mut events) = history();
+        let seats = vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+        let open = |incarnation| Command::OpenSession(OpenSession { node: NodeId(1), incarnation, attempt: Attempt(1) });
+        events.push(apply(&mut old, open(Incarnation(9))));
+        events.push(apply(&mut old, Command::RaiseWithSeats { to: level, seats }));
+        events.push(apply(&mut old, Command::Seat(SeatCommand::Set { node: NodeId(1), change: SeatChange::Drained(true) })));
+        let root = tempdir().unwrap();
+        let new = new_cluster(&root, &[1, 5], NOW);
+        let restored = restore(&file_of(&old, &events), &new).unwrap();
+        assert_eq!(restored.index.0, old.last_index().0 + RESTORE_LEAP_ENTRIES);
+
+        let mut digests = Vec::new();
+        for founder in &new.founders {
+            let (identity, replayed) = (founder.data.peek().unwrap().unwrap(), replay(&founder.data).unwrap());
+            assert_eq!(replayed.history.ledger().unwrap().orders.values().sum::<u64>(), 2);
+            let mut state = replayed.inventory;
+            assert_eq!((state.level(), identity.level, state.epoch(), state.secret().0), (level, level, old.epoch(), old.secret().0));
+            assert_eq!((state.last_index(), state.voters()), (restored.index, &[NodeId(1), NodeId(5)][..]));
+            assert_eq!(state.seats().get(founder.node).map(|seat| seat.disk), (level >= Level::MEMBERS).then_some(identity.disk));
+            assert_eq!(state.policy().version, 0, "a cluster without a policy gets none");
+            let opened = apply(&mut state, open(Incarnation(2))).outcome;
+            assert!(matches!(opened, CommandOutcome::SessionOpened(SessionOpened::Opened { fresh: true, .. })), "{opened:?}");
+            digests.push(state.digest());
+        }
+        assert_eq!(digests[0], digests[1]);
+    }
+}
+
+#[test]
+fn every_cut_and_every_changed_byte_is_refused() {
+    let file = small_file();
+    let is_refused = |file: &[u8]| Backup::read(file).is_err() && Manifest::of_whole(file).is_err();
+    assert_eq!(Backup::read(&file[..]).unwrap().manifest, Manifest::of_whole(&file[..]).unwrap());
+    for at in 0..file.len() {
+        assert!(matches!(Backup::read(&file[..at]), Err(BackupError::Cut(bytes)) if bytes == at as u64), "cut at {at}");
+        let mut changed = file.clone();
+        changed[at] ^= 1 << (at % 8);
+        assert!(is_refused(&changed) && is_refused(&file[..at]), "byte {at}");
+    }
+    assert!(is_refused(&[&file[..], b"\n"].concat()));
+    assert!(matches!(Backup::read(&b"{}"[..]), Err(BackupError::NotABackup)));
+    assert!(matches!(Backup::read(&b"HFBACKUP\x02"[..]), Err(BackupError::Version(2))));
+}
+
+#[test]
+fn a_file_that_is_exchanged_during_the_restore_is_refused() {
+    let (root, (state, _, events)) = (tempdir().unwrap(), history());
+    let backup = Backup::read(&small_file()[..]).unwrap();
+    let error = backup.restore(&file_of(&state, &events[..4])[..], &new_cluster(&root, &[1], NOW)).unwrap_err();
+    assert!(error.to_string().contains("changed while it was read"), "{error}");
+}
+
+#[test]
+fn a_later_restore_of_the_same_file_passes_the_ids_of_an_earlier_one() {
+    let file = small_file();
+    let index_at = |now| restore(&file, &new_cluster(&tempdir().unwrap(), &[1], now)).map(|restored| restored.index.0);
+    assert_eq!(index_at(NOW + Millis(60_000)).unwrap() - index_at(Stamp(0)).unwrap(), 60 * 100_000);
+    assert!(matches!(index_at(Stamp(u64::MAX)), Err(BackupError::IndexTooHigh)));
+}
+
+#[test]
+fn gaps_in_the_history_stay_gaps_and_what_lies_between_them_is_kept() {
+    let (root, (state, _, events)) = (tempdir().unwrap(), history());
+    let file = file_of(&state, &events[4..6]);
+    let gaps = [(0, 4), (7, 8)].map(|(from, through)| Missing { from: (LogIndex(from), 0), through: LogIndex(through) });
+    assert_eq!(Manifest::of_whole(&file[..]).unwrap().gaps, gaps);
+    let new = new_cluster(&root, &[1], NOW);
+    restore(&file, &new).unwrap();
+    assert!(matches!(replay(&new.founders[0].data).unwrap().history, History::Missing { .. }));
+    let orders = new.founders[0].data.orders().unwrap();
+    assert_eq!(orders.missing(), gaps);
+    assert_eq!(orders.events_of(LogIndex(5)).unwrap().unwrap(), events[4].events);
+}
+
+#[test]
+fn a_stopped_node_gives_also_the_entries_that_it_did_not_know_to_be_committed() {
+    let (root, (state, entries, _)) = (tempdir().unwrap(), history());
+    let data = directory(&root, "survivor");
+    let mut identity = data.start(NodeId(1)).unwrap();
+    assert!(BackupChunks::of_stopped(&data).is_err(), "it belongs to no cluster yet");
+    let roster = Roster { cluster: ClusterId(7), members: [(NodeId(1), identity.disk)].into() };
+    data.set_roster(&mut identity, roster).unwrap();
+    data.log().unwrap().append(entries.iter().map(to_record).collect(), Box::new(Result::unwrap));
+    assert_eq!(replay(&data).unwrap().entries, 0);
+
+    let file: Vec<u8> = BackupChunks::of_stopped(&data).unwrap().flat_map(Result::unwrap).collect();
+    let Backup { manifest, .. } = Backup::read(&file[..]).unwrap();
+    assert_eq!((manifest.digest, manifest.gaps), (state.digest(), Vec::new()));
+    assert_eq!(manifest.log_end, Some(LogEnd { term: 1, leader: 1, index: 8 }));
+}
+
+/// Backups outlive builds. Never write this file anew: add one for each new version.
+#[test]
+fn a_file_of_version_1_is_restored() {
+    let (root, file) = (tempdir().unwrap(), include_bytes!("../../tests/fixtures/backup-v1.bin"));
+    let manifest = Manifest::of_whole(&file[..]).unwrap();
+    assert_eq!((manifest.node, manifest.log_end), (NodeId(2), Some(LogEnd { term: 2, leader: 3, index: 375 })));
+    let new = new_cluster(&root, &[1], NOW);
+    restore(file, &new).unwrap();
+    assert_eq!(replay(&new.founders[0].data).unwrap().history.ledger().unwrap().orders.values().sum::<u64>(), 293);
+}

@@ -1,0 +1,99 @@
+//! Makes a backup, a chunk at a time.
+
+use std::io;
+
+use holdfast_inventory::{Inventory, LogIndex, NodeId, SnapshotChunks, codec};
+use holdfast_storage::{ClusterId, DataDir, OpenError, OrderLog, Place};
+
+use super::file::{Kind, PartWriter};
+use super::{LogEnd, Manifest};
+use crate::ReplayError;
+use crate::limits::BACKUP_PAGES_BYTES;
+use crate::replay::replay_to_end;
+use crate::types::log_index;
+
+/// The bytes of a backup file. Each step may block on the disk. Nothing follows an error.
+pub struct BackupChunks {
+    manifest: Manifest,
+    orders: OrderLog,
+    parts: PartWriter,
+    next: Next,
+}
+
+/// The state comes first: as long as its copy lives, records that later entries change are in memory twice.
+enum Next {
+    Manifest(Box<Inventory>),
+    State(Box<SnapshotChunks>),
+    Pages(Place),
+    End,
+    Nothing,
+}
+
+impl BackupChunks {
+    /// A backup of `state`. `orders` must have reached its last entry, and may go on.
+    pub fn new(cluster: ClusterId, node: NodeId, state: Inventory, orders: OrderLog) -> Self {
+        let index = state.last_index();
+        let gaps = orders.missing().into_iter().filter(|gap| gap.from.0 <= index).collect();
+        let manifest =
+            Manifest { cluster, node, index, clock: state.clock(), level: state.level(), digest: state.digest(), gaps, log_end: None };
+        Self { manifest, orders, parts: PartWriter::default(), next: Next::Manifest(Box::new(state)) }
+    }
+
+    /// A backup of everything in the log of a stopped node, committed or not. Writes to the directory, so pass a copy. Blocks.
+    pub fn of_stopped(data: &DataDir) -> Result<Self, ReplayError> {
+        let no_data = || OpenError::NoData(data.path().to_owned());
+        let identity = data.peek()?.ok_or_else(no_data)?;
+        let cluster = identity.cluster.ok_or_else(no_data)?.cluster;
+        let (state, orders, last) = replay_to_end(data)?;
+        let last = last.filter(|_| state.is_bootstrapped()).ok_or_else(no_data)?;
+        let leader = last.committed_leader_id();
+        let mut chunks = Self::new(cluster, identity.node, state, orders);
+        chunks.manifest.log_end = Some(LogEnd { term: leader.term, leader: leader.node_id, index: log_index(&last).0 });
+        Ok(chunks)
+    }
+
+    /// What the backup will say about itself.
+    pub fn manifest(&self) -> &Manifest {
+        &self.manifest
+    }
+
+    fn step(&mut self) -> io::Result<Option<Vec<u8>>> {
+        loop {
+            let (part, next) = match std::mem::replace(&mut self.next, Next::Nothing) {
+                Next::Manifest(state) => {
+                    (Some((Kind::Manifest, codec::encode(&self.manifest))), Next::State(Box::new(state.into_snapshot())))
+                }
+                Next::State(mut chunks) => match chunks.next() {
+                    Some(chunk) => (Some((Kind::State, chunk)), Next::State(chunks)),
+                    None => (None, Next::Pages(Place::default())),
+                },
+                Next::Pages(from) => match self.orders.pages(from, self.manifest.index, BACKUP_PAGES_BYTES)? {
+                    Some(block) => (Some((Kind::Pages, codec::encode(&block))), block.next.map_or(Next::End, Next::Pages)),
+                    None => (None, self.after_gap(from)?),
+                },
+                Next::End => (Some((Kind::End, Vec::new())), Next::Nothing),
+                Next::Nothing => return Ok(None),
+            };
+            let bytes = part.map(|(kind, body)| self.parts.part(kind, &body)).transpose()?;
+            self.next = next;
+            if bytes.is_some() {
+                return Ok(bytes);
+            }
+        }
+    }
+
+    /// Skips only history that the manifest names as missing.
+    fn after_gap(&self, from: Place) -> io::Result<Next> {
+        let gap = self.manifest.gaps.iter().find(|gap| gap.from <= from && from.0 <= gap.through);
+        let gap = gap.ok_or_else(|| io::Error::other(format!("the order log lacks the history from index {} on", from.0)))?;
+        Ok(if gap.through < self.manifest.index { Next::Pages((LogIndex(gap.through.0 + 1), 0)) } else { Next::End })
+    }
+}
+
+impl Iterator for BackupChunks {
+    type Item = io::Result<Vec<u8>>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.step().transpose()
+    }
+}

@@ -1,0 +1,189 @@
+//! Backups, and the clusters that are restored from them.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use holdfast_tests::cluster::Cluster;
+use holdfast_tests::command_line::{self, Said};
+use holdfast_tests::http::{self, Answer, Call};
+use holdfast_tests::limits::READY_WITHIN;
+use holdfast_tests::options::ClusterOptions;
+use holdfast_tests::sale::{Sale, SalePlan};
+use holdfast_tests::turn::Turn;
+use holdfast_tests::{checks, ledger, operator, program, wait};
+use serde_json::{Value, json};
+
+/// Restores sync much. On a busy disk a vote may then take longer to sync than an election lasts by default.
+fn options(snapshot_every: i64) -> ClusterOptions {
+    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", snapshot_every);
+    options.set("raft", "election_timeout_min_ms", 500).set("raft", "election_timeout_max_ms", 1_000).set("stock", "resend_after_ms", 1_000)
+}
+
+/// Runs a command in the directory of the cluster, against its node 1.
+async fn run(cluster: &Cluster, key: &str, line: &str) -> Result<Said> {
+    let mut command = command_line::holdfast(program!(), &line.split(' ').collect::<Vec<_>>());
+    command.env("HOLDFAST_API", format!("http://{}", cluster.api(1))).env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(1)));
+    command.current_dir(cluster.dir()).env("HOLDFAST_KEY", key);
+    command_line::run_within(command, READY_WITHIN).await
+}
+
+async fn refused(cluster: &Cluster, key: &str, line: &str, reason: &str) -> Result<()> {
+    let before = names(cluster.dir())?;
+    let said = run(cluster, key, line).await?;
+    ensure!(said.code != Some(0) && said.stderr.contains(reason), "{line}: {said:?}");
+    ensure!(names(cluster.dir())? == before, "{line} left something behind");
+    Ok(())
+}
+
+fn names(dir: &Path) -> Result<BTreeSet<std::ffi::OsString>> {
+    fs::read_dir(dir)?.map(|entry| Ok(entry?.file_name())).collect()
+}
+
+/// Loses all disks, restores `saved` in their place, and checks every directory before its first start.
+async fn restore(cluster: &mut Cluster) -> Result<Value> {
+    cluster.kill_all().await?;
+    for id in cluster.ids() {
+        fs::remove_dir_all(cluster.data(id))?;
+    }
+    let restored = run(cluster, "", "restore saved --out . --json").await?.json()?;
+    for id in cluster.ids() {
+        let report = run(cluster, "", &format!("verify --data node-{id} --json")).await?.json()?;
+        ensure!(text(&report["result"])?.starts_with("sound: ") && report["index"] == restored["index"], "{report}");
+        ensure!(report["skus"][0]["sliced"] == 0, "a slice of the old cluster is left: {report}");
+    }
+    cluster.start_all().await?;
+    Ok(restored)
+}
+
+async fn hold(cluster: &Cluster, key: &str, name: &str) -> Result<Answer> {
+    let call =
+        Call::post("/v1/orders", &json!({ "buyer": name, "lines": [{ "sku": "mug", "quantity": 1 }] })).header("idempotency-key", name);
+    let call = if key.is_empty() { call } else { call.header("authorization", format!("Bearer {key}")) };
+    let definite = async || http::call(cluster.api(1), &call).await.ok().filter(|answer| answer.status < 500 && answer.status != 409);
+    wait::until("a definite answer", READY_WITHIN, definite).await
+}
+
+fn text(value: &Value) -> Result<String> {
+    value.as_str().map(str::to_owned).with_context(|| format!("no text: {value}"))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_under_load_is_restored_and_sells_exactly_the_rest() -> Result<()> {
+    const STOCK: usize = 1_000;
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::start(&turn, options(100)).await?;
+    operator::create_sku(cluster.admin(1), "tee", STOCK as u64).await?;
+    operator::create_sku_with(cluster.admin(1), &json!({ "sku": "mug", "stock": 10, "hold_ttl_ms": 600_000 })).await?;
+    let kept = text(&hold(&cluster, "", "ann").await?.expect(201)?["id"])?;
+    let sale = Sale::begin(cluster.apis(), SalePlan::new("tee", 600).per_second(400));
+    sale.reached(200).await?;
+    let saved = run(&cluster, "", "backup --out saved --json").await?.json()?;
+    sale.finish().await?.ensure_exactly(600, "")?;
+    let lost = text(&hold(&cluster, "", "bob").await?.expect(201)?["id"])?;
+    ensure!(saved["level"] == 0 && cluster.dir().join("saved").metadata()?.permissions().mode() & 0o777 == 0o600);
+    nothing_is_overwritten_and_spoilt_files_are_refused(&cluster).await?;
+
+    ensure!(restore(&mut cluster).await?["cluster_id"] != saved["cluster_id"]);
+    let old = ledger::read(cluster.admin(3), "tee").await?;
+    ensure!(old.len() >= 200, "the backup has only {} orders", old.len());
+    let rest = STOCK - old.len();
+    Sale::begin(cluster.apis(), SalePlan::new("tee", rest + 20).named("later")).finish().await?.ensure_exactly(rest, "sold-out")?;
+
+    let read = async |id: &str| http::call(cluster.api(2), &Call::get(format!("/v1/orders/{id}"))).await;
+    ensure!(read(&old[0].id).await?.expect(200)?["buyer"] == old[0].buyer);
+    ensure!(read(&lost).await?.status == 404, "the id of a lost order means another one");
+    ensure!(hold(&cluster, "", "ann").await?.json()?["id"] == kept, "an old key bought again");
+    ensure!(run(&cluster, "", &format!("order confirm {kept} --json")).await?.json()?["status"] == "confirmed");
+    let admins: Vec<String> = cluster.ids().iter().map(|id| format!("http://{}", cluster.admin(*id))).collect();
+    run(&cluster, "", &format!("verify --json --from {}", admins.join(","))).await?.json()?;
+    cluster.stop_all().await?;
+    ensure!(run(&cluster, "", "verify --data node-2 --json").await?.json()?["orders"]["confirmed"] == STOCK + 1);
+    cluster.end().await
+}
+
+async fn nothing_is_overwritten_and_spoilt_files_are_refused(cluster: &Cluster) -> Result<()> {
+    refused(cluster, "", "backup --out saved", "exists already").await?;
+    refused(cluster, "", "restore saved --out .", "exists already").await?;
+    refused(cluster, "", "restore cluster.toml --out new", "not a Holdfast backup").await?;
+    let mut file = fs::read(cluster.dir().join("saved"))?;
+    let in_history = file.len() - 100;
+    fs::write(cluster.dir().join("spoilt"), &file[..in_history])?;
+    refused(cluster, "", "restore spoilt --out new", "cut off").await?;
+    file[in_history] ^= 1;
+    fs::write(cluster.dir().join("spoilt"), &file)?;
+    refused(cluster, "", "restore spoilt --out new", "damaged").await?;
+    refused(cluster, "", "restore spoilt --check", "damaged").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_majority_is_recovered_with_every_acknowledged_order_and_takes_new_members() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::start(&turn, options(50)).await?;
+    ensure!(run(&cluster, "", "member weight 1 2").await?.code == Some(0));
+    operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
+    // With one node down, each acknowledged order is on both other disks. The follower learns last that it is committed.
+    cluster.stop(cluster.follower().await?).await?;
+    let backup = format!("backup --out saved --json --data node-{}", cluster.follower().await?);
+    refused(&cluster, "", &backup, "add --may-lack-orders").await?;
+    let backup = format!("{backup} --may-lack-orders");
+    refused(&cluster, "", &backup, "in use").await?;
+    let sale = Sale::begin(cluster.apis(), SalePlan::new("tee", 600).at_once(8));
+    sale.reached(300).await?;
+    cluster.kill_all().await?;
+
+    ensure!(run(&cluster, "", &backup).await?.json()?["level"] == 2);
+    restore(&mut cluster).await?;
+    // The buyers have repeated their open requests all the while.
+    let report = sale.finish().await?;
+    report.ensure_exactly(600, "")?;
+    ensure!(checks::all(&cluster, "tee", &report).await?.confirmed == 600);
+
+    let new = cluster.add()?;
+    cluster.join(new, &[])?;
+    cluster.ready(new).await?;
+    let has_history = async || ledger::read(cluster.admin(new), "tee").await.ok().filter(|orders| orders.len() == 600);
+    wait::until("the history at the new member", READY_WITHIN, has_history).await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_names_the_keys_that_it_revives_and_replaces_a_lost_secret() -> Result<()> {
+    let turn = Turn::share().await?;
+    let plain = ClusterOptions::new(program!()).nodes(1);
+    let mut cluster = Cluster::prepare(&turn, plain.clone().set("access", "secret_file", "secret"))?;
+    let root_key = async |cluster: &Cluster, digit: &str| {
+        fs::write(cluster.dir().join("secret"), digit.repeat(64))?;
+        anyhow::Ok(run(cluster, "", "key root --secret-file secret").await?.stdout.trim().to_owned())
+    };
+    let create = async |cluster: &Cluster, by: &str, name: &str, role: &str| {
+        text(&run(cluster, by, &format!("key create {name} --role {role} --json")).await?.json()?["key"])
+    };
+    let root = root_key(&cluster, "a").await?;
+    cluster.start_all().await?;
+    operator::create_sku_with(cluster.admin(1), &json!({ "sku": "mug", "stock": 10, "hold_ttl_ms": 600_000 })).await?;
+    let (web, viewer) = (create(&cluster, &root, "web", "shop").await?, create(&cluster, &root, "board", "viewer").await?);
+    let mode = Call::new(hyper::Method::PATCH, "/v1/access").json(&json!({ "mode": "keys" }));
+    http::call(cluster.admin(1), &mode.header("authorization", format!("Bearer {root}"))).await?.expect(200)?;
+    refused(&cluster, &viewer, "backup --out saved", "forbidden").await?;
+    run(&cluster, &root, "key revoke board --json").await?.json()?;
+    run(&cluster, &root, "backup --out saved --json").await?.json()?;
+    let later = create(&cluster, &root, "app", "shop").await?;
+    fs::write(cluster.dir().join("plain.toml"), plain.cluster_file(cluster.members()))?;
+    refused(&cluster, "", "restore saved --config plain.toml --out new", "access.secret_file").await?;
+
+    let access = restore(&mut cluster).await?["access"].take();
+    ensure!(access["revived"][0]["name"] == "web" && access["revived"][1].is_null(), "{access}");
+    ensure!(hold(&cluster, &web, "ann").await?.status == 201 && hold(&cluster, "", "bob").await?.status == 401);
+    create(&cluster, &root, "app", "shop").await?;
+    ensure!(hold(&cluster, &later, "bob").await?.status == 401, "a key from after the backup was made again");
+
+    let root = root_key(&cluster, "b").await?;
+    let access = restore(&mut cluster).await?["access"].take();
+    ensure!(access["revived"] == json!([]) && access["ended"][0]["name"] == "web", "{access}");
+    ensure!(hold(&cluster, &web, "ann").await?.status == 401);
+    hold(&cluster, &create(&cluster, &root, "web", "shop").await?, "ann").await?.expect(201)?;
+    cluster.end().await
+}
