@@ -101,6 +101,7 @@
 //! | `line`, `draw` | the calls of lines; recomputes a draw |
 
 mod access;
+mod backup;
 #[cfg(feature = "bench")]
 pub mod bench;
 mod call;
@@ -129,6 +130,7 @@ mod transport;
 mod trust;
 mod verdict;
 
+pub use backup::BackupStream;
 pub use client::Client;
 pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};

@@ -16,7 +16,7 @@ use tokio::sync::{Mutex, Semaphore};
 use super::deadline::Deadline;
 use super::feed::Feeds;
 use super::level::FailedRaise;
-use super::limits::{MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS};
+use super::limits::{MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS};
 use super::order_body::OrderBounds;
 use super::port::{Port, Unavailable};
 use super::problem::{self, Reply};
@@ -57,6 +57,8 @@ pub struct App<P> {
     pub(crate) limits: HttpLimits,
     pub(crate) names: SkuNames,
     pub(crate) feeds: Feeds,
+    /// A permit for each backup that is being sent.
+    pub(super) backups: Arc<Semaphore>,
     /// Room for requests that wait for a place's turn.
     pub(super) polls: Arc<Semaphore>,
     /// Held by the request that raises the cluster's level.
@@ -124,6 +126,7 @@ impl<P: Port> App<P> {
             limits,
             names: SkuNames::default(),
             feeds: Feeds::new(&limits),
+            backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
             level_raise: Mutex::default(),
             seal: OnceLock::new(),
