@@ -37,13 +37,13 @@ async fn the_level_rises_during_a_sale_when_no_member_is_missing_and_stays_after
 
     cluster.start_all().await?;
     let raised = ask(&cluster, asked, &["level", "raise", "--json"]).await?.json()?;
-    ensure!(raised["level"] == 3, "{raised}");
+    ensure!(raised["level"] == 4, "{raised}");
     sale.reached(STOCK / 2).await?;
     for id in cluster.ids() {
         cluster.stop(id).await?;
         cluster.start_all().await?;
         let shown = ask(&cluster, id, &["level", "show", "--json"]).await?.json()?;
-        ensure!(shown["level"] == 3, "node {id} after a restart: {shown}");
+        ensure!(shown["level"] == 4, "node {id} after a restart: {shown}");
     }
     let report = sale.finish().await?;
     println!("{report}");

@@ -7,7 +7,7 @@ use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
 use crate::desk::{Answer, Ask, ClusterTime, Desk, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{BuyerHash, Line, Moment, Refusal, SaleState, SkuView, Stamp};
+use crate::{BuyerHash, Line, Moment, Refusal, Request, SaleState, SkuView, Stamp};
 
 impl<W> Desk<W> {
     /// A buyer's request. `waiter` is answered exactly once, now or later.
@@ -22,7 +22,7 @@ impl<W> Desk<W> {
             return;
         }
         let pending = Pending::new(now, time, self.config.request_ttl, ask, waiter);
-        if self.is_out_of_space && pending.is_order() {
+        if self.is_out_of_space && (pending.is_order() || matches!(pending.ask.request, Request::Join(_))) {
             // Needs no proof: it says nothing about the state, and apply does not know of disks.
             self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
             return;
@@ -40,8 +40,8 @@ impl<W> Desk<W> {
         self.launch(now);
     }
 
-    /// While the disks of the cluster are nearly full, new orders are refused with [`Refusal::Capacity`]. A retry still finds its order, and all
-    /// other requests go on.
+    /// While the disks of the cluster are nearly full, new orders and joins are refused with [`Refusal::Capacity`]. A retry still finds its
+    /// order, and all other requests go on.
     pub fn set_out_of_space(&mut self, is_out: bool) {
         self.is_out_of_space = is_out;
     }

@@ -47,7 +47,13 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let join = Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before };
     let answer = caller.port.submit(Ask::new(Request::Join(join), &caller.seal()?.hashes)).await;
     let allowance = pass.and_then(|pass| pass.settle(&answer));
-    let Answer::Placed { place, changed, .. } = answer else { return Err(deadline.explain(refused(caller, &answer, sku, buyer))) };
+    let placed = match answer {
+        Answer::Placed { place, changed, .. } => Some((place, changed)),
+        // With full disks the Desk refuses every join, without a look at the line.
+        Answer::Refused { refusal: Refusal::Capacity { .. }, .. } => Box::pin(earlier(caller, sku, &asked)).await.zip(Some(false)),
+        _ => None,
+    };
+    let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, sku, buyer)))?;
     // From here on no problem may say that the request had no effect.
     let unknown = |_| refused(caller, &Answer::OutcomeUnknown, sku, buyer);
     let mut response = Seen::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::body::Body;
-use holdfast_inventory::Level;
+use holdfast_inventory::{Answer, Level, LogIndex, Refusal, Stamp};
 use http::Request;
 use serde_json::json as value;
 use tokio::time::{Instant, sleep};
@@ -189,4 +189,14 @@ async fn a_token_is_good_for_its_own_place_and_cannot_confirm() {
     assert_eq!(door.api(&ann, leave(&joined)).await.body["status"], "left");
     door.admin(&door.operator, json("PATCH", "/v1/limits", &[], r#"{"standing":{"tee":2}}"#)).await;
     assert_eq!(door.api(&ann, join("ann")).await.body["rule"], "standing");
+}
+
+#[tokio::test]
+async fn full_disks_hide_no_place() {
+    let shop = lined_up(0).await;
+    let ann = shop.api(join("ann")).await;
+    let full = Answer::Refused { refusal: Refusal::Capacity { of_buyer: false }, index: LogIndex(9), stamp: Stamp(9) };
+    shop.node.script.lock().unwrap().extend([full; 2]);
+    assert_eq!(shop.api(join("ann")).await.body["id"], ann.body["id"]);
+    assert_eq!(shop.api(join("bob")).await.problem(), "capacity");
 }
