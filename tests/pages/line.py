@@ -67,8 +67,10 @@ def a_waiting_list_for_two_together(stage: Stage) -> None:
     choose(page, "Join the line")
     says(page, "Ticket 3,")
     stage.holdfast("line", "leave", cy["id"])
+    dan = join(stage, "pair", "dan")  # Needs only one, and so is served first.
     stage.holdfast("order", "release", ann["order"]["id"])
     says(page, "Waiting for 2 together")
+    stage.holdfast("order", "release", stage.call("GET", f"/v1/places/{dan['id']}")["order"]["id"])
     stage.holdfast("order", "confirm", bob["order"]["id"])
     says(page, "Only cancellations or new stock can help. You keep your place.")
     stage.holdfast("order", "cancel", bob["order"]["id"])
