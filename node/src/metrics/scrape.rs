@@ -170,6 +170,7 @@ mod tests {
         let metrics = Metrics::new();
         metrics.orders.add("accepted", 3);
         metrics.transitions.add("changed", 1);
+        metrics.joins.add("joined", 1);
         metrics.problems.add("sold-out", 2);
         metrics.access_refusals.add("no-key", 4);
         metrics.limit_refusals.add("buyer", 5);
