@@ -178,7 +178,7 @@ impl World {
     pub(super) fn hears(&mut self, attempt: usize, answer: &Answer) {
         match answer {
             Answer::Accepted { .. } | Answer::Replayed { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } => {
-                self.tally.acknowledged += 1
+                self.tally.acknowledged += 1;
             }
             Answer::OutcomeUnknown => self.tally.unknown += 1,
             _ => self.tally.refused += 1,

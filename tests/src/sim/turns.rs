@@ -75,7 +75,7 @@ impl Turns {
         match (command, &applied.outcome) {
             (Command::Line(command), CommandOutcome::Sku(Ok(_))) => self.note_command(command, applied.stamp)?,
             (Command::RemoveSku { sku, .. }, CommandOutcome::Sku(Ok(_))) => {
-                self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?
+                self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?;
             }
             (Command::Batch(batch), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
                 for (request, outcome) in batch.requests.iter().zip(&judged.outcomes) {
@@ -147,7 +147,7 @@ impl Turns {
                 line.count(applied.index);
             }
             (Wish::Line(wish), Outcome::Refused(refusal)) => {
-                hold!(HonestRefusal, self.is_true(wish, refusal), "{wish:?} hears {refusal:?}")
+                hold!(HonestRefusal, self.is_true(wish, refusal), "{wish:?} hears {refusal:?}");
             }
             _ => {}
         }
