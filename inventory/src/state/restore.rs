@@ -12,6 +12,9 @@ impl Inventory {
     /// Gives the state to `founders`, as of the entry `at`. All slices return to the pool. Secret and epoch stay, and with them the ids and keys
     /// of all orders. `policy` replaces the access policy, if the state has one.
     ///
+    /// The sale of every SKU with a running line is stopped. A line needs no buyer to go on: the first tick would offer it the units that were
+    /// paid for after the backup.
+    ///
     /// # Panics
     /// If there is no index between the last one and `at`.
     pub fn restore(&mut self, at: LogIndex, founders: &[FirstSeat], policy: Option<&[u8]>) -> Applied {
@@ -28,6 +31,7 @@ impl Inventory {
         if let Some(bytes) = policy.filter(|_| self.policy.version > 0) {
             self.policy = Policy { version: self.policy.version.saturating_add(1), bytes: bytes.into() };
         }
+        self.stop_lines();
         self.apply(at, &Entry::Membership(membership))
     }
 }

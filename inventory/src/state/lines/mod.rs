@@ -100,6 +100,15 @@ impl LineTable {
 }
 
 impl Inventory {
+    /// Stops the sale of every SKU whose line has not ended. Only for a restore: no entry records it.
+    pub(super) fn stop_lines(&mut self) {
+        for (id, _) in self.lines.by_sku.iter().filter(|(_, line)| !line.head.ended) {
+            if let Some(sku) = self.skus.get_mut(*id) {
+                sku.stopped.get_or_insert(self.clock);
+            }
+        }
+    }
+
     /// Changes a line and touches its SKU. So the digest covers the change, and Desks learn how many wait.
     fn change_line(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut WaitingLine)) {
         let waiting = self.lines.change(id, |line| {
