@@ -8,10 +8,11 @@ use std::borrow::Cow;
 pub use target::Target;
 
 use crate::{
-    DrawSecret, Join, LineCommand, LineOrder, LineTerms, PlaceRef, Ticket, Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, Entry, Epoch, FirstSeat,
-    Incarnation, Inventory, Level, Line, Lines, LogIndex, Millis, MoreSettings, NodeId, Note, OpenSession, OrderRef, OrderRequest,
-    OrderWith, Params, Part, PatchSku, Request, SeatChange, SeatCommand, Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId,
-    SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS, Transition, Version, Who, codec, seal, unseal,
+    Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry, Epoch,
+    FirstSeat, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, Millis, MoreSettings, NodeId,
+    Note, OpenSession, OrderRef, OrderRequest, OrderWith, Params, Part, PatchSku, PlaceRef, Request, SeatChange, SeatCommand, Secret, Seq,
+    SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS, Ticket, Transition,
+    Version, Who, codec, seal, unseal,
 };
 
 /// One target for each format that this crate reads.
@@ -191,31 +192,31 @@ fn governed() -> Inventory {
 }
 
 fn line_commands() -> [Command<'static>; 6] {
-let (sku, apply_before) = (SkuId(0), Stamp(u64::MAX));
-let order = LineOrder::Draw { at: Stamp(1_003), beacon: Some("lottery".into()) };
-let terms = LineTerms { order, offer_ttl: Some(Millis(50)), per_second: Some(100), max_quantity: 16, max_places: 9 };
-let join = |buyer: &'static str, quantity| Request::Join(Join { sku, buyer: buyer.into(), quantity, confirm: false, apply_before });
-let leave = Request::Leave { place: PlaceRef { sku, ticket: Ticket(1) }, apply_before };
-let batch = |seq, requests| Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests });
-let next = sold().session(SessionId(3)).expect("opened").last_seq.0 + 1;
-[
-Command::RaiseWithSeats { to: Level::LINES, seats: vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }] },
-Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([8; 32]) }),
-batch(next, vec![join("bob", 1), join("cleo", 16), join("dora", 2)]),
-Command::Line(LineCommand::Draw { sku, number: "7".into() }),
-batch(next + 1, vec![join("eve", 1), leave]),
-Command::Line(LineCommand::End { sku }),
-]
+    let (sku, apply_before) = (SkuId(0), Stamp(u64::MAX));
+    let order = LineOrder::Draw { at: Stamp(1_003), beacon: Some("lottery".into()) };
+    let terms = LineTerms { order, offer_ttl: Some(Millis(50)), per_second: Some(100), max_quantity: 16, max_places: 9 };
+    let join = |buyer: &'static str, quantity| Request::Join(Join { sku, buyer: buyer.into(), quantity, confirm: false, apply_before });
+    let leave = Request::Leave { place: PlaceRef { sku, ticket: Ticket(1) }, apply_before };
+    let batch = |seq, requests| Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests });
+    let next = sold().session(SessionId(3)).expect("opened").last_seq.0 + 1;
+    [
+        Command::RaiseWithSeats { to: Level::LINES, seats: vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }] },
+        Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([8; 32]) }),
+        batch(next, vec![join("bob", 1), join("cleo", 16), join("dora", 2)]),
+        Command::Line(LineCommand::Draw { sku, number: "7".into() }),
+        batch(next + 1, vec![join("eve", 1), leave]),
+        Command::Line(LineCommand::End { sku }),
+    ]
 }
 
 /// A state at [`Level::LINES`], with a line that is drawn.
 fn lined() -> Inventory {
-let mut state = sold();
-for (stamp, command) in (1_000..1_004).zip(line_commands()) {
-state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command));
-}
-assert!(state.board(SkuId(0)).is_some_and(|board| board.served > 0));
-state
+    let mut state = sold();
+    for (stamp, command) in (1_000..1_004).zip(line_commands()) {
+        state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command));
+    }
+    assert!(state.board(SkuId(0)).is_some_and(|board| board.served > 0));
+    state
 }
 
 #[cfg(test)]

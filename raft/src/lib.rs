@@ -81,8 +81,8 @@ mod types;
 mod watcher;
 mod wire;
 
-pub use chance::draw_secret;
 pub use blocking::blocking;
+pub use chance::draw_secret;
 pub use config::*;
 pub use error::*;
 pub use net::PeerListener;
