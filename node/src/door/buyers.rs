@@ -41,7 +41,7 @@ impl<P: Port> Caller<P> {
     }
 
     /// The buyer of the caller's token, if it is one.
-    fn token_of(&self) -> Option<&str> {
+    pub(super) fn token_of(&self) -> Option<&str> {
         match &self.who {
             Who::Known(known) => match &known.identity {
                 Identity::Buyer { buyer, .. } => Some(buyer),
@@ -51,7 +51,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    fn is_enforced(&self) -> bool {
+    pub(super) fn is_enforced(&self) -> bool {
         matches!(&self.who, Who::Known(known) if known.is_enforced)
     }
 

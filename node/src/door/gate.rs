@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 use super::Permission;
 use super::caller::{Caller, Who};
 use super::known_policy::KnownPolicy;
+use super::lasting::Streams;
 use super::refusal::Refusal;
 use crate::access::{Identity, Keyring, Mode, PolicyDoc, Root};
 use crate::http::calls::Call;
@@ -32,6 +33,7 @@ pub struct Gate<P> {
     pub(super) app: Arc<App<P>>,
     pub(super) policy: KnownPolicy,
     pub(super) proxies: OnceLock<Vec<Network>>,
+    pub(super) streams: Streams,
     /// Requests that mode `keys` would have refused.
     would_refuse: AtomicU64,
     last_refused: Mutex<Option<(&'static Call, Refusal)>>,
@@ -41,7 +43,8 @@ impl<P: Port> Gate<P> {
     /// The gate of the node behind `port`. `root` is its access secret.
     pub(crate) fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Option<Root>) -> Arc<Self> {
         let (app, policy) = (App::new(port, metrics, limits), KnownPolicy::new(root));
-        Arc::new(Self { app, policy, proxies: OnceLock::new(), would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) })
+        let (proxies, streams) = (OnceLock::new(), Streams::default());
+        Arc::new(Self { app, policy, proxies, streams, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) })
     }
 
     /// Names the proxies whose `X-Forwarded-For` is believed. Only the first call has an effect.
@@ -85,7 +88,8 @@ impl<P: Port> Gate<P> {
         let version = self.app.port.policy_version();
         let keyring = self.policy.keyring(&self.app.port);
         let mode = keyring.mode();
-        if mode != Mode::Observe && call.needs_proof() && !self.app.port.is_proven() {
+        // In every mode: elsewhere the cluster may ask for keys by now.
+        if call.needs_proof() && !self.app.port.is_proven() {
             return Err(Refusal::Unproven);
         }
         if self.app.port.policy_version() != version {

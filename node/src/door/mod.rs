@@ -16,7 +16,7 @@
 //! | `caller`, `buyers` | who asks; what buyers may do with orders |
 //! | `signed` | verifies signed requests |
 //! | `ordering` | limits and shedding: whether a new order goes to the Desk |
-//! | `lasting` | ends event streams whose caller may not read them any more |
+//! | `lasting` | ends event streams whose caller may not read them any more, and bounds those of a buyer |
 //! | `refusal` | why a request is refused |
 //! | `policy_change` | changes the policy |
 
@@ -33,6 +33,6 @@ mod signed;
 
 pub(crate) use caller::Caller;
 pub(crate) use gate::Gate;
-pub(crate) use ordering::Limited;
+pub(crate) use ordering::{Admitted, Limited};
 pub(crate) use permission::Permission;
 pub(crate) use policy_change::Changed;

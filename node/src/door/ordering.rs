@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{Answer, Ask, KeyHash, Line};
+use holdfast_inventory::{self as core, Answer, Ask, KeyHash, Line};
 use http::{HeaderMap, HeaderValue};
 
 use super::Caller;
@@ -26,6 +26,14 @@ pub(crate) struct Limited {
     address: Option<IpAddr>,
     puzzle_bits: Option<u32>,
     solution: Option<u64>,
+}
+
+/// The way of an order that is not refused.
+pub(crate) enum Admitted<'a> {
+    /// It goes to the Desk. Settle the pass with the answer.
+    ToDesk(Option<Box<Pass<'a>>>),
+    /// A check stopped it, but its key has an order. At the Desk it would claim units and a place in the log, whatever it asks for.
+    Answered(Box<Answer>),
 }
 
 /// A refusal, and the rule that it rests on.
@@ -54,19 +62,28 @@ impl<P: Port> Caller<P> {
         self.limited(|name| headers.get_all(name).into_iter().map(HeaderValue::as_bytes))
     }
 
-    /// Admits an order or refuses it. Settle the pass with the Desk's answer.
-    pub(crate) fn admit_order(&self, limited: Option<&Limited>, ask: &Ask, lines: &[Line]) -> Result<Option<Box<Pass<'_>>>, Reply> {
+    /// Admits an order or refuses it.
+    pub(crate) fn admit_order(&self, limited: Option<&Limited>, ask: &Ask, lines: &[Line]) -> Result<Admitted<'_>, Reply> {
         let judged = match limited {
             _ if self.port.sheds(Work::Order) => Err(shed()),
-            None => return Ok(None),
+            None => return Ok(Admitted::ToDesk(None)),
             Some(limited) => self.check_standing(&limited.limits, lines).and_then(|()| self.charge(limited, ask)),
         };
         match judged {
             // Boxed, because every waiting order would have the memory for it.
-            Ok(pass) => Ok(Some(Box::new(pass))),
-            Err(_) if ask.key.is_some_and(|key| self.port.inventory().find_key(key).is_some()) => Ok(None),
-            Err(ruled) => Err(self.counted(ruled)),
+            Ok(pass) => Ok(Admitted::ToDesk(Some(Box::new(pass)))),
+            Err(ruled) => self.recorded(ask).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(ruled)),
         }
+    }
+
+    /// The answer to a request whose key has an order.
+    fn recorded(&self, ask: &Ask) -> Option<Answer> {
+        let state = self.port.inventory();
+        let record = state.find_key(ask.key?)?;
+        if Some(record.fingerprint) == ask.fingerprint {
+            return Some(Answer::Replayed { order: record.order });
+        }
+        Some(Answer::Refused { refusal: core::Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })
     }
 
     /// Refuses a list of orders if the node is too far behind.

@@ -30,7 +30,16 @@ impl<P: Port> Gate<P> {
             return Ok(request);
         }
         let keyring = self.policy.keyring(&self.app.port);
-        let refuse = |request, bad| if keyring.mode() == Mode::Keys { Err(self.refuse_signature(call, bad)) } else { Ok(request) };
+        let refuse = |request, bad| {
+            if keyring.mode() == Mode::Keys {
+                return Err(self.refuse_signature(call, bad));
+            }
+            // The gate counts the others as requests without a key.
+            if let Some(call) = call.filter(|_| bad == BadSignature::WithBearer) {
+                self.observe(call, Refusal::Signature(bad));
+            }
+            Ok(request)
+        };
         let (head, body) = request.into_parts();
         let (bearer, identity) = match signer(&keyring, &head, self.app.port.time().now.0) {
             Ok(signer) => signer,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::response::sse::{Event as Frame, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
-use futures_util::{Stream, StreamExt, stream};
+use futures_util::{FutureExt, Stream, StreamExt, stream};
 use holdfast_api::headers::LAST_EVENT_ID;
 use holdfast_api::{EventId, EventQuery, ProblemType};
 use holdfast_inventory::{LogIndex, check_visible};
@@ -56,9 +56,10 @@ fn open<P: Port>(caller: &Caller<P>, places: &Arc<Semaphore>, query: EventQuery,
     caller.seal()?;
     let now = *caller.port.applied().borrow();
     let next = start(headers, query.from, now)?;
+    let counted = caller.count_stream()?;
     let place = Arc::clone(places).try_acquire_owned().map_err(|_| too_many())?;
     let open = OpenStream::new(caller.metrics.event_streams.clone(), place);
-    let refused = caller.clone().until_refused(&FOLLOW_EVENTS, headers.get(AUTHORIZATION).cloned());
+    let refused = caller.clone().until_refused(&FOLLOW_EVENTS, headers.get(AUTHORIZATION).cloned()).map(move |()| drop(counted));
     Ok(match query.buyer {
         None => {
             let frames = stream::unfold(All::new(caller, next, open), |mut feed| async move { Some((feed.frame().await?, feed)) });

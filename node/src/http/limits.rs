@@ -18,6 +18,8 @@ pub const PARSE_INLINE_BYTES: usize = 64 << 10;
 pub const MAX_EVENT_STREAMS: usize = 1_024;
 /// Maximum number of open event streams on the api listener, unless configured.
 pub const MAX_BUYER_STREAMS: usize = 10_000;
+/// Maximum number of event streams that the tokens of one buyer have open at a node.
+pub const MAX_STREAMS_OF_BUYER: usize = 16;
 /// Time that a starting node asks clients to wait, in milliseconds. Short, because they go to another node.
 pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
 /// Attempts to change settings whose version changes meanwhile, if the caller allows any version.

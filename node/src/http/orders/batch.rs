@@ -12,13 +12,13 @@ use std::collections::HashMap;
 use super::batch_body::{self, Draft, Drafts};
 use super::find::{Found, find_whole};
 use super::{create, reply};
-use crate::door::{Caller, Limited};
+use crate::door::{Admitted, Caller, Limited};
 use crate::http::deadline::Deadline;
 use crate::http::order_json::OrderView;
 use crate::http::port::Port;
 use crate::http::problem::Reply;
 use crate::http::{App, body, json};
-use crate::throttle::{Allowance, Pass};
+use crate::throttle::Allowance;
 
 /// Creates many independent orders.
 pub(crate) async fn create_many<P: Port>(caller: Caller<P>, request: Request) -> Response {
@@ -32,11 +32,10 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let mut drafts = batch_body::read(caller, bytes, deadline.apply_before).await?;
     reach(caller, &mut drafts).await;
     let limited = caller.limited_by(&headers).map(|limited| limited.without_puzzle());
-    let passes = admit(caller, limited.as_ref(), &mut drafts);
+    let admitted = admit(caller, limited.as_ref(), &mut drafts);
     let (asks, drafts) = split(drafts);
-    let answers = caller.port.submit_many(asks).await;
-    let charged = passes.into_iter().zip(&answers).filter_map(|(pass, answer)| pass?.settle(answer));
-    let allowance = Allowance::tightest(charged.chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
+    let (answers, charged) = submit(caller, asks, admitted).await;
+    let allowance = Allowance::tightest(charged.into_iter().chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
     let replays = replayed(caller, &drafts, &answers).await;
     let mut response = render(caller, drafts, &answers, replays, deadline);
     if let Some(allowance) = allowance {
@@ -46,16 +45,32 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
 }
 
 /// Refuses the orders that are shed or over a limit. Returns one entry for each order that remains.
-fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: &mut Drafts) -> Vec<Option<Box<Pass<'a>>>> {
-    let mut passes = Vec::with_capacity(drafts.len());
+fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: &mut Drafts) -> Vec<Admitted<'a>> {
+    let mut admitted = Vec::with_capacity(drafts.len());
     for place in drafts {
         let Ok((draft, ask)) = place else { continue };
         match caller.admit_order(limited, ask, &draft.lines) {
-            Ok(pass) => passes.push(pass),
+            Ok(way) => admitted.push(way),
             Err(reply) => *place = Err(reply),
         }
     }
-    passes
+    admitted
+}
+
+/// The answers to the admitted orders, and what the limits leave after each that was charged.
+async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitted<'_>>) -> (Vec<Answer>, Vec<Allowance>) {
+    let mut ways = admitted.iter();
+    asks.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
+    let (mut of_desk, mut charged) = (app.port.submit_many(asks).await.into_iter(), Vec::new());
+    let answers = admitted.into_iter().map(|way| match way {
+        Admitted::Answered(answer) => *answer,
+        Admitted::ToDesk(pass) => {
+            let answer = of_desk.next().unwrap_or(Answer::OutcomeUnknown);
+            charged.extend(pass.and_then(|pass| pass.settle(&answer)));
+            answer
+        }
+    });
+    (answers.collect(), charged)
 }
 
 /// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.

@@ -14,7 +14,7 @@ use holdfast_inventory::{Answer, Ask, Line, Lines, LogIndex, OrderRef, Refusal, 
 use super::purchase::Purchase;
 use super::terms::Terms;
 use super::{ask, find, reply};
-use crate::door::{Caller, Limited};
+use crate::door::{Admitted, Caller, Limited};
 use crate::http::deadline::Deadline;
 use crate::http::order_json::OrderView;
 use crate::http::port::Port;
@@ -135,8 +135,11 @@ pub(super) async fn place<P: Port>(
     let terms = &content.purchase.terms;
     caller.may_place(&content.buyer, terms.confirm, terms.hold_ttl().is_some())?;
     caller.reach(ask.request.level()).await?;
-    let pass = caller.admit_order(limited, &ask, &content.lines)?;
-    let answer = caller.port.submit(ask).await;
+    let admitted = caller.admit_order(limited, &ask, &content.lines)?;
+    let (answer, pass) = match admitted {
+        Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
+        Admitted::Answered(answer) => (*answer, None),
+    };
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let found = match answer {
         Answer::Accepted { order: at, status, index, stamp } => {

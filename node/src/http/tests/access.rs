@@ -16,6 +16,7 @@ use super::{Shop, get, json, one, order};
 use crate::access::{KeyName, Mode};
 use crate::door::Gate;
 use crate::http::calls::{CALLS, Call, Listener};
+use crate::http::limits::MAX_STREAMS_OF_BUYER;
 use crate::http::{FastOrders, HttpLimits};
 use crate::listen::{FastPath as _, Parsed};
 use crate::metrics::Metrics;
@@ -162,6 +163,21 @@ async fn a_revoked_key_is_refused_by_the_next_request() {
 }
 
 #[tokio::test]
+async fn one_buyer_cannot_take_the_streams_of_all() {
+    let guarded = Guarded::new(Mode::Keys);
+    let follow = async |buyer: &str| guarded.shop.raw(signed(get("/v1/events"), &guarded.token(buyer))).await;
+    let mut open = Vec::new();
+    for _ in 0..MAX_STREAMS_OF_BUYER {
+        open.push(follow("ann").await);
+    }
+    assert!(open.iter().all(|stream| stream.status() == 200));
+    assert_eq!(follow("ann").await.status(), 503);
+    assert_eq!(follow("bob").await.status(), 200);
+    open.pop();
+    assert_eq!(follow("ann").await.status(), 200);
+}
+
+#[tokio::test]
 async fn an_open_stream_ends_with_its_key() {
     let guarded = Guarded::new(Mode::Keys);
     let follow = async |key: &str| {
@@ -181,7 +197,7 @@ async fn an_open_stream_ends_with_its_key() {
 
 #[tokio::test]
 async fn a_node_without_a_majority_answers_only_what_needs_no_key_and_its_status() {
-    for mode in [Mode::Keys, Mode::Open] {
+    for mode in [Mode::Keys, Mode::Observe, Mode::Open] {
         let guarded = Guarded::new(mode);
         guarded.shop.node.is_fresh.store(false, Ordering::Relaxed);
         for (path, answers) in [

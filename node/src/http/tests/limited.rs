@@ -213,3 +213,17 @@ async fn a_node_that_sheds_still_replays_and_confirms() {
     assert_eq!(shop.api(get("/v1/orders?buyer=ann")).await.problem(), "overloaded");
     assert_eq!(shop.api(step(first.body["id"].as_str().unwrap(), "confirm")).await.status, 200);
 }
+
+#[tokio::test]
+async fn a_used_key_takes_no_order_past_a_limit_to_the_desk() {
+    let shop = shop_with(ONE_A_MINUTE).await;
+    let (first, reached) = (shop.buy("1", &one("ann")).await, shop.reached());
+    let all_the_rest = r#"{"buyer":"ann","lines":[{"sku":"tee","quantity":49}]}"#;
+    assert_eq!(shop.buy("1", all_the_rest).await.problem(), "idempotency-key-reused");
+    assert_eq!(shop.buy("1", &one("ann")).await.body["id"], first.body["id"]);
+    assert_eq!(shop.reached(), reached);
+    let mixed = batch(&shop, &[("2", "ann"), ("1", "ann"), ("1", "bob")]).await;
+    assert_eq!((outcomes(&mixed), shop.reached()), (vec!["buyer", "held", "held"], reached + 1));
+    assert_eq!(mixed.body["results"][1]["order"]["id"], first.body["id"]);
+    assert_eq!(mixed.body["results"][2]["order"]["buyer"], "bob");
+}

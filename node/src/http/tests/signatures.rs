@@ -107,3 +107,11 @@ async fn a_bad_signature_is_refused_in_mode_keys_only() {
         assert_eq!(guarded.admin(&guarded.viewer, super::get("/v1/access")).await.body["would_refuse"], counted);
     }
 }
+
+#[tokio::test]
+async fn mode_observe_counts_a_signature_beside_a_valid_bearer() {
+    let guarded = Guarded::new(Mode::Observe);
+    let both = request(&sign(&guarded.seller, &one("ann"), NOW, "")).unwrap();
+    assert_eq!(guarded.api(&guarded.seller, both).await.status, 201);
+    assert_eq!(guarded.admin(&guarded.viewer, super::get("/v1/access")).await.body["would_refuse"], 1);
+}
