@@ -7,7 +7,7 @@ use thiserror::Error;
 pub(crate) enum Refused {
     #[error("The header Authorization must be `Bearer` and a key or a token.")]
     Malformed,
-    #[error("No key has this name. Check that the key was made for this cluster.")]
+    #[error("No key has this name. Check that it has its number, as in `shop-web.1`, and was made for this cluster.")]
     UnknownKey,
     #[error("This key was revoked or replaced. Ask an operator for a new one.")]
     Revoked,
@@ -31,6 +31,8 @@ pub(crate) enum Refused {
     Audience,
     #[error("`sub` of the token must be the buyer's id: 1 to 64 visible ASCII characters.")]
     NoBuyer,
+    #[error("A claim of the token has the wrong type: `sub` must be a string, `exp` and `nbf` numbers, and `standing` an integer from 0.")]
+    ClaimType,
     #[error("The tokens of this buyer are refused.")]
     Unwanted,
     #[error("This node cannot check keys, because it has no access secret or another one than the cluster. Ask another node.")]

@@ -20,7 +20,9 @@ use super::proof::{PROOF_BYTES, Proof, Prover};
 pub(crate) enum BadSignature {
     #[error("Signature and Signature-Input must have one hmac-sha256 signature with `keyid` and `created` (RFC 9421).")]
     Malformed,
-    #[error("A signature may cover @method, @path, @query, @authority and headers that the request has, each once.")]
+    #[error(
+        "A signature may cover @method, @path, @query, @authority and headers that the request has, each once. It cannot cover @target-uri."
+    )]
     Component,
     #[error("The signature must cover {0}.")]
     Uncovered(&'static str),

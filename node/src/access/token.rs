@@ -52,7 +52,7 @@ pub(super) fn signer(head: &str) -> Result<String, Refused> {
 
 /// The buyer and the standing that a shop has signed, if the token is valid at `now_ms`.
 pub(super) fn buyer(claims: &str, now_ms: u64) -> Result<(String, Option<u32>), Refused> {
-    let claims: Claims = read(claims)?;
+    let claims: Claims = read(claims).map_err(|_| Refused::ClaimType)?;
     let now = now_ms as f64 / 1_000.0;
     let ends = claims.exp.ok_or(Refused::NoExpiry)?;
     if ends <= now {

@@ -71,7 +71,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// The author of a command, for the log of acts. `None` in mode `open`, which logs none.
+    /// The author of a command, for the log of acts. `None` in mode `open`, which logs only changes of the policy.
     pub(crate) fn author(&self) -> Option<core::Who> {
         match &self.who {
             Who::Open | Who::Anyone => None,

@@ -98,7 +98,8 @@ impl<P: Port> Gate<P> {
         }
         let is_enforced = mode == Mode::Keys || call.gives_key();
         if mode == Mode::Open && !is_enforced {
-            return Ok(Caller::new(self, Who::Open));
+            let author = if call.changes_policy() { self.judge(&keyring, call, authorization).ok() } else { None };
+            return Ok(Caller::new(self, author.map_or(Who::Open, |author| Who::known(call, author))));
         }
         if call.may == Permission::Anyone {
             return Ok(Caller::new(self, Who::Anyone));

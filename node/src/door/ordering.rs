@@ -154,7 +154,9 @@ fn rate_limited(limited: &Limited, empty: Allowance, salt: Salt, key: KeyHash, n
         Some(address) if empty.counted == Counted::Address => format!("The address {address}"),
         _ => format!("This {}", empty.counted.rule()),
     };
-    let detail = format!("{who} has reached its limit on orders, {}. Wait, and repeat with the same Idempotency-Key.", empty.rate);
+    let unsolved = if limited.solution.is_some() && empty.counted != Counted::Key { " The solution is wrong or too old." } else { "" };
+    let detail =
+        format!("{who} has reached its limit on orders, {}.{unsolved} Wait, and repeat with the same Idempotency-Key.", empty.rate);
     Reply { allowance: Some(empty), ..Reply::new(ProblemType::RateLimited, detail) }.with(|problem| {
         problem.retry_after_ms = Some(empty.more_in_ms.into());
         problem.puzzle = limited.puzzle_bits.filter(|_| empty.counted != Counted::Key).map(|bits| puzzle::pose(salt, key, bits, now_ms));

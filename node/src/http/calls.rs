@@ -319,6 +319,11 @@ impl Call {
         self.answer == "GivenKey"
     }
 
+    /// Whether the call changes the policy, which the log of acts records in every mode.
+    pub fn changes_policy(&self) -> bool {
+        self.method != "GET" && (self.path == paths::LIMITS || self.path.starts_with(paths::ACCESS))
+    }
+
     /// Whether the URL may have parameters.
     pub fn has_parameters(&self) -> bool {
         (self.method == "GET" && WITH_PARAMETERS.contains(&self.path))

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use holdfast_client::api::{Access, AccessMode, KeyRole, PatchAccess};
 
-use super::endpoints::Endpoints;
+use super::endpoints::{Endpoints, KEY_VARIABLE, credential};
 use super::failure::Failure;
 use super::output;
 use crate::access::Root;
@@ -79,6 +79,10 @@ pub(super) async fn run(args: AccessArgs) -> Result<(), Failure> {
         AccessCommand::Status(endpoints) => status::run(&endpoints).await,
         AccessCommand::Open(endpoints) => change(&endpoints, mode(AccessMode::Open)).await,
         AccessCommand::Observe(endpoints) => change(&endpoints, mode(AccessMode::Observe)).await,
+        AccessCommand::Keys(_) if credential().is_none() => Err(Failure::Usage(format!(
+            "this makes the cluster refuse every caller without a key, and you have none: put that of `holdfast key root` into \
+             {KEY_VARIABLE} first. `holdfast key list` lists the keys"
+        ))),
         AccessCommand::Keys(endpoints) => change(&endpoints, mode(AccessMode::Keys)).await,
         AccessCommand::Refuse(one) => change(&one.endpoints, PatchAccess { refuse_buyers: vec![one.buyer], ..patch }).await,
         AccessCommand::Accept(one) => change(&one.endpoints, PatchAccess { accept_buyers: vec![one.buyer], ..patch }).await,

@@ -24,7 +24,12 @@ pub(super) async fn run(endpoints: &Endpoints) -> Result<(), Failure> {
     output::fields(&summary(&newest))?;
     output::line("")?;
     let rows: Vec<_> = nodes.iter().zip(&answers).map(|(node, answer)| row(node, answer)).collect();
-    output::table(["ADMIN", "SECRET", "WOULD REFUSE", "LAST"], &rows)
+    output::table(["ADMIN", "SECRET", "WOULD REFUSE", "LAST"], &rows)?;
+    let members = endpoints.impatient_client()?.cluster().await.map_or(0, |cluster| cluster.members.len());
+    if members > nodes.len() {
+        output::line(&format!("\nonly {} of {members} members asked: each counts its own requests, so name all in --admin", nodes.len()))?;
+    }
+    Ok(())
 }
 
 async fn ask(endpoints: &Endpoints, node: &str) -> Result<Access, Failure> {

@@ -305,3 +305,19 @@ async fn the_first_policy_raises_the_level_and_the_secret_file_opens_every_door(
     assert!(health.status == 503 && health.body["reason"].as_str().unwrap().contains("no access secret"), "{health:?}");
     assert_eq!(without.admin(signed(get("/v1/skus"), &guarded.operator)).await.problem(), "stale", "another node can tell");
 }
+
+#[tokio::test]
+async fn a_change_of_the_policy_names_its_author_in_mode_open_too() {
+    let guarded = Guarded::new(Mode::Open);
+    for (key, on, who) in [("nonsense", true, "anyone"), (guarded.operator.as_str(), false, "ops.1")] {
+        guarded.admin(key, json("PATCH", "/v1/limits", &[], &format!(r#"{{"one_at_a_time":{on}}}"#))).await;
+        assert_eq!(guarded.admin("", get("/v1/access/log")).await.body["acts"][0]["who"], who);
+    }
+}
+
+#[tokio::test]
+async fn a_claim_of_the_wrong_type_is_not_blamed_on_the_header() {
+    let guarded = Guarded::new(Mode::Keys);
+    let reply = guarded.api(&guarded.token_with("ann", r#","standing":30.5"#), get("/v1/orders")).await;
+    assert!(reply.status == 401 && reply.body["detail"].as_str().unwrap().contains("`standing`"), "{reply:?}");
+}

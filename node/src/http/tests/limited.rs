@@ -149,7 +149,9 @@ async fn a_solution_takes_one_order_past_the_limit_for_a_while() {
     };
     let send = async |key, buyer, solution: u32| {
         let request = json("POST", "/v1/orders", &[("idempotency-key", key), ("holdfast-solution", &solution.to_string())], &one(buyer));
-        shop.neighbour().api(request).await.status
+        let answer = shop.neighbour().api(request).await;
+        assert!(answer.status == 201 || answer.body["detail"].as_str().unwrap().contains("solution is wrong"), "{answer:?}");
+        answer.status
     };
     batch(&shop, &[("1", "ann"), ("1", "bob")]).await;
     let (anns, bobs) = (solve("2", "ann").await, solve("2", "bob").await);
