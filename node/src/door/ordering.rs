@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{Answer, Ask, BuyerHash, KeyHash, Line};
+use holdfast_inventory::{self as core, Answer, Ask, BuyerHash, KeyHash, Line};
 use http::{HeaderMap, HeaderValue};
 
 use super::Caller;
@@ -26,6 +26,14 @@ pub(crate) struct Limited {
     address: Option<IpAddr>,
     puzzle_bits: Option<u32>,
     solution: Option<u64>,
+}
+
+/// The way of an order that is not refused.
+pub(crate) enum Admitted<'a> {
+    /// It goes to the Desk. Settle the pass with the answer.
+    ToDesk(Option<Box<Pass<'a>>>),
+    /// A check stopped it, but its key has an order. At the Desk it would claim units and a place in the log, whatever it asks for.
+    Answered(Box<Answer>),
 }
 
 /// A refusal, and the rule that it rests on.
@@ -54,18 +62,17 @@ impl<P: Port> Caller<P> {
         self.limited(|name| headers.get_all(name).into_iter().map(HeaderValue::as_bytes))
     }
 
-    /// Admits an order or refuses it. Settle the pass with the Desk's answer.
-    pub(crate) fn admit_order(&self, limited: Option<&Limited>, ask: &Ask, lines: &[Line]) -> Result<Option<Box<Pass<'_>>>, Reply> {
+    /// Admits an order or refuses it.
+    pub(crate) fn admit_order(&self, limited: Option<&Limited>, ask: &Ask, lines: &[Line]) -> Result<Admitted<'_>, Reply> {
         let judged = match limited {
             _ if self.port.sheds(Work::Order) => Err(shed()),
-            None => return Ok(None),
+            None => return Ok(Admitted::ToDesk(None)),
             Some(limited) => self.check_standing(&limited.limits, lines).and_then(|()| self.charge(limited, ask.buyer.zip(ask.key))),
         };
         match judged {
             // Boxed, because every waiting order would have the memory for it.
-            Ok(pass) => Ok(Some(Box::new(pass))),
-            Err(_) if ask.key.is_some_and(|key| self.port.inventory().find_key(key).is_some()) => Ok(None),
-            Err(ruled) => Err(self.counted(ruled)),
+            Ok(pass) => Ok(Admitted::ToDesk(Some(Box::new(pass)))),
+            Err(ruled) => self.recorded(ask).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(ruled)),
         }
     }
 
@@ -78,6 +85,16 @@ impl<P: Port> Caller<P> {
         self.check_standing(&limited.limits, &[wanted])?;
         let order = self.seal().ok().map(|seal| (seal.hashes.buyer(buyer), seal.hashes.key("join", buyer, &wanted.sku.0.to_string())));
         self.charge(limited, order).map(Some)
+    }
+
+    /// The answer to a request whose key has an order.
+    fn recorded(&self, ask: &Ask) -> Option<Answer> {
+        let state = self.port.inventory();
+        let record = state.find_key(ask.key?)?;
+        if Some(record.fingerprint) == ask.fingerprint {
+            return Some(Answer::Replayed { order: record.order });
+        }
+        Some(Answer::Refused { refusal: core::Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })
     }
 
     /// Refuses a list of orders if the node is too far behind.
@@ -149,7 +166,9 @@ fn rate_limited(limited: &Limited, empty: Allowance, salt: Salt, key: KeyHash, n
         Some(address) if empty.counted == Counted::Address => format!("The address {address}"),
         _ => format!("This {}", empty.counted.rule()),
     };
-    let detail = format!("{who} has reached its limit on orders, {}. Wait, and repeat with the same Idempotency-Key.", empty.rate);
+    let unsolved = if limited.solution.is_some() && empty.counted != Counted::Key { " The solution is wrong or too old." } else { "" };
+    let detail =
+        format!("{who} has reached its limit on orders, {}.{unsolved} Wait, and repeat with the same Idempotency-Key.", empty.rate);
     Reply { allowance: Some(empty), ..Reply::new(ProblemType::RateLimited, detail) }.with(|problem| {
         problem.retry_after_ms = Some(empty.more_in_ms.into());
         problem.puzzle = limited.puzzle_bits.filter(|_| empty.counted != Counted::Key).map(|bits| puzzle::pose(salt, key, bits, now_ms));

@@ -18,6 +18,8 @@ pub const PARSE_INLINE_BYTES: usize = 64 << 10;
 pub const MAX_EVENT_STREAMS: usize = 1_024;
 /// Maximum number of open event streams on the api listener, unless configured.
 pub const MAX_BUYER_STREAMS: usize = 10_000;
+/// Maximum number of event streams that the tokens of one buyer have open at a node.
+pub const MAX_STREAMS_OF_BUYER: usize = 16;
 /// Maximum number of requests that wait for a place's turn.
 pub const MAX_PLACE_POLLS: usize = 4_096;
 /// Such a request pauses this long for each open one between two looks at its place.

@@ -149,7 +149,9 @@ async fn a_solution_takes_one_order_past_the_limit_for_a_while() {
     };
     let send = async |key, buyer, solution: u32| {
         let request = json("POST", "/v1/orders", &[("idempotency-key", key), ("holdfast-solution", &solution.to_string())], &one(buyer));
-        shop.neighbour().api(request).await.status
+        let answer = shop.neighbour().api(request).await;
+        assert!(answer.status == 201 || answer.body["detail"].as_str().unwrap().contains("solution is wrong"), "{answer:?}");
+        answer.status
     };
     batch(&shop, &[("1", "ann"), ("1", "bob")]).await;
     let (anns, bobs) = (solve("2", "ann").await, solve("2", "bob").await);
@@ -212,4 +214,18 @@ async fn a_node_that_sheds_still_replays_and_confirms() {
     shop.node.shed.lock().unwrap().push(Work::List);
     assert_eq!(shop.api(get("/v1/orders?buyer=ann")).await.problem(), "overloaded");
     assert_eq!(shop.api(step(first.body["id"].as_str().unwrap(), "confirm")).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_used_key_takes_no_order_past_a_limit_to_the_desk() {
+    let shop = shop_with(ONE_A_MINUTE).await;
+    let (first, reached) = (shop.buy("1", &one("ann")).await, shop.reached());
+    let all_the_rest = r#"{"buyer":"ann","lines":[{"sku":"tee","quantity":49}]}"#;
+    assert_eq!(shop.buy("1", all_the_rest).await.problem(), "idempotency-key-reused");
+    assert_eq!(shop.buy("1", &one("ann")).await.body["id"], first.body["id"]);
+    assert_eq!(shop.reached(), reached);
+    let mixed = batch(&shop, &[("2", "ann"), ("1", "ann"), ("1", "bob")]).await;
+    assert_eq!((outcomes(&mixed), shop.reached()), (vec!["buyer", "held", "held"], reached + 1));
+    assert_eq!(mixed.body["results"][1]["order"]["id"], first.body["id"]);
+    assert_eq!(mixed.body["results"][2]["order"]["buyer"], "bob");
 }
