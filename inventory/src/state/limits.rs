@@ -49,3 +49,5 @@ pub(super) const READ_AHEAD: usize = 64;
 pub(super) const SNAPSHOT_PART_BYTES: usize = 1 << 20;
 /// Length of a snapshot's chunks in bytes. The last one may be shorter.
 pub(super) const SNAPSHOT_CHUNK_BYTES: usize = 64 << 10;
+/// Places of an ended line whose memory one command frees.
+pub(super) const FREED_PLACES: usize = 128 * 1_024;

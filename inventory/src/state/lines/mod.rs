@@ -33,6 +33,7 @@ use super::entry::EntryContext;
 use super::hashing::{Keyed, StateHash};
 use crate::{MAX_LINES, SkuId, Stamp};
 use line::WaitingLine;
+use places::Places;
 
 /// All lines. Clones share each until it changes.
 #[derive(Clone, Default)]
@@ -42,6 +43,8 @@ pub(super) struct LineTable {
     due: BTreeSet<(Stamp, SkuId)>,
     /// Number of places in all lines.
     places: u64,
+    /// Places of lines that have ended or were removed, until their memory is freed. No rule reads them, and they are not written.
+    discarded: Vec<Places>,
 }
 
 impl LineTable {
@@ -66,7 +69,17 @@ impl LineTable {
 
     pub(super) fn remove(&mut self, sku: SkuId) {
         self.set_due(sku, None);
-        self.places -= self.by_sku.remove(&sku).map_or(0, |line| u64::from(line.places.len()));
+        if let Some(line) = self.by_sku.remove(&sku) {
+            self.places -= u64::from(line.places.len());
+            self.discarded.extend(Arc::into_inner(line).map(|line| line.places));
+        }
+    }
+
+    /// Frees a part of the discarded places. Ten million at once would stop every sale for a tenth of a second.
+    fn free_some(&mut self) {
+        if let Some(places) = self.discarded.pop() {
+            self.discarded.extend(places.free_some());
+        }
     }
 
     fn is_full(&self) -> bool {

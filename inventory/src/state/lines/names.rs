@@ -38,6 +38,11 @@ impl Names {
         }
     }
 
+    /// Frees the memory of about this many names. Nothing may be looked up afterwards.
+    pub(super) fn free(&mut self, names: usize) {
+        self.shards.truncate(self.shards.len().saturating_sub(names.div_ceil(SHARD_RECORDS)));
+    }
+
     fn split_next(&mut self) {
         let bit = 1 << self.shards.len().ilog2();
         let at = self.shards.len() - bit;

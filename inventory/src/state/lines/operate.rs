@@ -28,11 +28,12 @@ impl Inventory {
             LineCommand::Set { terms, secret, .. } => self.set_terms(cx, sku, terms, *secret),
             LineCommand::Draw { number, .. } => self.draw(cx, sku, Some(number)),
             LineCommand::End { .. } => {
-                let secret = *self.secret();
+                let (secret, mut places) = (*self.secret(), None);
                 self.change_line(cx, sku, |line| {
                     line.head.ended = true;
-                    *line = WaitingLine::new(line.head.clone(), secret);
+                    places = Some(std::mem::replace(line, WaitingLine::new(line.head.clone(), secret)).places);
                 });
+                self.lines.discarded.extend(places);
             }
         }
         Ok(SkuDone { sku, version, replayed: is_so, index: cx.index })

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::names::Names;
 use crate::state::hashing::{Domain, Keyed};
-use crate::state::limits::PAGE_PLACES;
+use crate::state::limits::{FREED_PLACES, PAGE_PLACES};
 use crate::{MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus, Secret, Ticket};
 
 /// A place without its buyer.
@@ -147,6 +147,13 @@ impl Places {
         self.names = Names::default();
     }
 
+    /// Frees some memory of places that nobody reads any more, and returns what is left.
+    pub(super) fn free_some(mut self) -> Option<Self> {
+        self.pages.truncate(self.pages.len().saturating_sub(FREED_PLACES / PAGE_PLACES));
+        self.names.free(FREED_PLACES);
+        (!self.pages.is_empty()).then_some(self)
+    }
+
     fn count(&mut self, claim: Claim) {
         self.waiting[usize::from(claim.quantity - 1)] += u32::from(claim.status.is_waiting());
         self.aside += u32::from(claim.status == PlaceStatus::Aside);
@@ -170,6 +177,16 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    #[test]
+    fn discarded_places_are_freed_in_steps() {
+        let mut places = Places::new(Secret([1; 16]));
+        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting };
+        (0..=FREED_PLACES).for_each(|buyer| places.push(&buyer.to_string(), claim));
+        let rest = places.free_some().unwrap();
+        assert_eq!(rest.pages().len(), 1);
+        assert!(rest.free_some().is_none());
+    }
 
     #[test]
     fn each_buyer_finds_the_latest_ticket_also_among_equal_tags() {

@@ -14,6 +14,7 @@ use crate::{EventKind, Line, MAX_LOOKS, Millis, PlaceRef, PlaceStatus, SkuId, St
 
 impl Inventory {
     pub(in crate::state) fn serve_lines(&mut self, cx: &mut EntryContext) {
+        self.lines.free_some();
         if self.lines.by_sku.is_empty() {
             return;
         }

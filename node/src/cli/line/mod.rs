@@ -6,11 +6,12 @@ mod verify;
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
-use holdfast_client::api::{JoinLine, Place, PlaceStatus};
+use holdfast_client::api::{Board, JoinLine, Place, PlaceStatus};
 use holdfast_client::limits::LONGEST_POLL;
 
 use super::endpoints::Endpoints;
 use super::failure::Failure;
+use super::output::counted;
 
 /// Sell in turn: first come first served, or by a draw that anybody can check.
 #[derive(Debug, Args)]
@@ -92,6 +93,9 @@ struct DrawArgs {
 struct EndArgs {
     /// Name of the SKU.
     sku: String,
+    /// End it although buyers wait. They lose their places.
+    #[arg(long)]
+    drop_waiting: bool,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -125,8 +129,18 @@ pub(super) async fn run(args: LineArgs) -> Result<(), Failure> {
         LineCommand::Leave(args) => show::place(&client.leave_line(&args.place).await?, json),
         LineCommand::Draw(args) => show::board(&client.draw_line(&args.sku, &args.beacon).await?, json),
         LineCommand::Verify(args) => args.run(&client).await,
-        LineCommand::End(args) => show::board(&client.end_line(&args.sku).await?, json),
+        LineCommand::End(args) => show::board(&end(&client, &args).await?, json),
     }
+}
+
+async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
+    if !args.drop_waiting
+        && let waiting @ 1.. = client.board(&args.sku).await?.waiting
+    {
+        let buyers = counted(waiting.into(), "buyer");
+        return Err(Failure::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting ends the line")));
+    }
+    Ok(client.end_line(&args.sku).await?)
 }
 
 async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .. }: JoinArgs) -> Result<Place, Failure> {

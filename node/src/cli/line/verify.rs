@@ -70,10 +70,11 @@ impl VerifyArgs {
         ];
         fields.extend(rank.map(|rank| ("yours", format!("the roll has your receipt, and your rank is {rank}"))));
         if let Some((number, beacon)) = draw.number.zip(draw.beacon) {
-            fields.push(("look up", printable(&format!("that \"{number}\" is: {beacon}"))));
-            fields.extend(
-                self.frozen.is_none().then(|| ("not proved", "that the roll is older than the number: that needs --frozen".into())),
-            );
+            fields.push(("look up", printable(&format!("that \"{number}\" is, in exactly this spelling: {beacon}"))));
+            fields.push(match self.frozen {
+                Some(_) => ("frozen", "the saved board has the same roll".into()),
+                None => ("not proved", "that the roll is older than the number: that needs --frozen".into()),
+            });
         } else {
             fields.push(("not proved", "that the shop did not steer the draw: it has no beacon".into()));
         }

@@ -28,7 +28,8 @@ pub(crate) fn full(name: &str) -> Reply {
 }
 
 pub(crate) fn too_many_units(most: u32) -> Reply {
-    Reply::malformed_at("/quantity", format!("The quantity must be from 1 to {most}.")).with(|problem| problem.limit = Some(most.into()))
+    let detail = if most == 1 { "The quantity must be 1.".into() } else { format!("The quantity must be from 1 to {most}.") };
+    Reply::malformed_at("/quantity", detail).with(|problem| problem.limit = Some(most.into()))
 }
 
 pub(crate) fn other_place() -> Reply {
