@@ -65,6 +65,8 @@ fn main() -> ExitCode {
     assert_eq!(reader.finish().expect("its own snapshot").gauges().places, written_places);
     let copied = processor_time().saturating_sub(began);
     sale.apply(Command::Line(LineCommand::End { sku: SKU }));
+    // The following commands free its memory.
+    (0..200).for_each(|_| sale.apply(Command::Tick));
     sale.report("the line ends");
 
     println!("{places} places, names of {name_bytes} bytes: {bytes} bytes a place, longest apply {:.1?}", sale.longest);

@@ -205,6 +205,7 @@ fn is_about(change: &api::Change, of: &str) -> bool {
         }
         OrderReduced { order, returned } => order.lines.iter().chain(returned).any(|line| line.sku == of),
         StockAdjusted { sku, .. } | SoldOut { sku } | BackInStock { sku } => sku == of,
+        api::Change::PlaceServed { sku, .. } | api::Change::LineDrawn { sku, .. } => sku == of,
         Unknown => true,
     }
 }

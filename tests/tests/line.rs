@@ -103,6 +103,8 @@ async fn after_a_restore_and_the_kill_of_the_leader_at_the_opening_the_winners_a
         ensure!(winner["rank"] == rank && place["rank"] == rank, "{winner} is {place}");
         ensure!(orders.iter().any(|order| joined["buyer"] == order.buyer && place["order"]["id"] == order.id), "no order of {place}");
     }
+    ensure!(run(&cluster, "line end tee").await?.stderr.contains("--drop-waiting"), "buyers lost their places without a warning");
+    run(&cluster, "line end tee --drop-waiting").await?.json()?;
     cluster.stop_all().await?;
     run(&cluster, &format!("verify --data node-{}", leader % 3 + 1)).await?.json()?;
     cluster.end().await
