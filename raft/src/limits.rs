@@ -207,5 +207,8 @@ pub const RESTORE_LEAP_ENTRIES: u64 = 1_000_000_000;
 /// It adds this much for each millisecond since the backup. No cluster logs 100,000 entries a second: each node has one batch in flight.
 pub const RESTORE_LEAP_ENTRIES_PER_MS: u64 = 100;
 
-/// Highest index at which a restored cluster begins: half of what an order id can hold. A backup reaches it at an age of 44 years.
+/// No restored cluster begins below the index that this rate gives since the start of 2026. Never make this later, or the rate lower.
+pub const RESTORE_ORIGIN_MS: u64 = 1_767_225_600_000;
+
+/// Highest index at which a restored cluster begins: half of what an order id can hold. The rate reaches it after 44 years.
 pub const RESTORE_MAX_INDEX: u64 = 1 << 47;

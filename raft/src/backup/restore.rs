@@ -4,8 +4,9 @@
 //! whole history: otherwise it would rest on one disk until the others had fetched it.
 //!
 //! **The log index leaps.** Ids of orders and events are log positions. The old cluster gave out ids after the backup, and shops still have them.
-//! None of them may come to mean another order. The leap grows with the age of the backup, faster than any log does. So it also passes the ids
-//! of an earlier restore of the same file.
+//! None of them may come to mean another order. The leap grows with the age of the backup, faster than any log does. By age alone, a newer
+//! backup that is found later would begin below the cluster of an older one, and readers of the feed would wait for ever. So the index is also at
+//! least one that follows from the wall clock alone.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read};
@@ -17,7 +18,7 @@ use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Ro
 use super::file::{Kind, PartReader};
 use super::{Backup, BackupError};
 use crate::PeerNode;
-use crate::limits::{RESTORE_LEAP_ENTRIES, RESTORE_LEAP_ENTRIES_PER_MS, RESTORE_MAX_INDEX};
+use crate::limits::{RESTORE_LEAP_ENTRIES, RESTORE_LEAP_ENTRIES_PER_MS, RESTORE_MAX_INDEX, RESTORE_ORIGIN_MS};
 use crate::members::bootstrap::roster_of;
 use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
 use crate::types::{Membership, SnapshotMeta, StoredMembership, Vote};
@@ -82,7 +83,8 @@ impl Backup {
     fn index_after_leap(&self, now: Stamp) -> Result<LogIndex, BackupError> {
         let age_ms = now.0.saturating_sub(self.manifest.clock.0);
         let leap = age_ms.saturating_mul(RESTORE_LEAP_ENTRIES_PER_MS).saturating_add(RESTORE_LEAP_ENTRIES);
-        let index = self.manifest.index.0.saturating_add(leap);
+        let by_clock = now.0.saturating_sub(RESTORE_ORIGIN_MS).saturating_mul(RESTORE_LEAP_ENTRIES_PER_MS);
+        let index = self.manifest.index.0.saturating_add(leap).max(by_clock);
         if index <= RESTORE_MAX_INDEX { Ok(LogIndex(index)) } else { Err(BackupError::IndexTooHigh) }
     }
 

@@ -5,7 +5,7 @@ use holdfast_storage::{ClusterId, DataDir, Missing, OpenMode, Roster};
 use tempfile::{TempDir, tempdir};
 
 use super::*;
-use crate::limits::RESTORE_LEAP_ENTRIES;
+use crate::limits::{RESTORE_LEAP_ENTRIES, RESTORE_ORIGIN_MS};
 use crate::log::to_record;
 use crate::testing::history;
 use crate::{History, PeerNode, replay};
@@ -106,6 +106,17 @@ fn a_later_restore_of_the_same_file_passes_the_ids_of_an_earlier_one() {
     let index_at = |now| restore(&file, &new_cluster(&tempdir().unwrap(), &[1], now)).map(|restored| restored.index.0);
     assert_eq!(index_at(NOW + Millis(60_000)).unwrap() - index_at(Stamp(0)).unwrap(), 60 * 100_000);
     assert!(matches!(index_at(Stamp(u64::MAX)), Err(BackupError::IndexTooHigh)));
+}
+
+#[test]
+fn a_newer_backup_that_is_restored_later_passes_the_ids_of_an_older_one() {
+    let (file, hour) = (small_file(), |hours: u64| Stamp(RESTORE_ORIGIN_MS + hours * 3_600_000));
+    let index = |taken, restored| {
+        let (root, mut backup) = (tempdir().unwrap(), Backup::read(&file[..]).unwrap());
+        backup.manifest.clock = hour(taken);
+        backup.restore(&file[..], &new_cluster(&root, &[1], hour(restored))).unwrap().index.0
+    };
+    assert_eq!(index(123, 125), index(100, 124) + 3_600 * 100_000);
 }
 
 #[test]
