@@ -49,6 +49,12 @@ async fn an_import_changes_stock_only_when_asked_and_only_once() -> Result<()> {
         one.json().and(other.json())?;
         assert_eq!(stock().await, Some(wanted));
     }
+    for wanted in [[100, 110], [200, 210], [300, 310]] {
+        let [one, other] = wanted.map(|stock| format!("sku,stock\ntee,{stock}"));
+        tokio::try_join!(import(&cluster, &one, UPDATE), import(&cluster, &other, UPDATE))?;
+        let found = stock().await;
+        assert!(wanted.map(Some).contains(&found), "two files were added up: {found:?}");
+    }
     cluster.end().await
 }
 

@@ -34,31 +34,32 @@ async fn one(client: &Client, entry: &Entry, terms: &Terms) -> Result<Action, Fa
     }
 }
 
-/// Changes the stock once, even if two people import the same file at the same moment: both arrive at the same key.
+/// Changes the stock once, even if two people import at the same moment. The key does not depend on `to`: of two different files only one
+/// gets it. Otherwise both differences would be added, and the stock would be that of neither file.
 ///
-/// A stock may go from 10 to 20, back, and to 20 again. Then the first key only replays an adjustment that is older than the stock read
-/// here, and the next key is tried.
+/// A stock may go from 10 to 20, and back. Then the first key belongs to an adjustment that is older than the stock read here, and the next key
+/// is tried.
 async fn update(client: &Client, sku: &str, from: u64, to: u64) -> Result<(), Failure> {
-    // Unlike the list that the plan was made from, an audit is never behind.
-    let read = client.audit(sku).await?;
-    if read.stock == to {
-        return Ok(());
-    }
-    if read.stock != from {
-        return Err(Failure::Failed(format!("its stock has changed from {from} to {} meanwhile", read.stock)));
-    }
     let adjustment = AdjustStock { delta: to.cast_signed() - from.cast_signed(), reason: "import of a sheet".into(), reference: None };
     // A name may have characters that a key may not.
-    let change = URL_SAFE_NO_PAD.encode(Sha256::digest(format!("{from} {to} {sku}")));
+    let change = URL_SAFE_NO_PAD.encode(Sha256::digest(format!("{from} {sku}")));
     for counter in 0..MAX_EQUAL_UPDATES {
+        // Unlike the list that the plan was made from, an audit is never behind.
+        let read = client.audit(sku).await?;
+        if read.stock == to {
+            return Ok(());
+        }
+        if read.stock != from {
+            return Err(Failure::Failed(format!("its stock has changed from {from} to {} meanwhile", read.stock)));
+        }
         let key = IdempotencyKey::new(format!("import-{change}-{counter}").as_str()).map_err(|error| Failure::Failed(error.to_string()))?;
         match client.adjust_stock(sku, &key, &adjustment).await {
             Ok(adjusted) if adjusted.index > read.index => return Ok(()),
             Ok(_) => {}
-            // The key belongs to a removed SKU of this name.
+            // The key belongs to another change, or to a removed SKU of this name.
             Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::IdempotencyKeyReused) => {}
             Err(error) => return Err(error.into()),
         }
     }
-    Err(Failure::Failed(format!("imports made this change {MAX_EQUAL_UPDATES} times lately: use `holdfast sku adjust`")))
+    Err(Failure::Failed(format!("imports changed this stock {MAX_EQUAL_UPDATES} times lately: use `holdfast sku adjust`")))
 }

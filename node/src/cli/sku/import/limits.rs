@@ -8,5 +8,5 @@ pub(super) const MAX_SHEET_ROWS: usize = 1_000_000;
 pub(super) const HEADER_WITHIN_ROWS: usize = 20;
 /// Most characters of a cell, or of a list of cells, that a message repeats.
 pub(super) const MAX_SHOWN_CHARS: usize = 200;
-/// How often a SKU may go from one stock to the same other one while the cluster remembers the keys.
+/// How often imports may change a SKU from the same stock while the cluster remembers the keys.
 pub(super) const MAX_EQUAL_UPDATES: u32 = 1_000;
