@@ -79,10 +79,11 @@ class Site(ExitStack):
         self.callback(process.terminate)
         return process
 
-    def dev(self, *program: object) -> None:
+    def dev(self, *program: object) -> subprocess.Popen[bytes]:
         """Starts `holdfast dev` and waits until it sells."""
-        self.start("dev", *(program or [self.binary]), "dev", "--data", "cluster", "--base-port", self.base_port)
+        dev = self.start("dev", *(program or [self.binary]), "dev", "--data", "cluster", "--base-port", self.base_port)
         until("the cluster", lambda: "\nready" in self.log("dev"))
+        return dev
 
     def kill(self, node: int) -> None:
         os.kill(int((self.dir / f"cluster/node-{node}.pid").read_text()), signal.SIGKILL)

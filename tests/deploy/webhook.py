@@ -4,6 +4,7 @@
 import base64
 import random
 import secrets
+import shutil
 import signal
 import ssl
 import subprocess
@@ -147,13 +148,24 @@ def a_hangup_ends_the_pause_and_gone_ends_the_sender(site: Site) -> None:
     print("ok: SIGHUP and 410")
 
 
+def another_cluster_at_the_same_addresses_ends_the_sender(site: Site, dev: subprocess.Popen[bytes]) -> None:
+    process = sender(site, "replaced", Receiver(site, [204]))
+    dev.terminate()
+    dev.wait(PATIENCE_SECONDS)
+    shutil.rmtree(site.dir / "cluster")
+    site.dev()
+    assert process.wait(PATIENCE_SECONDS) == 1 and "start with --from" in site.log("replaced")
+    print("ok: another cluster is noticed")
+
+
 def main() -> None:
     with Site(arguments(__doc__)) as site:
         (site.dir / "secret").write_text(SECRET)
-        site.dev()
+        dev = site.dev()
         orders = every_event_arrives_through_failures_and_kills(site) + a_clean_stop_repeats_nothing(site)
         https_needs_a_trusted_certificate(site, orders)
         a_hangup_ends_the_pause_and_gone_ends_the_sender(site)
+        another_cluster_at_the_same_addresses_ends_the_sender(site, dev)
 
 
 if __name__ == "__main__":

@@ -26,6 +26,16 @@ struct Saved {
     position: u16,
 }
 
+impl Saved {
+    fn check(&self, cluster: &str) -> io::Result<()> {
+        if self.cluster == cluster {
+            return Ok(());
+        }
+        let way_out = format!("Remove its file. If this cluster was restored from that one, start with --from {}", self.index);
+        Err(io::Error::other(format!("the cursor is of the cluster {}, not of {cluster}. {way_out}", self.cluster)))
+    }
+}
+
 impl Cursor {
     /// Opens the file, or creates it at the log index `first`.
     pub(super) fn open(path: &Path, cluster: &str, first: u64) -> io::Result<Self> {
@@ -40,13 +50,15 @@ impl Cursor {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Saved { cluster: cluster.into(), index: first, position: 0 },
             Err(error) => return Err(error),
         };
-        if saved.cluster != cluster {
-            let way_out = format!("Remove the file. If this cluster was restored from that one, start with --from {}", saved.index);
-            return Err(io::Error::other(format!("this is a cursor of the cluster {}, not of {cluster}. {way_out}", saved.cluster)));
-        }
+        saved.check(cluster)?;
         // At once: after a crash before the first event, a new start would otherwise begin later than this one.
         write(path, &saved)?;
         Ok(Self { path: path.to_owned(), saved, _lock: lock })
+    }
+
+    /// Fails if it belongs to another cluster.
+    pub(super) fn check(&self, cluster: &str) -> io::Result<()> {
+        self.saved.check(cluster)
     }
 
     /// The first event that the receiver may lack.

@@ -23,5 +23,7 @@ pub(super) const JITTER: f64 = 0.1;
 pub(super) const SAVE_EVERY: Duration = Duration::from_secs(1);
 /// Pause before the nodes are asked again after none of them served the feed.
 pub(super) const FEED_PAUSE: Duration = Duration::from_secs(1);
+/// How often the nodes are asked which cluster they are.
+pub(super) const CLUSTER_LOOK: Duration = Duration::from_secs(5);
 /// Length of a secret, by the specification.
 pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 
 use super::courier::{Courier, Delivery};
 use super::cursor::Cursor;
-use super::limits::{FEED_PAUSE, SAVE_EVERY};
+use super::limits::{CLUSTER_LOOK, FEED_PAUSE, SAVE_EVERY};
 use super::window::Window;
 use crate::cli::failure::Failure;
 
@@ -47,12 +47,18 @@ impl Relay {
         // A stream keeps its unfinished read while another branch runs. Starting anew each time would reset the timeouts that find a
         // silent node.
         let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));
+        // Another cluster may take the addresses. Its feed would be silent until its log has reached the cursor.
+        let mut clusters = pin!(stream::repeat(client).then(next_cluster_id));
         let mut save = tokio::time::interval(SAVE_EVERY);
         loop {
             let sendable = tokio::select! {
                 () = self.courier.stop.cancelled() => return Ok(()),
                 _ = save.tick() => {
                     self.cursor.save(self.window.cursor())?;
+                    None
+                }
+                Some(cluster) = clusters.next() => {
+                    self.cursor.check(&cluster)?;
                     None
                 }
                 Some(event) = feed.next(), if self.window.has_room() => self.take(event?)?,
@@ -80,6 +86,16 @@ impl Relay {
             )));
         }
         Ok(self.window.push(event))
+    }
+}
+
+/// Waits for a node that answers and has a log. Faults are reported by the feed.
+async fn next_cluster_id(client: &Client) -> String {
+    loop {
+        tokio::time::sleep(CLUSTER_LOOK).await;
+        if let Some(cluster) = client.cluster().await.ok().filter(|cluster| cluster.applied > 0) {
+            return cluster.cluster_id;
+        }
     }
 }
 
