@@ -104,6 +104,15 @@ def a_hand_over_names_who_was_elected(stage: Stage) -> None:
     expect(page.locator("#done")).to_contain_text("Node 7 was elected instead")
 
 
+def no_node_is_said_to_sell_while_the_disks_stop_orders(stage: Stage) -> None:
+    page = console(stage)
+    overview = page.evaluate("fetch('/v1/overview').then((answer) => answer.json())")
+    overview["cluster"]["space"]["orders_stopped"] = True
+    page.route("**/v1/overview?*", lambda route: route.fulfill(json=overview))
+    expect(page.locator("#state")).to_contain_text("No new orders")
+    expect(page.get_by_text("refuses new orders", exact=True)).to_have_count(3)
+
+
 def rates_are_differences_and_a_restart_makes_no_spike(stage: Stage) -> None:
     def node(id: int, started: int, ms: int, orders: dict[str, int], counts: list[int]) -> object:
         buckets = [{"within_us": bound, "count": count} for bound, count in zip([2000, 4000, None], counts)]
@@ -202,6 +211,7 @@ if __name__ == "__main__":
         running.play(
             a_sale_goes_on_while_its_leader_is_killed,
             a_hand_over_names_who_was_elected,
+            no_node_is_said_to_sell_while_the_disks_stop_orders,
             rates_are_differences_and_a_restart_makes_no_spike,
             a_title_is_text_and_a_repeated_adjustment_counts_once,
             a_form_on_another_port_does_not_stop_a_sale,

@@ -35,6 +35,7 @@ function state(member, { cluster, nodes }) {
   if (cluster.leader === null) return ["waits for a leader", "warn"];
   if (member.drained) return ["drained", "warn"];
   if (!sells(member)) return ["catches up", "warn"];
+  if (cluster.space.orders_stopped) return ["refuses new orders", "bad"];
   return [member.id === cluster.leader ? "sells and leads" : "sells", "good"];
 }
 

@@ -14,6 +14,7 @@ export function drawState(text, tone) {
 export function drawSummary({ cluster, alarms, held, now_ms }, sample) {
   const selling = `${cluster.members.filter(sells).length} of ${counted(cluster.members.length, "node")} selling`;
   if (cluster.leader === null) drawState(`Node ${cluster.node} cannot sell, and its numbers may be old`, "bad");
+  else if (cluster.space.orders_stopped) drawState("No new orders: the disks are nearly full", "bad");
   else if (alarms.length > 0) drawState(`${selling}, ${counted(alarms.length, "alarm")}`, "bad");
   else drawState(`${selling}, no alarms`, "good");
   say(find("#where"), `seen from node ${cluster.node} at ${clock(now_ms)}`);

@@ -2,7 +2,7 @@
 
 interface Overview {
   now_ms: number;
-  cluster: { cluster_id: string; node: number; leader: number | null; members: Member[] };
+  cluster: { cluster_id: string; node: number; leader: number | null; members: Member[]; space: { orders_stopped: boolean } };
   alarms: string[];
   changes: { member: number; detail: string }[];
   nodes: Counters[];
