@@ -1,4 +1,4 @@
-//! Replaces a file whole or not at all.
+//! Writes a file whole or not at all.
 
 use std::fs::File;
 use std::io;
@@ -6,10 +6,12 @@ use std::path::Path;
 
 use tempfile::NamedTempFile;
 
+/// Begins the name of a file or directory that is being written. A killed command leaves it behind, so it is not hidden.
+pub(super) const UNFINISHED: &str = "holdfast-unfinished-";
+
 /// A file that takes the place of `path` when it is finished, and disappears if it is dropped. Only its owner can read it.
 pub(super) struct WholeFile<'a> {
     path: &'a Path,
-    folder: &'a Path,
     draft: NamedTempFile,
 }
 
@@ -19,8 +21,7 @@ impl<'a> WholeFile<'a> {
         if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
             return Err(io::Error::other("it is not a regular file"));
         }
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        Ok(Self { path, folder, draft: NamedTempFile::new_in(folder)? })
+        Ok(Self { path, draft: NamedTempFile::with_prefix_in(UNFINISHED, folder_of(path))? })
     }
 
     pub(super) fn file(&mut self) -> &mut File {
@@ -31,6 +32,16 @@ impl<'a> WholeFile<'a> {
     pub(super) fn finish(self) -> io::Result<()> {
         self.draft.as_file().sync_all()?;
         self.draft.persist(self.path)?;
-        File::open(self.folder)?.sync_all()
+        sync_folder(folder_of(self.path))
     }
+}
+
+/// The directory that `path` is in.
+pub(super) fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// Makes the names in a directory durable.
+pub(super) fn sync_folder(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
 }

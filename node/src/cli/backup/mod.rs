@@ -10,19 +10,3 @@ mod keys;
 pub(super) mod restore;
 mod summary;
 pub(super) mod take;
-
-use std::io;
-use std::path::Path;
-
-/// Begins the name of a file or directory that is being written.
-const UNFINISHED: &str = "holdfast-unfinished-";
-
-/// The directory that `path` is in.
-fn folder_of(path: &Path) -> &Path {
-    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
-/// Makes the names in a directory durable.
-fn sync_folder(folder: &Path) -> io::Result<()> {
-    std::fs::File::open(folder)?.sync_all()
-}

@@ -14,9 +14,9 @@ use tempfile::TempDir;
 
 use super::keys::Keys;
 use super::summary::Summary;
-use super::{UNFINISHED, folder_of, sync_folder};
 use crate::cli::failure::Failure;
 use crate::cli::output;
+use crate::cli::whole_file::{UNFINISHED, folder_of, sync_folder};
 use crate::config::Config;
 use crate::disk_space::free_bytes;
 use crate::limits::{MAX_VOTERS, RESTORE_ROOM_FACTOR, RESTORE_SPARE_BYTES};

@@ -10,9 +10,9 @@ use holdfast_raft::backup::{BackupChunks, Manifest};
 use tempfile::NamedTempFile;
 
 use super::summary::Summary;
-use super::{UNFINISHED, folder_of, sync_folder};
 use crate::cli::endpoints::Endpoints;
 use crate::cli::failure::Failure;
+use crate::cli::whole_file::{UNFINISHED, folder_of, sync_folder};
 use crate::cli::{stop, verify};
 
 /// Write stock, orders and their history into one file, while the cluster sells.
