@@ -41,7 +41,15 @@ async fn an_import_changes_stock_only_when_asked_and_only_once() -> Result<()> {
     assert_eq!(import(&cluster, "sku,stock\ntee,20", &["--apply"]).await?.json()?["entries"][0]["action"], "exists");
     assert!(import(&cluster, "sku,stock\ntee,3", UPDATE).await?.stdout.contains("4 are held or sold"));
     assert_eq!(import(&cluster, "SKU,Stock,Backorders allowed?\ntee,6,0", UPDATE).await?.code, Some(2));
+    assert!(import(&cluster, "sku,stock\ntee,+200", UPDATE).await?.stdout.contains("write the total"));
     assert_eq!(stock().await, Some(10));
+
+    let file = cluster.dir().join("stock.csv").display().to_string();
+    std::fs::write(&file, "sku,stock\ntee,20\nTEE,5")?;
+    let said = ask(&cluster, 1, &["sku", "import", &file, "--per-buyer-limit", "2"]).await?.stdout;
+    for remark in ["a second SKU", "on sale at once", "add --update", "not applied to 1 existing SKU"] {
+        assert!(said.contains(remark), "{said}");
+    }
 
     for wanted in [10, 20, 10, 20] {
         let sheet = format!("sku,stock\ntee,{wanted}");
@@ -80,5 +88,13 @@ async fn an_export_has_every_line_of_every_page_and_no_formula() -> Result<()> {
     let exported: BTreeSet<&str> = rows[3..].iter().filter_map(|row| row.split('"').nth(1)).collect();
     assert_eq!(exported, sold.iter().map(String::as_str).collect());
     assert_eq!(ask(&cluster, 1, &["order", "export", "--sku", "cap", "--json"]).await?.json()?["buyer"], "=1+1");
+
+    let again = ["order", "export", "--sku", "cap", "--json", "--out", &file];
+    for earlier in ["CSV", "JSON"] {
+        assert_eq!(ask(&cluster, 1, &again).await?.code, Some(0), "an export as {earlier} is replaced");
+    }
+    std::fs::write(&file, "sku,stock")?;
+    assert_eq!(ask(&cluster, 1, &again).await?.code, Some(1));
+    assert_eq!(std::fs::read_to_string(&file)?, "sku,stock");
     cluster.end().await
 }

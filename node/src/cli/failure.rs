@@ -12,6 +12,8 @@ use crate::config::ConfigError;
 use crate::exit::Exit;
 use crate::server::ServeError;
 
+/// The api listener answers the calls of operators with `not-found`.
+const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
 /// For calls that may have had an effect.
 const SEE_STATUS: &str = "`holdfast status` shows whether a majority of the nodes is up.";
 
@@ -45,9 +47,9 @@ impl Failure {
     /// The failure of a call that version 0.1.0 does not have.
     pub(super) fn of_newer_call(error: ClientError) -> Self {
         match &error {
-            ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound) => {
-                Self::Failed("the node that answered runs an older build: upgrade every node first".into())
-            }
+            ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound) => Self::Failed(format!(
+                "the node does not know this call. {CHECK_ADMIN} If so, it runs an older build: upgrade every node first"
+            )),
             _ => error.into(),
         }
     }
@@ -87,6 +89,8 @@ impl Failure {
                     format!(
                         " Put a key into the environment variable {KEY_VARIABLE}; `holdfast key root` makes one from the access secret."
                     )
+                } else if problem.kind() == Some(ProblemType::NotFound) {
+                    format!(" {CHECK_ADMIN}")
                 } else {
                     String::new()
                 };

@@ -86,7 +86,13 @@ async fn read(client: &Client) -> Result<Status, Failure> {
     );
     // Without a quorum the stock cannot be read. The rest of the status matters most then, so this is an alarm and no error.
     let audits = match audits {
-        Ok(audits) => audits,
+        Ok(audits) => match other_cluster(client, &cluster).await {
+            Some(alarm) => {
+                alarms.push(alarm);
+                Vec::new()
+            }
+            None => audits,
+        },
         Err(failure) => {
             alarms.push(format!("the stock could not be read: {}", failure.detail()));
             Vec::new()
@@ -96,6 +102,15 @@ async fn read(client: &Client) -> Result<Status, Failure> {
     alarms.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
     let access = access.filter(|access| access.mode != AccessMode::Open);
     Ok(Status { cluster, audits, alarms, changes, access })
+}
+
+/// A node without a leader gives no stock, so the client has moved on to another node. After a restore that one may be of another cluster.
+async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String> {
+    if first.leader.is_some() || first.applied == 0 {
+        return None;
+    }
+    let ClusterStatus { node, cluster_id, .. } = client.cluster().await.ok().filter(|other| other.cluster_id != first.cluster_id)?;
+    Some(format!("node {node} belongs to another cluster, {cluster_id}: after a restore, start every node on its new data directory"))
 }
 
 /// A node of an older build does not know the call, and has no changes.

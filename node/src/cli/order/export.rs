@@ -1,7 +1,8 @@
 //! `holdfast order export`: writes all orders as a spreadsheet, a page at a time.
 
 use std::borrow::Cow;
-use std::io::{self, Write};
+use std::fs::File;
+use std::io::{self, Read as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -57,6 +58,7 @@ impl ExportArgs {
 
     async fn save(&self, client: &Client, path: &Path) -> Result<(), Failure> {
         let mut whole = WholeFile::create(path)?;
+        refuse_other_file(path)?;
         if !self.endpoints.json {
             whole.file().write_all(BYTE_ORDER_MARK.as_bytes())?;
         }
@@ -82,6 +84,19 @@ impl ExportArgs {
             }
         }
     }
+}
+
+/// A daily export may replace the last one, but a slip must not replace the stock sheet or a backup.
+fn refuse_other_file(path: &Path) -> io::Result<()> {
+    if path.extension().is_some_and(|found| ["xlsx", "xls", "ods"].iter().any(|workbook| found.eq_ignore_ascii_case(workbook))) {
+        return Err(io::Error::other("an export is no workbook: let the name end with .csv"));
+    }
+    let (sheet, mut start) = (format!("{BYTE_ORDER_MARK}\"{}\"", HEADINGS[0]), Vec::new());
+    if path.try_exists()? {
+        File::open(path)?.take(sheet.len() as u64).read_to_end(&mut start)?;
+    }
+    let may_replace = start.is_empty() || start == sheet.as_bytes() || start.starts_with(br#"{"id":""#);
+    if may_replace { Ok(()) } else { Err(io::Error::other("it exists, and is not an earlier export: name another file")) }
 }
 
 fn json_lines(orders: &[Order]) -> io::Result<Vec<u8>> {

@@ -22,7 +22,7 @@ pub(super) struct CreateArgs {
 }
 
 // The settings that an import gives to all its new SKUs alike.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct Terms {
     /// Most units that one buyer may order. Default: no limit.
     #[arg(long, value_name = "UNITS")]
@@ -35,7 +35,7 @@ pub(super) struct Terms {
     max_hold_ttl_ms: Option<u64>,
     /// Start of the sale, for example 2026-11-20T12:00:00Z. Default: now.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
-    opens_at: Option<Time>,
+    pub(super) opens_at: Option<Time>,
     /// End of the sale. Default: none.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     closes_at: Option<Time>,

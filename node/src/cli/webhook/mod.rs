@@ -99,6 +99,9 @@ pub(super) async fn run(args: WebhookArgs) -> Result<(), Failure> {
 
     let client = args.endpoints.client()?;
     let cluster = client.cluster().await?;
+    if args.from.is_some() && args.cursor.exists() {
+        tracing::warn!("--from has no effect, because the cursor exists: to begin there, remove {}", args.cursor.display());
+    }
     let cursor = Cursor::open(&args.cursor, &cluster.cluster_id, args.from.unwrap_or(cluster.applied + 1)).map_err(about(&args.cursor))?;
     tracing::info!(receiver = url.host(), next = %cursor.next(), "following the feed");
     Relay::new(courier, cursor, list::all(&args.only)).run(&client).await

@@ -28,7 +28,10 @@ pub(super) fn title(cell: &str) -> Option<String> {
 /// A whole number in any country's notation, unless two countries would read it differently.
 pub(super) fn units(cell: &str) -> Result<i64, String> {
     let text = unguarded(cell);
-    let (sign, number) = text.strip_prefix(['-', '−']).map_or((1, text.strip_prefix('+').unwrap_or(text)), |rest| (-1, rest));
+    if text.starts_with('+') {
+        return Err(format!("{} looks like a change: write the total, with the units that are sold already", shown(cell)));
+    }
+    let (sign, number) = text.strip_prefix(['-', '−']).map_or((1, text), |rest| (-1, rest));
     let not_whole = || format!("{} is not a whole number of units", shown(cell));
     let whole = match number.rfind(['.', ',']).map(|at| (&number[..at], &number[at..=at], &number[at + 1..])) {
         Some((before, mark, _)) if before.contains(mark) => number,

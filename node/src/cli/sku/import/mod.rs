@@ -65,7 +65,7 @@ impl ImportArgs {
             return output::json(&plan).and(outcome);
         }
         plan.show().and(outcome)?;
-        output::line(&plan.summary())
+        output::lines(&[plan.remarks(&self.terms), vec![plan.summary()]].concat())
     }
 }
 

@@ -7,7 +7,8 @@ use serde::Serialize;
 
 use super::source::Source;
 use crate::cli::failure::Failure;
-use crate::cli::output::{self, or_dash};
+use crate::cli::output::{self, counted, or_dash};
+use crate::cli::sku::create::Terms;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Plan {
@@ -75,11 +76,18 @@ impl Entry {
 impl Plan {
     /// Decides about the SKUs that exist already.
     pub(super) fn compare(&mut self, existing: &[Sku], update: bool) {
+        let spellings: HashMap<String, &str> = existing.iter().map(|sku| (sku.sku.to_lowercase(), sku.sku.as_str())).collect();
         let existing: HashMap<&str, &Sku> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
         for entry in &mut self.entries {
-            let (Some(wanted), Some(sku)) = (entry.stock, existing.get(entry.sku.as_str())) else { continue };
+            let (Some(wanted), Some(sku)) = (entry.stock, existing.get(entry.sku.as_str())) else {
+                if let Some(other) = spellings.get(&entry.sku.to_lowercase()).filter(|_| entry.action == Action::New) {
+                    let and = if entry.note.is_empty() { "" } else { "; " };
+                    entry.note = format!("a second SKU beside {other}{and}{}", entry.note);
+                }
+                continue;
+            };
             let (here, ordered) = (sku.stock, sku.held + sku.confirmed);
-            let change = format!("{} {}", if wanted > here { "adds" } else { "takes" }, wanted.abs_diff(here));
+            let change = format!("{} {}", if wanted > here { "adds" } else { "removes" }, wanted.abs_diff(here));
             entry.stock_before = Some(here);
             (entry.action, entry.note) = if wanted == here {
                 (Action::Same, String::new())
@@ -112,11 +120,29 @@ impl Plan {
         output::table(["LINE", "ACTION", "SKU", "STOCK", "NOTE"], &entries.into_iter().map(row).collect::<Vec<_>>())
     }
 
+    /// What the user may not expect.
+    pub(super) fn remarks(&self, terms: &Terms) -> Vec<String> {
+        let old = self.entries.iter().filter(|entry| entry.stock_before.is_some()).count() as u64;
+        let differing = if self.source.is_shop() { 0 } else { self.count(Action::Exists) };
+        let remarks = [
+            (
+                self.count(Action::New) > 0 && terms.opens_at.is_none(),
+                "New SKUs are on sale at once, unless you add --opens-at.".to_owned(),
+            ),
+            (differing > 0, format!("The stock of {} differs from the file: add --update to change it.", counted(differing, "SKU"))),
+            (
+                old > 0 && *terms != Terms::default(),
+                format!("The settings are not applied to {}: use PATCH /v1/skus/NAME.", counted(old, "existing SKU")),
+            ),
+        ];
+        remarks.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
+    }
+
     /// The last line of an import that did not fail.
     pub(super) fn summary(&self) -> String {
         let skipped = self.count(Action::Skipped);
         match [Action::New, Action::Update, Action::Created, Action::Updated].map(|action| self.count(action)) {
-            [0, 0, 0, 0] => format!("There is nothing to change; {skipped} skipped."),
+            [0, 0, 0, 0] => format!("Nothing was changed; {skipped} skipped."),
             [0, 0, created, updated] => format!("{created} created, {updated} updated, {skipped} skipped."),
             [new, update, ..] => {
                 format!("{new} to create, {update} to update, {skipped} skipped. Nothing was changed: repeat with --apply.")

@@ -96,6 +96,7 @@ fn a_wrong_line_is_named_with_its_cause() {
     for (row, cause) in [
         ("a,2", "line 2 has this SKU too"),
         ("4.01E+12,2", "rounded"),
+        ("delivery,+200", "write the total"),
         ("#REF!,2", "formula"),
         ("b\u{1b}[2J,2", "\"b\\u{1b}[2J\""),
         (",2", "no SKU"),
@@ -128,7 +129,7 @@ fn a_file_that_cannot_be_read_says_what_to_do() {
 
 #[test]
 fn numbers_are_read_only_if_they_have_one_meaning() {
-    for text in ["1200", "+1200", "1200.0", "1200,000", "1 200", "1\u{202f}200", "1'200", "1,200.00", "1.200,00", "=\"1200\""] {
+    for text in ["1200", "1200.0", "1200,000", "1 200", "1\u{202f}200", "1'200", "1,200.00", "1.200,00", "=\"1200\""] {
         assert_eq!(cells::units(text), Ok(1200), "{text}");
     }
     assert_eq!(cells::units("1.200.000"), Ok(1_200_000));
