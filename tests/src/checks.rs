@@ -197,15 +197,15 @@ async fn events(admin: SocketAddr, end: &str, sku: &str) -> Result<Vec<Event>> {
 
 fn is_about(change: &api::Change, of: &str) -> bool {
     use api::Change::{
-        BackInStock, OrderCancelled, OrderConfirmed, OrderExpired, OrderHeld, OrderReduced, OrderReleased, SoldOut, StockAdjusted, Unknown,
+        BackInStock, LineDrawn, OrderCancelled, OrderConfirmed, OrderExpired, OrderHeld, OrderReduced, OrderReleased, PlaceServed, SoldOut,
+        StockAdjusted, Unknown,
     };
     match change {
         OrderHeld { order } | OrderConfirmed { order } | OrderReleased { order } | OrderExpired { order } | OrderCancelled { order } => {
             order.lines.iter().any(|line| line.sku == of)
         }
         OrderReduced { order, returned } => order.lines.iter().chain(returned).any(|line| line.sku == of),
-        StockAdjusted { sku, .. } | SoldOut { sku } | BackInStock { sku } => sku == of,
-        api::Change::PlaceServed { sku, .. } | api::Change::LineDrawn { sku, .. } => sku == of,
+        StockAdjusted { sku, .. } | SoldOut { sku } | BackInStock { sku } | PlaceServed { sku, .. } | LineDrawn { sku, .. } => sku == of,
         Unknown => true,
     }
 }

@@ -42,5 +42,9 @@ impl LeaderArgs {
 pub(super) async fn run(args: LeaderArgs) -> Result<(), Failure> {
     let LeaderCommand::Transfer(TransferArgs { node, endpoints }) = args.command;
     let leads = endpoints.patient_client()?.transfer_leader(&TransferLeader { to: node }).await.map_err(Failure::of_newer_call)?;
+    if let Some(wanted) = node.filter(|wanted| *wanted != leads.leader) {
+        let why = "it is drained and has handed over again, or it lost the election: see `holdfast member list`";
+        return Err(Failure::Failed(format!("node {} leads. Node {wanted} does not, because {why}", leads.leader)));
+    }
     if endpoints.json { output::json(&leads) } else { output::line(&format!("node {} leads", leads.leader)) }
 }
