@@ -9,8 +9,8 @@ use crate::fate::Effect;
 use crate::orders::with_query;
 use crate::{Client, ClientError};
 
-/// Each change may be repeated: the second time it has no further effect. A change that ends a key or a token is answered when no node accepts
-/// it any more, after some seconds: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
+/// Each change may be repeated: the second time it has no further effect. It is answered when no node acts by the earlier policy
+/// any more, after some seconds: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
 impl Client {
     /// Who may ask, without secrets.
     pub async fn access(&self) -> Result<Access, ClientError> {

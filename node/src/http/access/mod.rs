@@ -9,7 +9,7 @@ pub(super) use acts::list_acts;
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::{Access, AccessMode, CreateKey, PatchAccess, RotateKey};
+use holdfast_api::{Access, CreateKey, PatchAccess, RotateKey};
 use holdfast_inventory::Deed;
 use http::StatusCode;
 use tokio::time::sleep;
@@ -35,9 +35,7 @@ pub(super) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Respo
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
         let patch: PatchAccess = json::parse(&bytes)?;
         let Changed { access, .. } = caller.change_policy(of_patch(&patch), |now, root| Ok((now.patch(&patch, root)?, ()))).await?;
-        if patch.mode == Some(AccessMode::Keys) || !patch.refuse_buyers.is_empty() || patch.new_secret {
-            sleep(POLICY_HOLDS_AFTER).await;
-        }
+        sleep(POLICY_HOLDS_AFTER).await;
         Ok(json::answer(StatusCode::OK, &access))
     };
     let changed = changed.await;
@@ -52,6 +50,8 @@ pub(super) async fn create_key<P: Port>(caller: Caller<P>, request: Request) -> 
         let now = caller.port.time().now.0;
         let deed = Deed::new("key create", &key.name, &format!("role={}", key.role));
         let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.create_key(&key, root, now)).await?;
+        // A node that has not applied it yet would answer 401, which clients take as final.
+        sleep(POLICY_HOLDS_AFTER).await;
         Ok(json::answer(StatusCode::CREATED, &given))
     };
     let created = created.await;
@@ -73,9 +73,7 @@ pub(super) async fn rotate_key<P: Port>(caller: Caller<P>, name: PathParam, requ
         let grace = rotate.grace_ms.unwrap_or_default();
         let deed = Deed::new("key rotate", name, &format!("grace_ms={grace}"));
         let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.rotate_key(name, &rotate, root, now)).await?;
-        if u128::from(grace) < POLICY_HOLDS_AFTER.as_millis() {
-            sleep(POLICY_HOLDS_AFTER).await;
-        }
+        sleep(POLICY_HOLDS_AFTER).await;
         Ok(json::answer(StatusCode::OK, &given))
     };
     let rotated = rotated.await;

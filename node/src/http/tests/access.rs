@@ -237,6 +237,20 @@ async fn mode_observe_refuses_nothing_and_counts_what_mode_keys_would_refuse() {
     assert!(metrics.as_str().unwrap().contains("holdfast_access_refusals_total{reason=\"other-buyer\"} 1"), "{metrics}");
 }
 
+#[tokio::test(start_paused = true)]
+async fn what_lets_a_caller_in_is_answered_only_when_every_node_must_know_it() {
+    let guarded = Guarded::new(Mode::Keys);
+    for (method, path, body) in [
+        ("POST", "/v1/access/keys", r#"{"name":"till","role":"shop"}"#),
+        ("POST", "/v1/access/keys/till/rotate", r#"{"grace_ms":60000}"#),
+        ("PATCH", "/v1/access", r#"{"mode":"open"}"#),
+    ] {
+        let asked = tokio::time::Instant::now();
+        let answer = guarded.admin(&guarded.operator, json(method, path, &[], body)).await;
+        assert!(answer.status.is_success() && asked.elapsed() >= crate::http::limits::POLICY_HOLDS_AFTER, "{path}: {answer:?}");
+    }
+}
+
 #[tokio::test]
 async fn operators_change_the_policy_and_their_acts_are_listed() {
     let guarded = Guarded::new(Mode::Keys);
