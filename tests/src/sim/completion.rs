@@ -90,7 +90,13 @@ impl World {
                 Some(remove)
             }
             Err(SeatRefusal::VoteChange { node }) => taken_back(&seats, node),
-            Err(SeatRefusal::LastVoter { node }) => Some(self.admission(Some(node))),
+            Err(SeatRefusal::LastVoter { node }) => {
+                let replace = self.admission(Some(node));
+                match seats.after(&replace) {
+                    Err(SeatRefusal::VoteChange { node }) => taken_back(&seats, node),
+                    _ => Some(replace),
+                }
+            }
             Err(_) => None,
         };
         if let Some(command) = command {

@@ -14,4 +14,5 @@ pub const SEEDS: &[(u64, &str)] = &[
     (582, "units for a changed weight were asked for once, and not again when a node returned fewer"),
     (2_013_647, "what was collected for a buyer who wanted all that was left went back to nodes that had nothing"),
     (2_067_528, "of ten nodes that passed one unit around the last heard too late that the sale was stopped"),
+    (1_000_029_302, "the last wanted voter died, and the simulated operator did not take back the demotion that blocked its replacement"),
 ];
