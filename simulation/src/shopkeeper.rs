@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::future::{join_all, try_join_all};
 use holdfast_client::api::{Audit, Change, ClusterStatus, Event};
 use holdfast_client::oracle::{self, Asked, Closing, Heard, Ledger};
 use serde_json::json;
@@ -132,7 +132,29 @@ impl Shopkeeper {
     async fn sell_again(&self, nodes: &[u64]) -> Timely<()> {
         let healed = self.until("healing", self.plan.load + QUIET_WITHIN, async || self.progress.healed.get()).await?;
         let deadline = Instant::now() + (healed + LIVE_AGAIN_WITHIN).saturating_sub(trace::now());
-        if nodes.is_empty() { self.sell_at(None, deadline).await } else { self.sell_at_all(nodes, deadline).await }
+        if !nodes.is_empty() {
+            return self.sell_at_all(nodes, deadline).await;
+        }
+        tokio::select! {
+            biased;
+            sold = self.sell_at(None, deadline) => sold,
+            never = self.follow_ready_nodes() => never,
+        }
+    }
+
+    /// Sends buyers to the nodes that are ready, as a load balancer does. The operator's last list may name only nodes that have left since.
+    async fn follow_ready_nodes(&self) -> ! {
+        let is_ready = async |node: u64| {
+            let answer = Call::get("/readyz").ask(&host(node), PROBE_WITHIN).await;
+            answer.is_ok_and(|answer| answer.status == 200).then_some(node)
+        };
+        loop {
+            tokio::time::sleep(LOOK_EVERY).await;
+            let ready: Vec<u64> = join_all((1..=self.cluster.last_node()).map(is_ready)).await.into_iter().flatten().collect();
+            if !ready.is_empty() {
+                self.directory.set(ready);
+            }
+        }
     }
 
     async fn sell_at_all(&self, nodes: &[u64], deadline: Instant) -> Timely<()> {
