@@ -101,7 +101,9 @@ fn is_found(bug: &dyn std::fmt::Debug) -> bool {
     let output = search.output().unwrap();
     let said = String::from_utf8_lossy(&output.stdout);
     let told = said.lines().find(|line| line.contains(" → seed "));
-    let died = output.status.code().is_none().then(|| format!("{bug:?} → the process died: {}", output.status));
+    // A failed assertion in apply ends the process with the exit code of a node's fault.
+    let is_dead = output.status.code().is_none_or(|code| code == holdfast_node::exit::Exit::Disk as i32);
+    let died = is_dead.then(|| format!("{bug:?} → the process died: {}", output.status));
     println!("{}", told.map(str::to_owned).or(died.clone()).unwrap_or_default());
     told.is_some() || died.is_some()
 }
