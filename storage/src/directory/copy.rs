@@ -1,10 +1,11 @@
 //! A copy of a stopped node's directory for inspection. Opening a store also repairs it, and the original must not change.
 
-use std::fs::{DirBuilder, File, TryLockError};
+use std::fs::DirBuilder;
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
+use crate::disk::lock::DirLock;
 use crate::{DataDir, OpenError, OpenMode};
 
 impl DataDir {
@@ -15,7 +16,7 @@ impl DataDir {
         if !from.is_dir() {
             return Err(OpenError::Absent(from.to_owned()));
         }
-        let _lock = lock_if_there(from)?;
+        let _lock = DirLock::take_if_there(from)?;
         let has_parts = ["log", "orders", "snapshots", "peers"].iter().any(|part| from.join(part).exists());
         if !from.join("identity").exists() && !has_parts {
             return Err(OpenError::NoData(from.to_owned()));
@@ -24,20 +25,6 @@ impl DataDir {
         let copy = DataDir::open(to, OpenMode::Existing)?;
         copy.refuse_missing_part()?;
         Ok(copy)
-    }
-}
-
-/// Every start creates the lock file. If it is missing, no process uses the directory.
-fn lock_if_there(dir: &Path) -> Result<Option<File>, OpenError> {
-    let path = dir.join("lock");
-    let file = match File::open(&path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        opened => opened.map_err(OpenError::io(&path))?,
-    };
-    match file.try_lock() {
-        Ok(()) => Ok(Some(file)),
-        Err(TryLockError::WouldBlock) => Err(OpenError::InUse(dir.to_owned())),
-        Err(TryLockError::Error(source)) => Err(OpenError::Io { path, source }),
     }
 }
 

@@ -78,6 +78,12 @@ impl File {
         Ok(())
     }
 
+    /// Does nothing.
+    #[allow(clippy::unnecessary_wraps, clippy::unused_self, reason = "the signature of std")]
+    pub fn unlock(&self) -> io::Result<()> {
+        Ok(())
+    }
+
     fn with<R>(&self, act: impl FnOnce(&mut MemoryDisk, Entry) -> io::Result<R>) -> io::Result<R> {
         with_disk(&self.path, |disk| disk.check(self.process).and_then(|()| act(disk, self.entry)))
     }

@@ -14,7 +14,7 @@ use crate::cli::whole_file::WholeFile;
 pub(super) struct Cursor {
     path: PathBuf,
     saved: Saved,
-    _lock: File,
+    _lock: Lock,
 }
 
 /// The content of the file.
@@ -24,6 +24,17 @@ struct Saved {
     cluster: String,
     index: u64,
     position: u16,
+}
+
+/// A locked file.
+#[derive(Debug)]
+struct Lock(File);
+
+impl Drop for Lock {
+    /// Closing is not enough while another thread starts a child process, which shares the open file until `exec`.
+    fn drop(&mut self) {
+        drop(self.0.unlock());
+    }
 }
 
 impl Saved {
@@ -45,6 +56,7 @@ impl Cursor {
             TryLockError::WouldBlock => io::Error::other("another process uses this cursor: give each its own"),
             TryLockError::Error(error) => error,
         })?;
+        let lock = Lock(lock);
         let saved = match fs::read(path) {
             Ok(bytes) => serde_json::from_slice(&bytes).map_err(|_| io::Error::other("this is not a cursor: name a new file"))?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => Saved { cluster: cluster.into(), index: first, position: 0 },
