@@ -95,7 +95,7 @@ impl<W> Desk<W> {
     /// Sends the forming batch if none is in flight and the launch rule allows it.
     pub(super) fn launch(&mut self, now: Moment) {
         let Some((session, seq)) = self.standing.next_batch() else { return };
-        if self.flight.is_some() || self.leader.is_none() || self.forming.is_empty() {
+        if self.in_flight() > 0 || self.leader.is_none() || self.forming.is_empty() {
             return;
         }
         let is_full = self.forming.len() >= self.config.max_batch_requests;
@@ -147,10 +147,9 @@ impl<W> Desk<W> {
         self.effects.push(Effect::Propose(flight.bytes.clone()));
     }
 
-    /// Sets the launch rule after a batch that answered `answered` waiters.
-    pub(super) fn batch_completed(&mut self, now: Moment, answered: usize) {
-        self.launch_rule =
-            LaunchRule::after_batch(answered, self.forming.len(), self.config.gather_per_cent, now.after(self.config.gather));
+    /// Sets the launch rule after a batch that answered `answered` waiters, while `forming` requests waited.
+    pub(super) fn batch_completed(&mut self, now: Moment, answered: usize, forming: usize) {
+        self.launch_rule = LaunchRule::after_batch(answered, forming, self.config.gather_per_cent, now.after(self.config.gather));
     }
 
     /// Applies the replicated bounds of a batch; apply refuses what exceeds them. Smaller configured bounds stay.
@@ -166,7 +165,7 @@ impl<W> Desk<W> {
 
     /// When the forming batch leaves, complete or not.
     pub(super) fn launch_at(&self) -> Option<Moment> {
-        let waits = self.flight.is_none() && !self.forming.is_empty() && self.leader.is_some() && self.session().is_some();
+        let waits = self.in_flight() == 0 && !self.forming.is_empty() && self.leader.is_some() && self.session().is_some();
         waits.then_some(self.launch_rule.gather_until)
     }
 

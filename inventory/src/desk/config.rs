@@ -16,6 +16,8 @@ pub struct DeskConfig {
     pub max_batch_requests: usize,
     /// Longest encoded entry, in bytes. [`bound_batches`](crate::desk::Desk::bound_batches) applies the replicated bound.
     pub max_entry_bytes: usize,
+    /// Most requests of a judged batch that one call answers.
+    pub settle_at_once: usize,
     /// A batch waits for this percentage of the buyers just answered and those already waiting.
     pub gather_per_cent: usize,
     /// Longest time that a batch gathers requests while none is in flight. Waiting 4 or 8 ms instead of 2 gives no more orders and a longer
@@ -50,6 +52,7 @@ impl DeskConfig {
             max_waiting: limits::MAX_WAITING,
             max_batch_requests: limits::MAX_BATCH_REQUESTS,
             max_entry_bytes: limits::MAX_ENTRY_BYTES,
+            settle_at_once: limits::SETTLE_AT_ONCE,
             gather_per_cent: limits::GATHER_PER_CENT,
             gather: Millis(2),
             resend_after: Millis(400),

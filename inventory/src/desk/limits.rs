@@ -26,3 +26,7 @@ pub const LOW_WATER: Millis = Millis(100);
 pub const REFILL_LASTS: Millis = Millis(500);
 /// Shortest pause between two searches for expired requests.
 pub const EXPIRY_GRAIN: Millis = Millis(10);
+/// Requests of a judged batch that one call answers.
+pub const SETTLE_AT_ONCE: usize = 128;
+/// The timer answers the next piece of a batch after this time, unless the caller has done so.
+pub const SETTLE_PAUSE: Millis = Millis(2);

@@ -20,7 +20,7 @@
 //! | `admit` | a new request: early refusals, bounds |
 //! | `place` | where a request goes: batch, queue of a SKU, lobby, or refused |
 //! | `batch` | when a batch is sent, and when it is proposed again |
-//! | `outcomes` | what an applied entry does to the requests in flight |
+//! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their answers, in pieces |
 //! | `session` | opening and losing the session; snapshots |
 //! | `refill` | asking the leader for units, giving them back, drain |
 //! | `wake` | the timers |
@@ -45,6 +45,7 @@ mod rate;
 mod records;
 mod refill;
 mod session;
+mod settle;
 mod shelf;
 mod wake;
 
@@ -64,12 +65,14 @@ use pending::Pending;
 use proofs::Proofs;
 use refill::Drain;
 use session::Standing;
+use settle::Settling;
 use shelf::Shelves;
 
 /// One node's Desk. `W` identifies a waiter.
 ///
 /// Call [`wake`](Self::wake) once it is made, and whenever [`wake_at`](Self::wake_at) has come. Call [`applied`](Self::applied) for
-/// every applied entry, in order. After each call carry out, in order, what [`take_effects`](Self::take_effects) returns.
+/// every applied entry, in order, and then [`settle_more`](Self::settle_more) while it [`is_settling`](Self::is_settling). After each call
+/// carry out, in order, what [`take_effects`](Self::take_effects) returns.
 pub struct Desk<W> {
     config: DeskConfig,
     /// The leader, if this node knows one. Nothing is proposed without.
@@ -90,6 +93,7 @@ pub struct Desk<W> {
     /// Requests that leave with the next batch.
     forming: VecDeque<Pending<W>>,
     flight: Option<Flight<W>>,
+    settling: Option<Settling<W>>,
     launch_rule: LaunchRule,
     proofs: Proofs,
     /// Number of requests that wait for units, a proof or a session.
@@ -123,6 +127,7 @@ impl<W> Desk<W> {
             lobby: VecDeque::new(),
             forming: VecDeque::new(),
             flight: None,
+            settling: None,
             launch_rule: LaunchRule::default(),
             proofs: Proofs::default(),
             waiting: 0,
@@ -164,7 +169,7 @@ impl<W> Desk<W> {
 
     /// Requests in flight.
     pub fn in_flight(&self) -> usize {
-        self.flight.as_ref().map_or(0, |flight| flight.items.len())
+        self.flight.as_ref().map_or(0, |flight| flight.items.len()) + self.settling.as_ref().map_or(0, |batch| batch.items.len())
     }
 
     /// Units of a SKU that are admitted or being returned, still without an outcome.

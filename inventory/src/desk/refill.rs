@@ -114,7 +114,7 @@ impl<W> Desk<W> {
 
     /// Returns the slices once no request waits. Done when none is left, or when the session was closed and took them along.
     pub(super) fn advance_drain(&mut self, records: &impl Records) {
-        if self.drain != Drain::Going || self.queued() > 0 || self.flight.is_some() {
+        if self.drain != Drain::Going || self.queued() > 0 || self.in_flight() > 0 {
             return;
         }
         if self.session().is_some() {

@@ -63,6 +63,7 @@ impl<W> Desk<W> {
     pub fn snapshot_installed(&mut self, now: Moment, records: &impl Records) {
         self.applied = records.applied();
         self.generation += 1;
+        self.settle_rest(now, records);
         self.follow_seat(records);
         let latest = records.session();
         match (self.session(), latest) {

@@ -8,7 +8,9 @@ impl<W> Desk<W> {
     /// Does what is due at `now`. Early or repeated calls do no harm.
     pub fn wake(&mut self, now: Moment, records: &impl Records) {
         self.begin(records);
+        self.settle_piece(now, records);
         if now >= self.next_expiry {
+            self.settle_rest(now, records);
             self.expire(now, records);
         }
         if self.resend_at().is_some_and(|at| now >= at) {
@@ -36,7 +38,8 @@ impl<W> Desk<W> {
         let expiry = (self.next_expiry < Moment(u64::MAX)).then_some(self.next_expiry);
         let pump = (!self.hungry.is_empty()).then_some(self.next_pump);
         let probe = (self.proofs.wanted && self.leader.is_some()).then(|| self.proofs.ask_at(self.config.probe_again));
-        [expiry, pump, probe, self.launch_at(), self.resend_at(), self.open_at()].into_iter().flatten().min()
+        let settle = self.settling.as_ref().map(|batch| batch.due);
+        [expiry, settle, pump, probe, self.launch_at(), self.resend_at(), self.open_at()].into_iter().flatten().min()
     }
 
     /// Answers expired requests in the lobby, the forming batch and in flight. [`pump`](Self::pump) handles those in the queues of SKUs.

@@ -181,6 +181,11 @@ impl Bench {
         self.write_down();
     }
 
+    pub fn settle_more(&mut self) {
+        self.desk.settle_more(self.now, &NodeRecords::new(&self.inventory, NODE));
+        self.write_down();
+    }
+
     pub fn wake(&mut self) {
         self.desk.wake(self.now, &NodeRecords::new(&self.inventory, NODE));
         self.write_down();

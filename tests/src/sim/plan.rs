@@ -94,6 +94,10 @@ impl Plan {
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
     pub(super) fn of_seed(seed: u64, random: &mut Random) -> Self {
         let mut plan = Self::of(random);
+        if !super::regressions::SEEDS.iter().any(|(known, _)| *known == seed) {
+            // Mostly so small that requests, faults and entries come between the pieces of a batch.
+            plan.desk.settle_at_once = [1, 2, plan.desk.settle_at_once][(seed % 3) as usize];
+        }
         if matches!(seed % 4, 1 | 2) {
             plan.operations.extend(half_of(random, &SHOPS));
             // Only orders of several units can be returned in parts.

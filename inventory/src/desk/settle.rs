@@ -1,0 +1,125 @@
+//! Answers a judged batch, in pieces.
+//!
+//! No request is admitted during a call of the Desk, and 1,024 answers take a quarter of a millisecond. So one call gives at most
+//! [`settle_at_once`](crate::desk::DeskConfig::settle_at_once) answers, and the caller may admit requests between the pieces. Until the
+//! last piece the batch counts as in flight: no other one leaves, and a drain does not end.
+//!
+//! The next entry, a snapshot and a deadline settle all the rest first. So nothing else has to know of a half-answered batch.
+//!
+//! The price: a request that apply refused for units in a later piece is placed again behind those that were admitted meanwhile.
+
+use std::sync::Arc;
+use std::vec;
+
+use crate::desk::flight::Flight;
+use crate::desk::limits::SETTLE_PAUSE;
+use crate::desk::pending::Pending;
+use crate::desk::{Answer, Desk, Effect, Records};
+use crate::planted::{self, Planted};
+use crate::{BatchOutcomes, Line, LogIndex, Moment, Outcome, Refusal, SkuId, Stamp};
+
+/// A judged batch that has unanswered requests. Their units are no longer provisional.
+pub(super) struct Settling<W> {
+    pub(super) items: vec::IntoIter<Pending<W>>,
+    /// When [`Desk::wake`] goes on with it.
+    pub(super) due: Moment,
+    outcomes: Arc<BatchOutcomes>,
+    is_cut: bool,
+    answered: usize,
+    /// Requests in the forming batch, without those admitted between the pieces: they may come from buyers who count as answered.
+    forming: usize,
+}
+
+impl<W> Desk<W> {
+    /// Whether a judged batch has unanswered requests, which [`settle_more`](Self::settle_more) would answer.
+    pub fn is_settling(&self) -> bool {
+        self.settling.is_some()
+    }
+
+    /// Answers the next piece of a judged batch.
+    pub fn settle_more(&mut self, now: Moment, records: &impl Records) {
+        self.settle_piece(now, records);
+        self.advance_drain(records);
+        self.launch(now);
+    }
+
+    /// Begins to answer the batch in flight from its outcomes.
+    pub(super) fn settle(&mut self, now: Moment, flight: Flight<W>, outcomes: &Arc<BatchOutcomes>, records: &impl Records) {
+        let Flight { items, is_cut, .. } = flight;
+        assert_eq!(items.len(), outcomes.outcomes.len(), "a batch has an outcome for each request");
+        self.standing.batch_done();
+        // Free the provisional units of all requests before judging any of them again.
+        for (pending, outcome) in items.iter().zip(&outcomes.outcomes) {
+            if !(planted::is(Planted::KeepProvisional) && matches!(outcome, Outcome::Refused(_))) {
+                self.release_claims(pending);
+            }
+        }
+        let (items, outcomes) = (items.into_iter(), Arc::clone(outcomes));
+        self.settling = Some(Settling { items, due: now, outcomes, is_cut, answered: 0, forming: self.forming.len() });
+        self.settle_piece(now, records);
+    }
+
+    pub(super) fn settle_rest(&mut self, now: Moment, records: &impl Records) {
+        while self.is_settling() {
+            self.settle_piece(now, records);
+        }
+    }
+
+    pub(super) fn settle_piece(&mut self, now: Moment, records: &impl Records) {
+        let Some(mut batch) = self.settling.take() else { return };
+        let (effects, forming) = (self.effects.len(), self.forming.len());
+        let outcomes = &batch.outcomes.outcomes;
+        let piece = outcomes[outcomes.len() - batch.items.len()..].iter().take(self.config.settle_at_once.max(1));
+        self.effects.reserve(piece.len());
+        for (outcome, pending) in piece.zip(&mut batch.items) {
+            self.settle_one(now, pending, *outcome, &batch.outcomes, records);
+        }
+        batch.answered += self.effects[effects..].iter().filter(|effect| matches!(effect, Effect::Answer(..))).count();
+        batch.forming += self.forming.len() - forming;
+        if batch.items.len() > 0 {
+            self.settling = Some(Settling { due: now.after(SETTLE_PAUSE), ..batch });
+        } else if batch.is_cut {
+            // Requests were left behind, perhaps the rest of one call: send them without waiting for others.
+            self.reset_launch_rule();
+        } else {
+            self.batch_completed(now, batch.answered, batch.forming);
+        }
+    }
+
+    fn settle_one(&mut self, now: Moment, mut pending: Pending<W>, outcome: Outcome, batch: &BatchOutcomes, records: &impl Records) {
+        let (index, stamp) = (self.answered_index(batch), batch.stamp);
+        let answer = match outcome {
+            Outcome::Accepted { order, status } => Answer::Accepted { order, status, index, stamp },
+            Outcome::Replayed { order } => Answer::Replayed { order },
+            Outcome::Transitioned(step) => Answer::Transitioned { step, index, stamp },
+            Outcome::Placed { place, changed } => Answer::Placed { place, changed, index, stamp },
+            // The Desk's own request has no waiter.
+            Outcome::Returned { .. } => Answer::Overloaded,
+            Outcome::Refused(Refusal::Refilling { sku }) if pending.waiter.is_some() && pending.may_draw() => {
+                pending.draws = true;
+                pending.waits_since.get_or_insert(now);
+                self.refused_for_units(now, pending, sku, (index, stamp), records);
+                return;
+            }
+            Outcome::Refused(refusal) => return self.refuse(pending, refusal, (index, stamp), records),
+        };
+        self.finish(pending, answer);
+    }
+
+    /// The index to answer with: that of the entry that judged the batch.
+    fn answered_index(&self, batch: &BatchOutcomes) -> LogIndex {
+        let session = self.session().filter(|_| planted::is(Planted::AnswerIndexOfSession));
+        session.map_or(batch.index, |session| LogIndex(session.0))
+    }
+
+    /// Apply found the units in other slices: the request waits for a refill like a new one, unless its key owns an order by now.
+    fn refused_for_units(&mut self, now: Moment, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
+        let is_over = pending.deadline <= now || pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait));
+        let has_key_now = super::place::recorded(&pending, records).is_some();
+        let asks_for_sku = pending.lines().iter().any(|line: &Line| line.sku == sku);
+        if is_over || has_key_now || !asks_for_sku {
+            return self.refuse(pending, Refusal::Refilling { sku }, at, records);
+        }
+        self.place_again(now, pending, records);
+    }
+}
