@@ -25,7 +25,9 @@ impl Default for Alarm {
 impl Alarm {
     /// Requests that the alarm fires at `moment` or earlier.
     pub(crate) fn set(&self, moment: Option<Moment>) {
+        // Every order comes here. Reading first keeps the cache line shared between the cores.
         if let Some(moment) = moment
+            && moment.0 < self.at.load(Ordering::Acquire)
             && moment.0 < self.at.fetch_min(moment.0, Ordering::AcqRel)
         {
             self.earlier.notify_one();

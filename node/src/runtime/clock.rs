@@ -2,10 +2,14 @@
 //! leader's answers.
 //!
 //! No other file of the node reads a clock for the protocol.
+//!
+//! Every order reads cluster time twice, on any thread. So readers take no mutex: they copy from a sequence lock, and spin only if they
+//! meet a store.
 
 use std::sync::Mutex;
 use std::time::Duration;
 
+use crossbeam_utils::atomic::AtomicCell;
 use holdfast_inventory::desk::ClusterTime;
 use holdfast_inventory::{Millis, Moment, Stamp};
 use holdfast_raft::StampSource;
@@ -25,10 +29,12 @@ pub(crate) struct Clock {
     began: Instant,
     /// Added to the wall clock, to simulate clock faults in tests.
     wall_offset_ms: i64,
-    inner: Mutex<Inner>,
+    inner: AtomicCell<Inner>,
+    /// Held while `inner` is changed, so that no change is lost.
+    changing: Mutex<()>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 struct Inner {
     steering: Steering,
     leads: bool,
@@ -50,7 +56,16 @@ impl Clock {
     pub(crate) fn start(wall_offset_ms: i64) -> Self {
         let began = Instant::now();
         let steering = Steering::new(Stamp(0), Moment(0));
-        Self { began, wall_offset_ms, inner: Mutex::new(Inner { steering, leads: false, leads_since: None, reading: None }) }
+        let inner = AtomicCell::new(Inner { steering, leads: false, leads_since: None, reading: None });
+        Self { began, wall_offset_ms, inner, changing: Mutex::new(()) }
+    }
+
+    fn change<R>(&self, change: impl FnOnce(&mut Inner) -> R) -> R {
+        let _changing = locked(&self.changing);
+        let mut inner = self.inner.load();
+        let result = change(&mut inner);
+        self.inner.store(inner);
+        result
     }
 
     /// Monotonic time since the start.
@@ -72,7 +87,7 @@ impl Clock {
     /// Cluster time with an error bound.
     pub(crate) fn cluster(&self) -> ClusterTime {
         let now = self.moment();
-        let inner = locked(&self.inner);
+        let inner = self.inner.load();
         if inner.leads {
             return ClusterTime { now: inner.steering.at(now), error: Millis(0) };
         }
@@ -90,48 +105,34 @@ impl Clock {
     /// Records an applied stamp.
     pub(crate) fn saw(&self, stamp: Stamp) {
         let now = self.moment();
-        locked(&self.inner).steering.saw(stamp, now);
+        if stamp > self.inner.load().steering.at(now) {
+            self.change(|inner| inner.steering.saw(stamp, now));
+        }
     }
 
     /// Records a leader's answer to a message of `sent`: cluster time was `stamp` at some moment between `sent` and now.
     pub(crate) fn leader_answered(&self, stamp: Stamp, sent: Moment) {
         let now = self.moment();
         let half = now.since(sent).0.div_ceil(2);
-        let mut inner = locked(&self.inner);
         let at = Moment(sent.0 + (now.0 - sent.0) / 2);
-        inner.reading = Some(Reading { stamp, at, half_trip: Millis(half) });
-        inner.steering.saw(stamp, now);
+        self.change(|inner| {
+            inner.reading = Some(Reading { stamp, at, half_trip: Millis(half) });
+            inner.steering.saw(stamp, now);
+        });
     }
 
     /// Records whether this node leads from now on.
     pub(crate) fn set_leads(&self, leads: bool) {
         let now = self.moment();
         let wall = self.wall();
-        let mut inner = locked(&self.inner);
-        if leads == inner.leads {
-            return;
-        }
-        inner.leads = leads;
-        inner.leads_since = leads.then_some(now);
-        if !leads {
-            inner.steering.follow(now);
-            // A reading from before the term is outdated: the clock may have been stepped since.
-            let stamp = inner.steering.at(now);
-            inner.reading = Some(Reading { stamp, at: now, half_trip: Millis(0) });
-            return;
-        }
-        inner.steering.lead(now);
-        if inner.steering.at(now) < NEVER_STAMPED_BELOW {
-            // A new cluster has no time yet. It starts with the wall clock of its first leader.
-            inner.steering.saw(wall, now);
-        }
+        self.change(|inner| inner.set_leads(leads, now, wall));
     }
 
     /// Whether a new leader still has to decide about a step of the cluster clock, as after a pause of the whole cluster. Ends after a
     /// bounded time, even if the leader cannot measure a majority of the wall clocks.
     pub(crate) fn is_settling(&self) -> bool {
         let (now, wall) = (self.moment(), self.wall());
-        let inner = locked(&self.inner);
+        let inner = self.inner.load();
         let since = inner.leads_since.map_or(Millis(0), |since| now.since(since));
         inner.leads && since < SETTLE_AT_MOST && inner.steering.is_settling(now, wall)
     }
@@ -140,7 +141,29 @@ impl Clock {
     pub(crate) fn steer(&self, others: &[Stamp], members: usize) -> Steered {
         let now = self.moment();
         let own = self.wall();
-        locked(&self.inner).steering.steer(now, own, others, members)
+        self.change(|inner| inner.steering.steer(now, own, others, members))
+    }
+}
+
+impl Inner {
+    fn set_leads(&mut self, leads: bool, now: Moment, wall: Stamp) {
+        if leads == self.leads {
+            return;
+        }
+        self.leads = leads;
+        self.leads_since = leads.then_some(now);
+        if !leads {
+            self.steering.follow(now);
+            // A reading from before the term is outdated: the clock may have been stepped since.
+            let stamp = self.steering.at(now);
+            self.reading = Some(Reading { stamp, at: now, half_trip: Millis(0) });
+            return;
+        }
+        self.steering.lead(now);
+        if self.steering.at(now) < NEVER_STAMPED_BELOW {
+            // A new cluster has no time yet. It starts with the wall clock of its first leader.
+            self.steering.saw(wall, now);
+        }
     }
 }
 
@@ -163,12 +186,29 @@ const NEVER_STAMPED_BELOW: Stamp = Stamp(31_536_000_000);
 impl StampSource for Clock {
     fn stamp(&self) -> Stamp {
         let now = self.moment();
-        let wall = self.wall();
-        let mut inner = locked(&self.inner);
-        if inner.steering.at(now) < NEVER_STAMPED_BELOW {
+        if self.inner.load().steering.at(now) < NEVER_STAMPED_BELOW {
             // The first entry may be proposed before this node has noticed that it leads.
-            inner.steering.saw(wall, now);
+            self.saw(self.wall());
         }
-        inner.steering.at(now)
+        self.inner.load().steering.at(now)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_change_is_lost_and_readers_do_not_wait_for_one() {
+        let clock = Clock::start(0);
+        std::thread::scope(|scope| {
+            scope.spawn(|| (0..20_000).for_each(|turn| clock.set_leads(turn % 2 == 1)));
+            for hours in 1..20_000 {
+                let stamp = clock.wall() + Millis(hours * 3_600_000);
+                clock.saw(stamp);
+                assert!(clock.stamp() >= stamp);
+            }
+        });
+        clock.change(|_| assert_eq!(clock.cluster().error, Millis(0), "it leads"));
     }
 }
