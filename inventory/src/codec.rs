@@ -134,6 +134,13 @@ pub fn command_of(entry: &Bytes) -> Bytes {
     entry.slice(ENTRY_HEAD_BYTES..)
 }
 
+/// Whether an entry that [`stamp_entry`] made holds a [`Command::Batch`]. Looks at one byte.
+pub fn is_batch(entry: &[u8]) -> bool {
+    // The position of the variant, which is part of the log's format.
+    const BATCH: u8 = 7;
+    entry.get(ENTRY_HEAD_BYTES) == Some(&BATCH)
+}
+
 /// Reads an entry that [`stamp_entry`] made.
 pub fn read_entry(entry: &[u8]) -> Result<(Stamp, Command<'_>), CodecError> {
     let Some((&version, rest)) = entry.split_first() else {

@@ -91,6 +91,12 @@ pub const REDIAL_MS: u64 = 50;
 /// Shortest interval between two warnings about one unreachable peer.
 pub const PEER_WARNING_EVERY_MS: u64 = 5_000;
 
+/// Longest time that the notice of a commit waits for the next entries, if its node does not wait for it. Timers add up to a millisecond.
+pub const NOTICE_DELAY_MS: u64 = 2;
+
+/// A node counts as waiting for this long after it has sent a batch. Beside a slower commit, [`NOTICE_DELAY_MS`] does not matter.
+pub const BATCH_AWAITED_MS: u64 = 100;
+
 /// A stream of entries ends if a response takes longer than this. A sync of a slow disk takes less.
 pub const APPEND_RESPONSE_MS: u64 = 10_000;
 

@@ -33,7 +33,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::alarm::Alarm;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Levels, Roll, membership};
-use crate::network::Calls;
+use crate::network::{Calls, Waiting};
 use crate::tenure::Tenure;
 use crate::types::{Callback, LogId, Payload, TypeConfig, log_index};
 use crate::wire::CallBody;
@@ -60,6 +60,7 @@ pub(crate) struct Handle {
     pub(crate) inventory: Arc<RwLock<Inventory>>,
     pub(crate) orders: OrderLog,
     pub(crate) calls: Arc<Calls>,
+    pub(crate) waiting: Waiting,
     pub(crate) service: Arc<dyn Service>,
     pub(crate) stamps: Arc<dyn StampSource>,
     pub(crate) progress: watch::Receiver<LogIndex>,
@@ -145,6 +146,16 @@ impl RaftNode {
             }
         }));
         self.0.consensus.client_write_ff(payload, Some(callback)).await.map_err(|_| ProposeError::Stopped)
+    }
+
+    /// On the leader: `peer` has sent a batch, and needs to know at once when that is committed.
+    pub fn peer_awaits_batch(&self, peer: NodeId) {
+        self.0.waiting.waits(peer.0, Duration::from_millis(limits::BATCH_AWAITED_MS));
+    }
+
+    /// On the leader: `peer` has asked for a read index, and needs to know at once what is committed now.
+    pub fn peer_awaits_read(&self, peer: NodeId) {
+        self.0.waiting.waits(peer.0, Duration::from_millis(limits::NOTICE_DELAY_MS));
     }
 
     /// Whether a quorum has answered this leader within its lease, by openraft's latest metrics.

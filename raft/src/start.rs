@@ -24,7 +24,7 @@ use crate::changes::{NodeMembers, steward};
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
 use crate::members::{ClusterKey, Dialer, Gate, HandshakeError, Known, Purpose, Roll, join};
-use crate::network::{Calls, Network, Transfers};
+use crate::network::{Calls, Network, Transfers, Waiting};
 use crate::node::{Handle, RaftNode};
 use crate::replica::Replica;
 use crate::server::{self, Host};
@@ -89,8 +89,9 @@ async fn start(
     let levels = Arc::clone(host.gate.levels());
     let replica = Replica::new(&stores, observer, Arc::clone(&levels), Arc::clone(&roll), alarm.clone(), config.snapshots);
     let machine = Machine::new(replica.clone(), stores.loaded.take());
-    let transfers = Transfers::default();
-    let network = Network { dialer: dialer.clone(), snapshots: stores.snapshots, transfers: transfers.clone(), alarm };
+    let (transfers, waiting) = (Transfers::default(), Waiting::default());
+    let network =
+        Network { dialer: dialer.clone(), snapshots: stores.snapshots, transfers: transfers.clone(), waiting: waiting.clone(), alarm };
     let consensus = run(&config, machine, network).await?;
     host.open(consensus.clone());
     initialize(&config, &identity, &consensus).await?;
@@ -113,6 +114,7 @@ async fn start(
         inventory: replica.inventory,
         orders: replica.orders,
         calls,
+        waiting,
         service,
         stamps,
         progress: replica.progress.subscribe(),

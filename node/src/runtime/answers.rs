@@ -35,9 +35,15 @@ impl Runtime {
     pub(crate) async fn answer(&self, from: NodeId, body: Bytes) -> Reply {
         let Some(raft) = self.consensus() else { return Reply::NotLeader(None) };
         match message::decode::<Message>(&body) {
-            Ok(Message::Propose(command)) => self.log_unwatched(raft, command).await,
+            Ok(Message::Propose(command)) => {
+                raft.peer_awaits_batch(from);
+                self.log_unwatched(raft, command).await
+            }
             Ok(Message::Command(command)) => self.log_watched(raft, command).await,
-            Ok(Message::ReadIndex) => raft.read_index().await.map_or_else(refused, Reply::ReadIndex),
+            Ok(Message::ReadIndex) => {
+                raft.peer_awaits_read(from);
+                raft.read_index().await.map_or_else(refused, Reply::ReadIndex)
+            }
             Ok(Message::Report(report)) if report.report.node == from => self.take_report(raft, report),
             Ok(Message::Report(_)) => Reply::Refused("a node may only report for itself".into()),
             Ok(Message::Counters) => self.own_counters(raft),

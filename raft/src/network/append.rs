@@ -4,8 +4,7 @@
 //! the input it closes its half of the connection, so that the follower knows that nothing more comes. If the responses end earlier, the
 //! connection is broken; that is never success.
 //!
-//! A request that only announces a commit is sent at once. If it waited 1.5 ms for the next entries, followers would lose 60 % of their
-//! rate at 100 connections.
+//! A request that only announces a commit may be sent late, or never: see `notices`.
 //!
 //! **A response counts for its own request only.** openraft identifies pending requests by the last entry of each, and counts a response
 //! for all requests up to that entry. A request without entries, which only announces a commit, has the same last entry as the one before
@@ -13,6 +12,9 @@
 //! believe that a quorum has confirmed it just now, and could answer from a state that is seconds old. So this file skips a response while
 //! a later request that it would count for is pending; the response to that request says the same. The price is that a part of openraft's
 //! bookkeeping is repeated here.
+//!
+//! To openraft, a notice that was never sent is pending too. So all responses of a follower that is slower than the quorum may be skipped.
+//! To show its progress, a skipped response is passed on once a later entry is confirmed: every request that it counts for is older then.
 
 use std::collections::VecDeque;
 use std::io;
@@ -26,6 +28,7 @@ use openraft::errors::{RPCError, Unreachable};
 use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
 use tokio::time::{Instant, Sleep};
 
+use super::notices::Notices;
 use crate::limits;
 use crate::types::{LogId, TypeConfig};
 use crate::wire::{Append, Appended, Connection, WireError, pack, unpack};
@@ -34,7 +37,7 @@ use crate::wire::{Append, Appended, Connection, WireError, pack, unpack};
 type Item = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// Sends `input` and yields the responses. Ends after the first that is not a success.
-pub(crate) fn stream<S>(connection: Connection, input: S) -> BoxStream<'static, Item>
+pub(crate) fn stream<S>(connection: Connection, input: S, notices: Notices) -> BoxStream<'static, Item>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
 {
@@ -42,7 +45,9 @@ where
         connection,
         input: Some(input),
         writing: Writing::Open,
+        notices,
         pending: VecDeque::new(),
+        skipped: None,
         respond_by: Instant::now(),
         timer: None,
         is_over: false,
@@ -58,13 +63,24 @@ enum Writing {
     Closed,
 }
 
+/// A request without a response.
+struct Sent {
+    /// See [`last_entry`].
+    last: Option<LogId>,
+    /// Whether a notice after it was held back.
+    precedes_notice: bool,
+}
+
 struct Exchange<S> {
     connection: Connection,
     /// None after its end.
     input: Option<S>,
     writing: Writing,
-    /// The last entry of each request without a response, in order.
-    pending: VecDeque<Option<LogId>>,
+    notices: Notices,
+    /// In the order of sending.
+    pending: VecDeque<Sent>,
+    /// The entry that the last response confirmed, if that response was skipped.
+    skipped: Option<LogId>,
     /// Deadline of the next response, if a request is pending.
     respond_by: Instant,
     /// Wakes the task to check `respond_by`.
@@ -101,24 +117,16 @@ where
 {
     /// Sends the requests that are ready. Returns `Ready` only for an error, or when the whole input is sent.
     fn poll_write(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), WireError>> {
-        let mut connection = Pin::new(&mut self.connection);
-        while let Some(input) = &mut self.input {
-            ready!(connection.as_mut().poll_ready(cx))?;
-            match input.poll_next_unpin(cx) {
-                Poll::Ready(Some(request)) => {
-                    if self.pending.is_empty() {
-                        self.respond_by = Instant::now() + RESPOND_WITHIN;
-                    }
-                    self.pending.push_back(last_entry(&request));
-                    connection.as_mut().start_send(pack(&Append::from(&request)))?;
-                }
-                Poll::Ready(None) => {
-                    self.input = None;
-                    self.writing = Writing::Closing;
-                }
-                Poll::Pending => break,
+        while self.input.is_some() {
+            ready!(Pin::new(&mut self.connection).poll_ready(cx))?;
+            let Poll::Ready(Some(request)) = self.poll_request(cx) else { break };
+            if self.pending.is_empty() {
+                self.respond_by = Instant::now() + RESPOND_WITHIN;
             }
+            self.pending.push_back(Sent { last: last_entry(&request), precedes_notice: false });
+            Pin::new(&mut self.connection).start_send(pack(&Append::from(&request)))?;
         }
+        let connection = Pin::new(&mut self.connection);
         match self.writing {
             Writing::Open => {
                 ready!(connection.poll_flush(cx))?;
@@ -133,6 +141,25 @@ where
         }
     }
 
+    /// The next request to send; none after the last one.
+    fn poll_request(&mut self, cx: &mut Context<'_>) -> Poll<Option<AppendEntriesRequest<TypeConfig>>> {
+        while let Some(input) = &mut self.input {
+            match input.poll_next_unpin(cx) {
+                Poll::Ready(Some(request)) => {
+                    if let Some(request) = self.notices.offer(request) {
+                        return Poll::Ready(Some(request));
+                    }
+                    if let Some(sent) = self.pending.back_mut() {
+                        sent.precedes_notice = true;
+                    }
+                }
+                Poll::Ready(None) => (self.input, self.writing) = (None, Writing::Closing),
+                Poll::Pending => return self.notices.poll_due(cx).map(Some),
+            }
+        }
+        Poll::Ready(self.notices.take())
+    }
+
     /// The next response that counts for no later request; none after the last one.
     fn poll_response(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<StreamAppendResult<TypeConfig>>, WireError>> {
         loop {
@@ -142,12 +169,18 @@ where
                 return Poll::Ready(if is_complete { Ok(None) } else { Err(WireError::Closed) });
             };
             let response = StreamAppendResult::<TypeConfig>::from(unpack::<Appended>(&frame?)?);
-            if self.pending.pop_front().is_none() {
+            let Some(sent) = self.pending.pop_front() else {
                 return Poll::Ready(Err(WireError::Malformed("it responds to no request".into())));
-            }
+            };
             self.respond_by = Instant::now() + RESPOND_WITHIN;
-            match (&response, self.pending.front()) {
-                (Ok(matching), Some(next)) if next <= matching => {}
+            let earlier = self.skipped.take();
+            match response {
+                Ok(matching) if sent.precedes_notice || self.pending.front().is_some_and(|next| next.last <= matching) => {
+                    self.skipped = matching;
+                    if earlier.is_some() && earlier < matching {
+                        return Poll::Ready(Ok(Some(Ok(earlier))));
+                    }
+                }
                 _ => return Poll::Ready(Ok(Some(response))),
             }
         }
@@ -187,17 +220,14 @@ pub(crate) fn unreachable(error: &(impl std::error::Error + 'static)) -> RPCErro
 mod tests {
     use openraft::EntryPayload;
     use openraft::raft::StreamAppendError;
-    use openraft::vote::RaftLeaderId;
     use tokio::net::{TcpListener, TcpStream};
     use tokio::sync::mpsc;
 
     use super::*;
+    use crate::network::Waiting;
+    use crate::network::notices::tests::{batch, id, notice};
     use crate::types::{LogEntry, Vote};
     use crate::wire;
-
-    fn id(index: u64) -> LogId {
-        LogId::new(RaftLeaderId::new(1, 1), index)
-    }
 
     /// A request with the entries after `prev` up to and including `last`.
     fn request(prev: u64, last: u64) -> AppendEntriesRequest<TypeConfig> {
@@ -219,7 +249,7 @@ mod tests {
             let [near, follower] = [near.unwrap(), far.unwrap().0].map(wire::connection);
             let (input, mut requests) = mpsc::unbounded_channel();
             let (output, responses) = mpsc::unbounded_channel();
-            let mut stream = stream(near, futures_util::stream::poll_fn(move |cx| requests.poll_recv(cx)));
+            let mut stream = stream(near, futures_util::stream::poll_fn(move |cx| requests.poll_recv(cx)), Waiting::default().notices(2));
             tokio::spawn(async move {
                 while let Some(response) = stream.next().await {
                     output.send(response).unwrap();
@@ -273,6 +303,33 @@ mod tests {
         assert!(rig.follower.next().await.is_none(), "the leader closes its half");
         drop(rig.follower);
         assert!(rig.responses.recv().await.is_none());
+    }
+
+    #[tokio::test]
+    async fn no_response_counts_for_a_notice_that_was_never_sent() {
+        let mut rig = Rig::new().await;
+        rig.send(batch(5)).await;
+        for index in 5..7 {
+            rig.input.as_ref().unwrap().send(notice(index)).unwrap();
+            rig.send(batch(index + 1)).await;
+        }
+        rig.respond(Ok(Some(id(5)))).await;
+        rig.respond(Ok(Some(id(6)))).await;
+        assert_eq!(rig.next().await.unwrap().unwrap(), Ok(Some(id(5))), "entry 6 was sent after the notice of entry 5");
+        let replaced = Err(StreamAppendError::HigherVote(Vote::new_committed(2, 2)));
+        rig.respond(replaced.clone()).await;
+        assert_eq!(rig.next().await.unwrap().unwrap(), replaced, "nothing was confirmed after the notice of entry 6");
+    }
+
+    #[tokio::test]
+    async fn a_held_notice_is_sent_after_its_delay_and_before_the_end() {
+        let mut rig = Rig::new().await;
+        rig.send(batch(5)).await;
+        rig.send(notice(5)).await;
+        rig.send(batch(6)).await;
+        rig.input.take().unwrap().send(notice(6)).unwrap();
+        assert_eq!(rig.follower.next().await.unwrap().unwrap(), pack(&Append::from(&notice(6)))[..]);
+        assert!(rig.follower.next().await.is_none());
     }
 
     #[tokio::test]

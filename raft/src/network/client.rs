@@ -17,6 +17,7 @@ use openraft::raft::{
 
 use super::append;
 use super::control::ControlClient;
+use super::notices::Waiting;
 use super::snapshot::{self, SendError, Target};
 use super::transfers::Transfers;
 use crate::PeerNode;
@@ -36,6 +37,7 @@ pub(crate) struct Network {
     pub(crate) dialer: Dialer,
     pub(crate) snapshots: Snapshots,
     pub(crate) transfers: Transfers,
+    pub(crate) waiting: Waiting,
     pub(crate) alarm: Alarm,
 }
 
@@ -146,7 +148,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             };
             let dialled = self.network.dialer.dial(self.to, &self.address, Purpose::Append).await;
             let (connection, _) = dialled.map_err(|error| append::unreachable(&error))?;
-            Ok(append::stream(connection, futures_util::stream::iter([first]).chain(input)))
+            Ok(append::stream(connection, futures_util::stream::iter([first]).chain(input), self.network.waiting.notices(self.to)))
         })
     }
 

@@ -4,9 +4,11 @@ mod append;
 mod calls;
 mod client;
 mod control;
+mod notices;
 mod snapshot;
 mod transfers;
 
 pub(crate) use calls::Calls;
 pub(crate) use client::Network;
+pub(crate) use notices::Waiting;
 pub(crate) use transfers::Transfers;

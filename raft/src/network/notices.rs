@@ -1,0 +1,194 @@
+//! Decides when a follower learns that entries are committed.
+//!
+//! Every request carries the leader's commit index. If no entries follow a commit, openraft makes a *notice*: a request without entries. For
+//! a lone order that doubles the messages. So a notice waits up to [`limits::NOTICE_DELAY_MS`], and the next request replaces it.
+//!
+//! A notice goes at once in these cases:
+//!
+//! * The follower waits for a batch of its own, or for a read index. With a delay of 1.5 ms it would lose 60 % of its rate.
+//! * An entry other than a batch is not announced yet. Every node should know a new SKU, a grant or a member when its caller does.
+//! * Entries on the stream are not committed yet. Their response waits for that of the notice (see `append`), and a quorum may need it.
+//!
+//! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its plain reads are older by
+//! the delay, and a request about an order that another node has just accepted waits for it.
+
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
+
+use holdfast_inventory::codec;
+use openraft::EntryPayload;
+use openraft::raft::AppendEntriesRequest;
+use tokio::time::{Instant, Sleep, sleep};
+
+use crate::limits;
+use crate::types::{LogEntry, LogId, TypeConfig};
+
+type Request = AppendEntriesRequest<TypeConfig>;
+
+const DELAY: Duration = Duration::from_millis(limits::NOTICE_DELAY_MS);
+
+/// Which followers wait for commits; a cheap handle. It has an entry for each member that this process has led.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Waiting(Arc<Mutex<BTreeMap<u64, Follower>>>);
+
+#[derive(Debug, Default)]
+struct Follower {
+    waits_until: Option<Instant>,
+    /// The stream that holds a notice for it.
+    stream: Option<Waker>,
+}
+
+impl Waiting {
+    /// From now on and for `lasting`, the follower gets each notice at once.
+    pub(crate) fn waits(&self, peer: u64, lasting: Duration) {
+        let mut followers = self.lock();
+        let Some(follower) = followers.get_mut(&peer) else { return };
+        follower.waits_until = follower.waits_until.max(Some(Instant::now() + lasting));
+        if let Some(stream) = follower.stream.take() {
+            stream.wake();
+        }
+    }
+
+    /// The notices of a new stream to `peer`.
+    pub(super) fn notices(&self, peer: u64) -> Notices {
+        self.lock().entry(peer).or_default();
+        Notices { waiting: self.clone(), peer, urgent: None, announced: None, held: None, timer: Box::pin(sleep(DELAY)) }
+    }
+
+    fn poll_waits(&self, peer: u64, cx: &Context<'_>) -> Poll<()> {
+        let mut followers = self.lock();
+        let follower = followers.entry(peer).or_default();
+        if follower.waits_until.is_some_and(|until| Instant::now() < until) {
+            return Poll::Ready(());
+        }
+        follower.stream = Some(cx.waker().clone());
+        Poll::Pending
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Follower>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The notices of one stream.
+pub(super) struct Notices {
+    waiting: Waiting,
+    peer: u64,
+    /// The last entry that may be something else than a batch.
+    urgent: Option<LogId>,
+    /// The commit index of the last request that was not held.
+    announced: Option<LogId>,
+    held: Option<Request>,
+    /// Ends the wait of `held`.
+    timer: Pin<Box<Sleep>>,
+}
+
+impl Notices {
+    /// Returns the request if it must be sent now, and holds it otherwise. Either way it replaces the notice that was held.
+    pub(super) fn offer(&mut self, request: Request) -> Option<Request> {
+        let is_known = self.urgent.is_some() && self.announced >= self.urgent;
+        if request.entries.is_empty() && is_known && request.leader_commit >= request.prev_log_id {
+            if self.held.replace(request).is_none() {
+                self.timer.as_mut().reset(Instant::now() + DELAY);
+            }
+            return None;
+        }
+        let other = request.entries.iter().rfind(|entry| !is_batch(entry)).map(|entry| entry.log_id);
+        // A stream does not know the entries before its first request.
+        self.urgent = other.or(self.urgent).or(request.prev_log_id);
+        self.announced = request.leader_commit;
+        self.held = None;
+        Some(request)
+    }
+
+    /// The held notice, when its follower waits or its time is over.
+    pub(super) fn poll_due(&mut self, cx: &mut Context<'_>) -> Poll<Request> {
+        if self.held.is_some() && self.waiting.poll_waits(self.peer, cx).is_pending() {
+            ready!(self.timer.as_mut().poll(cx));
+        }
+        self.take().map_or(Poll::Pending, Poll::Ready)
+    }
+
+    /// The held notice, due or not.
+    pub(super) fn take(&mut self) -> Option<Request> {
+        self.held.take()
+    }
+}
+
+fn is_batch(entry: &LogEntry) -> bool {
+    matches!(&entry.payload, EntryPayload::Normal(payload) if codec::is_batch(&payload.0))
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use std::future::poll_fn;
+
+    use holdfast_inventory::{Batch, Command, Seq, SessionId, Stamp};
+    use openraft::vote::RaftLeaderId;
+
+    use super::*;
+    use crate::types::{Payload, Vote};
+
+    pub(in crate::network) fn id(index: u64) -> LogId {
+        LogId::new(RaftLeaderId::new(1, 1), index)
+    }
+
+    /// Announces that all entries up to `index` are committed.
+    pub(in crate::network) fn notice(index: u64) -> Request {
+        Request { vote: Vote::new_committed(1, 1), prev_log_id: Some(id(index)), entries: Vec::new(), leader_commit: Some(id(index)) }
+    }
+
+    fn entry(index: u64, command: &Command<'_>) -> Request {
+        let payload = EntryPayload::Normal(Payload(codec::stamp_entry(Stamp(1), &codec::encode(command))));
+        Request { entries: vec![LogEntry { log_id: id(index), payload }], ..notice(index - 1) }
+    }
+
+    pub(in crate::network) fn batch(index: u64) -> Request {
+        entry(index, &Command::Batch(Batch { session: SessionId(1), seq: Seq(index), requests: Vec::new() }))
+    }
+
+    /// How long the notice of a batch at `index` is held.
+    async fn delay(notices: &mut Notices, index: u64) -> Duration {
+        let began = Instant::now();
+        assert!(notices.offer(batch(index)).is_some() && notices.offer(notice(index)).is_none());
+        assert_eq!(poll_fn(|cx| notices.poll_due(cx)).await.leader_commit, Some(id(index)));
+        began.elapsed()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_notice_is_late_unless_its_follower_waits() {
+        let waiting = Waiting::default();
+        let (mut second, mut third) = (waiting.notices(2), waiting.notices(3));
+        waiting.waits(2, DELAY);
+        assert_eq!(delay(&mut second, 5).await, Duration::ZERO);
+        assert_eq!(delay(&mut third, 5).await, DELAY);
+        assert_eq!(delay(&mut second, 6).await, DELAY, "it waits no longer");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_follower_that_begins_to_wait_gets_the_held_notice() {
+        let waiting = Waiting::default();
+        let mut notices = waiting.notices(2);
+        let held = tokio::spawn(async move { delay(&mut notices, 5).await });
+        tokio::task::yield_now().await;
+        waiting.waits(2, DELAY);
+        assert_eq!(held.await.unwrap(), Duration::ZERO);
+    }
+
+    #[tokio::test]
+    async fn only_a_notice_of_nothing_but_batches_is_held() {
+        let mut notices = Waiting::default().notices(2);
+        assert!(notices.offer(notice(4)).is_some(), "earlier entries are unknown");
+        notices.offer(entry(5, &Command::Tick));
+        notices.offer(Request { leader_commit: Some(id(4)), ..batch(6) });
+        assert!(notices.offer(notice(6)).is_some(), "entry 5 is no batch");
+        notices.offer(batch(7));
+        notices.offer(Request { leader_commit: Some(id(6)), ..batch(8) });
+        assert!(notices.offer(Request { leader_commit: Some(id(7)), ..notice(8) }).is_some(), "entry 8 needs its response");
+        assert!(notices.offer(notice(8)).is_none());
+        assert!(notices.offer(batch(9)).is_some() && notices.take().is_none(), "entries replace the notice");
+    }
+}
