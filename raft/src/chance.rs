@@ -1,14 +1,10 @@
 //! Random numbers: from the operating system, or in a simulation from its seed.
 
 #[cfg(feature = "simulation")]
-pub(crate) use crate::simulated::{Runtime, random};
-
-/// openraft's runtime, and its source of random election timeouts.
-#[cfg(not(feature = "simulation"))]
-pub(crate) type Runtime = openraft_rt_tokio::TokioRuntime;
+pub(crate) use crate::simulated::{Rng, random, rng};
 
 #[cfg(not(feature = "simulation"))]
-pub(crate) use rand::random;
+pub(crate) use rand::{random, rng, rngs::ThreadRng as Rng};
 
 /// Fresh random bytes for the draw of a line. They enter the log, so a simulation must be able to repeat them.
 #[must_use]

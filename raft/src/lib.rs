@@ -20,7 +20,7 @@
 //! | `net`, `blocking`, `chance` | sockets, blocking work, random numbers: the system's, or those of a simulation |
 //! | `config`, `error`, `status`, `observer` | what callers pass, implement and get |
 //! | `alarm` | the fault or refusal that stops the node |
-//! | `types`, `mirror` | openraft's type parameters; versioned forms for disk and wire |
+//! | `runtime`, `types`, `mirror` | openraft's runtime and type parameters; versioned forms for disk and wire |
 //! | `wire` | frames and messages of peer connections |
 //! | `members` | founding a cluster and joining one, identifying and admitting members |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
@@ -64,6 +64,7 @@ pub mod planted;
 mod replay;
 mod replica;
 mod retention;
+mod runtime;
 mod server;
 #[cfg(feature = "simulation")]
 pub mod simulated;
@@ -85,10 +86,12 @@ pub use blocking::blocking;
 pub use chance::draw_secret;
 pub use config::*;
 pub use error::*;
+pub use machine::APPLY_TIME;
 pub use net::PeerListener;
 pub use node::RaftNode;
 pub use observer::*;
 pub use replay::{History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
+pub use runtime::CONSENSUS_TIME;
 pub use status::*;
 
 /// Log targets with needless lines, and the level at which each is still useful.

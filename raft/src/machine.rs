@@ -19,10 +19,6 @@
 //! **No worker thread waits for a disk.** A node on few cores has one worker thread, and all its buyers wait for whatever that thread waits
 //! for. So the stores never block in `append`. Before this file applies entries, and before `log` appends them, they check whether the
 //! store's memory has room, and wait on a blocking thread if it has none.
-//!
-//! **Known limit.** A leader whose own disk hangs keeps the lead, and the others commit with it. But once the memory of its order log is
-//! full, it applies nothing: grants, refills, expiries and changes of SKUs wait, for up to a minute. It could transfer the leadership
-//! instead.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -30,7 +26,7 @@ use std::sync::{Arc, PoisonError};
 
 use futures_util::{Stream, StreamExt};
 use holdfast_inventory::{Applied, Inventory, Level, LogIndex, NodeId, Seats};
-use holdfast_storage::{Loaded, abort};
+use holdfast_storage::{CpuTime, Loaded, abort};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 
@@ -39,6 +35,9 @@ use crate::replica::Replica;
 use crate::snapshot::{self, SnapshotBuilder, SnapshotFile};
 use crate::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, log_index, to_state_entry};
 use crate::{blocking, limits, retention};
+
+/// Processor time of applying entries in this process, with that of the observer.
+pub static APPLY_TIME: CpuTime = CpuTime::zero();
 
 /// The running consensus of this node.
 pub(crate) type Consensus = openraft::Raft<TypeConfig, Machine>;
@@ -111,6 +110,7 @@ impl Machine {
 
     /// Applies entries from the front of `chunk`, until it is empty or other work is due.
     fn apply_front(&mut self, chunk: &mut Chunk) -> io::Result<()> {
+        let _timed = APPLY_TIME.start();
         let mut batch = Vec::with_capacity(chunk.len());
         let mut responses = Vec::new();
         for item in chunk.by_ref() {

@@ -22,12 +22,14 @@
 //! | `orders` | the order log: the history of every order, in sled |
 //! | `snapshots` | snapshots of the state, as files |
 //! | `disk` | shared by all stores: files, checked values, syncs, and what happens when one fails |
+//! | `cpu_time` | processor time of serial work, here and in the crates above |
 //! | `limits` | every bound by name |
 //! | `planted` | bugs that tests plant; empty without its feature |
 //! | `fuzz`, `simulated` | checks of arbitrary bytes; disks in memory; in no build of the product |
 
 #![cfg_attr(feature = "simulation", allow(dead_code, unused_imports, reason = "a simulation starts no threads"))]
 
+mod cpu_time;
 mod directory;
 mod disk;
 #[cfg(test)]
@@ -42,6 +44,7 @@ pub mod planted;
 pub mod simulated;
 mod snapshots;
 
+pub use cpu_time::{CpuTime, Timed};
 pub use directory::data_dir::{DataDir, OpenMode};
 pub use directory::identity::{ClusterId, Identity, Roster};
 pub use directory::members::KnownMembers;
@@ -53,6 +56,7 @@ pub use disk::syncer::{DataSync, Disk, Syncer};
 pub use holdfast_inventory::DiskId;
 pub use log::record::{Completion, LogBounds, LogRecord};
 pub use log::store::LogStore;
+pub use log::writer::LOG_TIME;
 pub use orders::acts::StoredAct;
 pub use orders::backfill::PageBlock;
 pub use orders::changes::Changes;

@@ -1,5 +1,10 @@
 //! Every bound of the crate, by name.
 
+/// Serial work is timed about once in so many nanoseconds of it, so that the clock costs less than 1 %.
+pub const CPU_SAMPLE_EVERY_NS: u64 = 200_000;
+/// At least one in so many pieces of serial work is timed.
+pub const CPU_SAMPLE_PIECES: u64 = 64;
+
 /// Longest value in a sled database. sled stores larger ones in files that it never syncs.
 pub const MAX_VALUE_BYTES: usize = 4096;
 

@@ -3,6 +3,7 @@
 mod access;
 mod backup;
 mod bad_input;
+mod bench;
 mod bridge;
 mod buyer_limit;
 #[cfg(feature = "planted-bugs")]

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::limits::MAX_OFFERED;
+use super::serial::Seconds;
 use super::tally::Tally;
 use super::thread::{Pace, ThreadCost};
 use crate::ClientError;
@@ -43,6 +44,8 @@ pub(super) struct Measured {
     pub(super) took: Duration,
     /// Processor time of all nodes.
     pub(super) servers_cpu: Option<Duration>,
+    /// Processor time of each serial part at its busiest node.
+    pub(super) serial: Option<Seconds>,
     /// Memory of all nodes together, in bytes.
     pub(super) peak_memory: Option<u64>,
     pub(super) began: Instant,

@@ -14,6 +14,7 @@ use super::error::BenchError;
 use super::limits::{MAX_CONNECTIONS, MEMORY_EVERY, TOLD_EVERY};
 use super::load::{Load, Measured};
 use super::request::Names;
+use super::serial::busiest;
 use super::session::Session;
 use super::settings::Progress;
 use super::tally::{Tally, Window};
@@ -33,6 +34,7 @@ impl Session<'_> {
     pub(super) async fn measure(&mut self, load: &Load, make: impl Fn(Names) -> Box<dyn Work>) -> Result<Measured, BenchError> {
         load.check_size()?;
         let mut running = self.start(load, make).await?;
+        let serial_before = self.serial.read().await;
         let cpu_before = self.servers.cpu().await;
         // Slightly in the future, so that all threads are waiting for it.
         let start = Instant::now() + Duration::from_millis(5);
@@ -40,6 +42,7 @@ impl Session<'_> {
         running.go.send_replace(Some(window));
         let (done, peak_memory) = self.watch(load, window, &mut running).await?;
         let cpu_after = self.servers.cpu().await;
+        let serial = serial_before.zip(self.serial.read().await).and_then(|(before, after)| busiest(&before, &after));
         let mut tally = Tally::new(window);
         // After an interrupt the measurement ended earlier.
         tally.window.until = done.iter().map(|thread| thread.tally.window.until).min().unwrap_or(window.until);
@@ -49,7 +52,7 @@ impl Session<'_> {
         let servers_cpu = cpu_before.zip(cpu_after).map(|(before, after)| after.saturating_sub(before));
         let threads = done.iter().map(|thread| thread.cost).collect();
         let took = tally.last_answered.map_or(Duration::ZERO, |last| last.saturating_duration_since(start));
-        Ok(Measured { tally, threads, took, servers_cpu, peak_memory, began: start })
+        Ok(Measured { tally, threads, took, servers_cpu, serial, peak_memory, began: start })
     }
 
     /// Starts the threads and waits until all their connections are open.

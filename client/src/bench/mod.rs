@@ -17,7 +17,7 @@
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
 //! | `work`, `outcome`, `mixed`, `request`, `answer`, `target` | what is requested, as bytes and back |
 //! | `tally`, `histogram`, `zipf` | counts, latencies, random SKUs |
-//! | `machine`, `listeners`, `servers`, `generator`, `fetch` | processor time and memory of the nodes and of the generator |
+//! | `machine`, `listeners`, `servers`, `serial`, `generator`, `fetch` | processor time and memory of the nodes and of the generator |
 //! | `recorder`, `check` | every call, checked by the oracle |
 //! | `report` | JSON, tables, HTML page |
 
@@ -48,6 +48,7 @@ pub mod report;
 mod request;
 mod run;
 mod schedule;
+mod serial;
 mod servers;
 mod session;
 mod settings;
@@ -65,6 +66,7 @@ pub use mix::Mix;
 pub use mixed::Shares;
 pub use report::Report;
 pub use run::{Mode, run};
+pub use serial::Serial;
 pub use settings::{Progress, Settings, Watcher};
 pub use tally::{Counts, Slot};
 pub use zipf::Zipf;

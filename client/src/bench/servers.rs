@@ -65,7 +65,8 @@ async fn sum(nodes: &[Target], metric: &str) -> Option<f64> {
     (!nodes.is_empty()).then_some(sum)
 }
 
-fn sample(text: &str, metric: &str) -> Option<f64> {
+/// The value of the series `metric`, which includes its labels.
+pub(super) fn sample(text: &str, metric: &str) -> Option<f64> {
     text.lines().find_map(|line| line.strip_prefix(metric)?.strip_prefix(' ')?.trim().parse().ok())
 }
 

@@ -13,6 +13,7 @@ use super::limits::{MAX_THREADS, READY_WITHIN, SPREAD_WITHIN, TOLD_EVERY};
 use super::recorder::Recorder;
 use super::report::Cluster;
 use super::request::Names;
+use super::serial::SerialSources;
 use super::servers::Servers;
 use super::settings::{Settings, Watcher};
 use super::target::Target;
@@ -32,6 +33,7 @@ pub(super) struct Session<'a> {
     pub(super) client: Client,
     pub(super) targets: Vec<Target>,
     pub(super) servers: Servers,
+    pub(super) serial: SerialSources,
     pub(super) cluster: Cluster,
     pub(super) own_skus: Vec<OwnSku>,
     /// Notes that help to read the figures.
@@ -73,8 +75,18 @@ impl<'a> Session<'a> {
         {
             notes.push(format!("processor time and memory cover only {} of {} nodes", found.len(), status.members.len()));
         }
+        if matches!(servers, Servers::Metrics(_)) && admin.len() < status.members.len() {
+            notes.push(format!("processor time covers only the {} of {} nodes that are in --admin", admin.len(), status.members.len()));
+        }
+        let serial = SerialSources::find(&admin).await;
+        if serial.0.len() < status.members.len() {
+            let (found, all) = (serial.0.len(), status.members.len());
+            notes
+                .push(format!("serial times cover only {found} of {all} nodes: the others are not in --admin, down, or of an older build"));
+        }
         Ok(Self {
             servers,
+            serial,
             recorder: settings.check.then(|| Arc::new(Recorder::new())),
             cluster: Cluster::of(&status, leader, &targets),
             settings: settings.clone(),

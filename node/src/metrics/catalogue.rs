@@ -135,6 +135,10 @@ metrics! {
         "Free space that the node needs for its next snapshot and its logs. With less, its disk counts as nearly full.";
     DISK_ORDERS_STOPPED = "holdfast_disk_orders_stopped", Gauge, "",
         "1 while new orders are refused because too many disks are nearly full, else 0.";
+    CPU = "process_cpu_seconds_total", Counter, "",
+        "Processor time of all threads.";
+    SERIAL = "holdfast_serial_seconds_total", Counter, "part",
+        "Processor time of the parts that one thread at a time runs, estimated from samples: `desk`, `consensus`, `log`, `apply`. If one of them grows by nearly a second a second, more cores do not help.";
 }
 
 /// The metrics reference, in Markdown.
@@ -161,7 +165,8 @@ mod tests {
         let mut seen = BTreeSet::new();
         for metric in CATALOGUE {
             assert!(seen.insert(metric.name), "{} twice", metric.name);
-            assert!(metric.name.starts_with("holdfast_"), "{}", metric.name);
+            // Prometheus has a standard name for processor time.
+            assert!(metric.name.starts_with("holdfast_") || metric.name == CPU.name, "{}", metric.name);
             assert_eq!(metric.kind == Kind::Counter, metric.name.ends_with("_total"), "{}", metric.name);
             assert!(!metric.name.ends_with("_ms"), "{}: base units", metric.name);
         }

@@ -7,6 +7,7 @@ pub mod catalogue;
 mod counted;
 mod labelled;
 mod listeners;
+pub(crate) mod processor;
 mod scrape;
 
 use std::sync::Arc;

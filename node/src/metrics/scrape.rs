@@ -1,4 +1,4 @@
-//! Gauges that mirror the state, rendered at each scrape.
+//! Gauges that mirror the state, and processor times, rendered at each scrape.
 //!
 //! They bypass the recorder, which would keep the series of a removed SKU or member for ever.
 
@@ -7,7 +7,8 @@ use std::fmt::Display;
 
 use holdfast_inventory::{LogIndex, Millis, NodeId};
 
-use super::catalogue::{self as c, Metric};
+use super::catalogue::{self as c, Kind, Metric};
+use super::processor;
 
 /// Most SKUs in one scrape, the newest ones: a cluster may have a million.
 pub const MAX_SKU_SERIES: usize = 200;
@@ -124,6 +125,11 @@ impl Scrape {
         single(page, &c::DISK_FREE, self.disk_free);
         single(page, &c::DISK_RESERVE, self.space.reserve_bytes);
         single(page, &c::DISK_ORDERS_STOPPED, u64::from(self.space.orders_stopped));
+        single(page, &c::CPU, processor::total().as_secs_f64());
+        head(page, &c::SERIAL);
+        for (part, time) in processor::serial() {
+            line(page, format_args!("{}{{part=\"{part}\"}} {}", c::SERIAL.name, time.as_secs_f64()));
+        }
     }
 }
 
@@ -133,7 +139,7 @@ fn seconds(millis: Millis) -> f64 {
 
 fn head(page: &mut String, metric: &Metric) {
     line(page, format_args!("# HELP {} {}", metric.name, metric.help));
-    line(page, format_args!("# TYPE {} gauge", metric.name));
+    line(page, format_args!("# TYPE {} {}", metric.name, if metric.kind == Kind::Counter { "counter" } else { "gauge" }));
 }
 
 fn single(page: &mut String, metric: &Metric, value: impl Display) {

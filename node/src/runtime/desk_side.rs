@@ -7,20 +7,26 @@ use bytes::Bytes;
 use holdfast_inventory::desk::{Ask, Desk, Effect};
 use holdfast_inventory::{Applied, BatchResult, CommandOutcome, Inventory, LogIndex, Moment, Outcome, Stamp};
 use holdfast_raft::Observer;
-use holdfast_storage::abort;
+use holdfast_storage::{CpuTime, abort};
 
 use super::views::StateRecords;
 use super::waiter::{Many, Waiter};
 use super::{Runtime, locked};
+use crate::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
 
 type Effects = Vec<Effect<Waiter>>;
 
 impl Runtime {
     /// Calls the Desk, then carries out its effects after releasing the lock.
     pub(crate) fn with_desk<R>(&self, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
+        self.with_desk_timed(&DESK_TIME, act)
+    }
+
+    fn with_desk_timed<R>(&self, time: &CpuTime, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
         let core = self.core.get()?;
         let (result, effects, wake_at, drained) = {
             let mut desk = locked(&core.desk);
+            let _timed = time.start();
             let records = StateRecords::new(core.raft.inventory(), self.config.node);
             let now = self.clock.moment();
             let result = act(&mut desk, &records, now);
@@ -60,18 +66,25 @@ impl Runtime {
         drop(self.proposals.try_send(batch));
     }
 
+    /// Reading first keeps the cache line shared between the cores.
+    fn note_asked(&self) {
+        if !self.asked.load(Ordering::Acquire) {
+            self.asked.store(true, Ordering::Release);
+        }
+    }
+
     /// Submits one request to the Desk.
     pub(crate) fn admit(&self, ask: Ask, waiter: Waiter) {
-        self.asked.store(true, Ordering::Release);
+        self.note_asked();
         let time = self.clock.cluster();
-        self.with_desk(|desk, records, now| desk.admit(now, time, ask, waiter, records));
+        self.with_desk_timed(&ADMIT_TIME, |desk, records, now| desk.admit(now, time, ask, waiter, records));
     }
 
     /// Submits many requests to the Desk under one lock.
     pub(crate) fn admit_many(&self, asks: Vec<Ask>, many: &Arc<Many>) {
-        self.asked.store(true, Ordering::Release);
+        self.note_asked();
         let time = self.clock.cluster();
-        self.with_desk(|desk, records, now| {
+        self.with_desk_timed(&ADMIT_MANY_TIME, |desk, records, now| {
             for (place, ask) in asks.into_iter().enumerate() {
                 desk.admit(now, time, ask, Waiter::OfMany(place, Arc::clone(many)), records);
             }
@@ -126,6 +139,23 @@ impl Runtime {
         }
     }
 
+    /// Releases the lock after each piece of a large batch: other threads admit requests while this one delivers the answers.
+    fn pass_to_desk(&self, entries: &[Applied]) {
+        let mut entries = entries.iter();
+        let mut piece = |desk: &mut Desk<Waiter>, records: &StateRecords<'_>, now| {
+            if desk.is_settling() {
+                desk.settle_more(now, records);
+            }
+            while !desk.is_settling()
+                && let Some(applied) = entries.next()
+            {
+                desk.applied(now, applied, records);
+            }
+            desk.is_settling()
+        };
+        while self.with_desk(&mut piece) == Some(true) {}
+    }
+
     fn observe(&self, applied: &Applied) {
         if let CommandOutcome::Batch(batch) = &applied.outcome
             && batch.node == Some(self.config.node)
@@ -160,11 +190,7 @@ impl Observer for Runtime {
         if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::Policy(Ok(_)))) {
             self.publish_access();
         }
-        self.with_desk(|desk, records, now| {
-            for applied in &batch {
-                desk.applied(now, applied, records);
-            }
-        });
+        self.pass_to_desk(&batch);
         self.policy_touched(&batch);
         self.applied.send_replace(index);
     }

@@ -20,11 +20,15 @@ use super::record::{Completion, LogRecord};
 use super::recovery::Position;
 use super::seen::LogSeen;
 use super::supply::{Maker, Supply, supply};
+use crate::CpuTime;
 use crate::disk::abort;
 use crate::disk::background::lower_priority;
 use crate::disk::queue::Drained;
 use crate::limits::LOG_BATCH_BYTES;
 use crate::planted::{self, Planted};
+
+/// Processor time of the log's writer in this process.
+pub static LOG_TIME: CpuTime = CpuTime::zero();
 
 /// Runs until the queue is closed and empty. A panic poisons the log, so that nobody waits for a writer that is gone.
 pub(crate) fn run_until_closed(core: &LogCore, resume: Resume) {
@@ -56,6 +60,7 @@ fn run(core: &LogCore, resume: Resume) -> io::Result<()> {
         })?;
         let mut writer = Writer::new(core, supply, &resume.position, resume.seen)?;
         while let Drained::Items(jobs) = core.queue.drain(LOG_BATCH_BYTES, true) {
+            let _timed = LOG_TIME.start();
             writer.write(jobs);
         }
         writer.finish();

@@ -7,6 +7,7 @@ use crate::bench::generator::Generator;
 use crate::bench::histogram::Histogram;
 use crate::bench::limits::{ACHIEVED_LEAST, LITTLE_TOLERANCE};
 use crate::bench::load::{Load, Measured};
+use crate::bench::serial::Serial;
 use crate::bench::tally::{Counts, Slot};
 use crate::bench::thread::Pace;
 
@@ -37,6 +38,8 @@ pub struct Point {
     pub generator: Generator,
     /// What the nodes used; `None` if unknown.
     pub nodes: Option<Nodes>,
+    /// What the serial parts of the nodes used; `None` if unknown.
+    pub serial: Option<Serial>,
     /// For a flash sale.
     pub flash: Option<Flash>,
     /// For batches: orders in a request.
@@ -175,6 +178,7 @@ impl Point {
                 cpu_us_per_request: (all > 0).then(|| cpu.as_secs_f64() * 1e6 / all as f64),
                 peak_memory_bytes: measured.peak_memory,
             }),
+            serial: Serial::of(measured.serial, all),
             flash: None,
             batch_size: None,
             timeline: tally.timeline.clone(),
@@ -194,6 +198,7 @@ impl Point {
                 peak_memory_bytes: measured.peak_memory,
             }),
             little: point.little.map(|_| Little::of(load.connections, point.answered_per_second / size as f64, mean_ms(&measured.tally))),
+            serial: Serial::of(measured.serial, orders),
             batch_size: Some(size),
             ..point
         }

@@ -52,6 +52,15 @@ const FLASH: [Column; 9] = [
     ("CONSERVED", |point| point.flash.map_or_else(dash, |flash| if flash.sound { "yes".into() } else { "NO".into() })),
 ];
 
+const SERIAL: [Column; 6] = [
+    ("SERIAL PARTS", WHAT.1),
+    ("DESK US", |point| point.serial.map_or_else(dash, |serial| figure(serial.desk_us))),
+    ("CONSENSUS US", |point| point.serial.map_or_else(dash, |serial| figure(serial.consensus_us))),
+    ("LOG US", |point| point.serial.map_or_else(dash, |serial| figure(serial.log_us))),
+    ("APPLY US", |point| point.serial.map_or_else(dash, |serial| figure(serial.apply_us))),
+    ("CEILING/S", |point| point.serial.map_or_else(dash, |serial| whole(serial.ceiling_per_second))),
+];
+
 const OUTCOMES: [Column; 10] = [
     WHAT,
     ("ACKNOWLEDGED", |point| point.counts.acknowledged.to_string()),
@@ -65,7 +74,7 @@ const OUTCOMES: [Column; 10] = [
     ("UNSENT", |point| point.counts.unsent.to_string()),
 ];
 
-/// The tables of a report: the figures, then all requests by outcome.
+/// The tables of a report: the figures, all requests by outcome, the serial parts.
 pub(super) fn of(report: &Report) -> Vec<(&'static str, Table)> {
     let figures: &[Column] = match report.mode {
         "ladder" => &[WHAT, ACKNOWLEDGED, P50, P99, P99_9, LITTLE, CLIENT_CPU, NODES_CPU, LIMIT],
@@ -79,6 +88,9 @@ pub(super) fn of(report: &Report) -> Vec<(&'static str, Table)> {
         tables.push(("latencies", latencies(&report.points)));
     }
     tables.push(("outcomes", table(&OUTCOMES, &report.points)));
+    if report.points.iter().any(|point| point.serial.is_some()) {
+        tables.push(("serial parts", table(&SERIAL, &report.points)));
+    }
     tables
 }
 
@@ -115,7 +127,7 @@ fn by_name(counts: &std::collections::BTreeMap<&'static str, u64>) -> String {
     if parts.is_empty() { "0".into() } else { parts.join(", ") }
 }
 
-/// Milliseconds with a suitable number of digits.
+/// A time with a suitable number of digits.
 pub(super) fn figure(ms: f64) -> String {
     if ms < 10.0 { format!("{ms:.2}") } else { format!("{ms:.1}") }
 }

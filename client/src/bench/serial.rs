@@ -1,0 +1,96 @@
+//! The serial parts of the nodes: work that one thread at a time does, so that more cores do not make it faster.
+
+use holdfast_api::paths;
+use serde::Serialize;
+
+use super::fetch;
+use super::servers::sample;
+use super::target::Target;
+
+const METRIC: &str = "holdfast_serial_seconds_total";
+const PARTS: [&str; 4] = ["desk", "consensus", "log", "apply"];
+
+/// Processor time of each of [`PARTS`].
+pub(super) type Seconds = [f64; 4];
+
+/// Processor time of each serial part at the node where it is longest, in microseconds for a request that the cluster answered. For
+/// batches: for an order.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+pub struct Serial {
+    /// Admitting and answering, under the Desk's lock.
+    pub desk_us: f64,
+    /// Raft's core.
+    pub consensus_us: f64,
+    /// Writing the Raft log, without the wait for the disk.
+    pub log_us: f64,
+    /// Applying the log, with the Desk's answers.
+    pub apply_us: f64,
+    /// The rate at which the longest of these would fill a core.
+    pub ceiling_per_second: f64,
+}
+
+impl Serial {
+    /// Shares `spent` among `requests`.
+    pub(super) fn of(spent: Option<Seconds>, requests: u64) -> Option<Self> {
+        let parts @ [desk_us, consensus_us, log_us, apply_us] = spent?.map(|seconds| seconds * 1e6 / requests as f64);
+        let longest = parts.into_iter().fold(0.0, f64::max);
+        (requests > 0 && longest > 0.0).then(|| Self { desk_us, consensus_us, log_us, apply_us, ceiling_per_second: 1e6 / longest })
+    }
+}
+
+/// The admin listeners that report their serial parts.
+pub(super) struct SerialSources(pub(super) Vec<Target>);
+
+impl SerialSources {
+    /// Leaves out nodes that are down, or of an older build.
+    pub(super) async fn find(admin: &[Target]) -> Self {
+        let mut found = Vec::new();
+        for node in admin {
+            found.extend(read(node).await.map(|_| node.clone()));
+        }
+        Self(found)
+    }
+
+    /// The counters of each node; none if one does not answer.
+    pub(super) async fn read(&self) -> Option<Vec<Seconds>> {
+        let mut all = Vec::new();
+        for node in &self.0 {
+            all.push(read(node).await?);
+        }
+        Some(all)
+    }
+}
+
+async fn read(node: &Target) -> Option<Seconds> {
+    let (_, page) = fetch::get(node, paths::METRICS).await.ok()?;
+    let page = String::from_utf8_lossy(&page);
+    let [desk, consensus, log, apply] = PARTS.map(|part| sample(&page, &format!("{METRIC}{{part=\"{part}\"}}")));
+    Some([desk?, consensus?, log?, apply?])
+}
+
+/// For each part the most that a node spent between two readings; none if a counter fell, as after a restart.
+pub(super) fn busiest(before: &[Seconds], after: &[Seconds]) -> Option<Seconds> {
+    before.iter().zip(after).try_fold(Seconds::default(), |most, (before, after)| {
+        let has_grown = before.iter().zip(after).all(|(before, after)| before <= after);
+        has_grown.then(|| std::array::from_fn(|part| most[part].max(after[part] - before[part])))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_part_counts_at_its_busiest_node_and_the_longest_is_the_ceiling() {
+        let spent = busiest(&[[1.0; 4], [10.0; 4]], &[[3.0, 2.0, 1.5, 5.0], [10.0, 13.0, 11.0, 15.0]]);
+        let expected = Serial { desk_us: 2.0, consensus_us: 3.0, log_us: 1.0, apply_us: 5.0, ceiling_per_second: 200_000.0 };
+        assert_eq!(Serial::of(spent, 1_000_000), Some(expected));
+    }
+
+    #[test]
+    fn there_is_no_figure_without_requests_without_nodes_or_after_a_restart() {
+        assert_eq!(Serial::of(Some([1.0; 4]), 0), None);
+        assert_eq!(Serial::of(busiest(&[], &[]), 5), None);
+        assert_eq!(Serial::of(busiest(&[[5.0; 4]], &[[6.0, 6.0, 1.0, 6.0]]), 5), None);
+    }
+}
