@@ -158,6 +158,11 @@ impl RaftNode {
         self.0.waiting.waits(peer.0, Duration::from_millis(limits::NOTICE_DELAY_MS));
     }
 
+    /// On the leader: all nodes need to know at once what is committed now.
+    pub fn announce_commits(&self) {
+        self.0.waiting.all_wait();
+    }
+
     /// Whether a quorum has answered this leader within its lease, by openraft's latest metrics.
     fn has_quorum(&self) -> bool {
         let metrics = self.0.consensus.metrics();
@@ -195,6 +200,12 @@ impl RaftNode {
         let mut progress = self.0.progress.clone();
         let reached = progress.wait_for(|applied| *applied >= index);
         matches!(tokio::time::timeout(limit, reached).await, Ok(Ok(_)))
+    }
+
+    /// The last entry of this node's log, committed or not, unless it is applied.
+    pub fn last_unapplied(&self) -> Option<LogIndex> {
+        let last = LogIndex(self.0.consensus.metrics().borrow_watched().last_log_index? + 1);
+        (last > *self.0.progress.borrow()).then_some(last)
     }
 
     /// The replicated state. Never hold the lock across an await.

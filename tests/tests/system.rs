@@ -19,6 +19,7 @@ mod hangup;
 mod holds;
 mod idempotency;
 mod idle;
+mod idle_follower;
 mod kill_in_sale;
 mod large_calls;
 mod last_units;

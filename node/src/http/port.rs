@@ -37,6 +37,10 @@ pub trait Port: Send + Sync + 'static {
     /// Waits for a bounded time until this node has applied `index`. Returns whether it has.
     fn await_applied(&self, index: LogIndex) -> impl Future<Output = bool> + Send;
 
+    /// Before a plain read: waits briefly for the notice of a commit that the leader may be holding back. Otherwise a caller who has just
+    /// written at another node would regularly read the earlier state. Promises nothing.
+    fn await_notice(&self) -> impl Future<Output = ()> + Send;
+
     /// Waits for a bounded time for a proof that this node's state is fresh. Returns whether one came.
     fn ask_freshness(&self) -> impl Future<Output = bool> + Send;
 
@@ -133,6 +137,10 @@ impl<P: Port> Port for Arc<P> {
 
     fn await_applied(&self, index: LogIndex) -> impl Future<Output = bool> + Send {
         (**self).await_applied(index)
+    }
+
+    fn await_notice(&self) -> impl Future<Output = ()> + Send {
+        (**self).await_notice()
     }
 
     fn ask_freshness(&self) -> impl Future<Output = bool> + Send {

@@ -175,6 +175,13 @@ impl Runtime {
     }
 }
 
+/// Whether a batch changed an order or a place. Other nodes may then have to accept what they refuse from their own state.
+fn may_end_refusals(applied: &Applied) -> bool {
+    let CommandOutcome::Batch(batch) = &applied.outcome else { return false };
+    let BatchResult::Judged(judged) = &batch.result else { return false };
+    judged.outcomes.iter().any(|outcome| matches!(outcome, Outcome::Transitioned(_) | Outcome::Placed { .. }))
+}
+
 impl Observer for Runtime {
     fn applied(&self, batch: Vec<Applied>) {
         let Some(last) = batch.last() else { return };
@@ -189,6 +196,12 @@ impl Observer for Runtime {
         }
         if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::Policy(Ok(_)))) {
             self.publish_access();
+        }
+        if self.leads.load(Ordering::Acquire)
+            && batch.iter().any(may_end_refusals)
+            && let Some(raft) = self.consensus()
+        {
+            raft.announce_commits();
         }
         self.pass_to_desk(&batch);
         self.policy_touched(&batch);

@@ -42,6 +42,8 @@ pub const STEER_EVERY: Duration = Duration::from_millis(500);
 pub const ALIVE_FOR: Duration = Duration::from_secs(1);
 /// Longest time that a read waits until the node has applied an entry.
 pub const AWAIT_APPLIED: Duration = Duration::from_secs(1);
+/// Longest time that a plain read waits until the entries that its node has received are applied.
+pub const AWAIT_NOTICE: Duration = Duration::from_millis(20);
 /// Longest time that an adjustment which removes stock waits for returned units.
 pub const ADJUSTMENT_WAIT: Duration = Duration::from_secs(1);
 /// Interval at which a waiting adjustment checks the pool.

@@ -101,6 +101,8 @@ pub struct Runtime {
     proposals: mpsc::Sender<Bytes>,
     /// When the batch in flight was first proposed, in microseconds. Zero without a batch in flight.
     proposed_at: AtomicU64,
+    /// Until when the leader counts this node as waiting for commits, in microseconds.
+    awaits_until: AtomicU64,
     /// The leader's group commit.
     group: Mutex<Group<Batch>>,
     group_alarm: Alarm,
@@ -169,6 +171,7 @@ impl Runtime {
             alarm: Alarm::default(),
             proposals,
             proposed_at: AtomicU64::new(0),
+            awaits_until: AtomicU64::new(0),
             group: Mutex::default(),
             group_alarm: Alarm::default(),
             dropped,

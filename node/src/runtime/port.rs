@@ -66,6 +66,15 @@ impl Port for Serving {
         self.raft.await_applied(index, limits::AWAIT_APPLIED).await
     }
 
+    async fn await_notice(&self) {
+        if !self.runtime.learns_commits_at_once()
+            && let Some(index) = self.raft.last_unapplied()
+        {
+            // Boxed, so that the futures of the hot paths stay small.
+            Box::pin(self.raft.await_applied(index, limits::AWAIT_NOTICE)).await;
+        }
+    }
+
     async fn ask_freshness(&self) -> bool {
         let asked = self.runtime.clock.moment();
         let mut proofs = self.runtime.proof.subscribe();

@@ -2,9 +2,12 @@
 
 use std::iter;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
+use holdfast_inventory::Millis;
+use holdfast_raft::limits::BATCH_AWAITED_MS;
 use holdfast_raft::{ProposeError, RaftNode};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep;
@@ -24,6 +27,7 @@ impl Runtime {
                     self.proposal_refused();
                 }
             } else if let Some(leader) = view.leader {
+                self.awaits_until.store(self.clock.moment().after(Millis(BATCH_AWAITED_MS)).0, Ordering::Release);
                 // In its own task, because the next batch may be ready before the answer comes.
                 let (runtime, raft) = (Arc::clone(&self), raft.clone());
                 self.spawn(async move {
@@ -41,6 +45,11 @@ impl Runtime {
                 });
             }
         }
+    }
+
+    /// Whether this node leads, or has sent the leader a batch lately. Other nodes get late notices.
+    pub(super) fn learns_commits_at_once(&self) -> bool {
+        self.leads.load(Ordering::Acquire) || self.clock.moment().0 < self.awaits_until.load(Ordering::Acquire)
     }
 
     fn proposal_refused(&self) {

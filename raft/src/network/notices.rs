@@ -7,10 +7,10 @@
 //!
 //! * The follower waits for a batch of its own, or for a read index. With a delay of 1.5 ms it would lose 60 % of its rate.
 //! * An entry other than a batch is not announced yet. Every node should know a new SKU, a grant or a member when its caller does.
+//! * A batch has changed an order or a place. After a release, no node should go on saying "sold out".
 //! * Entries on the stream are not committed yet. Their response waits for that of the notice (see `append`), and a quorum may need it.
 //!
-//! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its plain reads are older by
-//! the delay, and a request about an order that another node has just accepted waits for it.
+//! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its reads wait for the notice.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -41,15 +41,26 @@ struct Follower {
     stream: Option<Waker>,
 }
 
+impl Follower {
+    fn waits(&mut self, lasting: Duration) {
+        self.waits_until = self.waits_until.max(Some(Instant::now() + lasting));
+        if let Some(stream) = self.stream.take() {
+            stream.wake();
+        }
+    }
+}
+
 impl Waiting {
     /// From now on and for `lasting`, the follower gets each notice at once.
     pub(crate) fn waits(&self, peer: u64, lasting: Duration) {
-        let mut followers = self.lock();
-        let Some(follower) = followers.get_mut(&peer) else { return };
-        follower.waits_until = follower.waits_until.max(Some(Instant::now() + lasting));
-        if let Some(stream) = follower.stream.take() {
-            stream.wake();
+        if let Some(follower) = self.lock().get_mut(&peer) {
+            follower.waits(lasting);
         }
+    }
+
+    /// Every follower gets the notice of what is committed now at once.
+    pub(crate) fn all_wait(&self) {
+        self.lock().values_mut().for_each(|follower| follower.waits(DELAY));
     }
 
     /// The notices of a new stream to `peer`.
@@ -166,6 +177,8 @@ pub(super) mod tests {
         assert_eq!(delay(&mut second, 5).await, Duration::ZERO);
         assert_eq!(delay(&mut third, 5).await, DELAY);
         assert_eq!(delay(&mut second, 6).await, DELAY, "it waits no longer");
+        waiting.all_wait();
+        assert_eq!(delay(&mut third, 6).await, Duration::ZERO);
     }
 
     #[tokio::test(start_paused = true)]

@@ -57,6 +57,7 @@ async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery) -> Result<Respo
         return by_key(caller, &asked, key).await;
     }
     caller.admit_list()?;
+    caller.port.await_notice().await;
     let query = query(caller, &asked).await?;
     // The list of a buyer's orders starts at a reference in this state, so the order log must be as new as the state.
     let (query, index, stamp) = with_head(caller, query, asked.buyer.as_deref());

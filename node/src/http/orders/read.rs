@@ -16,5 +16,6 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam) -> Response 
 
 async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<Response, Reply> {
     let order = reply::named(caller, id.text()?)?;
+    caller.port.await_notice().await;
     reply::found(caller, &find::find_whole(caller, order).await?)
 }

@@ -41,6 +41,7 @@ async fn run<P: Port>(app: &App<P>, name: &str, consistency: Consistency) -> Res
 
 /// Reads the node's own state. It may be slightly behind, except when it shows that nothing is left.
 pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<Availability, Reply> {
+    app.port.await_notice().await;
     // Checked before the state is read: a proof that arrives in between does not cover what was read.
     let is_fresh = app.port.is_fresh();
     let now = read(app, sku, app.port.fresh_as_of())?;

@@ -17,12 +17,14 @@ use crate::http::{App, json};
 
 /// Reads a SKU.
 pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+    caller.port.await_notice().await;
     let outcome = async { command::named(&caller, name.text()?).await }.await;
     caller.respond(outcome.and_then(|sku| reply::current(&caller, sku, StatusCode::OK)))
 }
 
 /// Lists SKUs in the order of their creation.
 pub(crate) async fn list<P: Port>(caller: Caller<P>, query: QueryOf<PageQuery>) -> Response {
+    caller.port.await_notice().await;
     let outcome = query.get().and_then(|query| page(&caller, &query));
     caller.respond(outcome)
 }

@@ -222,6 +222,8 @@ impl Port for Fake {
         index <= *self.applied.borrow()
     }
 
+    async fn await_notice(&self) {}
+
     async fn ask_freshness(&self) -> bool {
         let comes = self.proof_comes.load(Ordering::Relaxed);
         self.is_fresh.fetch_or(comes, Ordering::Relaxed);
