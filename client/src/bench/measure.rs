@@ -43,6 +43,9 @@ impl Session<'_> {
         let (done, peak_memory) = self.watch(load, window, &mut running).await?;
         let cpu_after = self.servers.cpu().await;
         let serial = serial_before.zip(self.serial.read().await).and_then(|(before, after)| busiest(&before, &after));
+        if serial.is_none() {
+            self.notes.push(format!("{}: no serial times, because a node stopped answering or was restarted", load.what));
+        }
         let mut tally = Tally::new(window);
         // After an interrupt the measurement ended earlier.
         tally.window.until = done.iter().map(|thread| thread.tally.window.until).min().unwrap_or(window.until);

@@ -81,8 +81,9 @@ impl<'a> Session<'a> {
         let serial = SerialSources::find(&admin).await;
         if serial.0.len() < status.members.len() {
             let (found, all) = (serial.0.len(), status.members.len());
-            notes
-                .push(format!("serial times cover only {found} of {all} nodes: the others are not in --admin, down, or of an older build"));
+            notes.push(format!(
+                "serial times cover {found} of {all} nodes, so the ceiling may be too high: the others are not in --admin, down or older"
+            ));
         }
         Ok(Self {
             servers,
