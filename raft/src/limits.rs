@@ -72,6 +72,12 @@ pub const SNAPSHOT_STALL_MS: u64 = 10_000;
 /// Pause before a snapshot is sent again to a node that refused it, probably because its disk is full.
 pub const SNAPSHOT_REFUSED_PAUSE_MS: u64 = 5_000;
 
+/// The pause is shorter after a cheap attempt: so many times as long as that took. One failed write then costs a small node little time.
+pub const SNAPSHOT_REFUSED_PAUSE_FACTOR: u32 = 4;
+
+/// Shortest such pause.
+pub const SNAPSHOT_REFUSED_PAUSE_LEAST_MS: u64 = 1_000;
+
 /// The log is kept for the receiver of a snapshot until it has made no progress for this long.
 pub const RECEIVER_STALL_MS: u64 = 10_000;
 

@@ -58,7 +58,7 @@ impl Network {
     }
 
     /// Reports why a snapshot was not sent. Returns when openraft may try again.
-    async fn not_sent(&self, peer: u64, error: &SendError) {
+    async fn not_sent(&self, peer: u64, error: &SendError, took: Duration) {
         if let SendError::Damaged(error) = error {
             self.alarm.fault(format!("cannot read this node's newest snapshot: {error}"));
         }
@@ -68,7 +68,8 @@ impl Network {
             tracing::warn!(peer, %error, "cannot send a snapshot to a peer");
         }
         if matches!(error, SendError::Refused(_)) {
-            tokio::time::sleep(Duration::from_millis(limits::SNAPSHOT_REFUSED_PAUSE_MS)).await;
+            let [least, most] = [limits::SNAPSHOT_REFUSED_PAUSE_LEAST_MS, limits::SNAPSHOT_REFUSED_PAUSE_MS].map(Duration::from_millis);
+            tokio::time::sleep((took * limits::SNAPSHOT_REFUSED_PAUSE_FACTOR).clamp(least, most)).await;
         }
     }
 }
@@ -185,9 +186,10 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let target = Target { dialer, transfers, to: self.to, address: &self.address };
         let meta = SnapshotMetaV1::from(&snapshot.meta);
         let sending = async {
+            let began = tokio::time::Instant::now();
             let sent = snapshot::send(target, &vote, meta, info, snapshots.clone()).await;
             if let Err(error) = &sent {
-                self.network.not_sent(self.to, error).await;
+                self.network.not_sent(self.to, error, began.elapsed()).await;
             }
             sent
         };

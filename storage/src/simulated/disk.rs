@@ -277,7 +277,10 @@ impl MemoryDisk {
         }
         let content = self.files.entry(file).or_default();
         if self.failing_syncs > 0 {
-            self.failing_syncs -= 1;
+            // A node goes on without a snapshot that it could not write. So the fault lasts until it hits a file that the node needs.
+            let is_part = |path: &Path| path.extension().is_some_and(|extension| extension == "part");
+            let is_spare = self.names.iter().any(|(path, entry)| matches!(entry, Entry::File(id) if *id == file) && is_part(path));
+            self.failing_syncs -= u32::from(!is_spare);
             content.dirty.clear();
             return Err(io::Error::other("input/output error of the simulated disk"));
         }

@@ -91,7 +91,7 @@ impl SimulatedDisk {
         files::at(&self.root, MemoryDisk::take_broke).flatten()
     }
 
-    /// Makes the next `count` syncs fail.
+    /// Makes the next `count` syncs fail. Those of unfinished snapshots fail meanwhile, and do not count.
     pub fn fail_syncs(&self, count: u32) {
         files::at(&self.root, |disk| disk.fail_syncs(count));
     }
