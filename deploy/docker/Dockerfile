@@ -5,7 +5,7 @@ ARG BASE=docker.io/library/debian:bookworm-slim
 FROM ${BUILDER} AS build
 WORKDIR /src
 COPY . .
-RUN cargo build --locked --profile shipped && strip --strip-debug -o /holdfast target/shipped/holdfast
+RUN rustup component add llvm-tools && bash deploy/package/compile.sh && strip --strip-debug -o /holdfast target/trained/holdfast
 
 FROM ${BASE}
 COPY --from=build /holdfast /usr/local/bin/holdfast

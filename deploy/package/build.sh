@@ -3,7 +3,7 @@
 #
 #   deploy/package/build.sh [--binary FILE] [--out DIR]
 #
-# Without --binary it builds the profile `shipped`. The default of --out is target/dist. Needs binutils and dpkg-dev.
+# Without --binary it runs compile.sh. The default of --out is target/dist. Needs binutils and dpkg-dev.
 # MAINTAINER, as "Name <address>", goes into the Debian package. The same binary and commit give the same bytes.
 set -euo pipefail
 umask 022
@@ -26,8 +26,8 @@ done
 
 cd "$top"
 if [ -z "$binary" ]; then
-    cargo build --locked --profile shipped --target-dir "$target"
-    binary=$target/shipped/holdfast
+    CARGO_TARGET_DIR=$target deploy/package/compile.sh >&2
+    binary=$target/trained/holdfast
 fi
 version=$("$binary" --version | cut -d ' ' -f 2)
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds the image, and runs in it the commands of the compose file and of the Kubernetes manifest, with their hosts moved to loopback.
 
-It compiles nothing: the builder's `cargo` and `strip` only copy the given binary. Neither Docker nor Kubernetes runs. Needs root,
+It compiles nothing: the builder's tools only copy the given binary. Neither Docker nor Kubernetes runs. Needs root,
 buildah, and kubernetes-validate from PyPI.
 """
 
@@ -15,7 +15,7 @@ from harness import NODES, PATIENCE_SECONDS, TOP, Site, arguments, call, run, un
 
 MANIFEST = TOP / "deploy/kubernetes/holdfast.yaml"
 OLDEST_KUBERNETES = "1.31"
-BUILDER_TOOLS = {"cargo": "install -D /prebuilt target/shipped/holdfast", "strip": 'cp "$4" "$3"'}
+BUILDER_TOOLS = {"rustup": "true", "bash": 'test -x "$1" && install -D /prebuilt target/trained/holdfast', "strip": 'cp "$4" "$3"'}
 
 
 def build(site: Site, base: str) -> str:

@@ -18,6 +18,7 @@ class Round(NamedTuple):
     per_second: float  # only answers with 2xx
     p99_ms: float
     failed: int  # other answers, and requests without one
+    seconds: float
 
 
 def load_arguments(purpose: str | None, rounds: int) -> argparse.ArgumentParser:
@@ -40,14 +41,14 @@ def prepare(file: Path, requests: Iterable[str]) -> Path:
     return file
 
 
-def wrk(port: int, requests: Path, seconds: int) -> Round:
-    command = ["wrk", "-t1", "-c100", f"-d{seconds}s", "-s", f"{TOP}/tests/door/load.lua", f"http://{HOST}:{port}"]
+def wrk(port: int, requests: Path, seconds: int, connections: int = 100) -> Round:
+    command = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", f"{TOP}/tests/door/load.lua", f"http://{HOST}:{port}"]
     output = subprocess.check_output([*command, "--", secrets.token_hex(4), requests], text=True, timeout=seconds + PATIENCE_SECONDS)
     words = output.splitlines()[-1].split()
     told = dict(zip(words[::2], map(float, words[1::2])))
     if not told["expected"]:
         raise RuntimeError(f"no request succeeded:\n{output}")
-    return Round(told["expected"] / told["seconds"], told["p99_ms"], int(told["non_2xx"] + told["lost"]))
+    return Round(told["expected"] / told["seconds"], told["p99_ms"], int(told["non_2xx"] + told["lost"]), told["seconds"])
 
 
 def compare(checks: Checks, what: str, least: float, rounds: int, measured: Callable[[], Round], base: Callable[[], Round]) -> None:

@@ -35,11 +35,14 @@ struct Args {
     /// SKUs that `growth` puts on sale.
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..))]
     skus: u64,
+    /// Measures this `holdfast`, such as a trained one, instead of the nodes that are built with this program.
+    #[arg(long)]
+    program: Option<String>,
     /// Writes every number into this file.
     #[arg(long)]
     json: Option<PathBuf>,
     /// Half a minute against the bare handler alone: fails if a ratio is under half of the published one.
-    #[arg(long, conflicts_with_all = ["only", "json", "rounds", "seconds", "batch_seconds"])]
+    #[arg(long, conflicts_with_all = ["program", "only", "json", "rounds", "seconds", "batch_seconds"])]
     floor: bool,
 }
 
@@ -123,7 +126,8 @@ async fn whole(args: &Args) -> Result<ExitCode> {
     let parts = if args.only.is_empty() { Part::USUAL.to_vec() } else { args.only.clone() };
     let (rounds, seconds, batch_seconds) = (args.rounds, args.seconds, args.batch_seconds);
     let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
-    let results = Compare { program: program()?, rounds, seconds, batch_seconds, parts: parts.clone(), growth }.run().await?;
+    let holdfast = args.program.clone().map_or_else(program, Ok)?;
+    let results = Compare { program: program()?, holdfast, rounds, seconds, batch_seconds, parts: parts.clone(), growth }.run().await?;
     println!("{}\n{}\n{}", results.durabilities(), results.cells(), results.table(&parts));
     if let Some(file) = &args.json {
         std::fs::write(file, results.json(&parts).to_string()).with_context(|| format!("cannot write {}", file.display()))?;

@@ -26,6 +26,8 @@ use crate::turn::Turn;
 pub struct Compare {
     /// This program: it runs the servers too, so that none of them is stale.
     pub program: String,
+    /// The program of the nodes: this one, or a `holdfast`.
+    pub holdfast: String,
     /// How often everything is measured.
     pub rounds: u32,
     /// How long each cell is.
@@ -85,7 +87,7 @@ impl Run<'_> {
             self.overload().await.context("overload")?;
         }
         if self.wants(Part::Growth) {
-            let growth = self.asked.growth.measure(&self.turn, &self.asked.program, &self.bares).await.context("growth")?;
+            let growth = self.asked.growth.measure(&self.turn, &self.asked.holdfast, &self.bares).await.context("growth")?;
             self.results.extra.extend(growth);
         }
         Ok(())
@@ -96,13 +98,13 @@ impl Run<'_> {
             self.results.parts_not_run.push((Part::Overload, reason));
             return Ok(());
         }
-        let measured = overload::measure(&self.turn, &self.asked.program, self.asked.rounds, self.asked.seconds).await?;
+        let measured = overload::measure(&self.turn, &self.asked.holdfast, self.asked.rounds, self.asked.seconds).await?;
         self.results.extra.extend(measured);
         Ok(())
     }
 
     async fn all(&mut self) -> Result<()> {
-        let holdfast = Holdfast::start(&self.turn, &self.asked.program).await?;
+        let holdfast = Holdfast::start(&self.turn, &self.asked.holdfast).await?;
         let measured = self.product(&holdfast).await;
         let whole = holdfast.with_testimony(measured).await;
         // Of a round that breaks off too: a lead that moved may be why.
