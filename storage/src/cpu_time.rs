@@ -1,7 +1,7 @@
 //! Counts the processor time of work that only one thread at a time can do. The log's writer is the lowest layer with such work.
 //!
 //! Elapsed time would include the waits for a core and for the disk. A thread's own clock does not, but reading it is a system call, which
-//! costs half as much as admitting an order. So short pieces of work are sampled: one in `n` is timed, at random, and counts `n` times. `n`
+//! can cost as much as admitting an order. So short pieces of work are sampled: one in `n` is timed, at random, and counts `n` times. `n`
 //! follows the length of earlier pieces, and is 1 for long ones.
 
 use std::sync::atomic::AtomicU64;
@@ -43,8 +43,9 @@ impl CpuTime {
         self.random.store(random, Relaxed);
         let weight = (CPU_SAMPLE_EVERY_NS / self.usual_ns.load(Relaxed).max(1)).clamp(1, CPU_SAMPLE_PIECES);
         (random >> 32).is_multiple_of(weight).then(|| {
-            // Two readings in a row show what the clock itself costs.
-            let (first, second) = (thread_ns(), thread_ns());
+            // Two readings in a row show what the clock itself costs. One before them warms the caches: a cold one would hide half of a
+            // short piece.
+            let (_, first, second) = (thread_ns(), thread_ns(), thread_ns());
             Timed { time: self, weight, from_ns: second + second.saturating_sub(first) }
         })
     }

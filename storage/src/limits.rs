@@ -1,6 +1,6 @@
 //! Every bound of the crate, by name.
 
-/// Serial work is timed about once in so many nanoseconds of it, so that the clock costs less than 1 %.
+/// Serial work is timed about once in so many nanoseconds of it, so that the clock adds only a few per cent to it.
 pub const CPU_SAMPLE_EVERY_NS: u64 = 200_000;
 /// At least one in so many pieces of serial work is timed.
 pub const CPU_SAMPLE_PIECES: u64 = 64;
