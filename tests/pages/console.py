@@ -36,7 +36,8 @@ def crowd(stage: Stage) -> Iterator[None]:
     def buy() -> None:
         while not over.wait(random.uniform(0.1, 0.7)):
             orders = f"{stage.api(random.randint(1, 3))}/v1/orders"
-            line = {"sku": random.choice(["tee-m", "tee-m", "row-a"]), "quantity": random.randint(2, 6)}
+            # With two units or more in every order, the last one could stay unsold.
+            line = {"sku": random.choice(["tee-m", "tee-m", "row-a"]), "quantity": random.randint(1, 7)}
             status, text = http("POST", orders, {"buyer": f"b{random.getrandbits(40)}", "lines": [line]})
             if status == 201 and random.random() < 0.8:
                 http("POST", f"{orders}/{json.loads(text)['id']}/confirm")
