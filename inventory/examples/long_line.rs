@@ -8,9 +8,9 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use holdfast_inventory::{
-    Attempt, Batch, Bootstrap, Command, CreateSku, DiskId, DrawSecret, Entry, FirstSeat, Incarnation, Inventory, Join, Level, LineCommand,
-    LineOrder, LineTerms, LogIndex, MAX_PLACES, Millis, NodeId, OpenSession, Params, Request, Secret, Seq, SettingsPatch, SkuId, SkuName,
-    SnapshotReader, Stamp,
+    Attempt, Batch, Bootstrap, Command, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Incarnation, Inventory, Join, Level,
+    LineCommand, LineOrder, LineTerms, LogIndex, MAX_PLACES, Millis, NodeId, OpenSession, Params, Request, Secret, Seq, SettingsPatch,
+    SkuId, SkuName, SnapshotReader, Stamp,
 };
 
 const MOST_BYTES: u64 = 60;
@@ -79,9 +79,9 @@ impl Sale {
         let mut sale = Self::default();
         sale.state.apply(LogIndex(1), &Entry::Members(vec![NODE].into()));
         sale.apply(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([5; 16]) }));
-        sale.apply(Command::RaiseWithSeats {
+        sale.apply(Command::RaiseWithMembers {
             to: Level::LINES,
-            seats: vec![FirstSeat { node: NODE, disk: DiskId(1), weight: 1, votes: true }],
+            records: vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }],
         });
         sale.apply(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
         let name = SkuName::new("tee").expect("a name");

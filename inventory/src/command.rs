@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::codec::written_as;
 use crate::name::RELEASED_NAME_BYTES;
 use crate::{
-    Attempt, Batch, FirstSeat, Incarnation, Level, LineCommand, Membership, Millis, NodeId, OperatorCommand, Params, Request, SeatCommand,
-    SessionId, SkuId, SkuName, Stamp, Version, Who,
+    Attempt, Batch, FirstMember, Incarnation, Level, LineCommand, MemberCommand, Membership, Millis, NodeId, OperatorCommand, Params,
+    Request, SessionId, SkuId, SkuName, Stamp, Version, Who,
 };
 
 /// A command in the log. Written as it is: append variants, never fields.
@@ -79,15 +79,15 @@ pub enum Command<'a> {
         /// The version that the caller has seen, if it matters. Refused if the SKU has another by now.
         if_version: Option<Version>,
     },
-    /// [`RaiseLevel`](Self::RaiseLevel) up to [`Level::MEMBERS`] or further, with the first seats. They count only if there are none yet.
-    RaiseWithSeats {
+    /// [`RaiseLevel`](Self::RaiseLevel) up to [`Level::MEMBERS`] or further, with the first member records. They count only if there are none yet.
+    RaiseWithMembers {
         /// To which level.
         to: Level,
         /// All members.
-        seats: Vec<FirstSeat>,
+        records: Vec<FirstMember>,
     },
     /// Admit, change or remove a member.
-    Seat(SeatCommand),
+    Member(MemberCommand),
     /// Carry out an operator's command, and record in history who gave it. See [`Command::by`].
     By {
         /// The operator.
@@ -113,7 +113,7 @@ impl Command<'_> {
     /// The level to which it raises the cluster.
     pub(crate) fn raises_to(&self) -> Option<Level> {
         match self {
-            Self::RaiseLevel { to } | Self::RaiseWithSeats { to, .. } => Some(*to),
+            Self::RaiseLevel { to } | Self::RaiseWithMembers { to, .. } => Some(*to),
             Self::By { command, .. } => match **command {
                 OperatorCommand::RaiseLevel { to } => Some(to),
                 _ => None,
@@ -131,7 +131,7 @@ impl Command<'_> {
             Self::AdjustStock(adjust) => adjust.key.len() > RELEASED_NAME_BYTES,
             Self::CreateSkuWith { .. } | Self::PatchSkuWith { .. } | Self::RemoveSku { .. } => true,
             Self::Batch(batch) => return batch.requests.iter().map(Request::level).max().unwrap_or_default(),
-            Self::Seat(_) => return Level::MEMBERS,
+            Self::Member(_) => return Level::MEMBERS,
             Self::Line(_) => return Level::LINES,
             Self::By { command, .. } => return command.level(),
             Self::Bootstrap(_)
@@ -142,7 +142,7 @@ impl Command<'_> {
             | Self::SetMode { .. }
             | Self::Tick
             | Self::RaiseLevel { .. }
-            | Self::RaiseWithSeats { .. } => false,
+            | Self::RaiseWithMembers { .. } => false,
         };
         if needs_shops { Level::SHOPS } else { Level::RELEASED }
     }

@@ -9,10 +9,10 @@ pub use target::Target;
 
 use crate::{
     Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry, Epoch,
-    FirstSeat, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, Millis, MoreSettings, NodeId,
-    Note, OpenSession, OrderRef, OrderRequest, OrderWith, Params, Part, PatchSku, PlaceRef, Request, SeatChange, SeatCommand, Secret, Seq,
-    SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS, Ticket, Transition,
-    Version, Who, codec, seal, unseal,
+    FirstMember, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, MemberCommand, Millis,
+    MoreSettings, NodeId, Note, OpenSession, OrderRef, OrderRequest, OrderWith, Params, Part, PatchSku, PlaceRef, RecordChange, Request,
+    Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS, Ticket,
+    Transition, Version, Who, codec, seal, unseal,
 };
 
 /// One target for each format that this crate reads.
@@ -30,7 +30,7 @@ fn log_entry(bytes: &[u8]) {
     let Ok((stamp, command)) = codec::read_entry(bytes) else { return };
     let again = codec::stamp_entry(stamp, &codec::encode(&command));
     assert!(codec::read_entry(&again).is_ok_and(|read| read == (stamp, command.clone())), "{command:?} does not read back");
-    for mut state in [sold(), sold_in_shops(), seated(), governed(), lined()] {
+    for mut state in [sold(), sold_in_shops(), with_members(), governed(), lined()] {
         let next = LogIndex(state.last_index().0 + 1);
         state.apply(next, &Entry::Command(stamp, command.clone()));
         assert!(state.skus().all(Sku::is_conserved));
@@ -68,7 +68,7 @@ fn order_id(text: &[u8]) {
 }
 
 fn snapshots() -> Vec<Vec<u8>> {
-    [sold(), sold_in_shops(), seated(), governed(), lined()].map(|state| state.snapshot().flatten().collect()).into()
+    [sold(), sold_in_shops(), with_members(), governed(), lined()].map(|state| state.snapshot().flatten().collect()).into()
 }
 
 fn commands() -> [Command<'static>; 5] {
@@ -99,7 +99,7 @@ fn log_entries() -> Vec<Vec<u8>> {
         Command::RemoveSku { sku: SkuId(0), if_version: Some(Version(1)) },
         Command::Tick,
     ];
-    let more = more.into_iter().chain(seat_commands()).chain(acts()).chain(line_commands());
+    let more = more.into_iter().chain(member_commands()).chain(acts()).chain(line_commands());
     commands().into_iter().chain(more).map(|command| codec::stamp_entry(Stamp(1_000), &codec::encode(&command)).to_vec()).collect()
 }
 
@@ -144,23 +144,26 @@ fn sold_in_shops() -> Inventory {
     state
 }
 
-fn seat_commands() -> [Command<'static>; 5] {
+fn member_commands() -> [Command<'static>; 5] {
     let address = || "host:1".into();
     let addresses = Addresses { peer: address(), api: address(), admin: address() };
     let admission = Admission { node: NodeId(2), disk: DiskId(2), addresses, weight: 1, vote: true, replaces: Some(NodeId(1)) };
     [
-        Command::RaiseWithSeats { to: Level::MEMBERS, seats: vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }] },
-        Command::Seat(SeatCommand::Set { node: NodeId(1), change: SeatChange::Drained(true) }),
-        Command::Seat(SeatCommand::Admit(admission)),
-        Command::Seat(SeatCommand::Remove { node: NodeId(2) }),
-        Command::Seat(SeatCommand::Arrived { node: NodeId(1) }),
+        Command::RaiseWithMembers {
+            to: Level::MEMBERS,
+            records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
+        },
+        Command::Member(MemberCommand::Set { node: NodeId(1), change: RecordChange::Drained(true) }),
+        Command::Member(MemberCommand::Admit(admission)),
+        Command::Member(MemberCommand::Remove { node: NodeId(2) }),
+        Command::Member(MemberCommand::Arrived { node: NodeId(1) }),
     ]
 }
 
 /// The same at [`Level::MEMBERS`], with a member that joins.
-fn seated() -> Inventory {
+fn with_members() -> Inventory {
     let mut state = sold_in_shops();
-    for command in seat_commands().into_iter().take(3) {
+    for command in member_commands().into_iter().take(3) {
         state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(1_000), command));
     }
     state
@@ -178,13 +181,13 @@ fn acts() -> [Command<'static>; 6] {
         by(Command::AdjustStock(adjust)),
         by(Command::SetSale { sku: SkuId(0), open: false }),
         by(Command::RemoveSku { sku: SkuId(9), if_version: None }),
-        by(Command::Seat(SeatCommand::Remove { node: NodeId(2) })),
+        by(Command::Member(MemberCommand::Remove { node: NodeId(2) })),
     ]
 }
 
 /// The same at [`Level::ACCESS`], with a policy.
 fn governed() -> Inventory {
-    let mut state = seated();
+    let mut state = with_members();
     for command in [Command::RaiseLevel { to: Level::ACCESS }].into_iter().chain(acts()) {
         state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(1_000), command));
     }
@@ -200,7 +203,10 @@ fn line_commands() -> [Command<'static>; 6] {
     let batch = |seq, requests| Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests });
     let next = sold().session(SessionId(3)).expect("opened").last_seq.0 + 1;
     [
-        Command::RaiseWithSeats { to: Level::LINES, seats: vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }] },
+        Command::RaiseWithMembers {
+            to: Level::LINES,
+            records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
+        },
         Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([8; 32]) }),
         batch(next, vec![join("bob", 1), join("cleo", 16), join("dora", 2)]),
         Command::Line(LineCommand::Draw { sku, number: "7".into() }),

@@ -18,7 +18,7 @@
 //! | `command`, `request` | what the log holds |
 //! | `outcome`, `refusal`, `event` | the results of applying it |
 //! | `order`, `token` | an order's content and status; its public id |
-//! | `seats` | the members: what the cluster knows of them, and what its operators want |
+//! | `members` | the members: what the cluster knows of them, and what its operators want |
 //! | `gaps` | lost history that an operator has accepted |
 //! | `access` | the policy of who may ask what; the acts of operators |
 //! | `line` | the line of a SKU: its terms, places and board; the draw |
@@ -26,7 +26,7 @@
 //! | `view` | small copies of the state for the Desk |
 //! | `desk` | the node-local protocol: admits orders, sends them in batches, asks for refills |
 //! | `reconcile` | the leader's policy: grants, returns, reclaim, modes |
-//! | `steward` | the leader's steward: makes the membership follow the seats |
+//! | `steward` | the leader's steward: makes the membership follow the member records |
 //! | `codec` | encoding of everything that is written or sent |
 //! | `plain`, `plain_batch`, `plain_event` | hand-written codecs for the most frequent commands, events and records |
 //! | `cautious` | reads lists without trusting their announced length |
@@ -45,6 +45,7 @@ mod gaps;
 mod ids;
 mod level;
 mod line;
+mod members;
 mod name;
 mod order;
 mod outcome;
@@ -56,7 +57,6 @@ pub mod planted;
 pub mod reconcile;
 mod refusal;
 mod request;
-mod seats;
 mod state;
 pub mod steward;
 mod time;
@@ -71,6 +71,7 @@ pub use gaps::*;
 pub use ids::*;
 pub use level::*;
 pub use line::*;
+pub use members::*;
 pub use name::*;
 pub use order::*;
 pub use outcome::*;
@@ -78,7 +79,6 @@ pub use params::*;
 pub use reconcile::{Action, ReconcileConfig, Reconciler, Report, SkuStock, Stock};
 pub use refusal::*;
 pub use request::*;
-pub use seats::*;
 pub use state::*;
 pub use time::*;
 pub use token::*;

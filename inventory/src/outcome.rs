@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Attempt, Event, Incarnation, LogIndex, NodeId, OrderRef, PlaceRef, PolicyRefusal, PolicySet, Refusal, SeatDone, SeatRefusal, Seq,
+    Attempt, Event, Incarnation, LogIndex, MemberDone, MemberRefusal, NodeId, OrderRef, PlaceRef, PolicyRefusal, PolicySet, Refusal, Seq,
     SessionId, SkuId, SkuRefusal, Stamp, Status, Version,
 };
 
@@ -49,8 +49,8 @@ pub enum CommandOutcome {
     Batch(BatchApplied),
     /// Outcome of a SKU command.
     Sku(Result<SkuDone, SkuRefusal>),
-    /// Outcome of a command on a seat.
-    Seat(Result<SeatDone, SeatRefusal>),
+    /// Outcome of a command on a member record.
+    Member(Result<MemberDone, MemberRefusal>),
     /// Outcome of a change of the policy.
     Policy(Result<PolicySet, PolicyRefusal>),
 }

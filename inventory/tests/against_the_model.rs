@@ -222,12 +222,12 @@ impl Run {
             Op::Raise => {
                 self.apply(Command::RaiseLevel { to: Level::NEWEST });
             }
-            Op::Seats => {
-                let first = |node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-                self.apply(Command::RaiseWithSeats { to: Level::NEWEST, seats: (1..=NODES).map(first).collect() });
+            Op::MemberRecords => {
+                let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
+                self.apply(Command::RaiseWithMembers { to: Level::NEWEST, records: (1..=NODES).map(first).collect() });
             }
             Op::Drain { node, drained } => {
-                self.apply(Command::Seat(SeatCommand::Set { node: node_of(node), change: SeatChange::Drained(drained) }));
+                self.apply(Command::Member(MemberCommand::Set { node: node_of(node), change: RecordChange::Drained(drained) }));
             }
             Op::LongestHold { sku: n, most } => {
                 let if_version = self.model.skus[sku(n).0 as usize].version;

@@ -6,17 +6,17 @@ mod world;
 use holdfast_inventory::*;
 use world::World;
 
-/// Two nodes and a SKU, with the level of seats.
-fn seated() -> (World, SkuId) {
+/// Two nodes and a SKU, with the level of members.
+fn with_members() -> (World, SkuId) {
     let mut world = World::new(Params { state_hash_every: 3, ..Params::default() });
     let sku = world.create("tee", 100, SettingsPatch::default());
-    let first = |node: u64| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    world.apply(Command::RaiseWithSeats { to: Level::MEMBERS, seats: [1, 2].map(first).into() });
+    let first = |node: u64| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
+    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: [1, 2].map(first).into() });
     (world, sku)
 }
 
 fn raised() -> (World, SkuId) {
-    let (mut world, sku) = seated();
+    let (mut world, sku) = with_members();
     world.apply(Command::RaiseLevel { to: Level::ACCESS });
     assert_eq!(world.state.level(), Level::ACCESS);
     (world, sku)
@@ -77,7 +77,7 @@ fn adjust(sku: SkuId, delta: i64) -> Command<'static> {
 }
 
 fn drain(node: u64) -> Command<'static> {
-    Command::Seat(SeatCommand::Set { node: NodeId(node), change: SeatChange::Drained(true) })
+    Command::Member(MemberCommand::Set { node: NodeId(node), change: RecordChange::Drained(true) })
 }
 
 #[test]
@@ -106,9 +106,9 @@ fn history_tells_who_did_what_and_what_came_of_it() {
         (Command::RemoveSku { sku: SkuId(1), if_version: None }, "sku remove mug (done)"),
         (drain(2), "member drain 2 (done)"),
         (drain(2), "member drain 2 (unchanged)"),
-        (Command::Seat(SeatCommand::Set { node: NodeId(1), change: SeatChange::Weight(7) }), "member weight 1: 7 (done)"),
+        (Command::Member(MemberCommand::Set { node: NodeId(1), change: RecordChange::Weight(7) }), "member weight 1: 7 (done)"),
         (
-            Command::Seat(SeatCommand::Remove { node: NodeId(5) }),
+            Command::Member(MemberCommand::Remove { node: NodeId(5) }),
             "member remove 5 (node 5 is not a member: 'holdfast member list' shows the ids)",
         ),
         (Command::RaiseLevel { to: Level::ACCESS }, "level raise 3 (unchanged)"),
@@ -132,7 +132,7 @@ fn a_command_has_the_same_outcome_with_and_without_an_author() {
         Command::SetSale { sku, open: false },
         drain(1),
         Command::RemoveSku { sku: SkuId(1), if_version: Some(Version(1)) },
-        Command::Seat(SeatCommand::Remove { node: NodeId(9) }),
+        Command::Member(MemberCommand::Remove { node: NodeId(9) }),
     ];
     for command in commands {
         let (one, other) = (plain.apply(command.clone()), authored.apply(command.by(Some(anna()))));
@@ -142,16 +142,16 @@ fn a_command_has_the_same_outcome_with_and_without_an_author() {
     }
     assert_eq!(plain.state.skus().map(|sku| (sku.stock, sku.pool)).collect::<Vec<_>>(), [(107, 107)]);
     assert_eq!(authored.state.skus().map(|sku| (sku.stock, sku.pool)).collect::<Vec<_>>(), [(107, 107)]);
-    assert_eq!(plain.state.seats(), authored.state.seats());
+    assert_eq!(plain.state.member_records(), authored.state.member_records());
 }
 
 #[test]
 fn below_the_level_an_author_s_command_has_no_effect_and_leaves_no_trace() {
-    let (mut world, sku) = seated();
-    let before = (world.state.seats().clone(), world.state.sku(sku).cloned());
+    let (mut world, sku) = with_members();
+    let before = (world.state.member_records().clone(), world.state.sku(sku).cloned());
     let refused = [
         (adjust(sku, 5).by(Some(anna())), CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds))),
-        (drain(1).by(Some(anna())), CommandOutcome::Seat(Err(SeatRefusal::Level))),
+        (drain(1).by(Some(anna())), CommandOutcome::Member(Err(MemberRefusal::Level))),
         (Command::RaiseLevel { to: Level::ACCESS }.by(Some(anna())), CommandOutcome::Done),
         (set(0, b"{}").by(Who::anyone()), CommandOutcome::Policy(Err(PolicyRefusal::Level))),
     ];
@@ -159,7 +159,7 @@ fn below_the_level_an_author_s_command_has_no_effect_and_leaves_no_trace() {
         let applied = world.apply(command);
         assert_eq!((applied.outcome, applied.events), (expected, vec![]));
     }
-    assert_eq!((world.state.seats().clone(), world.state.sku(sku).cloned()), before);
+    assert_eq!((world.state.member_records().clone(), world.state.sku(sku).cloned()), before);
     assert_eq!((world.state.level(), world.state.policy()), (Level::MEMBERS, &Policy::default()));
 }
 
@@ -272,8 +272,8 @@ fn all_commands() -> Vec<Command<'static>> {
         Command::CreateSkuWith { create: create(), more },
         Command::PatchSkuWith { patch: patch(), more },
         Command::RemoveSku { sku, if_version: None },
-        Command::RaiseWithSeats { to: Level::NEWEST, seats: Vec::new() },
-        Command::Seat(SeatCommand::Remove { node: NodeId(1) }),
+        Command::RaiseWithMembers { to: Level::NEWEST, records: Vec::new() },
+        Command::Member(MemberCommand::Remove { node: NodeId(1) }),
         set(0, b"{}").by(anna()),
         Command::Line(LineCommand::End { sku }),
     ]

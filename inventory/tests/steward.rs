@@ -29,8 +29,8 @@ impl Cluster {
         let members: Vec<NodeId> = (1..=voters).map(NodeId).collect();
         cluster.entry(&Entry::Members(members.clone().into()));
         cluster.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([1; 16]) }));
-        let first = |node: &NodeId| FirstSeat { node: *node, disk: DiskId(node.0.into()), weight: 1, votes: true };
-        cluster.command(Command::RaiseWithSeats { to: Level::MEMBERS, seats: members.iter().map(first).collect() });
+        let first = |node: &NodeId| FirstMember { node: *node, disk: DiskId(node.0.into()), weight: 1, votes: true };
+        cluster.command(Command::RaiseWithMembers { to: Level::MEMBERS, records: members.iter().map(first).collect() });
         for node in members {
             cluster.open(node);
         }
@@ -56,7 +56,7 @@ impl Cluster {
         let addresses = Addresses { peer: address(), api: address(), admin: address() };
         let replaces = replaces.map(NodeId);
         let admission = Admission { node: NodeId(node), disk: DiskId(node.into()), addresses, weight: 1, vote, replaces };
-        self.command(Command::Seat(SeatCommand::Admit(admission)));
+        self.command(Command::Member(MemberCommand::Admit(admission)));
     }
 
     fn peers(&self) -> BTreeMap<NodeId, Peer> {
@@ -67,17 +67,17 @@ impl Cluster {
 
     fn look(&mut self) -> Plan {
         let peers = self.peers();
-        self.steward.look(self.now, &View { leader: self.leader, seats: self.state.seats(), peers: &peers })
+        self.steward.look(self.now, &View { leader: self.leader, records: self.state.member_records(), peers: &peers })
     }
 
     fn take(&mut self, step: Step) {
-        let now = self.state.seats().membership().clone();
+        let now = self.state.member_records().membership().clone();
         let members = |members: Vec<NodeId>| Membership { members, ..now.clone() };
         let next = match step {
             Step::CloseSession(session) => return drop(self.command(Command::CloseSession { session })),
             Step::Replace { old, by } => {
                 assert!(self.peers()[&by].behind <= CONFIG.near && !now.votes(old), "{old} leaves before {by} has the log");
-                return drop(self.command(Command::Seat(SeatCommand::Arrived { node: by })));
+                return drop(self.command(Command::Member(MemberCommand::Arrived { node: by })));
             }
             Step::HandOver(to) => {
                 assert!(now.voters.iter().all(|voters| voters.contains(&to)) && to != self.leader);
@@ -128,10 +128,10 @@ impl Cluster {
     }
 
     fn check(&mut self) {
-        let seats = self.state.seats();
-        let wanted: Vec<NodeId> = seats.iter().filter(|seat| seat.stay == Stay::Here).map(|seat| seat.node).collect();
-        let voters: Vec<NodeId> = wanted.iter().copied().filter(|node| seats.wants_vote(*node)).collect();
-        assert_eq!(seats.membership(), &Membership { members: wanted, voters: vec![voters] });
+        let records = self.state.member_records();
+        let wanted: Vec<NodeId> = records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).collect();
+        let voters: Vec<NodeId> = wanted.iter().copied().filter(|node| records.wants_vote(*node)).collect();
+        assert_eq!(records.membership(), &Membership { members: wanted, voters: vec![voters] });
         assert_eq!(self.look(), Plan::default());
     }
 }
@@ -139,15 +139,15 @@ impl Cluster {
 #[derive(Clone, Debug)]
 enum Act {
     Admit { vote: bool, replaces: Option<u64> },
-    Set { node: u64, change: SeatChange },
+    Set { node: u64, change: RecordChange },
     Remove { node: u64 },
     Steps(usize),
     Trouble { node: u64, peer: Peer },
     Elect { at: usize },
 }
 
-fn change() -> impl Strategy<Value = SeatChange> {
-    prop_oneof![any::<bool>().prop_map(SeatChange::Vote), any::<bool>().prop_map(SeatChange::Drained)]
+fn change() -> impl Strategy<Value = RecordChange> {
+    prop_oneof![any::<bool>().prop_map(RecordChange::Vote), any::<bool>().prop_map(RecordChange::Drained)]
 }
 
 fn peer() -> impl Strategy<Value = Peer> {
@@ -173,9 +173,9 @@ fn act() -> impl Strategy<Value = Act> {
 
 fn run(cluster: &mut Cluster, act: Act) {
     match act {
-        Act::Admit { vote, replaces } => cluster.join(cluster.state.seats().next_free().0, vote, replaces),
-        Act::Set { node, change } => drop(cluster.command(Command::Seat(SeatCommand::Set { node: NodeId(node), change }))),
-        Act::Remove { node } => drop(cluster.command(Command::Seat(SeatCommand::Remove { node: NodeId(node) }))),
+        Act::Admit { vote, replaces } => cluster.join(cluster.state.member_records().next_free().0, vote, replaces),
+        Act::Set { node, change } => drop(cluster.command(Command::Member(MemberCommand::Set { node: NodeId(node), change }))),
+        Act::Remove { node } => drop(cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(node) }))),
         Act::Steps(count) => {
             for _ in 0..count {
                 if let Some(step) = cluster.look().step {
@@ -186,7 +186,7 @@ fn run(cluster: &mut Cluster, act: Act) {
         Act::Trouble { node, peer } => drop(cluster.troubled.insert(NodeId(node), peer)),
         Act::Elect { at } => {
             // Of a joint membership any voter may lead, also one that loses its vote.
-            let voters: Vec<NodeId> = cluster.state.seats().membership().voters.concat();
+            let voters: Vec<NodeId> = cluster.state.member_records().membership().voters.concat();
             cluster.lead(voters[at % voters.len()]);
         }
     }
@@ -218,10 +218,10 @@ fn no_vote_changes_without_a_majority_before_and_after() {
     let mut cluster = Cluster::new(3);
     let silent = Peer { silent: Some(Millis(40_000)), ..HEALTHY };
     cluster.troubled.insert(NodeId(2), silent);
-    cluster.command(Command::Seat(SeatCommand::Set { node: NodeId(3), change: SeatChange::Vote(false) }));
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(3), change: RecordChange::Vote(false) }));
     assert_eq!(wait(&mut cluster), Wait::Majority { node: NodeId(2), silent: Some(Millis(40_000)) });
-    cluster.command(Command::Seat(SeatCommand::Set { node: NodeId(3), change: SeatChange::Vote(true) }));
-    cluster.command(Command::Seat(SeatCommand::Set { node: NodeId(2), change: SeatChange::Vote(false) }));
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(3), change: RecordChange::Vote(true) }));
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(2), change: RecordChange::Vote(false) }));
     assert_eq!(cluster.look().step, Some(Step::SetVoters(vec![NodeId(1), NodeId(3)])), "the silent one can go");
 }
 
@@ -230,11 +230,11 @@ fn no_vote_changes_without_a_majority_before_and_after() {
 fn a_dead_voter_can_be_removed_although_another_removal_waits_for_it() {
     let mut cluster = Cluster::new(3);
     let silent = Peer { silent: Some(Millis(40_000)), ..HEALTHY };
-    cluster.command(Command::Seat(SeatCommand::Remove { node: NodeId(2) }));
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(2) }));
     cluster.troubled.insert(NodeId(3), silent);
     let (plan, wait) = (cluster.look(), Wait::Majority { node: NodeId(3), silent: silent.silent });
     assert!(plan.step.is_none() && plan.pending.iter().any(|pending| pending.wait == wait), "{plan:?}");
-    cluster.command(Command::Seat(SeatCommand::Remove { node: NodeId(3) }));
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(3) }));
     assert_eq!(cluster.look().step, Some(Step::SetVoters(vec![NodeId(1), NodeId(2)])));
     cluster.settle();
     cluster.check();
@@ -244,7 +244,7 @@ fn a_dead_voter_can_be_removed_although_another_removal_waits_for_it() {
 fn history_outlives_the_voters_that_have_it() {
     let mut cluster = Cluster::new(3);
     cluster.troubled.insert(NodeId(3), Peer { history: Some(61), ..HEALTHY });
-    cluster.command(Command::Seat(SeatCommand::Set { node: NodeId(2), change: SeatChange::Vote(false) }));
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(2), change: RecordChange::Vote(false) }));
     assert_eq!(wait(&mut cluster), Wait::History { node: NodeId(3), percent: Some(61) });
     cluster.troubled.clear();
     assert!(matches!(cluster.look().step, Some(Step::SetVoters(_))));
@@ -278,21 +278,21 @@ fn a_learner_that_is_replaced_stays_until_the_new_one_has_the_log() {
     {
         cluster.troubled.insert(NodeId(5), peer);
         assert_eq!(self::wait(&mut cluster), wait);
-        assert_eq!(cluster.state.seats().standing(NodeId(4)), Some(Standing::Member));
-        assert!(cluster.state.seats().may_sell(NodeId(4)));
+        assert_eq!(cluster.state.member_records().standing(NodeId(4)), Some(Standing::Member));
+        assert!(cluster.state.member_records().may_sell(NodeId(4)));
     }
     cluster.troubled.clear();
     assert_eq!(cluster.look().step, Some(Step::Replace { old: NodeId(4), by: NodeId(5) }));
     cluster.settle();
     cluster.check();
-    assert_eq!(cluster.state.seats().standing(NodeId(4)), Some(Standing::Gone));
+    assert_eq!(cluster.state.member_records().standing(NodeId(4)), Some(Standing::Gone));
 }
 
 #[test]
 fn a_leader_hands_over_before_it_gives_up_its_vote() {
     let mut cluster = Cluster::new(3);
     cluster.troubled.insert(NodeId(2), Peer { behind: 500, ..HEALTHY });
-    cluster.command(Command::Seat(SeatCommand::Remove { node: NodeId(1) }));
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(1) }));
     assert_eq!(cluster.look().step, Some(Step::HandOver(NodeId(3))), "node 2 lacks too much of the log");
     cluster.troubled.insert(NodeId(3), Peer { behind: 500, ..HEALTHY });
     assert_eq!(cluster.look().step, None);
@@ -302,7 +302,7 @@ fn a_leader_hands_over_before_it_gives_up_its_vote() {
 fn a_drained_member_has_time_to_finish() {
     let mut cluster = Cluster::new(3);
     cluster.troubled.insert(NodeId(2), Peer { has_units: true, ..HEALTHY });
-    cluster.command(Command::Seat(SeatCommand::Set { node: NodeId(2), change: SeatChange::Drained(true) }));
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(2), change: RecordChange::Drained(true) }));
     assert_eq!(wait(&mut cluster), Wait::Orders);
     cluster.now = cluster.now.after(Millis(4_999));
     assert_eq!(cluster.look().step, None);
@@ -313,7 +313,7 @@ fn a_drained_member_has_time_to_finish() {
 #[test]
 fn a_member_that_has_returned_its_units_needs_less_time() {
     let mut cluster = Cluster::new(3);
-    cluster.command(Command::Seat(SeatCommand::Remove { node: NodeId(2) }));
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(2) }));
     cluster.look();
     cluster.now = cluster.now.after(Millis(2_000));
     let steps: Vec<Step> = std::iter::from_fn(|| cluster.look().step.inspect(|step| cluster.take(step.clone()))).collect();

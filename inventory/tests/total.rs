@@ -147,11 +147,11 @@ fn plain_command() -> impl Strategy<Value = Command<'static>> {
         1 => sku().prop_map(|sku| Command::Line(LineCommand::End { sku })),
         1 => Just(Command::Tick),
         1 => Just(Command::RaiseLevel { to: Level::NEWEST }),
-        1 => Just(Command::RaiseWithSeats {
-            to: Level::NEWEST, seats: vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
+        1 => Just(Command::RaiseWithMembers {
+            to: Level::NEWEST, records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
         }),
         1 => (number(), any::<bool>()).prop_map(|(node, drained)| {
-            Command::Seat(SeatCommand::Set { node: NodeId(node), change: SeatChange::Drained(drained) })
+            Command::Member(MemberCommand::Set { node: NodeId(node), change: RecordChange::Drained(drained) })
         }),
         1 => (sku(), prop::option::of(number()))
             .prop_map(|(sku, version)| Command::RemoveSku { sku, if_version: version.map(Version) }),

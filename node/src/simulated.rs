@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::Response;
-use holdfast_inventory::{LogIndex, NodeId, Seats, SessionId, Stamp};
+use holdfast_inventory::{LogIndex, MemberRecords, NodeId, SessionId, Stamp};
 use holdfast_raft::{Fatal, PeerListener, RaftNode, RaftStatus};
 use holdfast_storage::DataDir;
 use http::Request;
@@ -94,9 +94,9 @@ impl SimulatedNode {
     }
 
     /// The members, with the last applied entry. There are none below the level of members.
-    pub fn seats(&self) -> (LogIndex, Arc<Seats>) {
+    pub fn member_records(&self) -> (LogIndex, Arc<MemberRecords>) {
         let inventory = crate::runtime::read(self.raft.inventory());
-        (inventory.last_index(), Arc::clone(inventory.seats()))
+        (inventory.last_index(), Arc::clone(inventory.member_records()))
     }
 
     /// Whether the node is still fetching pages of the order log that it skipped with a snapshot.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use holdfast_inventory::steward::{Objection, Pending};
-use holdfast_inventory::{LogIndex, NodeId, SeatRefusal};
+use holdfast_inventory::{LogIndex, MemberRefusal, NodeId};
 use holdfast_storage::OpenError;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -142,9 +142,9 @@ impl Fatal {
 /// it is: append variants, never fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MemberError {
-    /// The seats do not allow it.
+    /// The member records do not allow it.
     #[error(transparent)]
-    Refused(SeatRefusal),
+    Refused(MemberRefusal),
     /// Another change of votes is not complete.
     #[error("{}", Objection::Busy(*.0))]
     Busy(Pending),
@@ -216,7 +216,7 @@ impl MemberError {
             | Self::NoNextLeader { .. }
             | Self::NoLeader
             | Self::Unknown => true,
-            Self::Refused(refusal) => matches!(refusal, SeatRefusal::VoteChange { .. }),
+            Self::Refused(refusal) => matches!(refusal, MemberRefusal::VoteChange { .. }),
             Self::NoSpare { .. } | Self::NotVoter { .. } | Self::LastSeller { .. } => false,
         }
     }

@@ -8,7 +8,8 @@ use std::fmt::Write as _;
 use bytes::Bytes;
 use holdfast_inventory::steward::{Change, Pending, Wait};
 use holdfast_inventory::{
-    Addresses, DiskId, FirstSeat, Level, LogIndex, Millis, NodeId, SeatCommand, SeatDone, SeatRefusal, Seats, Standing, Who, codec,
+    Addresses, DiskId, FirstMember, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, MemberRefusal, Millis, NodeId, Standing,
+    Who, codec,
 };
 use holdfast_storage::{KnownMembers, Missing};
 use openraft::EntryPayload;
@@ -22,9 +23,9 @@ use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
 use crate::types::{LogEntry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, TypeConfig, Vote};
 use crate::wire::{
     Admitted, Append, Appended, BootstrapInfo, CallBody, CallRequest, CallResponse, ControlRequest, ControlResponse, HeldHistory,
-    MemberAnswer, MemberReply, MemberRequest, SeatRequest, SeatResponse, SnapshotDone, SnapshotPart, framed, pack,
+    JoinRequest, JoinResponse, MemberAnswer, MemberReply, MemberRequest, SnapshotDone, SnapshotPart, framed, pack,
 };
-use crate::{MemberError, SeatList, SeatStatus};
+use crate::{MemberError, RecordList, RecordStatus};
 
 const FIXTURE: &str = include_str!("../tests/fixtures/format-v1.txt");
 
@@ -104,12 +105,13 @@ fn frames() -> Vec<(&'static str, Bytes)> {
 fn frames_of_members() -> Vec<(&'static str, Bytes)> {
     let (node, change) = (NodeId(4), Change::Promote);
     let addresses = || Addresses { peer: "p:4".into(), api: "a:4".into(), admin: "o:4".into() };
-    let first = FirstSeat { node: NodeId(1), disk: DiskId(10), weight: 2, votes: true };
-    let seats = Seats::first(&[NodeId(1)], &[first]);
-    let members = KnownMembers { at: LogIndex(7), seats: seats.clone(), peers: [(NodeId(1), "p:1".to_owned())].into(), own: addresses() };
+    let first = FirstMember { node: NodeId(1), disk: DiskId(10), weight: 2, votes: true };
+    let records = MemberRecords::first(&[NodeId(1)], &[first]);
+    let members =
+        KnownMembers { at: LogIndex(7), records: records.clone(), peers: [(NodeId(1), "p:1".to_owned())].into(), own: addresses() };
     let admitted = Admitted { level: Level::MEMBERS, roster: (5, [(1, 10)].into()), members };
-    let status = seats.iter().map(|seat| SeatStatus {
-        seat: seat.clone(),
+    let status = records.iter().map(|record| RecordStatus {
+        record: record.clone(),
         standing: Standing::Member,
         votes: true,
         addresses: addresses(),
@@ -118,7 +120,7 @@ fn frames_of_members() -> Vec<(&'static str, Bytes)> {
         silent: Some(Millis(20)),
     });
     let pending = Pending { node, change, wait: Wait::Behind { entries: 300 } };
-    let list = SeatList { leader: Some(NodeId(1)), seats: status.collect(), pending: vec![pending] };
+    let list = RecordList { leader: Some(NodeId(1)), records: status.collect(), pending: vec![pending] };
     let ask = |request| pack(&CallRequest { id: 3, body: CallBody::Members(request) });
     let answer = |answer: MemberAnswer| pack(&CallResponse { id: 3, body: Some(codec::encode(&answer).into()) });
     let silent = Some(Millis(40_000));
@@ -131,7 +133,7 @@ fn frames_of_members() -> Vec<(&'static str, Bytes)> {
         Wait::NextLeader,
     ];
     let errors = [
-        MemberError::Refused(SeatRefusal::Unknown { node }),
+        MemberError::Refused(MemberRefusal::Unknown { node }),
         MemberError::Busy(pending),
         MemberError::NoSpare { node },
         MemberError::OlderMembers(vec![node]),
@@ -145,25 +147,25 @@ fn frames_of_members() -> Vec<(&'static str, Bytes)> {
     let blocked = waits.map(|wait| MemberError::Blocked(Pending { node, change, wait }));
     vec![
         ("ask for history", ask(MemberRequest::History)),
-        ("ask for seats", ask(MemberRequest::List)),
-        ("ask to remove", ask(MemberRequest::Seat { command: SeatCommand::Remove { node }, no_spare: true })),
+        ("ask for records", ask(MemberRequest::List)),
+        ("ask to remove", ask(MemberRequest::Change { command: MemberCommand::Remove { node }, no_spare: true })),
         ("ask to hand over", ask(MemberRequest::Transfer { to: Some(node) })),
         ("answer history", answer(Ok(MemberReply::History(held)))),
-        ("answer seats", answer(Ok(MemberReply::Listed(list)))),
-        ("answer done", answer(Ok(MemberReply::Done(SeatDone { node, changed: true, index: LogIndex(300) })))),
+        ("answer records", answer(Ok(MemberReply::Listed(list)))),
+        ("answer done", answer(Ok(MemberReply::Done(MemberDone { node, changed: true, index: LogIndex(300) })))),
         ("answer leader", answer(Ok(MemberReply::Leads(node)))),
         ("answer errors", pack(&CallResponse { id: 3, body: Some(codec::encode(&errors.to_vec()).into()) })),
         ("answer blocked", pack(&CallResponse { id: 3, body: Some(codec::encode(&blocked.to_vec()).into()) })),
-        ("join", pack(&SeatRequest::Join { addresses: addresses(), weight: 2, vote: true, replaces: Some(NodeId(2)) })),
-        ("move", pack(&SeatRequest::Move(addresses()))),
-        ("admitted", pack(&SeatResponse(Ok(admitted)))),
+        ("join", pack(&JoinRequest::Join { addresses: addresses(), weight: 2, vote: true, replaces: Some(NodeId(2)) })),
+        ("move", pack(&JoinRequest::Move(addresses()))),
+        ("admitted", pack(&JoinResponse(Ok(admitted)))),
         ("removed", pack(&Verdict { refused: Some(Refusal::Removed), proof: [9; 32] })),
     ]
 }
 
 /// The frames of the builds that know [`Level::ACCESS`](holdfast_inventory::Level::ACCESS).
 fn frames_of_operators() -> Vec<(&'static str, Bytes)> {
-    let request = MemberRequest::SeatBy { who: Who::new("anna.1"), command: SeatCommand::Remove { node: NodeId(4) }, no_spare: true };
+    let request = MemberRequest::ChangeBy { who: Who::new("anna.1"), command: MemberCommand::Remove { node: NodeId(4) }, no_spare: true };
     vec![("ask to remove by", pack(&CallRequest { id: 3, body: CallBody::Members(request) }))]
 }
 

@@ -18,7 +18,7 @@ use crate::members::{Hello, Verdict, Welcome};
 use crate::mirror::{SnapshotMetaV1, VoteV1, from_disk, to_disk};
 use crate::types::{SnapshotMeta, TypeConfig, Vote};
 use crate::wire::{
-    Append, Appended, BootstrapInfo, CallRequest, CallResponse, ControlRequest, ControlResponse, Message, SeatRequest, SeatResponse,
+    Append, Appended, BootstrapInfo, CallRequest, CallResponse, ControlRequest, ControlResponse, JoinRequest, JoinResponse, Message,
     SnapshotDone, SnapshotPart, pack, seal, unpack,
 };
 
@@ -50,8 +50,8 @@ fn peer_frame(bytes: &[u8]) {
         read::<CallRequest>(frame);
         read::<CallResponse>(frame);
         read::<BootstrapInfo>(frame);
-        read::<SeatRequest>(frame);
-        read::<SeatResponse>(frame);
+        read::<JoinRequest>(frame);
+        read::<JoinResponse>(frame);
         read::<Append>(frame).map(AppendEntriesRequest::<TypeConfig>::from);
         read::<Appended>(frame).map(StreamAppendResult::<TypeConfig>::from);
         if let Some(request) = read::<ControlRequest>(frame) {

@@ -189,7 +189,7 @@ pub const FIRST_COMMAND_RETRY_MS: u64 = 100;
 /// two such parts, and what is appended while a snapshot is written.
 pub const SNAPSHOTS_IN_LOG: u64 = 3;
 
-/// Interval at which the leader checks whether the membership follows the seats. A change of the seats wakes it at once.
+/// Interval at which the leader checks whether the membership follows the member records. A change of the member records wakes it at once.
 pub const STEWARD_EVERY_MS: u64 = 200;
 
 /// A member that is behind by more entries gets no vote, and does not count towards the majorities that a change of votes needs.
@@ -216,8 +216,8 @@ pub const HAND_OVER_MS: u64 = 5_000;
 /// Longest wait for the leader's answer to an operator, elections included.
 pub const MEMBER_CALL_MS: u64 = 15_000;
 
-/// Longest wait for the leader's list of seats.
-pub const SEATS_CALL_MS: u64 = 2_000;
+/// Longest wait for the leader's list of members.
+pub const RECORDS_CALL_MS: u64 = 2_000;
 
 /// Pause between two attempts to find the leader.
 pub const MEMBER_RETRY_MS: u64 = 50;

@@ -25,7 +25,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, PoisonError};
 
 use futures_util::{Stream, StreamExt};
-use holdfast_inventory::{Applied, Inventory, Level, LogIndex, NodeId, Seats};
+use holdfast_inventory::{Applied, Inventory, Level, LogIndex, MemberRecords, NodeId};
 use holdfast_storage::{CpuTime, Loaded, abort};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
@@ -51,8 +51,8 @@ pub(crate) struct Machine {
     last: Option<LogId>,
     membership: StoredMembership,
     level: Level,
-    /// The seats that were published last.
-    seats: Arc<Seats>,
+    /// The member records that were published last.
+    records: Arc<MemberRecords>,
     /// Bytes applied since the last yield, counted as [`limits::APPLY_BYTES`] says.
     applied_bytes: usize,
     /// The state of the newest snapshot, which a start reads while it checks the file.
@@ -62,8 +62,8 @@ pub(crate) struct Machine {
 impl Machine {
     /// Starts with an empty state. `loaded` saves reading the newest snapshot again when consensus installs it.
     pub(crate) fn new(replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
-        let (membership, seats) = (StoredMembership::default(), Arc::default());
-        Self { replica, last: None, membership, level: Level::RELEASED, seats, applied_bytes: 0, loaded }
+        let (membership, records) = (StoredMembership::default(), Arc::default());
+        Self { replica, last: None, membership, level: Level::RELEASED, records, applied_bytes: 0, loaded }
     }
 
     /// Raises the alarm, and returns the error for openraft, which stops on it.
@@ -80,25 +80,25 @@ impl Machine {
         let apply = || {
             let mut inventory = self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner);
             let applied = inventory.apply(index, &change);
-            let is_new = !Arc::ptr_eq(inventory.seats(), &self.seats);
-            (applied, inventory.level(), is_new.then(|| Arc::clone(inventory.seats())))
+            let is_new = !Arc::ptr_eq(inventory.member_records(), &self.records);
+            (applied, inventory.level(), is_new.then(|| Arc::clone(inventory.member_records())))
         };
-        let (applied, level, seats) = catch_unwind(AssertUnwindSafe(apply)).map_err(|_| fault(&"an assertion of the state failed"))?;
+        let (applied, level, records) = catch_unwind(AssertUnwindSafe(apply)).map_err(|_| fault(&"an assertion of the state failed"))?;
         self.note_level(level);
         if let EntryPayload::Membership(membership) = &entry.payload {
             self.membership = StoredMembership::new(Some(entry.log_id), membership.clone());
         }
-        if let Some(seats) = seats {
-            self.publish_members(index, seats);
+        if let Some(records) = records {
+            self.publish_members(index, records);
         }
         self.last = Some(entry.log_id);
         Ok(applied)
     }
 
-    fn publish_members(&mut self, at: LogIndex, seats: Arc<Seats>) {
-        self.seats = Arc::clone(&seats);
+    fn publish_members(&mut self, at: LogIndex, records: Arc<MemberRecords>) {
+        self.records = Arc::clone(&records);
         let peers = self.membership.membership().nodes().map(|(id, node)| (NodeId(*id), node.peer.clone())).collect();
-        self.replica.roll.publish(Known { at, seats, peers: Arc::new(peers) });
+        self.replica.roll.publish(Known { at, records, peers: Arc::new(peers) });
     }
 
     fn note_level(&mut self, level: Level) {
@@ -183,13 +183,13 @@ impl Machine {
         })
         .await??;
         self.note_level(inventory.level());
-        let seats = Arc::clone(inventory.seats());
+        let records = Arc::clone(inventory.member_records());
         let old = std::mem::replace(&mut *self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner), inventory);
         // Freeing the old state may take long, so it happens outside the lock.
         tokio::spawn(blocking(move || drop(old)));
         self.last = meta.last_log_id;
         self.membership = meta.last_membership.clone();
-        self.publish_members(index.unwrap_or_default(), seats);
+        self.publish_members(index.unwrap_or_default(), records);
         if is_received {
             tracing::info!(index = index.unwrap_or_default().0, "snapshot installed: this node had fallen behind the leader's log");
         }

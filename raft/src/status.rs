@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::steward::Pending;
-use holdfast_inventory::{Addresses, LogIndex, Millis, NodeId, Seat, Standing};
+use holdfast_inventory::{Addresses, LogIndex, MemberRecord, Millis, NodeId, Standing};
 use serde::{Deserialize, Serialize};
 
 use crate::PeerNode;
@@ -74,25 +74,25 @@ pub struct RaftStatus {
     pub last_quorum_ack_ms: Option<u64>,
 }
 
-/// The seats of the cluster. Written as it is: never add a field.
+/// The member records of the cluster. Written as it is: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeatList {
+pub struct RecordList {
     /// The leader that gave the list. None if it did not answer: then the list is what this node has applied, without progress.
     pub leader: Option<NodeId>,
-    /// All seats by node, with those of removed members.
-    pub seats: Vec<SeatStatus>,
+    /// All member records by node, with those of removed members.
+    pub records: Vec<RecordStatus>,
     /// The changes that are not complete, each with what it waits for.
     pub pending: Vec<Pending>,
 }
 
-/// A seat, and how its member is doing. Written as it is: never add a field.
+/// A member record, and how its member is doing. Written as it is: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeatStatus {
+pub struct RecordStatus {
     /// What is wanted of the member.
-    pub seat: Seat,
+    pub record: MemberRecord,
     /// Whether it is joining, present, leaving or gone.
     pub standing: Standing,
-    /// Whether it votes now. `seat.vote` says whether it shall.
+    /// Whether it votes now. `member record.vote` says whether it shall.
     pub votes: bool,
     /// Where it is reached; empty if it was removed.
     pub addresses: Addresses,

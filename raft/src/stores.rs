@@ -64,10 +64,10 @@ impl Stores {
         let Some(Loaded { info, value }) = self.loaded.as_deref() else { return Ok(()) };
         let meta: SnapshotMetaV1 = from_disk(&info.meta).map_err(|error| StartError::Raft(format!("{}: {error}", info.path.display())))?;
         let Some(roster) = &identity.cluster else { return Err(StartError::ForeignSnapshot(info.path.display().to_string())) };
-        // One common disk is enough, because members come and go. The founders' seats stay in the state for ever.
+        // One common disk is enough, because members come and go. The founders' member records stay in the state for ever.
         let is_founder = |(node, disk): (NodeId, DiskId)| roster.members.get(&node) == Some(&disk);
         let members = meta.disks().into_iter().map(|(node, disk)| (NodeId(node), DiskId(disk)));
-        let mut disks = members.chain(value.seats().iter().map(|seat| (seat.node, seat.disk)));
+        let mut disks = members.chain(value.member_records().iter().map(|record| (record.node, record.disk)));
         if disks.any(is_founder) { Ok(()) } else { Err(StartError::ForeignSnapshot(info.path.display().to_string())) }
     }
 

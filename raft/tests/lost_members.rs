@@ -14,7 +14,7 @@ async fn a_lost_disk_is_replaced_and_never_comes_back() {
     cluster.stop(NodeId(2)).await;
     cluster.add(4);
     // The level rises once the replaced node has been silent for some seconds.
-    cluster.try_join(4, replacing(2)).await.expect("it gets a seat");
+    cluster.try_join(4, replacing(2)).await.expect("it is admitted");
     settled(&cluster, &[1, 3, 4], &[1, 3, 4]).await;
     all_agree(&cluster, "after").await;
 
@@ -32,7 +32,7 @@ async fn a_lost_disk_is_replaced_on_the_same_machine() {
     let mut cluster = Cluster::started(3).await;
     cluster.stop(NodeId(2)).await;
     cluster.add_in_place_of(NodeId(2), 4);
-    cluster.try_join(4, replacing(2)).await.expect("it gets a seat");
+    cluster.try_join(4, replacing(2)).await.expect("it is admitted");
     settled(&cluster, &[1, 3, 4], &[1, 3, 4]).await;
     all_agree(&cluster, "after").await;
 }
@@ -44,7 +44,7 @@ async fn a_wiped_founder_whose_fellow_founders_are_gone_is_refused_by_those_who_
     for (founder, new) in [(1, 4), (2, 5)] {
         cluster.stop(NodeId(founder)).await;
         cluster.add(new);
-        cluster.try_join(new, replacing(founder)).await.expect("it gets a seat");
+        cluster.try_join(new, replacing(founder)).await.expect("it is admitted");
         let others: Vec<u64> = (founder + 1..=new).collect();
         settled(&cluster, &others, &others).await;
     }
@@ -78,7 +78,7 @@ async fn two_lost_disks_among_five_are_replaced() {
         cluster.add(new);
     }
     for (lost, new) in [(2, 6), (3, 7)] {
-        cluster.try_join(new, replacing(lost)).await.expect("it gets a seat");
+        cluster.try_join(new, replacing(lost)).await.expect("it is admitted");
     }
     settled(&cluster, &[1, 4, 5, 6, 7], &[1, 4, 5, 6, 7]).await;
     all_agree(&cluster, "after").await;
@@ -127,7 +127,7 @@ async fn history_that_is_lost_keeps_no_member_from_being_replaced() {
     let lost = cluster.node(1).orders().missing();
     assert_eq!(lost.len(), 1, "nothing is lost");
     cluster.add(2);
-    cluster.try_join(2, replacing(1)).await.expect("it gets a seat");
+    cluster.try_join(2, replacing(1)).await.expect("it is admitted");
     let old = cluster.running[&NodeId(1)].clone();
     assert!(refusal(&old).await.contains("was removed"));
     drop(old);

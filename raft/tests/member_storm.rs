@@ -5,8 +5,8 @@ mod harness;
 use std::time::Duration;
 
 use harness::{Cluster, DEADLINE, sku};
-use holdfast_inventory::{LogIndex, NodeId, SeatChange, Standing};
-use holdfast_raft::{Join, SeatList};
+use holdfast_inventory::{LogIndex, NodeId, RecordChange, Standing};
+use holdfast_raft::{Join, RecordList};
 use tokio::time::{Instant, sleep, timeout};
 
 const SEEDS: [u64; 2] = [1, 2];
@@ -61,8 +61,8 @@ impl Storm {
         }
     }
 
-    async fn list(&self) -> SeatList {
-        self.cluster.running.values().next().expect("a node runs").node.seats().await
+    async fn list(&self) -> RecordList {
+        self.cluster.running.values().next().expect("a node runs").node.member_records().await
     }
 
     /// A refused change is as good as any.
@@ -73,11 +73,11 @@ impl Storm {
             0 | 1 if self.cluster.running.len() < MOST_NODES => {
                 self.cluster.add(self.next);
                 let joined = timeout(DEADLINE, self.cluster.try_join(self.next, Join::default())).await;
-                joined.expect("it gets a seat in time").expect("it gets a seat");
+                joined.expect("it is admitted in time").expect("it is admitted");
                 self.next += 1;
             }
-            0..=3 => drop(asked.set_member(node, SeatChange::Vote(true), false, None).await),
-            4 => drop(asked.set_member(node, SeatChange::Vote(false), false, None).await),
+            0..=3 => drop(asked.set_member(node, RecordChange::Vote(true), false, None).await),
+            4 => drop(asked.set_member(node, RecordChange::Vote(false), false, None).await),
             5 => drop(asked.remove_member(node, false, None).await),
             6 => drop(asked.transfer_leader(None).await),
             _ => match self.down.take() {
@@ -100,9 +100,9 @@ impl Storm {
         let present = loop {
             self.prune().await;
             let list = self.list().await;
-            let wanted = list.seats.iter().all(|status| status.votes == status.seat.vote && status.standing != Standing::Leaving);
+            let wanted = list.records.iter().all(|status| status.votes == status.record.vote && status.standing != Standing::Leaving);
             let present: Vec<NodeId> =
-                list.seats.iter().filter(|status| status.standing == Standing::Member).map(|status| status.seat.node).collect();
+                list.records.iter().filter(|status| status.standing == Standing::Member).map(|status| status.record.node).collect();
             if list.leader.is_some() && list.pending.is_empty() && wanted && self.cluster.running.keys().eq(&present) {
                 break present;
             }

@@ -6,29 +6,36 @@ use std::time::Duration;
 
 use harness::members::{LEARNER, VOTER, all_agree, four, is_known_at, refusal, replacing, set, settled};
 use harness::{Cluster, DEADLINE, Running};
-use holdfast_inventory::{Level, NodeId, SeatChange, SeatRefusal, Seats, Standing, Who};
+use holdfast_inventory::{Level, MemberRecords, MemberRefusal, NodeId, RecordChange, Standing, Who};
 use holdfast_raft::{MemberError, SnapshotPolicy};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_joins_and_is_promoted_and_demoted_and_everyone_restarts_after_each_change() {
     let mut cluster = Cluster::started(3).await;
     cluster.add(4);
-    cluster.try_join(4, LEARNER).await.expect("it gets a seat");
+    cluster.try_join(4, LEARNER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3]).await;
     assert_eq!(cluster.node(1).inventory().read().expect("no holder panicked").level(), Level::MEMBERS);
     restart_all(&mut cluster, "joined").await;
 
     // Asks a node that does not lead, and the new one.
-    set(&cluster, 4, 4, SeatChange::Vote(true)).await;
+    set(&cluster, 4, 4, RecordChange::Vote(true)).await;
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     restart_all(&mut cluster, "promoted").await;
 
-    set(&cluster, 2, 1, SeatChange::Vote(false)).await;
+    set(&cluster, 2, 1, RecordChange::Vote(false)).await;
     settled(&cluster, &[1, 2, 3, 4], &[2, 3, 4]).await;
     restart_all(&mut cluster, "demoted").await;
 
-    set(&cluster, 2, 1, SeatChange::Weight(7)).await;
-    let weight = cluster.node(4).seats().await.seats.iter().find(|status| status.seat.node == NodeId(1)).map(|status| status.seat.weight);
+    set(&cluster, 2, 1, RecordChange::Weight(7)).await;
+    let weight = cluster
+        .node(4)
+        .member_records()
+        .await
+        .records
+        .iter()
+        .find(|status| status.record.node == NodeId(1))
+        .map(|status| status.record.weight);
     assert_eq!(weight, Some(7));
 }
 
@@ -39,10 +46,10 @@ async fn history_names_the_operator_of_a_change() {
     let leader = cluster.leader().await;
     for asked in 1..=3 {
         let who = Some(Who::new(&format!("anna.{asked}")));
-        let change = cluster.node(asked).set_member(NodeId(asked), SeatChange::Weight(7), false, who).await;
+        let change = cluster.node(asked).set_member(NodeId(asked), RecordChange::Weight(7), false, who).await;
         assert!(change.is_ok_and(|done| done.changed));
     }
-    cluster.node(1).set_member(NodeId(1), SeatChange::Weight(8), false, None).await.expect("the change is taken");
+    cluster.node(1).set_member(NodeId(1), RecordChange::Weight(8), false, None).await.expect("the change is taken");
     let acts = cluster.node(leader.0).orders().acts(None, 9, &[]).expect("a healthy disk").expect("no page is missing");
     let told: Vec<String> = acts.iter().map(|stored| format!("{}: {}", stored.act.who, stored.act.deed)).collect();
     assert_eq!(told, ["anna.3: member weight 3: 7", "anna.2: member weight 2: 7", "anna.1: member weight 1: 7"]);
@@ -61,7 +68,7 @@ async fn restart_all(cluster: &mut Cluster, name: &str) {
 async fn a_removed_leader_hands_over_and_stops() {
     let mut cluster = Cluster::started(3).await;
     cluster.add(4);
-    cluster.try_join(4, VOTER).await.expect("it gets a seat");
+    cluster.try_join(4, VOTER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     let leader = cluster.leader().await;
     let removed = cluster.running[&leader].clone();
@@ -86,7 +93,10 @@ async fn the_leadership_goes_to_the_voter_that_is_named() {
     assert_eq!(cluster.leader().await, next);
     let other = cluster.node(1).transfer_leader(None).await.expect("two others can lead");
     assert_ne!(other, next);
-    assert_eq!(cluster.node(1).transfer_leader(Some(NodeId(9))).await, Err(MemberError::Refused(SeatRefusal::Unknown { node: NodeId(9) })));
+    assert_eq!(
+        cluster.node(1).transfer_leader(Some(NodeId(9))).await,
+        Err(MemberError::Refused(MemberRefusal::Unknown { node: NodeId(9) }))
+    );
     all_agree(&cluster, "after").await;
 }
 
@@ -94,11 +104,11 @@ async fn the_leadership_goes_to_the_voter_that_is_named() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_was_away_follows_a_leader_that_it_has_never_heard_of() {
     let mut cluster = Cluster::started(3).await;
-    set(&cluster, 1, 1, SeatChange::Weight(2)).await;
+    set(&cluster, 1, 1, RecordChange::Weight(2)).await;
     all_agree(&cluster, "before").await;
     cluster.stop(NodeId(3)).await;
     cluster.add(4);
-    cluster.try_join(4, VOTER).await.expect("it gets a seat");
+    cluster.try_join(4, VOTER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     assert_eq!(cluster.node(1).transfer_leader(Some(NodeId(4))).await, Ok(NodeId(4)));
     cluster.stop(NodeId(1)).await;
@@ -112,13 +122,13 @@ async fn the_last_member_that_sells_is_neither_drained_nor_removed() {
     let cluster = Cluster::started(3).await;
     cluster.leader().await;
     for node in [1, 2] {
-        set(&cluster, 3, node, SeatChange::Drained(true)).await;
+        set(&cluster, 3, node, RecordChange::Drained(true)).await;
     }
     let last = Err(MemberError::LastSeller { node: NodeId(3) });
-    assert_eq!(cluster.node(1).set_member(NodeId(3), SeatChange::Drained(true), false, None).await, last);
+    assert_eq!(cluster.node(1).set_member(NodeId(3), RecordChange::Drained(true), false, None).await, last);
     assert_eq!(cluster.node(1).remove_member(NodeId(3), true, None).await, last);
-    set(&cluster, 3, 1, SeatChange::Drained(false)).await;
-    set(&cluster, 1, 3, SeatChange::Drained(true)).await;
+    set(&cluster, 3, 1, RecordChange::Drained(false)).await;
+    set(&cluster, 1, 3, RecordChange::Drained(true)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -126,7 +136,7 @@ async fn what_could_stop_the_cluster_is_refused_with_a_way_out() {
     let mut cluster = Cluster::started(3).await;
     assert_eq!(
         cluster.node(1).remove_member(NodeId(9), false, None).await,
-        Err(MemberError::Refused(SeatRefusal::Unknown { node: NodeId(9) }))
+        Err(MemberError::Refused(MemberRefusal::Unknown { node: NodeId(9) }))
     );
     assert_eq!(
         cluster.node(1).inventory().read().expect("no holder panicked").level(),
@@ -137,11 +147,11 @@ async fn what_could_stop_the_cluster_is_refused_with_a_way_out() {
     let silent = NodeId(cluster.leader().await.0 % 3 + 1);
     cluster.stop(silent).await;
     let asked = cluster.running.keys().next().expect("two run").0;
-    let older = cluster.node(asked).set_member(NodeId(asked), SeatChange::Weight(2), false, None).await;
+    let older = cluster.node(asked).set_member(NodeId(asked), RecordChange::Weight(2), false, None).await;
     assert_eq!(older, Err(MemberError::SilentMembers(vec![silent])));
     cluster.try_start(silent, false).await.expect("it is a member");
     cluster.leader().await;
-    set(&cluster, asked, asked, SeatChange::Weight(2)).await;
+    set(&cluster, asked, asked, RecordChange::Weight(2)).await;
 
     cluster.stop(silent).await;
     let leader = cluster.leader().await;
@@ -157,7 +167,7 @@ async fn what_could_stop_the_cluster_is_refused_with_a_way_out() {
 async fn a_member_that_moved_is_found_again() {
     let mut cluster = Cluster::started(3).await;
     cluster.add(4);
-    cluster.try_join(4, VOTER).await.expect("it gets a seat");
+    cluster.try_join(4, VOTER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     cluster.stop(NodeId(4)).await;
     // The new leader looks for it at its old address, and it asks the old leader.
@@ -173,20 +183,20 @@ async fn a_member_that_moved_is_found_again() {
 /// Whether the leader has reached or passed the point at which it stops. Some states last for a moment only.
 type Point = fn(&Running) -> bool;
 
-fn seats<T>(running: &Running, read: impl FnOnce(&Seats) -> T) -> T {
-    read(running.node.inventory().read().expect("no holder panicked").seats())
+fn records<T>(running: &Running, read: impl FnOnce(&MemberRecords) -> T) -> T {
+    read(running.node.inventory().read().expect("no holder panicked").member_records())
 }
 
 fn is_leaving(running: &Running) -> bool {
-    seats(running, |seats| matches!(seats.standing(NodeId(3)), Some(Standing::Leaving | Standing::Gone)))
+    records(running, |records| matches!(records.standing(NodeId(3)), Some(Standing::Leaving | Standing::Gone)))
 }
 
 fn loses_vote(running: &Running) -> bool {
-    seats(running, |seats| seats.membership().is_joint() || !seats.membership().votes(NodeId(3)))
+    records(running, |records| records.membership().is_joint() || !records.membership().votes(NodeId(3)))
 }
 
 fn has_lost_vote(running: &Running) -> bool {
-    seats(running, |seats| !seats.membership().is_joint() && !seats.membership().votes(NodeId(3)))
+    records(running, |records| !records.membership().is_joint() && !records.membership().votes(NodeId(3)))
 }
 
 /// Stops the leader once it has reached `point`.
@@ -204,7 +214,7 @@ async fn stop_at(leader: Running, point: Point) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replacement_completes_although_the_leader_dies_at_any_point() {
     let points: [(&str, Point); 4] = [
-        ("the seat is given", |leader| seats(leader, |seats| seats.get(NodeId(5)).is_some())),
+        ("the node is admitted", |leader| records(leader, |records| records.get(NodeId(5)).is_some())),
         ("it receives the log", |leader| leader.node.status().members.contains_key(&NodeId(5))),
         ("both sets of voters decide", loses_vote),
         ("the old one leaves", is_leaving),
@@ -235,7 +245,7 @@ async fn a_removal_and_a_demotion_complete_although_the_leader_dies_at_any_point
             if removes {
                 asked.remove_member(NodeId(3), false, None).await
             } else {
-                asked.set_member(NodeId(3), SeatChange::Vote(false), false, None).await
+                asked.set_member(NodeId(3), RecordChange::Vote(false), false, None).await
             }
         };
         // The answer may be lost with the leader; the wish is not.
@@ -264,7 +274,7 @@ async fn a_cluster_whose_founders_are_all_replaced_starts_from_its_snapshots() {
     }
     for (old, new) in [(1, 4), (2, 5), (3, 6)] {
         cluster.add(new);
-        let joined = cluster.try_join(new, replacing(old)).await.expect("it gets a seat");
+        let joined = cluster.try_join(new, replacing(old)).await.expect("it is admitted");
         let stopped = cluster.running[&NodeId(old)].clone();
         assert!(refusal(&stopped).await.contains("was removed"));
         drop(stopped);
@@ -290,7 +300,7 @@ async fn a_single_node_grows_and_is_itself_replaced() {
     let mut cluster = Cluster::started(1).await;
     cluster.create_sku("before").await;
     cluster.add(2);
-    cluster.try_join(2, replacing(1)).await.expect("it gets a seat");
+    cluster.try_join(2, replacing(1)).await.expect("it is admitted");
     let first = cluster.running[&NodeId(1)].clone();
     assert!(refusal(&first).await.contains("was removed"));
     drop(first);
@@ -307,5 +317,5 @@ async fn joining_needs_a_secret_and_a_cluster_of_the_same_name() {
     let refused = cluster.try_join(2, LEARNER).await.err().expect("it joined without a secret");
     assert!(refused.refused() && refused.to_string().contains("cluster.secret"), "{refused}");
     cluster.secret = secret;
-    cluster.try_join(2, LEARNER).await.expect("it gets a seat");
+    cluster.try_join(2, LEARNER).await.expect("it is admitted");
 }

@@ -85,7 +85,7 @@ pub(crate) enum Victim {
 /// How far a change is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// The wish is in the log. A new node has its seat.
+    /// The wish is in the log. A new node has its member record.
     Logged,
     /// The subject is a member and runs.
     Serving,

@@ -133,7 +133,7 @@ impl Operator {
         outcome
     }
 
-    /// Starts a new node, if one is left. It asks for its seat itself.
+    /// Starts a new node, if one is left. It asks for its member record itself.
     fn join(&mut self, join: Join) -> Outcome {
         let node = self.next;
         self.read = None;

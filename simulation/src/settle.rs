@@ -47,12 +47,12 @@ pub(crate) async fn settle(cluster: &Rc<Cluster>, progress: &Progress) -> Result
         tokio::time::sleep(LOOK_EVERY).await;
     };
     let wishes = progress.wishes.borrow();
-    if let Some(contradiction) = list.members.iter().find_map(|seat| wishes.contradiction(seat)) {
+    if let Some(contradiction) = list.members.iter().find_map(|record| wishes.contradiction(record)) {
         return Err(format!("I21: {contradiction}"));
     }
-    let present = list.members.iter().filter(|seat| seat.standing == Standing::Member);
-    let sellers = present.clone().filter(|seat| !seat.drained).map(|seat| seat.id).collect();
-    Ok(Members { present: present.map(|seat| seat.id).collect(), sellers })
+    let present = list.members.iter().filter(|record| record.standing == Standing::Member);
+    let sellers = present.clone().filter(|record| !record.drained).map(|record| record.id).collect();
+    Ok(Members { present: present.map(|record| record.id).collect(), sellers })
 }
 
 /// Since when running members have had sessions, and units perhaps, although they shall not sell.
@@ -62,11 +62,11 @@ struct Idle(BTreeMap<u64, Instant>);
 impl Idle {
     /// An error if a member keeps its session for too long. Nobody can sell the units of that session.
     fn look(&mut self, cluster: &Cluster, list: &MemberList) -> Result<(), String> {
-        let is_idle = |seat: &&MemberSeat| seat.sells && (seat.drained || seat.standing == Standing::Leaving);
-        let runs = |seat: &&MemberSeat| cluster.members[&seat.id].running.borrow().is_some();
+        let is_idle = |record: &&MemberSeat| record.sells && (record.drained || record.standing == Standing::Leaving);
+        let runs = |record: &&MemberSeat| cluster.members[&record.id].running.borrow().is_some();
         let now = Instant::now();
         let idle = list.members.iter().filter(is_idle).filter(runs);
-        self.0 = idle.map(|seat| (seat.id, self.0.get(&seat.id).copied().unwrap_or(now))).collect();
+        self.0 = idle.map(|record| (record.id, self.0.get(&record.id).copied().unwrap_or(now))).collect();
         match self.0.iter().find(|(_, since)| now - **since > RETURNED_WITHIN) {
             Some((node, _)) => Err(format!("I18: {} shall not sell, and keeps its session for {RETURNED_WITHIN:?}", host(*node))),
             None => Ok(()),
@@ -86,19 +86,19 @@ fn unsettled(cluster: &Cluster, list: &MemberList) -> Option<String> {
     if let Some(change) = list.changes.first() {
         return Some(change.detail.clone());
     }
-    let seats: BTreeMap<u64, &MemberSeat> = list.members.iter().map(|seat| (seat.id, seat)).collect();
-    let is_off = |seat: &&&MemberSeat| match seat.standing {
-        Standing::Member => seat.votes != seat.shall_vote || seat.sells == seat.drained,
+    let records: BTreeMap<u64, &MemberSeat> = list.members.iter().map(|record| (record.id, record)).collect();
+    let is_off = |record: &&&MemberSeat| match record.standing {
+        Standing::Member => record.votes != record.shall_vote || record.sells == record.drained,
         Standing::Gone => false,
         Standing::Joining | Standing::Leaving => true,
     };
-    if let Some(seat) = seats.values().find(is_off) {
-        return Some(format!("{seat:?}"));
+    if let Some(record) = records.values().find(is_off) {
+        return Some(format!("{record:?}"));
     }
-    cluster.members.iter().find_map(|(node, machine)| match seats.get(node).map(|seat| seat.standing) {
+    cluster.members.iter().find_map(|(node, machine)| match records.get(node).map(|record| record.standing) {
         Some(Standing::Member) => machine.running.borrow().is_none().then(|| format!("member {node} does not run")),
         // A new node knows only those before it. If they are all gone, nobody can admit or refuse it.
-        None if (1..*node).all(|known| seats.get(&known).is_none_or(|seat| seat.standing == Standing::Gone)) => None,
+        None if (1..*node).all(|known| records.get(&known).is_none_or(|record| record.standing == Standing::Gone)) => None,
         // A removed node, a wiped one and one that was not admitted leave by themselves.
         _ => machine.is_up.get().then(|| format!("{} is no member, and runs", host(*node))),
     })

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::acts::Doom;
 
-/// A part of a member's seat.
+/// A part of a member's record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Part {
     Drained,
@@ -63,16 +63,16 @@ impl Wishes {
         self.may_go.insert(node);
     }
 
-    /// How a seat contradicts what was asked.
-    pub(crate) fn contradiction(&self, seat: &MemberSeat) -> Option<String> {
-        let node = seat.id;
-        if seat.standing == Standing::Gone {
+    /// How a member record contradicts what was asked.
+    pub(crate) fn contradiction(&self, record: &MemberSeat) -> Option<String> {
+        let node = record.id;
+        if record.standing == Standing::Gone {
             return (!self.may_go.contains(&node)).then(|| format!("node {node} was removed, and nobody asked for it"));
         }
         if self.removed.contains(&node) {
-            return Some(format!("the removal of node {node} was accepted, and it is {}", seat.standing));
+            return Some(format!("the removal of node {node} was accepted, and it is {}", record.standing));
         }
-        let parts = [(Part::Drained, json!(seat.drained)), (Part::Vote, json!(seat.shall_vote)), (Part::Weight, json!(seat.weight))];
+        let parts = [(Part::Drained, json!(record.drained)), (Part::Vote, json!(record.shall_vote)), (Part::Weight, json!(record.weight))];
         let differs = |(part, value): &(Part, Value)| {
             let wanted = self.accepted.get(&(node, *part)).filter(|_| !self.unsure.contains(&(node, *part)));
             wanted.is_some_and(|wanted| wanted != value)

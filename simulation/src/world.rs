@@ -11,7 +11,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{LogIndex, Seats};
+use holdfast_inventory::{LogIndex, MemberRecords};
 use holdfast_storage::simulated::Broken;
 use turmoil::Sim;
 
@@ -79,7 +79,7 @@ struct World {
     leader: Option<(u64, u64)>,
     steady: Steady,
     /// The newest members that a node has applied. Only where members change.
-    seats: (LogIndex, Arc<Seats>),
+    records: (LogIndex, Arc<MemberRecords>),
     /// Nodes that are not started again: new ones that were not asked to join, and those that the cluster has refused twice.
     out: BTreeSet<u64>,
     /// Nodes that the cluster has refused.
@@ -145,7 +145,7 @@ impl World {
             digests: BTreeMap::new(),
             leader: None,
             steady: Steady::default(),
-            seats: (LogIndex(0), Arc::default()),
+            records: (LogIndex(0), Arc::default()),
             out,
             refused: BTreeSet::new(),
             cluster,

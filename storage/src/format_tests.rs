@@ -10,8 +10,8 @@ use std::path::Path;
 
 use bytes::Bytes;
 use holdfast_inventory::{
-    Act, ActResult, Addresses, BuyerHash, Deed, Event, EventKind, FirstSeat, Incarnation, KeyHash, Line, LogIndex, NodeId, Order, OrderRef,
-    Seats, SkuId, Stamp, Status, Who, codec,
+    Act, ActResult, Addresses, BuyerHash, Deed, Event, EventKind, FirstMember, Incarnation, KeyHash, Line, LogIndex, MemberRecords, NodeId,
+    Order, OrderRef, SkuId, Stamp, Status, Who, codec,
 };
 
 use crate::directory::identity::IdentityV1;
@@ -148,10 +148,10 @@ fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
 }
 
 fn members() -> KnownMembers {
-    let first = |node: u64| FirstSeat { node: NodeId(node), disk: DiskId(u128::from(node) << 64), weight: 3, votes: true };
+    let first = |node: u64| FirstMember { node: NodeId(node), disk: DiskId(u128::from(node) << 64), weight: 3, votes: true };
     let own = Addresses { peer: "a:3".into(), api: "a:1".into(), admin: "a:2".into() };
-    let seats = Seats::first(&[NodeId(1), NodeId(2)], &[first(1), first(2)]);
-    KnownMembers { at: LogIndex(300), seats, peers: [(NodeId(1), "a:3".to_owned())].into(), own }
+    let records = MemberRecords::first(&[NodeId(1), NodeId(2)], &[first(1), first(2)]);
+    KnownMembers { at: LogIndex(300), records, peers: [(NodeId(1), "a:3".to_owned())].into(), own }
 }
 
 fn hex(bytes: &[u8]) -> String {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::PolicyRefusal;
-use crate::{CommandOutcome, SeatRefusal, SkuRefusal};
+use crate::{CommandOutcome, MemberRefusal, SkuRefusal};
 
 /// Longest name of an author, in bytes.
 pub const MAX_WHO_BYTES: usize = 64;
@@ -103,9 +103,9 @@ pub enum ActRefusal {
     /// A command on a SKU.
     #[error(transparent)]
     Sku(SkuRefusal),
-    /// A command on a seat.
+    /// A command on a member record.
     #[error(transparent)]
-    Seat(SeatRefusal),
+    Member(MemberRefusal),
     /// A change of the policy.
     #[error(transparent)]
     Policy(PolicyRefusal),
@@ -116,10 +116,10 @@ impl ActResult {
     pub(crate) fn of(outcome: &CommandOutcome, is_so: bool) -> Self {
         match outcome {
             CommandOutcome::Sku(Err(refusal)) => Self::Refused(ActRefusal::Sku(*refusal)),
-            CommandOutcome::Seat(Err(refusal)) => Self::Refused(ActRefusal::Seat(*refusal)),
+            CommandOutcome::Member(Err(refusal)) => Self::Refused(ActRefusal::Member(*refusal)),
             CommandOutcome::Policy(Err(refusal)) => Self::Refused(ActRefusal::Policy(*refusal)),
             CommandOutcome::Sku(Ok(done)) if done.replayed => Self::Unchanged,
-            CommandOutcome::Seat(Ok(done)) if !done.changed => Self::Unchanged,
+            CommandOutcome::Member(Ok(done)) if !done.changed => Self::Unchanged,
             _ if is_so => Self::Unchanged,
             _ => Self::Done,
         }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{SetPolicy, Who};
-use crate::{AdjustStock, Command, CreateSku, Gap, Level, LineCommand, MoreSettings, PatchSku, SeatCommand, SkuId, Version};
+use crate::{AdjustStock, Command, CreateSku, Gap, Level, LineCommand, MemberCommand, MoreSettings, PatchSku, SkuId, Version};
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
 ///
@@ -45,8 +45,8 @@ pub enum OperatorCommand {
         /// To which level.
         to: Level,
     },
-    /// See [`Command::Seat`].
-    Seat(SeatCommand),
+    /// See [`Command::Member`].
+    Member(MemberCommand),
     /// Replace the policy.
     SetPolicy(SetPolicy),
     /// See [`Command::Line`].
@@ -67,7 +67,7 @@ impl OperatorCommand {
             | Self::SetSale { .. }
             | Self::RemoveSku { .. }
             | Self::RaiseLevel { .. }
-            | Self::Seat(_)
+            | Self::Member(_)
             | Self::SetPolicy(_) => Level::ACCESS,
             Self::Line(_) => Level::LINES,
             Self::AcceptGaps(_) => Level::REPAIRS,
@@ -91,7 +91,7 @@ impl Command<'_> {
             Self::SetSale { sku, open } => OperatorCommand::SetSale { sku, open },
             Self::RemoveSku { sku, if_version } => OperatorCommand::RemoveSku { sku, if_version },
             Self::RaiseLevel { to } => OperatorCommand::RaiseLevel { to },
-            Self::Seat(command) => OperatorCommand::Seat(command),
+            Self::Member(command) => OperatorCommand::Member(command),
             Self::Line(command) => OperatorCommand::Line(command),
             own @ (Self::Bootstrap(_)
             | Self::OpenSession(_)
@@ -100,7 +100,7 @@ impl Command<'_> {
             | Self::Grant(_)
             | Self::SetMode { .. }
             | Self::Tick
-            | Self::RaiseWithSeats { .. }
+            | Self::RaiseWithMembers { .. }
             | Self::By { .. }) => return own,
         };
         Self::By { who, command: Box::new(command) }

@@ -1,7 +1,7 @@
 //! How an act is called in history. All replicas must write the same words: changing one needs a new level.
 
 use super::{Deed, OperatorCommand};
-use crate::{LateConfirm, LineCommand, LineTerms, MoreSettings, SeatChange, SeatCommand, SettingsPatch, SkuId, Stamp};
+use crate::{LateConfirm, LineCommand, LineTerms, MemberCommand, MoreSettings, RecordChange, SettingsPatch, SkuId, Stamp};
 
 impl OperatorCommand {
     /// The deed, with the names that SKUs have in the state.
@@ -17,8 +17,8 @@ impl OperatorCommand {
             Self::SetSale { sku, open } => Deed::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
             Self::RemoveSku { sku, .. } => Deed::new("sku remove", &name(*sku), ""),
             Self::RaiseLevel { to } => Deed::new("level raise", &to.to_string(), ""),
-            Self::Seat(command) => {
-                let (what, detail) = of_seat(command);
+            Self::Member(command) => {
+                let (what, detail) = of_member(command);
                 Deed::new(what, &command.node().to_string(), &detail)
             }
             Self::SetPolicy(set) => Deed::new(&set.deed.what, &set.deed.on, &set.deed.detail),
@@ -33,20 +33,20 @@ impl OperatorCommand {
     }
 }
 
-fn of_seat(command: &SeatCommand) -> (&'static str, String) {
+fn of_member(command: &MemberCommand) -> (&'static str, String) {
     let change = match command {
-        SeatCommand::Admit(admission) => return ("member join", admission.addresses.peer.to_string()),
-        SeatCommand::Remove { .. } => return ("member remove", String::new()),
-        SeatCommand::Arrived { .. } => return ("member arrive", String::new()),
-        SeatCommand::Set { change, .. } => change,
+        MemberCommand::Admit(admission) => return ("member join", admission.addresses.peer.to_string()),
+        MemberCommand::Remove { .. } => return ("member remove", String::new()),
+        MemberCommand::Arrived { .. } => return ("member arrive", String::new()),
+        MemberCommand::Set { change, .. } => change,
     };
     match change {
-        SeatChange::Drained(true) => ("member drain", String::new()),
-        SeatChange::Drained(false) => ("member resume", String::new()),
-        SeatChange::Vote(true) => ("member promote", String::new()),
-        SeatChange::Vote(false) => ("member demote", String::new()),
-        SeatChange::Weight(weight) => ("member weight", weight.to_string()),
-        SeatChange::Addresses(addresses) => ("member move", addresses.peer.to_string()),
+        RecordChange::Drained(true) => ("member drain", String::new()),
+        RecordChange::Drained(false) => ("member resume", String::new()),
+        RecordChange::Vote(true) => ("member promote", String::new()),
+        RecordChange::Vote(false) => ("member demote", String::new()),
+        RecordChange::Weight(weight) => ("member weight", weight.to_string()),
+        RecordChange::Addresses(addresses) => ("member move", addresses.peer.to_string()),
     }
 }
 

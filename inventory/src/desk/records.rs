@@ -99,6 +99,6 @@ impl Records for NodeRecords<'_> {
     }
 
     fn is_retired(&self) -> bool {
-        self.inventory.seats().get(self.node).is_some_and(|seat| seat.drained || seat.stay != Stay::Here)
+        self.inventory.member_records().get(self.node).is_some_and(|record| record.drained || record.stay != Stay::Here)
     }
 }

@@ -55,7 +55,7 @@ impl Stock for Inventory {
     }
 
     fn weight(&self, node: NodeId) -> Option<u32> {
-        self.seats().get(node).map(|seat| seat.weight)
+        self.member_records().get(node).map(|record| record.weight)
     }
 
     fn open_sessions(&self) -> Vec<(NodeId, SessionId)> {

@@ -9,8 +9,8 @@ use super::limits::MAX_SWEPT;
 use crate::planted::{self, Planted};
 use crate::state::tables::sku::Sku;
 use crate::{
-    Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, Level, LogIndex, Membership, MoreSettings, SeatRefusal,
-    SessionOpened, SkuId, SkuRefusal,
+    Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, Level, LogIndex, MemberRefusal, Membership,
+    MoreSettings, SessionOpened, SkuId, SkuRefusal,
 };
 
 impl Inventory {
@@ -57,8 +57,8 @@ impl Inventory {
             Command::SetMode { skus, mode } => self.set_mode(cx, skus, *mode),
             Command::Tick => self.tick(cx),
             Command::RaiseLevel { to } => self.raise_level(*to),
-            Command::RaiseWithSeats { to, seats } => self.raise_with_seats(*to, seats),
-            Command::Seat(command) => CommandOutcome::Seat(self.seat(cx, command)),
+            Command::RaiseWithMembers { to, records } => self.raise_with_members(*to, records),
+            Command::Member(command) => CommandOutcome::Member(self.record(cx, command)),
             Command::By { who, command } => self.by(cx, who, command),
             Command::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
             Command::CreateSkuWith { .. } | Command::PatchSkuWith { .. } | Command::RemoveSku { .. } if self.level < Level::SHOPS => {
@@ -130,7 +130,7 @@ fn outcome_before_bootstrap(command: &Command<'_>) -> CommandOutcome {
         | Command::CreateSkuWith { .. }
         | Command::PatchSkuWith { .. }
         | Command::RemoveSku { .. } => CommandOutcome::Sku(Err(SkuRefusal::NotBootstrapped)),
-        Command::Seat(_) => CommandOutcome::Seat(Err(SeatRefusal::Level)),
+        Command::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
         Command::By { command, .. } => outcome_below_level(command),
         Command::OpenSession(_) => CommandOutcome::SessionOpened(SessionOpened::NotMember),
         Command::CloseSession { session } => CommandOutcome::SessionClosed { session: *session, node: None, was_open: false },
@@ -142,6 +142,6 @@ fn outcome_before_bootstrap(command: &Command<'_>) -> CommandOutcome {
         | Command::SetMode { .. }
         | Command::Tick
         | Command::RaiseLevel { .. }
-        | Command::RaiseWithSeats { .. } => CommandOutcome::Done,
+        | Command::RaiseWithMembers { .. } => CommandOutcome::Done,
     }
 }

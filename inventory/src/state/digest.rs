@@ -36,8 +36,8 @@ impl Inventory {
                 }
             }
         }
-        if self.level >= Level::MEMBERS && matches!(outcome, CommandOutcome::MembersSet | CommandOutcome::Seat(_)) {
-            hash.bytes(&codec::encode(&*self.seats));
+        if self.level >= Level::MEMBERS && matches!(outcome, CommandOutcome::MembersSet | CommandOutcome::Member(_)) {
+            hash.bytes(&codec::encode(&*self.member_records));
         }
         if matches!(outcome, CommandOutcome::Policy(_)) {
             hash.u64(self.policy.version).bytes(&self.policy.bytes);
@@ -65,7 +65,7 @@ impl Inventory {
             hash.u128(self.parts.sum());
         }
         if self.level >= Level::MEMBERS {
-            hash.bytes(&codec::encode(&*self.seats));
+            hash.bytes(&codec::encode(&*self.member_records));
         }
         if self.policy.version > 0 {
             hash.u64(self.policy.version).bytes(&self.policy.bytes);
@@ -98,7 +98,7 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
             }
         }
         CommandOutcome::Sku(result) => hash.u64(5).bytes(&codec::encode(result)),
-        CommandOutcome::Seat(result) => hash.u64(6).bytes(&codec::encode(result)),
+        CommandOutcome::Member(result) => hash.u64(6).bytes(&codec::encode(result)),
         CommandOutcome::Policy(result) => hash.u64(7).bytes(&codec::encode(result)),
     };
 }

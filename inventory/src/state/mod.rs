@@ -49,7 +49,7 @@ pub use snapshot::writer::SnapshotChunks;
 pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 
-use crate::{AcceptedGaps, BuyerHash, Epoch, KeyHash, Level, LogIndex, NodeId, Params, Policy, Seats, Secret, Stamp};
+use crate::{AcceptedGaps, BuyerHash, Epoch, KeyHash, Level, LogIndex, MemberRecords, NodeId, Params, Policy, Secret, Stamp};
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
 use tables::deadlines::Deadlines;
@@ -99,7 +99,7 @@ pub struct Inventory {
     /// Empty below [`Level::SHOPS`].
     timeline: Timeline,
     /// Empty below [`Level::MEMBERS`].
-    seats: Arc<Seats>,
+    member_records: Arc<MemberRecords>,
     /// Without bytes below [`Level::ACCESS`].
     policy: Policy,
     /// Empty below [`Level::LINES`].
@@ -147,7 +147,7 @@ impl Inventory {
             buyer_cursor: 0,
             level: Level::RELEASED,
             timeline: Timeline::default(),
-            seats: Arc::default(),
+            member_records: Arc::default(),
             policy: Policy::default(),
             lines: LineTable::default(),
             gaps: Arc::default(),

@@ -6,8 +6,8 @@ use super::hashing::order_fingerprint;
 use super::{Hashes, Inventory, Session, Sku};
 use crate::state::tables::pages::Packed;
 use crate::{
-    BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, Millis, NodeId, Order, OrderRef, Params, Policy, Refusal,
-    Seats, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
+    BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, NodeId, Order, OrderRef, Params,
+    Policy, Refusal, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
 };
 
 /// An order as it is now.
@@ -94,12 +94,12 @@ impl Inventory {
 
     /// The voters, ascending: all members below [`Level::MEMBERS`].
     pub fn voters(&self) -> &[NodeId] {
-        if self.seats.is_empty() { &self.members } else { self.seats.membership().voters() }
+        if self.member_records.is_empty() { &self.members } else { self.member_records.membership().voters() }
     }
 
     /// What is wanted of each member. Empty below [`Level::MEMBERS`].
-    pub fn seats(&self) -> &Arc<Seats> {
-        &self.seats
+    pub fn member_records(&self) -> &Arc<MemberRecords> {
+        &self.member_records
     }
 
     /// Who may ask what. Version 0 until the first policy.
@@ -113,7 +113,7 @@ impl Inventory {
     }
 
     pub(super) fn may_sell(&self, node: NodeId) -> bool {
-        if self.seats.is_empty() { self.members.binary_search(&node).is_ok() } else { self.seats.may_sell(node) }
+        if self.member_records.is_empty() { self.members.binary_search(&node).is_ok() } else { self.member_records.may_sell(node) }
     }
 
     /// Number of the SKU of this name.

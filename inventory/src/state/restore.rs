@@ -8,7 +8,7 @@ use super::Inventory;
 use super::limits::HOLD_GRANULE;
 use super::tables::deadlines::Deadlines;
 use super::tables::session::Sessions;
-use crate::{Applied, Entry, FirstSeat, Level, LogIndex, Membership, Millis, NodeId, Policy, Seats, SkuId};
+use crate::{Applied, Entry, FirstMember, Level, LogIndex, MemberRecords, Membership, Millis, NodeId, Policy, SkuId};
 
 impl Inventory {
     /// Sets cluster time back, before a [`restore`](Self::restore). Everything that lasts for a time keeps the time that it has left: holds,
@@ -48,16 +48,16 @@ impl Inventory {
     ///
     /// # Panics
     /// If there is no index between the last one and `at`.
-    pub fn restore(&mut self, at: LogIndex, founders: &[FirstSeat], policy: Option<&[u8]>) -> Applied {
+    pub fn restore(&mut self, at: LogIndex, founders: &[FirstMember], policy: Option<&[u8]>) -> Applied {
         // Dropping all members closes their sessions. That moves units between slices and pool only, so it has no events.
         self.apply(LogIndex(at.0.saturating_sub(1)), &Entry::Membership(Membership::default()));
         // A new disk counts its starts from 1. Beside an old session of its node id, it would be outdated.
         self.sessions = Sessions::default();
-        let nodes: Vec<NodeId> = founders.iter().map(|seat| seat.node).collect();
-        let seats = Seats::first(&nodes, founders);
-        let membership = seats.membership().clone();
+        let nodes: Vec<NodeId> = founders.iter().map(|record| record.node).collect();
+        let member_records = MemberRecords::first(&nodes, founders);
+        let membership = member_records.membership().clone();
         if self.level >= Level::MEMBERS {
-            self.seats = Arc::new(seats);
+            self.member_records = Arc::new(member_records);
         }
         if let Some(bytes) = policy.filter(|_| self.policy.version > 0) {
             self.policy = Policy { version: self.policy.version.saturating_add(1), bytes: bytes.into() };

@@ -1,4 +1,4 @@
-//! The leader's steward: makes the membership of Raft follow the [`Seats`](crate::Seats), one step at a time. Sans-IO.
+//! The leader's steward: makes the membership of Raft follow the [`MemberRecords`](crate::MemberRecords), one step at a time. Sans-IO.
 //!
 //! [`Steward::look`] compares what is wanted with what is, and returns the next step and what the other changes wait for. It keeps nothing that
 //! a new leader lacks, so the next leader completes a change whose leader died.
@@ -43,7 +43,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::planted::{self, Planted};
-use crate::{Moment, NodeId, Seat, SessionId, Standing, Stay};
+use crate::{MemberRecord, Moment, NodeId, SessionId, Standing, Stay};
 
 /// The next step towards the wanted membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -123,42 +123,46 @@ impl Steward {
 
     /// What to do now. The view must be of a state that has applied the current membership. Call it again when the step is done or has failed.
     pub fn look(&mut self, now: Moment, view: &View<'_>) -> Plan {
-        let unwanted = |seat: &&Seat| seat.stay == Stay::Leaving || (seat.stay == Stay::Here && seat.drained);
-        let unwanted: BTreeMap<_, _> =
-            view.seats.iter().filter(unwanted).map(|seat| (seat.node, self.unwanted.get(&seat.node).copied().unwrap_or(now))).collect();
+        let unwanted = |record: &&MemberRecord| record.stay == Stay::Leaving || (record.stay == Stay::Here && record.drained);
+        let unwanted: BTreeMap<_, _> = view
+            .records
+            .iter()
+            .filter(unwanted)
+            .map(|record| (record.node, self.unwanted.get(&record.node).copied().unwrap_or(now)))
+            .collect();
         self.unwanted = unwanted;
         self.plan(now, view)
     }
 
-    /// Like [`Steward::look`] for seats that are not applied yet, to find out whether a change could be completed.
+    /// Like [`Steward::look`] for records that are not applied yet, to find out whether a change could be completed.
     pub fn plan(&self, now: Moment, view: &View<'_>) -> Plan {
         let mut plan = Plan::default();
-        if view.seats.membership().is_joint() && !planted::is(Planted::StayJoint) {
+        if view.records.membership().is_joint() && !planted::is(Planted::StayJoint) {
             self.end_joint(view, &mut plan);
             return plan;
         }
-        for seat in view.seats.iter() {
-            self.arrive(view, seat, &mut plan);
+        for record in view.records.iter() {
+            self.arrive(view, record, &mut plan);
         }
         self.change_votes(view, &mut plan);
-        for seat in view.seats.iter() {
-            self.leave(now, view, seat, &mut plan);
+        for record in view.records.iter() {
+            self.leave(now, view, record, &mut plan);
         }
         plan
     }
 
-    fn arrive(&self, view: &View<'_>, seat: &Seat, plan: &mut Plan) {
-        match view.seats.standing(seat.node) {
-            Some(Standing::Joining) => plan.take(seat.node, Change::Join, Step::AddLearner(seat.node)),
+    fn arrive(&self, view: &View<'_>, record: &MemberRecord, plan: &mut Plan) {
+        match view.records.standing(record.node) {
+            Some(Standing::Joining) => plan.take(record.node, Change::Join, Step::AddLearner(record.node)),
             // A change of its vote says more.
-            Some(Standing::Member) if view.seats.wants_vote(seat.node) == view.seats.membership().votes(seat.node) => {
+            Some(Standing::Member) if view.records.wants_vote(record.node) == view.records.membership().votes(record.node) => {
                 // A voter takes a place together with the vote. An old member that is giving up its vote does that first.
-                let is_learner = |old: &NodeId| !view.seats.membership().votes(*old) && !view.seats.wants_vote(*old);
-                let stays = |old: &NodeId| view.seats.get(*old).is_some_and(|old| old.stay == Stay::Here);
-                let old = seat.replaces.filter(|old| !seat.vote && is_learner(old) && stays(old));
-                match (self.is_near(view, seat.node), old) {
-                    (Ok(()), Some(old)) => plan.take(seat.node, Change::Join, Step::Replace { old, by: seat.node }),
-                    (Err(wait @ Wait::Behind { .. }), _) | (Err(wait), Some(_)) => plan.wait(seat.node, Change::Join, wait),
+                let is_learner = |old: &NodeId| !view.records.membership().votes(*old) && !view.records.wants_vote(*old);
+                let stays = |old: &NodeId| view.records.get(*old).is_some_and(|old| old.stay == Stay::Here);
+                let old = record.replaces.filter(|old| !record.vote && is_learner(old) && stays(old));
+                match (self.is_near(view, record.node), old) {
+                    (Ok(()), Some(old)) => plan.take(record.node, Change::Join, Step::Replace { old, by: record.node }),
+                    (Err(wait @ Wait::Behind { .. }), _) | (Err(wait), Some(_)) => plan.wait(record.node, Change::Join, wait),
                     _ => {}
                 }
             }
@@ -167,11 +171,11 @@ impl Steward {
     }
 
     /// Ends the sessions of members that shall not sell, then drops those that shall leave.
-    fn leave(&self, now: Moment, view: &View<'_>, seat: &Seat, plan: &mut Plan) {
-        let membership = view.seats.membership();
-        let (node, is_leaving) = (seat.node, seat.stay != Stay::Here);
+    fn leave(&self, now: Moment, view: &View<'_>, record: &MemberRecord, plan: &mut Plan) {
+        let membership = view.records.membership();
+        let (node, is_leaving) = (record.node, record.stay != Stay::Here);
         let change = if is_leaving { Change::Leave } else { Change::Drain };
-        if !membership.has(node) || !(is_leaving || seat.drained) {
+        if !membership.has(node) || !(is_leaving || record.drained) {
             return;
         }
         let (since, peer) = (self.unwanted.get(&node).copied().unwrap_or(now), view.peer(node));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{Millis, NodeId, Seats, SessionId};
+use crate::{MemberRecords, Millis, NodeId, SessionId};
 
 /// Times and bounds of the steward. Nothing here reaches `apply`.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ pub struct View<'a> {
     /// The leader.
     pub leader: NodeId,
     /// What is wanted, and the membership.
-    pub seats: &'a Seats,
+    pub records: &'a MemberRecords,
     /// The members, with the leader itself.
     pub peers: &'a BTreeMap<NodeId, Peer>,
 }

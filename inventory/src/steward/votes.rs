@@ -10,14 +10,14 @@ impl Steward {
     /// Changes the vote of the first member that can have it changed. After a replacement was taken back halfway, two votes are not as wanted,
     /// and the member of one may be dead.
     pub(super) fn change_votes(&self, view: &View<'_>, plan: &mut Plan) {
-        let seats = view.seats;
-        for node in seats.iter().map(|seat| seat.node) {
-            let (wants, has) = (seats.wants_vote(node), seats.membership().votes(node));
+        let records = view.records;
+        for node in records.iter().map(|record| record.node) {
+            let (wants, has) = (records.wants_vote(node), records.membership().votes(node));
             if wants == has {
                 continue;
             }
             let change = if wants { Change::Promote } else { loss_of_vote(view, node) };
-            let mut voters = seats.voters_with(node);
+            let mut voters = records.voters_with(node);
             if wants && !voters.contains(&view.leader) {
                 // The leader is replaced. It leaves once the new voter can lead, which may be the only one.
                 voters.push(view.leader);
@@ -34,14 +34,14 @@ impl Steward {
     /// A majority may need a silent member only until that has lost its vote, or is replaced. What this waits for is the cause then.
     fn cause_of(&self, view: &View<'_>, wait: Wait) -> Wait {
         let Wait::Majority { node, .. } = wait else { return wait };
-        let changing = if view.seats.wants_vote(node) { view.seats.successor(node) } else { Some(node) };
-        let cause = changing.and_then(|node| self.may_vote(view, node, &view.seats.voters_with(node)).err());
+        let changing = if view.records.wants_vote(node) { view.records.successor(node) } else { Some(node) };
+        let cause = changing.and_then(|node| self.may_vote(view, node, &view.records.voters_with(node)).err());
         cause.filter(Wait::is_blocked).unwrap_or(wait)
     }
 
     /// A leader that is not among the newer voters hands over first: it may have been elected by both sets.
     pub(super) fn end_joint(&self, view: &View<'_>, plan: &mut Plan) {
-        let membership = view.seats.membership();
+        let membership = view.records.membership();
         let is_changing = |node: &NodeId| !membership.voters.iter().all(|voters| voters.contains(node));
         let mut changing: Vec<NodeId> = membership.voters.iter().flatten().copied().filter(is_changing).collect();
         if changing.is_empty() {
@@ -60,8 +60,8 @@ impl Steward {
     /// What the voters would lack, for a decision without an operator's help, once every member that shall lose its vote has lost it. Each of
     /// several losses may be possible by itself, and all together not.
     pub(super) fn lacks_after_losses(&self, view: &View<'_>, node: NodeId) -> Option<Wait> {
-        let voters = view.seats.membership().voters().iter().copied();
-        let remaining: Vec<NodeId> = voters.filter(|voter| view.seats.wants_vote(*voter)).collect();
+        let voters = view.records.membership().voters().iter().copied();
+        let remaining: Vec<NodeId> = voters.filter(|voter| view.records.wants_vote(*voter)).collect();
         self.may_vote(view, node, &remaining).err().filter(Wait::is_blocked)
     }
 
@@ -75,12 +75,12 @@ impl Steward {
     /// The voter among these that can take the leadership over best: it has just answered and has the most of the log. Those that shall sell
     /// come first.
     pub fn next_leader(&self, view: &View<'_>, among: &[NodeId]) -> Option<NodeId> {
-        let votes = |node: &NodeId| view.seats.membership().voters.iter().all(|voters| voters.contains(node));
+        let votes = |node: &NodeId| view.records.membership().voters.iter().all(|voters| voters.contains(node));
         let can_lead = |node: &NodeId| {
             let peer = view.peer(*node);
             *node != view.leader && votes(node) && peer.behind <= self.config.level && self.has_answered(view, *node)
         };
-        among.iter().copied().filter(can_lead).min_by_key(|node| (!view.seats.may_sell(*node), view.peer(*node).behind, *node))
+        among.iter().copied().filter(can_lead).min_by_key(|node| (!view.records.may_sell(*node), view.peer(*node).behind, *node))
     }
 
     /// Whether the votes may change to `voters`, for the sake of `node`.
@@ -88,7 +88,7 @@ impl Steward {
         if voters.contains(&node) {
             self.is_near(view, node)?;
         }
-        for set in [view.seats.membership().voters(), voters] {
+        for set in [view.records.membership().voters(), voters] {
             self.has_majority(view, set)?;
         }
         self.has_history(view, voters)
@@ -102,9 +102,9 @@ impl Steward {
             return Ok(());
         }
         // What no other member has counts as lost only when the silent ones shall go. So the wait is for one of those that stay.
-        let members = &view.seats.membership().members;
+        let members = &view.records.membership().members;
         let has_source = members.iter().any(|member| percent(*member) == Some(WHOLE));
-        let awaited = members.iter().find(|member| !has_source && !self.has_answered(view, **member) && !view.seats.shall_go(**member));
+        let awaited = members.iter().find(|member| !has_source && !self.has_answered(view, **member) && !view.records.shall_go(**member));
         let named = awaited.or_else(|| lacking.iter().find(|voter| self.has_answered(view, **voter))).or(lacking.first());
         named.map_or(Ok(()), |&node| Err(Wait::History { node, percent: percent(node) }))
     }
@@ -135,7 +135,7 @@ impl Steward {
 
 /// A member that is being replaced still has the wish for a vote.
 fn loss_of_vote(view: &View<'_>, node: NodeId) -> Change {
-    if view.seats.get(node).is_some_and(|seat| seat.vote || seat.stay != Stay::Here) { Change::Leave } else { Change::Demote }
+    if view.records.get(node).is_some_and(|record| record.vote || record.stay != Stay::Here) { Change::Leave } else { Change::Demote }
 }
 
 fn is_majority(count: usize, of: &[NodeId]) -> bool {

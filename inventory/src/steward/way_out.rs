@@ -6,7 +6,7 @@
 use std::fmt;
 
 use super::{Change, Objection, Pending, Wait};
-use crate::{NodeId, SeatRefusal};
+use crate::{MemberRefusal, NodeId};
 
 /// The operator's next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,23 +81,23 @@ impl Objection {
             Self::Blocked(pending) => pending.way_out(),
             Self::NoSpare { .. } => WayOut::Insist,
             Self::LastSeller { .. } => WayOut::AddSeller,
-            Self::Refused(SeatRefusal::VoteChange { .. }) => WayOut::Wait,
-            Self::Refused(SeatRefusal::Replaced { by, .. }) => WayOut::Remove(by),
-            Self::Refused(SeatRefusal::LastVoter { node }) => WayOut::Replace(node),
+            Self::Refused(MemberRefusal::VoteChange { .. }) => WayOut::Wait,
+            Self::Refused(MemberRefusal::Replaced { by, .. }) => WayOut::Remove(by),
+            Self::Refused(MemberRefusal::LastVoter { node }) => WayOut::Replace(node),
             Self::Refused(
-                SeatRefusal::Level
-                | SeatRefusal::Unknown { .. }
-                | SeatRefusal::Taken { .. }
-                | SeatRefusal::OtherNode { .. }
-                | SeatRefusal::Gone { .. }
-                | SeatRefusal::Leaving { .. }
-                | SeatRefusal::Full { .. }
-                | SeatRefusal::OutOfBounds
-                | SeatRefusal::TooManyVoters { .. }
-                | SeatRefusal::WantsVote { .. }
-                | SeatRefusal::Votes { .. }
-                | SeatRefusal::Itself { .. }
-                | SeatRefusal::PlaceGone { .. },
+                MemberRefusal::Level
+                | MemberRefusal::Unknown { .. }
+                | MemberRefusal::Taken { .. }
+                | MemberRefusal::OtherNode { .. }
+                | MemberRefusal::Gone { .. }
+                | MemberRefusal::Leaving { .. }
+                | MemberRefusal::Full { .. }
+                | MemberRefusal::OutOfBounds
+                | MemberRefusal::TooManyVoters { .. }
+                | MemberRefusal::WantsVote { .. }
+                | MemberRefusal::Votes { .. }
+                | MemberRefusal::Itself { .. }
+                | MemberRefusal::PlaceGone { .. },
             ) => WayOut::AskOtherwise,
         }
     }

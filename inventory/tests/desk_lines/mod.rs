@@ -9,8 +9,8 @@ const SKU: SkuId = SkuId(0);
 /// A line whose draw is far away.
 fn lined() -> Bench {
     let mut bench = Bench::ready(100, 50);
-    let seats = [1, 2].map(|node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-    bench.commit(&Command::RaiseWithSeats { to: Level::LINES, seats });
+    let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
+    bench.commit(&Command::RaiseWithMembers { to: Level::LINES, records });
     let order = LineOrder::Draw { at: Stamp(u64::MAX), beacon: None };
     let terms = LineTerms { order, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 9 };
     bench.commit(&Command::Line(LineCommand::Set { sku: SKU, terms, secret: DrawSecret([1; 32]) }));

@@ -7,8 +7,8 @@ impl Model {
         let plain = match command.clone() {
             OperatorCommand::SetPolicy(set) => return CommandOutcome::Policy(self.set_policy(&set)),
             OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
-            OperatorCommand::Seat(command) if self.level >= Level::ACCESS => Command::Seat(command),
-            OperatorCommand::Seat(_) => return CommandOutcome::Seat(Err(SeatRefusal::Level)),
+            OperatorCommand::Member(command) if self.level >= Level::ACCESS => Command::Member(command),
+            OperatorCommand::Member(_) => return CommandOutcome::Member(Err(MemberRefusal::Level)),
             OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => return CommandOutcome::Done,
             _ if self.level < Level::ACCESS => return CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)),
             OperatorCommand::CreateSku { create, more } => Command::CreateSkuWith { create, more },

@@ -243,15 +243,15 @@ impl Model {
                 self.level = self.level.max((*to).min(Level::SHOPS));
                 CommandOutcome::Done
             }
-            Command::RaiseWithSeats { to, .. } => {
+            Command::RaiseWithMembers { to, .. } => {
                 self.level = self.level.max(*to);
                 CommandOutcome::Done
             }
-            Command::Seat(SeatCommand::Set { node, change: SeatChange::Drained(drained) }) if self.level >= Level::MEMBERS => {
+            Command::Member(MemberCommand::Set { node, change: RecordChange::Drained(drained) }) if self.level >= Level::MEMBERS => {
                 let changed = if *drained { self.drained.insert(*node) } else { self.drained.remove(node) };
-                CommandOutcome::Seat(Ok(SeatDone { node: *node, changed, index }))
+                CommandOutcome::Member(Ok(MemberDone { node: *node, changed, index }))
             }
-            Command::Seat(_) => CommandOutcome::Seat(Err(SeatRefusal::Level)),
+            Command::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
             Command::By { command, .. } => self.act(index, command),
             _ => CommandOutcome::Done,
         }

@@ -4,8 +4,8 @@
 #![allow(clippy::unwrap_used)]
 
 mod bench;
+mod members;
 mod refills;
-mod seats;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

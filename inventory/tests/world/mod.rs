@@ -42,8 +42,8 @@ impl World {
     }
 
     pub(crate) fn raise(&mut self, to: Level) {
-        let seats = [1, 2].map(|node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-        self.apply(Command::RaiseWithSeats { to, seats });
+        let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
+        self.apply(Command::RaiseWithMembers { to, records });
     }
 
     pub(crate) fn open(&mut self, node: u64, attempt: u64) -> Applied {

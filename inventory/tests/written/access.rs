@@ -42,7 +42,7 @@ fn set_policy(if_version: u64, bytes: &[u8]) -> Command<'static> {
 }
 
 fn commands() -> Vec<Written> {
-    let drain = SeatCommand::Set { node: NodeId(300), change: SeatChange::Drained(true) };
+    let drain = MemberCommand::Set { node: NodeId(300), change: RecordChange::Drained(true) };
     encoded(
         "command",
         vec![
@@ -52,7 +52,7 @@ fn commands() -> Vec<Written> {
             ("set sale by", anna(Command::SetSale { sku: SKU, open: true })),
             ("remove sku by", anna(Command::RemoveSku { sku: SKU, if_version: Some(Version(300)) })),
             ("raise level by", anna(Command::RaiseLevel { to: Level::ACCESS })),
-            ("drain by", anna(Command::Seat(drain))),
+            ("drain by", anna(Command::Member(drain))),
             ("set policy by", set_policy(300, b"{}")),
         ],
     )
@@ -73,7 +73,7 @@ fn events() -> Vec<Written> {
         ("act done", act(ActResult::Done)),
         ("act unchanged", act(ActResult::Unchanged)),
         ("act on a sku refused", act(ActResult::Refused(ActRefusal::Sku(SkuRefusal::AdjustmentRefused { takeable: 300 })))),
-        ("act on a seat refused", act(ActResult::Refused(ActRefusal::Seat(SeatRefusal::LastVoter { node: NodeId(2) })))),
+        ("act on a member refused", act(ActResult::Refused(ActRefusal::Member(MemberRefusal::LastVoter { node: NodeId(2) })))),
         ("act on the policy refused", act(ActResult::Refused(ActRefusal::Policy(PolicyRefusal::VersionStale { version: 300 })))),
     ])
 }
@@ -85,7 +85,7 @@ pub(crate) fn run() -> Run {
     run.command(Command::RaiseLevel { to: Level::ACCESS });
     run.command(Command::Tick);
     let new = SkuId(run.state.sku_numbers());
-    let seat = |node, change| Command::Seat(SeatCommand::Set { node: NodeId(node), change });
+    let record = |node, change| Command::Member(MemberCommand::Set { node: NodeId(node), change });
     let acts = [
         create("mug"),
         change(new, 1),
@@ -94,13 +94,13 @@ pub(crate) fn run() -> Run {
         Command::SetSale { sku: new, open: true },
         Command::RemoveSku { sku: new, if_version: None },
         Command::RaiseLevel { to: Level::ACCESS },
-        seat(4, SeatChange::Drained(true)),
-        seat(4, SeatChange::Drained(false)),
-        seat(4, SeatChange::Vote(true)),
-        seat(4, SeatChange::Vote(false)),
-        seat(4, SeatChange::Weight(7)),
-        seat(4, SeatChange::Addresses(Addresses { peer: "far:3".into(), api: "far:1".into(), admin: "far:2".into() })),
-        Command::Seat(SeatCommand::Remove { node: NodeId(5) }),
+        record(4, RecordChange::Drained(true)),
+        record(4, RecordChange::Drained(false)),
+        record(4, RecordChange::Vote(true)),
+        record(4, RecordChange::Vote(false)),
+        record(4, RecordChange::Weight(7)),
+        record(4, RecordChange::Addresses(Addresses { peer: "far:3".into(), api: "far:1".into(), admin: "far:2".into() })),
+        Command::Member(MemberCommand::Remove { node: NodeId(5) }),
     ];
     for act in acts {
         run.command(anna(act));

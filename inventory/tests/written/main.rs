@@ -74,7 +74,7 @@ fn every_command_and_event_that_was_ever_written_is_read() {
 
 #[test]
 fn a_snapshot_of_pinned_parts_gives_the_state_and_the_same_bytes() {
-    let runs = [("part ", 3, run::run()), ("raised part ", 4, shops::run()), ("seated part ", 4, members::run())];
+    let runs = [("part ", 3, run::run()), ("raised part ", 4, shops::run()), ("member part ", 4, members::run())];
     for (prefix, version, run) in runs.into_iter().chain([("governed part ", 4, access::run()), ("lined part ", 4, lines::run())]) {
         let mut bytes = vec![b'H', b'F', b'I', b'S', version, 0];
         for (_, part) in pinned().into_iter().filter(|(name, _)| name.starts_with(prefix)) {

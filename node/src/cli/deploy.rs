@@ -48,7 +48,7 @@ impl DeployArgs {
 pub(super) async fn run(args: DeployArgs) -> Result<(), Failure> {
     let DeployCommand::Nginx(NginxArgs { out, endpoints }) = args.command;
     let list = endpoints.client()?.members().await.map_err(Failure::of_newer_call)?;
-    let sellers: Vec<&MemberSeat> = list.members.iter().filter(|seat| shall_sell(seat)).collect();
+    let sellers: Vec<&MemberSeat> = list.members.iter().filter(|record| shall_sell(record)).collect();
     if sellers.is_empty() {
         return Err(Failure::Failed("no member sells: nginx needs at least one server".into()));
     }
@@ -69,14 +69,14 @@ fn replace(path: &Path, text: &str) -> io::Result<()> {
 }
 
 /// A member that is down for a while stays: nginx asks the next one.
-fn shall_sell(seat: &MemberSeat) -> bool {
-    seat.standing == Standing::Member && !seat.drained
+fn shall_sell(record: &MemberSeat) -> bool {
+    record.standing == Standing::Member && !record.drained
 }
 
 fn servers(list: &MemberList) -> String {
     let mut lines = vec!["# Written by `holdfast deploy nginx`. holdfast.conf includes it and explains max_fails=0.".to_owned()];
-    let sellers = list.members.iter().filter(|seat| shall_sell(seat));
-    lines.extend(sellers.map(|seat| format!("server {} weight={} max_fails=0;", seat.api, seat.weight)));
+    let sellers = list.members.iter().filter(|record| shall_sell(record));
+    lines.extend(sellers.map(|record| format!("server {} weight={} max_fails=0;", record.api, record.weight)));
     lines.join("\n")
 }
 
@@ -84,7 +84,7 @@ fn servers(list: &MemberList) -> String {
 mod tests {
     use super::*;
 
-    fn seat(id: u64, standing: Standing, drained: bool) -> MemberSeat {
+    fn record(id: u64, standing: Standing, drained: bool) -> MemberSeat {
         MemberSeat {
             id,
             standing,
@@ -122,16 +122,16 @@ mod tests {
     #[test]
     fn buyers_go_to_the_members_that_shall_sell() {
         let members = vec![
-            seat(1, Standing::Member, false),
-            seat(2, Standing::Member, true),
-            seat(3, Standing::Leaving, false),
-            seat(4, Standing::Joining, false),
-            seat(5, Standing::Gone, false),
+            record(1, Standing::Member, false),
+            record(2, Standing::Member, true),
+            record(3, Standing::Leaving, false),
+            record(4, Standing::Joining, false),
+            record(5, Standing::Gone, false),
         ];
         let text = servers(&MemberList { leader: None, members, changes: Vec::new() });
         assert_eq!(text.lines().skip(1).collect::<Vec<_>>(), ["server 10.0.0.1:7110 weight=2 max_fails=0;"]);
 
-        let members = [1, 2, 3].map(|id| MemberSeat { weight: 1, ..seat(id, Standing::Member, false) }).into();
+        let members = [1, 2, 3].map(|id| MemberSeat { weight: 1, ..record(id, Standing::Member, false) }).into();
         let text = servers(&MemberList { leader: None, members, changes: Vec::new() });
         assert_eq!(text + "\n", include_str!("../../../deploy/nginx/holdfast-servers.conf"));
     }

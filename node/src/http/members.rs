@@ -9,8 +9,8 @@ use holdfast_api::{
     TransferLeader, whole_digits,
 };
 use holdfast_inventory::steward::{Change, Pending};
-use holdfast_inventory::{self as core, MAX_SEAT_WEIGHT, NodeId, SeatChange, SeatDone, SeatRefusal};
-use holdfast_raft::{MemberError, SeatStatus};
+use holdfast_inventory::{self as core, MAX_MEMBER_WEIGHT, MemberDone, MemberRefusal, NodeId, RecordChange};
+use holdfast_raft::{MemberError, RecordStatus};
 use http::StatusCode;
 
 use super::limits::MEMBERS_HEALTH_WITHIN;
@@ -22,16 +22,16 @@ use crate::door::Caller;
 
 /// Lists the members. Answers also without a leader.
 pub(crate) async fn list<P: Port>(caller: Caller<P>) -> Response {
-    let (mut seats, health) = tokio::join!(caller.port.seats(), caller.port.health(MEMBERS_HEALTH_WITHIN));
+    let (mut records, health) = tokio::join!(caller.port.member_records(), caller.port.health(MEMBERS_HEALTH_WITHIN));
     let is_unready = |node| health.iter().any(|(id, heard)| *id == node && matches!(heard, Heard::Said(said) if said.unready.is_some()));
     // A drained member is unready at once, but finishes its orders until its session ends.
-    for status in seats.seats.iter_mut().filter(|status| !status.seat.drained) {
-        status.sells &= !is_unready(status.seat.node);
+    for status in records.records.iter_mut().filter(|status| !status.record.drained) {
+        status.sells &= !is_unready(status.record.node);
     }
     let list = MemberList {
-        leader: seats.leader.map(|leader| leader.0),
-        members: seats.seats.into_iter().map(seat).collect(),
-        changes: seats.pending.iter().map(change).collect(),
+        leader: records.leader.map(|leader| leader.0),
+        members: records.records.into_iter().map(record).collect(),
+        changes: records.pending.iter().map(change).collect(),
     };
     json::answer(StatusCode::OK, &list)
 }
@@ -82,28 +82,28 @@ fn member(node: &PathParam) -> Result<NodeId, Reply> {
 }
 
 /// The one change that a body asks for. Each is an entry of its own, so two could be done by half.
-fn wanted(patch: &PatchMember) -> Result<SeatChange, Reply> {
+fn wanted(patch: &PatchMember) -> Result<RecordChange, Reply> {
     match (patch.drained, patch.vote, patch.weight) {
-        (Some(drained), None, None) => Ok(SeatChange::Drained(drained)),
-        (None, Some(vote), None) => Ok(SeatChange::Vote(vote)),
-        (None, None, Some(weight)) if (1..=MAX_SEAT_WEIGHT).contains(&weight) => Ok(SeatChange::Weight(weight)),
-        (None, None, Some(_)) => Err(Reply::malformed_at("/weight", format!("/weight must be from 1 to {MAX_SEAT_WEIGHT}."))),
+        (Some(drained), None, None) => Ok(RecordChange::Drained(drained)),
+        (None, Some(vote), None) => Ok(RecordChange::Vote(vote)),
+        (None, None, Some(weight)) if (1..=MAX_MEMBER_WEIGHT).contains(&weight) => Ok(RecordChange::Weight(weight)),
+        (None, None, Some(_)) => Err(Reply::malformed_at("/weight", format!("/weight must be from 1 to {MAX_MEMBER_WEIGHT}."))),
         _ => Err(Reply::malformed_at("", "The body must have exactly one of drained, vote and weight. Send a request for each change.")),
     }
 }
 
 /// Answers once this node has applied the change, so that a list from it has the change too.
-async fn done<P: Port>(app: &App<P>, outcome: Result<SeatDone, MemberError>) -> Result<Response, Reply> {
-    let SeatDone { node, changed, index } = outcome.map_err(|error| refused(&error))?;
+async fn done<P: Port>(app: &App<P>, outcome: Result<MemberDone, MemberError>) -> Result<Response, Reply> {
+    let MemberDone { node, changed, index } = outcome.map_err(|error| refused(&error))?;
     app.port.await_applied(index).await;
     Ok(json::answer(StatusCode::OK, &MemberChanged { id: node.0, changed, index: index.0 }))
 }
 
 fn refused(error: &MemberError) -> Reply {
     let kind = match error {
-        MemberError::Refused(SeatRefusal::Unknown { .. }) => ProblemType::UnknownMember,
-        MemberError::Refused(SeatRefusal::OutOfBounds) => ProblemType::Malformed,
-        MemberError::Refused(SeatRefusal::VoteChange { .. }) | MemberError::Busy(_) => ProblemType::VotesChanging,
+        MemberError::Refused(MemberRefusal::Unknown { .. }) => ProblemType::UnknownMember,
+        MemberError::Refused(MemberRefusal::OutOfBounds) => ProblemType::Malformed,
+        MemberError::Refused(MemberRefusal::VoteChange { .. }) | MemberError::Busy(_) => ProblemType::VotesChanging,
         MemberError::Refused(_) | MemberError::NotVoter { .. } | MemberError::LastSeller { .. } => ProblemType::MemberState,
         MemberError::Blocked(_) => ProblemType::QuorumAtRisk,
         MemberError::NoSpare { .. } => ProblemType::NoSpareVoter,
@@ -122,18 +122,18 @@ fn sentence(text: &str) -> String {
     [first.as_str(), letters.as_str(), "."].concat()
 }
 
-fn seat(status: SeatStatus) -> MemberSeat {
-    let SeatStatus { seat, standing, votes, addresses, sells, behind, silent } = status;
+fn record(status: RecordStatus) -> MemberSeat {
+    let RecordStatus { record, standing, votes, addresses, sells, behind, silent } = status;
     let [api, admin, peer] = [addresses.api, addresses.admin, addresses.peer].map(String::from);
     MemberSeat {
-        id: seat.node.0,
+        id: record.node.0,
         standing: self::standing(standing),
         votes,
-        shall_vote: seat.vote,
-        drained: seat.drained,
+        shall_vote: record.vote,
+        drained: record.drained,
         sells,
-        weight: seat.weight,
-        replaces: seat.replaces.map(|node| node.0),
+        weight: record.weight,
+        replaces: record.replaces.map(|node| node.0),
         api,
         admin,
         peer,
@@ -177,9 +177,9 @@ mod tests {
         let node = NodeId(2);
         let pending = |wait| Pending { node, change: Change::Leave, wait };
         for (error, kind) in [
-            (MemberError::Refused(SeatRefusal::Unknown { node }), ProblemType::UnknownMember),
-            (MemberError::Refused(SeatRefusal::LastVoter { node }), ProblemType::MemberState),
-            (MemberError::Refused(SeatRefusal::VoteChange { node }), ProblemType::VotesChanging),
+            (MemberError::Refused(MemberRefusal::Unknown { node }), ProblemType::UnknownMember),
+            (MemberError::Refused(MemberRefusal::LastVoter { node }), ProblemType::MemberState),
+            (MemberError::Refused(MemberRefusal::VoteChange { node }), ProblemType::VotesChanging),
             (MemberError::Busy(pending(Wait::Behind { entries: 3_100 })), ProblemType::VotesChanging),
             (MemberError::Blocked(pending(Wait::Majority { node, silent: Some(Millis(40_000)) })), ProblemType::QuorumAtRisk),
             (MemberError::NoSpare { node }, ProblemType::NoSpareVoter),

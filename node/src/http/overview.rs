@@ -62,6 +62,6 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Overv
 }
 
 async fn changes<P: Port>(app: &App<P>) -> Vec<MemberChange> {
-    let seats = timeout(OVERVIEW_CHANGES_WITHIN, app.port.seats()).await;
-    seats.map(|seats| seats.pending.iter().map(members::change).collect()).unwrap_or_default()
+    let records = timeout(OVERVIEW_CHANGES_WITHIN, app.port.member_records()).await;
+    records.map(|records| records.pending.iter().map(members::change).collect()).unwrap_or_default()
 }

@@ -11,9 +11,9 @@ use std::sync::{Arc, RwLockReadGuard};
 use holdfast_api::NodeCounters;
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{
-    Command, CommandOutcome, Inventory, Level, LogIndex, Millis, NodeId, SeatChange, SeatDone, SessionId, Stamp, Standing, Who,
+    Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, SessionId, Stamp, Standing, Who,
 };
-use holdfast_raft::{MemberError, SeatList};
+use holdfast_raft::{MemberError, RecordList};
 use holdfast_storage::{Missing, OrderLog};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -98,19 +98,19 @@ pub trait Port: Send + Sync + 'static {
     fn counters(&self) -> impl Future<Output = Vec<NodeCounters>> + Send;
 
     /// The members, and what their changes wait for. Without a leader, as this node has applied them.
-    fn seats(&self) -> impl Future<Output = SeatList> + Send;
+    fn member_records(&self) -> impl Future<Output = RecordList> + Send;
 
     /// Changes what is wanted of a member. Going below three voters needs `no_spare`.
     fn set_member(
         &self,
         node: NodeId,
-        change: SeatChange,
+        change: RecordChange,
         no_spare: bool,
         by: Option<Who>,
-    ) -> impl Future<Output = Result<SeatDone, MemberError>> + Send;
+    ) -> impl Future<Output = Result<MemberDone, MemberError>> + Send;
 
     /// Removes a member for ever. Going below three voters needs `no_spare`.
-    fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> impl Future<Output = Result<SeatDone, MemberError>> + Send;
+    fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> impl Future<Output = Result<MemberDone, MemberError>> + Send;
 
     /// Hands the leadership to this voter or to the best one, and returns the next leader.
     fn transfer_leader(&self, to: Option<NodeId>) -> impl Future<Output = Result<NodeId, MemberError>> + Send;
@@ -223,21 +223,21 @@ impl<P: Port> Port for Arc<P> {
         (**self).counters()
     }
 
-    fn seats(&self) -> impl Future<Output = SeatList> + Send {
-        (**self).seats()
+    fn member_records(&self) -> impl Future<Output = RecordList> + Send {
+        (**self).member_records()
     }
 
     fn set_member(
         &self,
         node: NodeId,
-        change: SeatChange,
+        change: RecordChange,
         no_spare: bool,
         by: Option<Who>,
-    ) -> impl Future<Output = Result<SeatDone, MemberError>> + Send {
+    ) -> impl Future<Output = Result<MemberDone, MemberError>> + Send {
         (**self).set_member(node, change, no_spare, by)
     }
 
-    fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> impl Future<Output = Result<SeatDone, MemberError>> + Send {
+    fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> impl Future<Output = Result<MemberDone, MemberError>> + Send {
         (**self).remove_member(node, no_spare, by)
     }
 

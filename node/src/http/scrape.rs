@@ -32,8 +32,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         let first = count.saturating_sub(u32::try_from(MAX_SKU_SERIES).unwrap_or(u32::MAX));
         let skus = (first..count).filter_map(|id| inventory.sku(SkuId(id)));
         let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
-        let seats = inventory.seats();
-        let gone = seats.iter().map(|seat| seat.node).filter(|node| seats.standing(*node) == Some(Standing::Gone)).collect();
+        let records = inventory.member_records();
+        let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
         (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().max_orders, gone)
     };
     let is_leader = view.leader == Some(caller.port.node());

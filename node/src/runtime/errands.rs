@@ -71,7 +71,7 @@ impl Runtime {
         let (own, core) = (self.config.node, self.core.get()?);
         let is_done = locked(&core.desk).is_drained();
         let state = self.state()?;
-        let is_retired = state.seats().get(own).is_some_and(|seat| seat.drained || seat.stay != Stay::Here);
+        let is_retired = state.member_records().get(own).is_some_and(|record| record.drained || record.stay != Stay::Here);
         let session = state.session_of(own).filter(|session| session.open && session.has_units());
         session.filter(|_| is_done && is_retired).map(|session| session.id)
     }

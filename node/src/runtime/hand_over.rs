@@ -53,9 +53,9 @@ impl Runtime {
         let own = self.config.node;
         let voters: Vec<NodeId> = other_voters(raft).collect();
         let state = read(raft.inventory());
-        let seats = state.seats();
-        let is_done = seats.get(own).is_some_and(|seat| seat.drained) && state.session_of(own).is_none_or(|session| !session.open);
-        is_done && voters.into_iter().any(|voter| seats.may_sell(voter))
+        let records = state.member_records();
+        let is_done = records.get(own).is_some_and(|record| record.drained) && state.session_of(own).is_none_or(|session| !session.open);
+        is_done && voters.into_iter().any(|voter| records.may_sell(voter))
     }
 }
 

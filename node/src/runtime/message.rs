@@ -154,7 +154,7 @@ impl From<CommandOutcome> for WireOutcome {
             | CommandOutcome::MembersSet
             | CommandOutcome::SessionOpened(SessionOpened::Opened { .. } | SessionOpened::Outdated | SessionOpened::NotMember)
             | CommandOutcome::SessionClosed { .. }
-            | CommandOutcome::Seat(_)
+            | CommandOutcome::Member(_)
             | CommandOutcome::Batch(BatchApplied { .. }) => WireOutcome::Done,
         }
     }

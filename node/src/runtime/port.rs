@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 
 use holdfast_api::NodeCounters;
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
-use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, Millis, NodeId, SeatChange, SeatDone, Stamp, Who};
-use holdfast_raft::{MemberError, SeatList};
+use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
+use holdfast_raft::{MemberError, RecordList};
 use holdfast_storage::OrderLog;
 use tokio::sync::{oneshot, watch};
 use tokio::time::timeout;
@@ -154,7 +154,7 @@ impl Port for Serving {
         if !state.is_bootstrapped() {
             return Err("the cluster is still being set up".into());
         }
-        if state.seats().get(self.node()).is_some_and(|seat| seat.drained) {
+        if state.member_records().get(self.node()).is_some_and(|record| record.drained) {
             return Err(format!("an operator has drained this node: `holdfast member resume {}` lets it sell again", self.node()));
         }
         let session = state.session_of(self.node()).is_some_and(|s| s.open && s.incarnation == self.raft.identity().incarnation);
@@ -181,15 +181,15 @@ impl Port for Serving {
         self.runtime.counters(&self.raft).await
     }
 
-    async fn seats(&self) -> SeatList {
-        self.raft.seats().await
+    async fn member_records(&self) -> RecordList {
+        self.raft.member_records().await
     }
 
-    async fn set_member(&self, node: NodeId, change: SeatChange, no_spare: bool, by: Option<Who>) -> Result<SeatDone, MemberError> {
+    async fn set_member(&self, node: NodeId, change: RecordChange, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         self.raft.set_member(node, change, no_spare, by).await
     }
 
-    async fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> Result<SeatDone, MemberError> {
+    async fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         self.raft.remove_member(node, no_spare, by).await
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::{Addresses, NodeId, Seat, Seats, Standing};
+use holdfast_inventory::{Addresses, MemberRecord, MemberRecords, NodeId, Standing};
 use holdfast_raft::{MemberStatus, RaftNode, StampSource};
 
 use super::clock::keeper::offset_ms;
@@ -23,10 +23,10 @@ impl Runtime {
         let data = self.config.data.clone();
         let (used_bytes, free_bytes) =
             holdfast_raft::blocking(move || (directory_bytes(&data), free_bytes(&data))).await.unwrap_or_default();
-        let seats = Arc::clone(read(raft.inventory()).seats());
-        let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &seats, node, member, standings.as_deref()));
-        let joining = seats.iter().filter(|seat| seats.standing(seat.node) == Some(Standing::Joining));
-        let joining = joining.filter(|seat| !status.members.contains_key(&seat.node)).map(joining_view);
+        let records = Arc::clone(read(raft.inventory()).member_records());
+        let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &records, node, member, standings.as_deref()));
+        let joining = records.iter().filter(|record| records.standing(record.node) == Some(Standing::Joining));
+        let joining = joining.filter(|record| !status.members.contains_key(&record.node)).map(joining_view);
         let mut members: Vec<MemberView> = members.chain(joining).collect();
         members.sort_unstable_by_key(|member| member.node);
         ClusterView {
@@ -47,7 +47,7 @@ impl Runtime {
     fn member_view(
         &self,
         raft: &RaftNode,
-        seats: &Seats,
+        records: &MemberRecords,
         node: NodeId,
         member: &MemberStatus,
         standings: Option<&[message::Standing]>,
@@ -55,10 +55,10 @@ impl Runtime {
         let is_self = node == self.config.node;
         let session = read(raft.inventory()).session_of(node).filter(|session| session.open).map(|session| session.id);
         let known = standings.and_then(|standings| standings.iter().find(|standing| standing.node == node));
-        let seat = seats.get(node);
-        // A member that has moved told its addresses to its seat.
-        let moved = seat.and_then(|seat| seat.addresses.as_ref());
-        let address = |of_seat: fn(&Addresses) -> &str, founded: &str| moved.map_or(founded, of_seat).to_owned();
+        let record = records.get(node);
+        // A member that has moved told its addresses to its member record.
+        let moved = record.and_then(|record| record.addresses.as_ref());
+        let address = |of_member: fn(&Addresses) -> &str, founded: &str| moved.map_or(founded, of_member).to_owned();
         MemberView {
             node,
             is_voter: member.voter,
@@ -71,8 +71,8 @@ impl Runtime {
             session,
             clock_offset_ms: known.and_then(|standing| standing.clock_offset_ms),
             version: if is_self { Some(env!("CARGO_PKG_VERSION").into()) } else { known.and_then(|standing| standing.version.clone()) },
-            standing: seats.standing(node).unwrap_or(Standing::Member),
-            is_drained: seat.is_some_and(|seat| seat.drained),
+            standing: records.standing(node).unwrap_or(Standing::Member),
+            is_drained: record.is_some_and(|record| record.drained),
         }
     }
 
@@ -101,22 +101,22 @@ impl Runtime {
     }
 }
 
-/// A member that has its seat, and gets no log yet.
-fn joining_view(seat: &Seat) -> MemberView {
-    let [api, admin, peer] = seat.addresses.clone().map(|to| [to.api, to.admin, to.peer].map(String::from)).unwrap_or_default();
+/// A member that has its member record, and gets no log yet.
+fn joining_view(record: &MemberRecord) -> MemberView {
+    let [api, admin, peer] = record.addresses.clone().map(|to| [to.api, to.admin, to.peer].map(String::from)).unwrap_or_default();
     MemberView {
-        node: seat.node,
+        node: record.node,
         is_voter: false,
         api,
         admin,
         peer,
-        disk: Some(seat.disk.0),
+        disk: Some(record.disk.0),
         is_alive: None,
         lag: None,
         session: None,
         clock_offset_ms: None,
         version: None,
         standing: Standing::Joining,
-        is_drained: seat.drained,
+        is_drained: record.drained,
     }
 }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::mpsc;
 
-use holdfast_inventory::{FirstSeat, Inventory, LogIndex, Millis, NodeId, Stamp, codec};
+use holdfast_inventory::{FirstMember, Inventory, LogIndex, Millis, NodeId, Stamp, codec};
 use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Roster};
 
 use super::file::{Kind, PartReader};
@@ -72,12 +72,13 @@ impl Backup {
         self.copy_history(file, &histories, LogIndex(index.0 - 1))?;
 
         let disk = |founder: &Founder| roster.members[&founder.node];
-        let seat = |founder: &Founder| FirstSeat { node: founder.node, disk: disk(founder), weight: founder.member.weight, votes: true };
+        let record =
+            |founder: &Founder| FirstMember { node: founder.node, disk: disk(founder), weight: founder.member.weight, votes: true };
         let mut state = self.state;
         if new.reset_time && state.clock() > new.now {
             state.set_time_back(state.clock() - new.now);
         }
-        let applied = state.restore(index, &new.founders.iter().map(seat).collect::<Vec<_>>(), new.policy.as_deref());
+        let applied = state.restore(index, &new.founders.iter().map(record).collect::<Vec<_>>(), new.policy.as_deref());
         let members = new.founders.iter().map(|founder| (founder.node.0, founder.member.on_disk(disk(founder).0))).collect();
         for (founder, orders) in new.founders.iter().zip(histories) {
             orders.append(index, applied.stamp, &applied.events)?;
@@ -150,9 +151,14 @@ impl Founder {
         state.snapshot().try_for_each(|chunk| snapshot.chunk(&chunk))?;
         snapshot.finish()?;
 
-        if !state.seats().is_empty() {
+        if !state.member_records().is_empty() {
             let peers = members.iter().map(|(node, member)| (NodeId(*node), member.peer.clone())).collect();
-            self.data.set_members(&KnownMembers { at, seats: (**state.seats()).clone(), peers, own: self.member.addresses() })?;
+            self.data.set_members(&KnownMembers {
+                at,
+                records: (**state.member_records()).clone(),
+                peers,
+                own: self.member.addresses(),
+            })?;
         }
 
         let log = self.data.log()?;

@@ -49,11 +49,11 @@ fn restore(file: &[u8], new: &NewCluster) -> Result<Restored, BackupError> {
 fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
     for level in (0..=Level::NEWEST.0).map(Level) {
         let (mut old, _, mut events) = history();
-        let seats = vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+        let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
         let open = |incarnation| Command::OpenSession(OpenSession { node: NodeId(1), incarnation, attempt: Attempt(1) });
         events.push(apply(&mut old, open(Incarnation(9))));
-        events.push(apply(&mut old, Command::RaiseWithSeats { to: level, seats }));
-        events.push(apply(&mut old, Command::Seat(SeatCommand::Set { node: NodeId(1), change: SeatChange::Drained(true) })));
+        events.push(apply(&mut old, Command::RaiseWithMembers { to: level, records }));
+        events.push(apply(&mut old, Command::Member(MemberCommand::Set { node: NodeId(1), change: RecordChange::Drained(true) })));
         let root = tempdir().unwrap();
         let new = new_cluster(&root, &[1, 5], NOW);
         let restored = restore(&file_of(&old, &events), &new).unwrap();
@@ -66,7 +66,10 @@ fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
             let mut state = replayed.inventory;
             assert_eq!((state.level(), identity.level, state.epoch(), state.secret().0), (level, level, old.epoch(), old.secret().0));
             assert_eq!((state.last_index(), state.voters()), (restored.index, &[NodeId(1), NodeId(5)][..]));
-            assert_eq!(state.seats().get(founder.node).map(|seat| seat.disk), (level >= Level::MEMBERS).then_some(identity.disk));
+            assert_eq!(
+                state.member_records().get(founder.node).map(|record| record.disk),
+                (level >= Level::MEMBERS).then_some(identity.disk)
+            );
             assert_eq!(state.policy().version, 0, "a cluster without a policy gets none");
             let opened = apply(&mut state, open(Incarnation(2))).outcome;
             assert!(matches!(opened, CommandOutcome::SessionOpened(SessionOpened::Opened { fresh: true, .. })), "{opened:?}");

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use holdfast_inventory::{
-    Addresses, Admission, DiskId, Level, NodeId, SeatChange, SeatCommand, SeatDone, SeatRefusal, Seats, Standing, Who, codec,
+    Addresses, Admission, DiskId, Level, MemberCommand, MemberDone, MemberRecords, MemberRefusal, NodeId, RecordChange, Standing, Who,
+    codec,
 };
 use holdfast_storage::KnownMembers;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -12,28 +13,28 @@ use tokio::time::{Instant, sleep, timeout_at};
 use crate::members::bootstrap;
 use crate::node::WeakNode;
 use crate::server::Members;
-use crate::wire::{Admitted, CallBody, MemberAnswer, MemberReply, MemberRequest, SeatRequest};
-use crate::{CallError, MemberError, RaftNode, SeatList, SeatStatus, limits};
+use crate::wire::{Admitted, CallBody, JoinRequest, MemberAnswer, MemberReply, MemberRequest};
+use crate::{CallError, MemberError, RaftNode, RecordList, RecordStatus, limits};
 
 impl RaftNode {
     /// The members, and what their changes wait for. Without an answer of the leader it is what this node has applied.
-    pub async fn seats(&self) -> SeatList {
-        match self.ask_leader(&MemberRequest::List, limits::SEATS_CALL_MS).await {
+    pub async fn member_records(&self) -> RecordList {
+        match self.ask_leader(&MemberRequest::List, limits::RECORDS_CALL_MS).await {
             Ok(MemberReply::Listed(list)) => list,
-            _ => self.applied_seats(),
+            _ => self.applied_records(),
         }
     }
 
     /// Drains or resumes a member, gives it a vote or takes it, changes its weight or its addresses. Going below three voters needs `no_spare`.
     /// History names the operator `by`, unless the leader refuses the change before it is logged.
-    pub async fn set_member(&self, node: NodeId, change: SeatChange, no_spare: bool, by: Option<Who>) -> Result<SeatDone, MemberError> {
-        self.change(SeatCommand::Set { node, change }, no_spare, by).await
+    pub async fn set_member(&self, node: NodeId, change: RecordChange, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
+        self.change(MemberCommand::Set { node, change }, no_spare, by).await
     }
 
     /// Removes a member for ever, which may be down. If it is up, it finishes its orders first. Going below three voters needs `no_spare`.
     /// For `by` see [`set_member`](Self::set_member).
-    pub async fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> Result<SeatDone, MemberError> {
-        self.change(SeatCommand::Remove { node }, no_spare, by).await
+    pub async fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
+        self.change(MemberCommand::Remove { node }, no_spare, by).await
     }
 
     /// Hands the leadership to this voter, or to the one that is most level with the log, and returns the node that leads then.
@@ -44,11 +45,11 @@ impl RaftNode {
         }
     }
 
-    async fn change(&self, command: SeatCommand, no_spare: bool, by: Option<Who>) -> Result<SeatDone, MemberError> {
+    async fn change(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         // Older builds, which may lead below the level, do not know the request with an author.
         let request = match by.filter(|_| self.level() >= Level::ACCESS) {
-            Some(who) => MemberRequest::SeatBy { who, command, no_spare },
-            None => MemberRequest::Seat { command, no_spare },
+            Some(who) => MemberRequest::ChangeBy { who, command, no_spare },
+            None => MemberRequest::Change { command, no_spare },
         };
         match self.ask_leader(&request, limits::MEMBER_CALL_MS).await? {
             MemberReply::Done(done) => Ok(done),
@@ -56,21 +57,21 @@ impl RaftNode {
         }
     }
 
-    /// Gives a new node its seat, or a member that moved its addresses. Returns when this node has applied it.
-    async fn admit(&self, node: NodeId, disk: DiskId, request: SeatRequest) -> Result<Admitted, MemberError> {
+    /// Gives a new node its member record, or a member that moved its addresses. Returns when this node has applied it.
+    async fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> Result<Admitted, MemberError> {
         let command = match request {
-            SeatRequest::Join { addresses, weight, vote, replaces } => {
-                SeatCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
+            JoinRequest::Join { addresses, weight, vote, replaces } => {
+                MemberCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
             }
             // A founder asks this at its start, and shall not raise the level.
-            SeatRequest::Move(_) if self.level() < Level::MEMBERS => return Err(MemberError::Refused(SeatRefusal::Level)),
-            SeatRequest::Move(addresses) => {
-                let seats = self.current_seats();
-                let seat = seats.get(node).ok_or(MemberError::NoLeader)?;
-                if seat.disk != disk {
-                    return Err(MemberError::Refused(SeatRefusal::Taken { node, free: seats.next_free() }));
+            JoinRequest::Move(_) if self.level() < Level::MEMBERS => return Err(MemberError::Refused(MemberRefusal::Level)),
+            JoinRequest::Move(addresses) => {
+                let records = self.current_records();
+                let record = records.get(node).ok_or(MemberError::NoLeader)?;
+                if record.disk != disk {
+                    return Err(MemberError::Refused(MemberRefusal::Taken { node, free: records.next_free() }));
                 }
-                SeatCommand::Set { node, change: SeatChange::Addresses(addresses) }
+                MemberCommand::Set { node, change: RecordChange::Addresses(addresses) }
             }
         };
         let done = self.change(command, false, None).await?;
@@ -81,8 +82,12 @@ impl RaftNode {
         }
         let (at, level) = self.read(|state| (state.last_index(), state.level()));
         let known = self.0.roll.now();
-        let members =
-            KnownMembers { at, seats: Seats::clone(&self.current_seats()), peers: (*known.peers).clone(), own: Addresses::default() };
+        let members = KnownMembers {
+            at,
+            records: MemberRecords::clone(&self.current_records()),
+            peers: (*known.peers).clone(),
+            own: Addresses::default(),
+        };
         Ok(Admitted { level, roster: bootstrap::to_wire(founders), members })
     }
 
@@ -114,24 +119,24 @@ impl RaftNode {
         }
     }
 
-    /// The seats as this node has applied them.
-    pub(super) fn applied_seats(&self) -> SeatList {
-        let seats = self.current_seats();
+    /// The member records as this node has applied them.
+    pub(super) fn applied_records(&self) -> RecordList {
+        let records = self.current_records();
         let status = self.status();
-        let one = |seat: &holdfast_inventory::Seat| SeatStatus {
-            standing: seats.standing(seat.node).unwrap_or(Standing::Gone),
-            votes: seats.membership().votes(seat.node),
-            addresses: seat
+        let one = |record: &holdfast_inventory::MemberRecord| RecordStatus {
+            standing: records.standing(record.node).unwrap_or(Standing::Gone),
+            votes: records.membership().votes(record.node),
+            addresses: record
                 .addresses
                 .clone()
-                .or_else(|| status.members.get(&seat.node).map(|member| member.node.addresses()))
+                .or_else(|| status.members.get(&record.node).map(|member| member.node.addresses()))
                 .unwrap_or_default(),
-            sells: self.read(|state| state.session_of(seat.node).is_some_and(|session| session.open)),
+            sells: self.read(|state| state.session_of(record.node).is_some_and(|session| session.open)),
             behind: None,
             silent: None,
-            seat: seat.clone(),
+            record: record.clone(),
         };
-        SeatList { leader: None, seats: seats.iter().map(one).collect(), pending: Vec::new() }
+        RecordList { leader: None, records: records.iter().map(one).collect(), pending: Vec::new() }
     }
 }
 
@@ -144,7 +149,7 @@ impl Members for NodeMembers {
         Box::pin(async move { node.ok_or(MemberError::NoLeader)?.lead(request).await })
     }
 
-    fn admit(&self, node: NodeId, disk: DiskId, request: SeatRequest) -> BoxFuture<'static, Result<Admitted, MemberError>> {
+    fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> BoxFuture<'static, Result<Admitted, MemberError>> {
         let own = self.0.upgrade();
         Box::pin(async move { own.ok_or(MemberError::NoLeader)?.admit(node, disk, request).await })
     }

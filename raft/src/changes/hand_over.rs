@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{NodeId, SeatRefusal, Seats};
+use holdfast_inventory::{MemberRecords, MemberRefusal, NodeId};
 use tokio::time::{Instant, sleep};
 
 use crate::{MemberError, RaftNode, limits};
@@ -17,14 +17,14 @@ impl RaftNode {
         if to == Some(self.0.own) {
             return Ok(self.0.own);
         }
-        let seats = self.current_seats();
-        let voters = seats.membership().voters().to_vec();
+        let records = self.current_records();
+        let voters = records.membership().voters().to_vec();
         if let Some(node) = to.filter(|to| !voters.contains(to)) {
-            let is_member = seats.get(node).is_some();
-            return Err(if is_member { MemberError::NotVoter { node } } else { MemberError::Refused(SeatRefusal::Unknown { node }) });
+            let is_member = records.get(node).is_some();
+            return Err(if is_member { MemberError::NotVoter { node } } else { MemberError::Refused(MemberRefusal::Unknown { node }) });
         }
         let among = to.map_or(voters, |to| vec![to]);
-        let next = self.next_leader(seats, &among).await.ok_or(MemberError::NoNextLeader { node: to })?;
+        let next = self.next_leader(records, &among).await.ok_or(MemberError::NoNextLeader { node: to })?;
         let mut leader = self.leader();
         tracing::info!(to = next.0, "handing the leadership over");
         self.0.consensus.trigger().transfer_leader(next.0).await.map_err(|_| MemberError::Unknown)?;
@@ -36,10 +36,10 @@ impl RaftNode {
         }
     }
 
-    async fn next_leader(&self, seats: Arc<Seats>, among: &[NodeId]) -> Option<NodeId> {
+    async fn next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId]) -> Option<NodeId> {
         let until = Instant::now() + Duration::from_millis(limits::SILENCE_MS);
         loop {
-            let look = self.look(Arc::clone(&seats)).await;
+            let look = self.look(Arc::clone(&records)).await;
             let next = self.steward().next_leader(&look.view(), among);
             if next.is_some() || Instant::now() >= until {
                 return next;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{Addresses, Level, NodeId, SeatChange, SeatCommand, SeatRefusal};
+use holdfast_inventory::{Addresses, Level, MemberCommand, MemberRefusal, NodeId, RecordChange};
 use holdfast_storage::{DataDir, KnownMembers};
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -12,7 +12,7 @@ use crate::alarm::Alarm;
 use crate::blocking::blocking;
 use crate::members::{Dialer, Gate, Known, Purpose, join};
 use crate::node::WeakNode;
-use crate::wire::{MemberRequest, SeatRequest};
+use crate::wire::{JoinRequest, MemberRequest};
 use crate::{LeaderView, MemberError, RaftNode, limits};
 
 /// Follows the members as the state changes.
@@ -31,9 +31,9 @@ impl Keeper {
         loop {
             let known = self.known.borrow_and_update().clone();
             let own = self.own.borrow_and_update().clone();
-            if !known.seats.is_empty() {
-                self.gate.seat(&known.seats);
-                let stored = KnownMembers { at: known.at, seats: (*known.seats).clone(), peers: (*known.peers).clone(), own };
+            if !known.records.is_empty() {
+                self.gate.record(&known.records);
+                let stored = KnownMembers { at: known.at, records: (*known.records).clone(), peers: (*known.peers).clone(), own };
                 let data = self.data.clone();
                 if let Ok(Err(error)) = blocking(move || data.set_members(&stored)).await {
                     return self.alarm.fault(format!("cannot record the members: {error}"));
@@ -53,9 +53,9 @@ impl Keeper {
 pub(crate) async fn look_out(dialer: Dialer, own: u64, leader: watch::Receiver<LeaderView>, known: watch::Receiver<Known>) {
     loop {
         sleep(Duration::from_millis(limits::LOOKOUT_MS)).await;
-        let seats = known.borrow().seats.clone();
-        let votes = seats.membership().votes(NodeId(own));
-        if seats.is_empty() || (votes && leader.borrow().leader.is_some()) {
+        let records = known.borrow().records.clone();
+        let votes = records.membership().votes(NodeId(own));
+        if records.is_empty() || (votes && leader.borrow().leader.is_some()) {
             continue;
         }
         for other in dialer.others() {
@@ -84,7 +84,7 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
         let Some(node) = node.upgrade() else { return };
         match node.move_to(&configured).await {
             Ok(()) => drop(own.send_replace(configured.clone())),
-            Err(MemberError::Refused(refusal)) if refusal != SeatRefusal::Level => {
+            Err(MemberError::Refused(refusal)) if refusal != MemberRefusal::Level => {
                 tracing::warn!(%refusal, "the other nodes go on to look for this one at its old addresses");
                 return;
             }
@@ -100,8 +100,8 @@ impl RaftNode {
         if self.level() < Level::MEMBERS {
             return Err(MemberError::NoLeader);
         }
-        let command = SeatCommand::Set { node: self.0.own, change: SeatChange::Addresses(addresses.clone()) };
-        match self.ask_leader(&MemberRequest::Seat { command, no_spare: false }, limits::SEATS_CALL_MS).await {
+        let command = MemberCommand::Set { node: self.0.own, change: RecordChange::Addresses(addresses.clone()) };
+        match self.ask_leader(&MemberRequest::Change { command, no_spare: false }, limits::RECORDS_CALL_MS).await {
             Err(MemberError::NoLeader | MemberError::Unknown) => {}
             answer => return answer.map(drop),
         }
@@ -111,14 +111,14 @@ impl RaftNode {
 
     /// Has another member pass the addresses to the leader. Older builds do not know the request.
     async fn tell_members(&self, addresses: &Addresses) -> Result<(), MemberError> {
-        let (request, mut result) = (SeatRequest::Move(addresses.clone()), Err(MemberError::NoLeader));
+        let (request, mut result) = (JoinRequest::Move(addresses.clone()), Err(MemberError::NoLeader));
         for other in self.0.dialer.others().into_iter().map(NodeId) {
             if self.known_level(other) >= Some(Level::MEMBERS)
                 && let Ok(answer) = join::ask(other, &request, &self.0.dialer).await
             {
                 result = answer.map(drop);
                 // A member that is behind does not know yet that the level has risen.
-                if result != Err(MemberError::Refused(SeatRefusal::Level)) {
+                if result != Err(MemberError::Refused(MemberRefusal::Level)) {
                     break;
                 }
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use holdfast_inventory::{Command, DiskId, FirstSeat, Level, Millis, NodeId, Seats, codec};
+use holdfast_inventory::{Command, DiskId, FirstMember, Level, MemberRecords, Millis, NodeId, codec};
 
 use super::lead::unproposed;
 use crate::members::{HandshakeError, Purpose, Refusal};
@@ -40,10 +40,10 @@ fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Res
 }
 
 impl RaftNode {
-    /// The command that raises the cluster to `to`. It has the members' seats if they have none yet.
+    /// The command that raises the cluster to `to`. It has the member records if they have none yet.
     pub fn raising(&self, to: Level) -> Command<'static> {
         if to >= Level::MEMBERS && self.level() < Level::MEMBERS {
-            Command::RaiseWithSeats { to, seats: self.first_seats() }
+            Command::RaiseWithMembers { to, records: self.first_members() }
         } else {
             Command::RaiseLevel { to }
         }
@@ -53,23 +53,23 @@ impl RaftNode {
         self.read(holdfast_inventory::Inventory::level)
     }
 
-    /// The applied seats; below the level, those that its rise would give.
-    pub(super) fn current_seats(&self) -> Arc<Seats> {
-        let (seats, members) = self.read(|state| (Arc::clone(state.seats()), state.members().to_vec()));
-        if seats.is_empty() { Arc::new(Seats::first(&members, &self.first_seats())) } else { seats }
+    /// The applied member records; below the level, those that its rise would give.
+    pub(super) fn current_records(&self) -> Arc<MemberRecords> {
+        let (records, members) = self.read(|state| (Arc::clone(state.member_records()), state.members().to_vec()));
+        if records.is_empty() { Arc::new(MemberRecords::first(&members, &self.first_members())) } else { records }
     }
 
     /// The members of Raft, with the weights by which this leader has distributed the stock so far: those of its configuration.
-    fn first_seats(&self) -> Vec<FirstSeat> {
+    fn first_members(&self) -> Vec<FirstMember> {
         let weight = |node: &NodeId, founded: u32| self.0.configured.get(node).map_or(founded, |member| member.weight);
         let members = self.status().members;
-        let seat = members.iter().map(|(node, member)| FirstSeat {
+        let record = members.iter().map(|(node, member)| FirstMember {
             node: *node,
             disk: DiskId(member.node.disk),
             weight: weight(node, member.node.weight),
             votes: member.voter,
         });
-        seat.collect()
+        record.collect()
     }
 
     /// Greets every member anew, because one may have gone back to an older build.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use holdfast_inventory::steward::{Peer, Steward, StewardConfig, View};
-use holdfast_inventory::{Inventory, Millis, Moment, NodeId, Seats, codec};
+use holdfast_inventory::{Inventory, MemberRecords, Millis, Moment, NodeId, codec};
 
 use super::history::percents;
 use crate::wire::{CallBody, HeldHistory, MemberAnswer, MemberReply, MemberRequest};
@@ -15,13 +15,13 @@ use crate::{MemberStatus, RaftNode, limits};
 /// A [`View`] with its parts.
 pub(super) struct Look {
     leader: NodeId,
-    pub(super) seats: Arc<Seats>,
+    pub(super) records: Arc<MemberRecords>,
     pub(super) peers: BTreeMap<NodeId, Peer>,
 }
 
 impl Look {
     pub(super) fn view(&self) -> View<'_> {
-        View { leader: self.leader, seats: &self.seats, peers: &self.peers }
+        View { leader: self.leader, records: &self.records, peers: &self.peers }
     }
 }
 
@@ -45,16 +45,16 @@ impl RaftNode {
         })
     }
 
-    /// Looks at the members with these seats. Asks them for their history only if a vote changes.
-    pub(super) async fn look(&self, seats: Arc<Seats>) -> Look {
-        let with_history = Steward::needs_history(&seats, None);
-        self.look_with(seats, with_history).await
+    /// Looks at the members with these member records. Asks them for their history only if a vote changes.
+    pub(super) async fn look(&self, records: Arc<MemberRecords>) -> Look {
+        let with_history = Steward::needs_history(&records, None);
+        self.look_with(records, with_history).await
     }
 
-    pub(super) async fn look_with(&self, seats: Arc<Seats>, with_history: bool) -> Look {
+    pub(super) async fn look_with(&self, records: Arc<MemberRecords>, with_history: bool) -> Look {
         // In this order: a member that is level with the log has recorded before which history it lacks.
         let members = self.status().members;
-        let histories = if with_history { self.histories(&seats, &members).await } else { BTreeMap::new() };
+        let histories = if with_history { self.histories(&records, &members).await } else { BTreeMap::new() };
         let peer = |(node, member): (&NodeId, &MemberStatus)| {
             let session = self.read(|state| {
                 let open = state.session_of(*node).filter(|session| session.open);
@@ -70,11 +70,11 @@ impl RaftNode {
             };
             (*node, peer)
         };
-        Look { leader: self.0.own, seats, peers: members.iter().map(peer).collect() }
+        Look { leader: self.0.own, records, peers: members.iter().map(peer).collect() }
     }
 
     /// The part of the remaining history that each member has, in per cent.
-    async fn histories(&self, seats: &Seats, members: &BTreeMap<NodeId, MemberStatus>) -> BTreeMap<NodeId, u8> {
+    async fn histories(&self, records: &MemberRecords, members: &BTreeMap<NodeId, MemberStatus>) -> BTreeMap<NodeId, u8> {
         let limit = Duration::from_millis(limits::HISTORY_MS);
         let asked = members.keys().map(async |node| {
             if *node == self.0.own {
@@ -92,7 +92,7 @@ impl RaftNode {
         for held in held.values_mut() {
             held.missing.retain(|range| accepted.since(range.entries()).is_none());
         }
-        let is_lost = |node, member| seats.shall_go(node) && self.silence(member) >= Millis(limits::LOST_MS);
+        let is_lost = |node, member| records.shall_go(node) && self.silence(member) >= Millis(limits::LOST_MS);
         let is_complete = members.iter().all(|(node, member)| held.contains_key(node) || is_lost(*node, member));
         percents(&held, is_complete)
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use holdfast_inventory::steward::{Step, Steward};
-use holdfast_inventory::{Command, Level, NodeId, SeatCommand, codec};
+use holdfast_inventory::{Command, Level, MemberCommand, NodeId, codec};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{EntryPayload, Precondition};
 use tokio::sync::watch;
@@ -19,7 +19,7 @@ use crate::types::{Membership, StoredMembership, to_state_membership};
 use crate::{LeaderView, PeerNode, RaftNode, limits};
 
 /// Runs until the node stops.
-pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, mut seats: watch::Receiver<Known>) {
+pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, mut records: watch::Receiver<Known>) {
     loop {
         let led = *leader.borrow_and_update();
         if led.is_self {
@@ -34,7 +34,7 @@ pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>,
                 // Otherwise a dropped node could not stop.
                 drop(node);
                 tokio::select! {
-                    Ok(()) = seats.changed() => {}
+                    Ok(()) = records.changed() => {}
                     () = tokio::time::sleep(Duration::from_millis(limits::STEWARD_EVERY_MS)) => {}
                 }
             }
@@ -58,13 +58,13 @@ impl RaftNode {
         if self.level() < Level::MEMBERS {
             return;
         }
-        let seats = self.current_seats();
+        let records = self.current_records();
         let membership = self.0.consensus.metrics().borrow_watched().membership_config.clone();
-        if to_state_membership(membership.membership()) != *seats.membership() {
+        if to_state_membership(membership.membership()) != *records.membership() {
             // A later one is on its way into the state.
             return;
         }
-        let look = self.look(seats).await;
+        let look = self.look(records).await;
         let plan = steward.look(self.moment(), &look.view());
         if let Some(step) = plan.step.as_ref().filter(|step| Some(*step) != last.as_ref()) {
             tracing::info!("changing the members: {step}");
@@ -89,7 +89,7 @@ impl RaftNode {
                 return self.propose(codec::encode(&Command::CloseSession { session: *session }).into()).await.is_ok();
             }
             Step::Replace { by, .. } => {
-                let arrived = Command::Seat(SeatCommand::Arrived { node: *by });
+                let arrived = Command::Member(MemberCommand::Arrived { node: *by });
                 return self.propose(codec::encode(&arrived).into()).await.is_ok();
             }
             Step::HandOver(node) => return self.hand_over(Some(*node)).await.is_ok(),
@@ -103,10 +103,10 @@ impl RaftNode {
 
     /// A new member as Raft knows it.
     fn peer_node(&self, node: NodeId) -> Option<PeerNode> {
-        let seats = self.current_seats();
-        let seat = seats.get(node)?;
-        let addresses = seat.addresses.clone().unwrap_or_default();
+        let records = self.current_records();
+        let record = records.get(node)?;
+        let addresses = record.addresses.clone().unwrap_or_default();
         let [peer, api, admin] = [addresses.peer, addresses.api, addresses.admin].map(String::from);
-        Some(PeerNode { peer, api, admin, disk: seat.disk.0, weight: seat.weight })
+        Some(PeerNode { peer, api, admin, disk: record.disk.0, weight: record.weight })
     }
 }

@@ -1,8 +1,8 @@
 //! Makes outgoing connections: TCP, then the hello.
 //!
-//! A member may have two addresses: that in its seat, which it named itself, and that in this node's configuration. Both are tried in turn,
+//! A member may have two addresses: that in its member record, which it named itself, and that in this node's configuration. Both are tried in turn,
 //! beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder that never
-//! moved has none in its seat.
+//! moved has none in its member record.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -59,7 +59,7 @@ impl Dialer {
     pub(crate) fn others(&self) -> Vec<u64> {
         let known = self.roll.now();
         let mut others: Vec<u64> = known.present().map(|node| node.0).collect();
-        if known.seats.is_empty() {
+        if known.records.is_empty() {
             others.extend(self.configured.keys());
         }
         others.retain(|node| *node != self.gate.node());
@@ -82,7 +82,7 @@ impl Dialer {
 
     fn addresses(&self, to: u64, fallback: &str) -> Vec<String> {
         let known = self.roll.now();
-        let own = known.seats.get(NodeId(to)).and_then(|seat| seat.addresses.as_ref()).map(|addresses| addresses.peer.to_string());
+        let own = known.records.get(NodeId(to)).and_then(|record| record.addresses.as_ref()).map(|addresses| addresses.peer.to_string());
         let founded = || known.peers.get(&NodeId(to)).cloned().or_else(|| (!fallback.is_empty()).then(|| fallback.to_owned()));
         let configured = self.configured.get(&to).cloned().or_else(founded).filter(|address| Some(address) != own.as_ref());
         own.into_iter().chain(configured).collect()

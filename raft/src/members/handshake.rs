@@ -17,7 +17,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use holdfast_inventory::{Incarnation, NodeId, Seats, Stay, codec};
+use holdfast_inventory::{Incarnation, MemberRecords, NodeId, Stay, codec};
 use holdfast_storage::{AdmitError, DiskId, Identity, OwnStarts, Peers, Roster};
 use thiserror::Error;
 use tokio_util::sync::CancellationToken;
@@ -102,13 +102,13 @@ impl Gate {
         self.cluster.get_or_init(|| roster.cluster.0);
     }
 
-    /// Judges by these seats from here on, and ends the connections of removed members.
-    pub(crate) fn seat(&self, seats: &Seats) {
-        if seats.is_empty() {
+    /// Judges by these member records from here on, and ends the connections of removed members.
+    pub(crate) fn record(&self, records: &MemberRecords) {
+        if records.is_empty() {
             return;
         }
-        self.peers.set_seats(seats);
-        for gone in seats.iter().filter(|seat| seat.stay == Stay::Gone) {
+        self.peers.set_records(records);
+        for gone in records.iter().filter(|record| record.stay == Stay::Gone) {
             self.peer_starts.end(gone.node.0);
         }
     }

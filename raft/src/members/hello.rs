@@ -38,7 +38,7 @@ pub(crate) enum Purpose {
     Bootstrap,
     /// A starting node asks which of its starts the peer has seen. Nothing follows the hello.
     Inquiry,
-    /// A new node asks for a seat. It has no cluster id yet.
+    /// A new node asks for a member record. It has no cluster id yet.
     Join,
 }
 

@@ -1,8 +1,8 @@
-//! How a new node gets its seat in a running cluster.
+//! How a new node gets its member record in a running cluster.
 //!
-//! It asks the members in its configuration, one after the other. Each passes the request on to the leader, and answers once the seat is in the
+//! It asks the members in its configuration, one after the other. Each passes the request on to the leader, and answers once the member record is in the
 //! state: with the cluster's id, which no disk gets in any other way, and with the members. When both are durable here, the node starts without
-//! a log, and waits for the leader to send it one. If it stops before, it asks again with the same disk and gets the same seat.
+//! a log, and waits for the leader to send it one. If it stops before, it asks again with the same disk and gets the same member record.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use super::bootstrap;
 use super::dial::Dialer;
 use super::handshake::HandshakeError;
 use super::hello::Purpose;
-use crate::wire::{self, Admitted, SeatRequest, SeatResponse};
+use crate::wire::{self, Admitted, JoinRequest, JoinResponse};
 use crate::{Join, MemberError, PeerNode, RaftConfig, StartError, limits};
 
 /// Refuses a configuration with which joining would be a mistake.
@@ -33,7 +33,7 @@ pub(crate) fn check(config: &RaftConfig) -> Result<(), StartError> {
     Ok(())
 }
 
-/// Waits for a seat, without a limit, and returns what is not yet durable. Dropping the future leaves at most the seat.
+/// Waits for a member record, without a limit, and returns what is not yet durable. Dropping the future leaves at most the member record.
 pub(crate) async fn join(config: &RaftConfig, join: Join, dialer: &Dialer) -> Result<Admitted, StartError> {
     let own = config.members.get(&config.node).cloned().unwrap_or_default();
     let request = request(&own, join);
@@ -46,7 +46,7 @@ pub(crate) async fn join(config: &RaftConfig, join: Join, dialer: &Dialer) -> Re
                 Ok(Err(error)) => {
                     let reason = error.to_string();
                     if said.as_ref() != Some(&reason) {
-                        tracing::info!(by = by.0, %reason, "waiting for a seat in the cluster");
+                        tracing::info!(by = by.0, %reason, "waiting to be admitted to the cluster");
                         said = Some(reason);
                     }
                 }
@@ -58,16 +58,16 @@ pub(crate) async fn join(config: &RaftConfig, join: Join, dialer: &Dialer) -> Re
     }
 }
 
-fn request(own: &PeerNode, join: Join) -> SeatRequest {
-    SeatRequest::Join { addresses: own.addresses(), weight: own.weight, vote: join.vote, replaces: join.replaces }
+fn request(own: &PeerNode, join: Join) -> JoinRequest {
+    JoinRequest::Join { addresses: own.addresses(), weight: own.weight, vote: join.vote, replaces: join.replaces }
 }
 
 /// Asks one member to pass the request to the leader.
-pub(crate) async fn ask(by: NodeId, request: &SeatRequest, dialer: &Dialer) -> Result<Result<Admitted, MemberError>, HandshakeError> {
+pub(crate) async fn ask(by: NodeId, request: &JoinRequest, dialer: &Dialer) -> Result<Result<Admitted, MemberError>, HandshakeError> {
     let (mut connection, _) = dialer.dial(by.0, "", Purpose::Join).await?;
     let exchange = async {
         wire::send(&mut connection, request).await?;
-        let SeatResponse(answer) = wire::receive(&mut connection).await?;
+        let JoinResponse(answer) = wire::receive(&mut connection).await?;
         Ok::<_, HandshakeError>(answer)
     };
     // The member itself waits for the leader.

@@ -6,7 +6,7 @@
 //! | `founding` | the first entries of a new cluster: its parameters and its level |
 //! | `hello`, `proof`, `handshake` | the messages of the hello; proof of the shared secret; the exchange and its checks |
 //! | `dial`, `contacts` | outgoing connections: TCP, then the hello; the result of the last attempt to reach each peer |
-//! | `join` | how a new node gets its seat |
+//! | `join` | how a new node gets its member record |
 //! | `levels` | what the cluster uses, and what each member's build knows |
 //! | `roll` | the members as this node knows them |
 //! | `membership` | the members as the leader sees them |

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use holdfast_inventory::{LogIndex, NodeId, Seats, Standing};
+use holdfast_inventory::{LogIndex, MemberRecords, NodeId, Standing};
 use holdfast_storage::KnownMembers;
 use tokio::sync::watch;
 
@@ -16,14 +16,14 @@ pub(crate) struct Roll(watch::Sender<Known>);
 pub(crate) struct Known {
     pub(crate) at: LogIndex,
     /// Empty below [`Level::MEMBERS`](holdfast_inventory::Level::MEMBERS).
-    pub(crate) seats: Arc<Seats>,
+    pub(crate) records: Arc<MemberRecords>,
     /// The peer addresses in the membership of Raft.
     pub(crate) peers: Arc<BTreeMap<NodeId, String>>,
 }
 
 impl From<&KnownMembers> for Known {
     fn from(stored: &KnownMembers) -> Self {
-        Self { at: stored.at, seats: Arc::new(stored.seats.clone()), peers: Arc::new(stored.peers.clone()) }
+        Self { at: stored.at, records: Arc::new(stored.records.clone()), peers: Arc::new(stored.peers.clone()) }
     }
 }
 
@@ -51,6 +51,6 @@ impl Roll {
 impl Known {
     /// The ids of all members, with joining and leaving ones.
     pub(crate) fn present(&self) -> impl Iterator<Item = NodeId> {
-        self.seats.iter().map(|seat| seat.node).filter(|node| self.seats.standing(*node) != Some(Standing::Gone))
+        self.records.iter().map(|record| record.node).filter(|node| self.records.standing(*node) != Some(Standing::Gone))
     }
 }

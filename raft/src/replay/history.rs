@@ -47,7 +47,7 @@ impl History {
 /// recorded gaps. The same holds for a node's own snapshots. They look like those of a peer, but a cluster of one has no peers.
 pub(super) fn certainly_reached(data: &DataDir, purged: LogIndex, snapshot: Option<LogIndex>) -> Result<LogIndex, OpenError> {
     let is_founder_alone = data.peek()?.is_some_and(|own| own.cluster.is_some_and(|roster| roster.members.keys().eq([&own.node])));
-    let is_alone = is_founder_alone && data.members()?.is_none_or(|known| known.seats.iter().count() == 1);
+    let is_alone = is_founder_alone && data.members()?.is_none_or(|known| known.records.iter().count() == 1);
     Ok(snapshot.filter(|_| is_alone).map_or(purged, |snapshot| snapshot.max(purged)))
 }
 

@@ -162,8 +162,8 @@ impl SkuLedger {
 #[cfg(test)]
 mod tests {
     use holdfast_inventory::{
-        Applied, Batch, Command, Content, CreateSku, DiskId, DrawSecret, Entry, FirstSeat, Join, Level, LineCommand, LineOrder, LineTerms,
-        Lines, NodeId, OrderRef, Part, Request, Seq, SessionId, SettingsPatch, SkuName, Stamp, Transition,
+        Applied, Batch, Command, Content, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Join, Level, LineCommand, LineOrder,
+        LineTerms, Lines, NodeId, OrderRef, Part, Request, Seq, SessionId, SettingsPatch, SkuName, Stamp, Transition,
     };
     use holdfast_storage::{DataDir, OpenMode};
 
@@ -241,12 +241,12 @@ mod tests {
     #[test]
     fn the_draw_and_the_served_places_are_those_of_the_board() {
         let ((mut state, _, mut events), sku) = (history(), SkuId(0));
-        let seats = vec![FirstSeat { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+        let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
         let order = LineOrder::Draw { at: Stamp(1_003), beacon: None };
         let terms = LineTerms { order, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 9 };
         let join = Join { sku, buyer: "bob".into(), quantity: 1, confirm: false, apply_before: Stamp(u64::MAX) };
         let commands = [
-            Command::RaiseWithSeats { to: Level::LINES, seats },
+            Command::RaiseWithMembers { to: Level::LINES, records },
             Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([1; 32]) }),
             Command::Batch(Batch { session: SessionId(3), seq: Seq(3), requests: vec![Request::Join(join)] }),
             Command::Tick,

@@ -1,6 +1,6 @@
 //! Directories after crashes, copies by operators, and damage.
 
-use holdfast_inventory::{Applied, DiskId, FirstSeat, NodeId, Seats};
+use holdfast_inventory::{Applied, DiskId, FirstMember, MemberRecords, NodeId};
 use holdfast_storage::{ClusterId, KnownMembers, OpenMode, Roster};
 
 use super::*;
@@ -138,9 +138,9 @@ fn in_a_cluster_that_was_founded_alone_and_grew_it_is_not() {
     let mut identity = data.start(NodeId(1)).unwrap();
     let roster = Roster { cluster: ClusterId(5), members: [(NodeId(1), identity.disk)].into() };
     data.set_roster(&mut identity, roster).unwrap();
-    let first = |node: u64| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    let seats = Seats::first(&[NodeId(1), NodeId(2)], &[first(1), first(2)]);
-    data.set_members(&KnownMembers { seats, ..KnownMembers::default() }).unwrap();
+    let first = |node: u64| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
+    let records = MemberRecords::first(&[NodeId(1), NodeId(2)], &[first(1), first(2)]);
+    data.set_members(&KnownMembers { records, ..KnownMembers::default() }).unwrap();
     assert!(matches!(replay(&data).unwrap().history, History::Behind { .. }));
 }
 

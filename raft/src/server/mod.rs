@@ -21,7 +21,7 @@ use crate::members::{Dialer, Gate, HandshakeError, Peer, Purpose, respond};
 use crate::net::{Listener, Names, Source, Stream, tune};
 use crate::stores::Stores;
 use crate::sync_times::SyncTimes;
-use crate::wire::{self, Admitted, BootstrapInfo, Connection, MemberAnswer, MemberRequest, SeatRequest, SeatResponse, WireError};
+use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, WireError};
 use crate::{MemberError, Service, Timing, limits};
 
 /// Answers requests about the members, once the node runs.
@@ -29,8 +29,8 @@ pub(crate) trait Members: Send + Sync {
     /// As the leader, or about this node only.
     fn lead(&self, request: MemberRequest) -> BoxFuture<'static, MemberAnswer>;
 
-    /// Gives a new node its seat, or a member that moved its addresses, through the leader.
-    fn admit(&self, node: NodeId, disk: DiskId, request: SeatRequest) -> BoxFuture<'static, Result<Admitted, MemberError>>;
+    /// Gives a new node its member record, or a member that moved its addresses, through the leader.
+    fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> BoxFuture<'static, Result<Admitted, MemberError>>;
 }
 
 /// Consensus, and what its timers need.
@@ -132,9 +132,9 @@ async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> R
     match peer.purpose {
         Purpose::Inquiry => Ok(()),
         Purpose::Join => {
-            let request: SeatRequest = wire::receive(&mut connection).await?;
+            let request: JoinRequest = wire::receive(&mut connection).await?;
             let response = stopping.run_until_cancelled(admit(&peer, request, host)).await;
-            wire::send(&mut connection, &SeatResponse(response.unwrap_or(Err(MemberError::NoLeader)))).await
+            wire::send(&mut connection, &JoinResponse(response.unwrap_or(Err(MemberError::NoLeader)))).await
         }
         Purpose::Bootstrap => {
             let _theirs: BootstrapInfo = wire::receive(&mut connection).await?;
@@ -155,7 +155,7 @@ async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> R
     }
 }
 
-async fn admit(peer: &Peer, request: SeatRequest, host: &Host) -> Result<Admitted, MemberError> {
+async fn admit(peer: &Peer, request: JoinRequest, host: &Host) -> Result<Admitted, MemberError> {
     let members = host.members.get().ok_or(MemberError::NoLeader)?;
     members.admit(NodeId(peer.node), DiskId(peer.disk), request).await
 }

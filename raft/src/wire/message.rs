@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use holdfast_inventory::{Addresses, Level, LogIndex, NodeId, SeatCommand, SeatDone, Who};
+use holdfast_inventory::{Addresses, Level, LogIndex, MemberCommand, MemberDone, NodeId, Who};
 use holdfast_storage::{KnownMembers, Missing};
 use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse};
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::frame::Message;
 use crate::mirror::{EntryV1, LogIdV1, SnapshotMetaV1, VoteV1};
 use crate::types::{LogEntry, TypeConfig};
-use crate::{MemberError, SeatList};
+use crate::{MemberError, RecordList};
 
 /// Entries for a follower. A heartbeat has none.
 #[derive(Debug, Serialize, Deserialize)]
@@ -267,12 +267,12 @@ pub(crate) enum CallBody {
 pub(crate) enum MemberRequest {
     /// How much of the history of orders the node has.
     History,
-    /// The seats, and what changes wait for.
+    /// The member records, and what changes wait for.
     List,
-    /// Changes a seat.
-    Seat {
+    /// Changes a member record.
+    Change {
         /// The change.
-        command: SeatCommand,
+        command: MemberCommand,
         /// Whether two voters are enough.
         no_spare: bool,
     },
@@ -281,12 +281,12 @@ pub(crate) enum MemberRequest {
         /// To this voter, or to the one that is most level with the log.
         to: Option<NodeId>,
     },
-    /// Changes a seat for an operator, whom history names.
-    SeatBy {
+    /// Changes a member record for an operator, whom history names.
+    ChangeBy {
         /// The operator.
         who: Who,
         /// The change.
-        command: SeatCommand,
+        command: MemberCommand,
         /// Whether two voters are enough.
         no_spare: bool,
     },
@@ -301,9 +301,9 @@ pub(crate) enum MemberReply {
     /// To `History`.
     History(HeldHistory),
     /// To `List`.
-    Listed(SeatList),
-    /// To `Seat` and `SeatBy`.
-    Done(SeatDone),
+    Listed(RecordList),
+    /// To `Change` and `ChangeBy`.
+    Done(MemberDone),
     /// To `Transfer`: the node that leads now.
     Leads(NodeId),
 }
@@ -319,22 +319,22 @@ pub(crate) struct HeldHistory {
 
 /// From a node that the leader may not reach. Its id and its disk are in the hello.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum SeatRequest {
-    /// A new node asks for a seat.
+pub(crate) enum JoinRequest {
+    /// A new node asks for a member record.
     Join { addresses: Addresses, weight: u32, vote: bool, replaces: Option<NodeId> },
     /// A member has these addresses now.
     Move(Addresses),
 }
 
-impl Message for SeatRequest {
+impl Message for JoinRequest {
     const KIND: u8 = 19;
 }
 
-/// The response to a [`SeatRequest`], once the seat is in the state.
+/// The response to a [`JoinRequest`], once the member record is in the state.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct SeatResponse(pub(crate) Result<Admitted, MemberError>);
+pub(crate) struct JoinResponse(pub(crate) Result<Admitted, MemberError>);
 
-impl Message for SeatResponse {
+impl Message for JoinResponse {
     const KIND: u8 = 20;
 }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use holdfast_inventory::{Addresses, NodeId, SeatChange, Standing};
-use holdfast_raft::{Fatal, Join, SeatList};
+use holdfast_inventory::{Addresses, NodeId, RecordChange, Standing};
+use holdfast_raft::{Fatal, Join, RecordList};
 
 use super::{Cluster, DEADLINE, Running, eventually};
 
@@ -19,20 +19,20 @@ pub fn ids(nodes: &[u64]) -> BTreeSet<NodeId> {
     nodes.iter().copied().map(NodeId).collect()
 }
 
-pub fn members(list: &SeatList) -> BTreeSet<NodeId> {
-    list.seats.iter().filter(|status| status.standing == Standing::Member).map(|status| status.seat.node).collect()
+pub fn members(list: &RecordList) -> BTreeSet<NodeId> {
+    list.records.iter().filter(|status| status.standing == Standing::Member).map(|status| status.record.node).collect()
 }
 
-pub fn voters(list: &SeatList) -> BTreeSet<NodeId> {
-    list.seats.iter().filter(|status| status.votes).map(|status| status.seat.node).collect()
+pub fn voters(list: &RecordList) -> BTreeSet<NodeId> {
+    list.records.iter().filter(|status| status.votes).map(|status| status.record.node).collect()
 }
 
 /// Waits until no change is pending and these are the members and the voters.
-pub async fn settled(cluster: &Cluster, wanted: &[u64], voting: &[u64]) -> SeatList {
+pub async fn settled(cluster: &Cluster, wanted: &[u64], voting: &[u64]) -> RecordList {
     let until = tokio::time::Instant::now() + 2 * DEADLINE;
     loop {
         let asked = cluster.running.values().next().expect("a running node");
-        let list = asked.node.seats().await;
+        let list = asked.node.member_records().await;
         if list.leader.is_some() && list.pending.is_empty() && members(&list) == ids(wanted) && voters(&list) == ids(voting) {
             return list;
         }
@@ -42,7 +42,7 @@ pub async fn settled(cluster: &Cluster, wanted: &[u64], voting: &[u64]) -> SeatL
 }
 
 /// Repeats a change until it has a leader that takes it.
-pub async fn set(cluster: &Cluster, by: u64, node: u64, change: SeatChange) {
+pub async fn set(cluster: &Cluster, by: u64, node: u64, change: RecordChange) {
     cluster.node(by).set_member(NodeId(node), change, false, None).await.expect("the change is taken");
 }
 
@@ -70,7 +70,7 @@ pub async fn refusal(running: &Running) -> String {
 pub async fn is_known_at(cluster: &Cluster, node: NodeId, peer: &str) {
     eventually("its new address in the state", || {
         let state = cluster.node(1).inventory().read().expect("no holder panicked");
-        let addresses: Option<Addresses> = state.seats().get(node).and_then(|seat| seat.addresses.clone());
+        let addresses: Option<Addresses> = state.member_records().get(node).and_then(|record| record.addresses.clone());
         addresses.is_some_and(|addresses| *addresses.peer == *peer).then_some(())
     })
     .await;
@@ -80,7 +80,7 @@ pub async fn is_known_at(cluster: &Cluster, node: NodeId, peer: &str) {
 pub async fn four() -> Cluster {
     let mut cluster = Cluster::started(3).await;
     cluster.add(4);
-    cluster.try_join(4, VOTER).await.expect("it gets a seat");
+    cluster.try_join(4, VOTER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     if cluster.leader().await == NodeId(3) {
         cluster.node(3).transfer_leader(None).await.expect("others can lead");

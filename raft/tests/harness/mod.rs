@@ -144,7 +144,7 @@ impl Cluster {
         self.listeners.insert(id, listener);
     }
 
-    /// Starts a node that asks for a seat.
+    /// Starts a node that asks for a member record.
     pub async fn try_join(&mut self, id: u64, join: Join) -> Result<Running, StartError> {
         let config = RaftConfig { join: Some(join), ..self.config(NodeId(id), false) };
         let running = start_on(config, self.dirs[&NodeId(id)].path(), self.disk.clone()).await?;

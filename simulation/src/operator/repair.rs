@@ -26,7 +26,7 @@ impl Operator {
                 return;
             }
             if let Some(list) = self.list().await.filter(|list| list.leader.is_some()) {
-                let is_left = |seat: &MemberSeat| seat.standing != Standing::Gone && self.is_lost(seat.id);
+                let is_left = |record: &MemberSeat| record.standing != Standing::Gone && self.is_lost(record.id);
                 if !list.members.iter().any(is_left) {
                     self.repaired = self.progress.wishes.borrow().lost.len();
                     return;
@@ -55,7 +55,7 @@ impl Operator {
             return listed;
         }
         let is_left_to_do = |node: &u64| self.is_lost(*node) && stays(list, *node) && !self.is_being_replaced(*node, list);
-        let Some(node) = list.members.iter().map(|seat| seat.id).find(is_left_to_do) else { return listed };
+        let Some(node) = list.members.iter().map(|record| record.id).find(is_left_to_do) else { return listed };
         // A new node that is refused tells only its log, so it joins when nothing is in its way.
         let is_free = list.changes.is_empty() && self.next <= self.cluster.last_node();
         Some(if is_free && self.random.random_range(0..4) > 0 && replaced.insert(node) {
@@ -68,8 +68,8 @@ impl Operator {
     /// Whether a node that is not lost has its place, or still asks for it.
     fn is_being_replaced(&self, old: u64, list: &MemberList) -> bool {
         self.cluster.members.iter().filter(|(node, _)| !self.is_lost(**node)).any(|(node, machine)| {
-            match list.members.iter().find(|seat| seat.id == *node) {
-                Some(seat) => seat.replaces == Some(old),
+            match list.members.iter().find(|record| record.id == *node) {
+                Some(record) => record.replaces == Some(old),
                 None => machine.is_up.get() && machine.join.get().is_some_and(|join| join.replaces == Some(NodeId(old))),
             }
         })
@@ -86,8 +86,8 @@ impl Operator {
                 Advice::Promote(node) => self.set(node, Part::Vote, json!({ "vote": true })).await,
                 Advice::Replace(node) => self.join(Join { vote: false, replaces: Some(NodeId(node)) }),
                 Advice::AddSeller | Advice::Insist => {
-                    match list.members.iter().find(|seat| seat.drained && stays(list, seat.id) && !self.is_lost(seat.id)) {
-                        Some(seat) => self.set(seat.id, Part::Drained, json!({ "drained": false })).await,
+                    match list.members.iter().find(|record| record.drained && stays(list, record.id) && !self.is_lost(record.id)) {
+                        Some(record) => self.set(record.id, Part::Drained, json!({ "drained": false })).await,
                         None => self.join(Join { vote: false, replaces: None }),
                     }
                 }
@@ -109,5 +109,5 @@ impl Operator {
 }
 
 fn stays(list: &MemberList, node: u64) -> bool {
-    list.members.iter().any(|seat| seat.id == node && matches!(seat.standing, Standing::Joining | Standing::Member))
+    list.members.iter().any(|record| record.id == node && matches!(record.standing, Standing::Joining | Standing::Member))
 }

@@ -4,7 +4,7 @@ mod losses;
 
 use std::time::Duration;
 
-use holdfast_inventory::{NodeId, Seats, Standing};
+use holdfast_inventory::{NodeId, MemberRecords, Standing};
 use holdfast_storage::simulated::SimulatedDisk;
 
 use super::undo::Undo;
@@ -27,9 +27,9 @@ impl World {
         for (node, machine) in &self.cluster.members {
             let running = machine.running.borrow();
             let Some(process) = &*running else { continue };
-            let (index, seats) = process.seats();
-            if index > self.seats.0 {
-                self.seats = (index, seats);
+            let (index, records) = process.member_records();
+            if index > self.records.0 {
+                self.records = (index, records);
             }
             if machine.is_wiped.get() {
                 self.progress.violation(format!("I21: {} has lost its disk, and was let in again", host(*node)));
@@ -37,14 +37,14 @@ impl World {
         }
     }
 
-    fn seats(&self) -> &Seats {
-        &self.seats.1
+    fn member_records(&self) -> &MemberRecords {
+        &self.records.1
     }
 
-    /// Whether the cluster refuses a node: it was removed, lost its disk, or never had a seat.
+    /// Whether the cluster refuses a node: it was removed, lost its disk, or never had a member record.
     pub(super) fn shall_leave(&self, node: u64) -> bool {
         let machine = &self.cluster.members[&node];
-        let standing = self.seats().standing(NodeId(node));
+        let standing = self.member_records().standing(NodeId(node));
         machine.is_wiped.get() || standing == Some(Standing::Gone) || (standing.is_none() && machine.join.get().is_some())
     }
 
@@ -52,7 +52,7 @@ impl World {
     pub(super) fn check_leader(&self, leader: Option<(u64, u64)>) {
         let Some((node, term)) = leader else { return };
         let is_newer = self.leader.is_none_or(|(_, known)| term > known);
-        if is_newer && self.seats().standing(NodeId(node)) == Some(Standing::Gone) {
+        if is_newer && self.member_records().standing(NodeId(node)) == Some(Standing::Gone) {
             self.progress.violation(format!("I21: {} was removed, and leads in term {term}", host(node)));
         }
     }
@@ -83,9 +83,9 @@ impl World {
 
     /// Whether a majority is left without this disk, whatever change is under way.
     fn may_wipe(&self, node: u64) -> bool {
-        let (id, membership) = (NodeId(node), self.seats().membership());
+        let (id, membership) = (NodeId(node), self.member_records().membership());
         let is_spared = !membership.votes(id) || membership.voters().len() >= VOTERS_FOR_A_LOSS;
-        let is_settled = !membership.is_joint() && self.seats().vote_change().is_none();
+        let is_settled = !membership.is_joint() && self.member_records().vote_change().is_none();
         self.is_well(node) && self.progress.healed.get().is_none() && is_settled && is_spared
     }
 

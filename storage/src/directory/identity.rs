@@ -18,7 +18,7 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// The founders of a cluster, each with its disk. Later members are in its seats.
+/// The founders of a cluster, each with its disk. Later members are in its member records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Roster {
     /// The cluster.

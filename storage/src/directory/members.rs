@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{Addresses, LogIndex, NodeId, Seats, codec};
+use holdfast_inventory::{Addresses, LogIndex, MemberRecords, NodeId, codec};
 use serde::{Deserialize, Serialize};
 
 use super::data_dir::DataDir;
@@ -19,8 +19,8 @@ const MEMBERS_KIND: u8 = 4;
 pub struct KnownMembers {
     /// The last entry that changed them, or a later one.
     pub at: LogIndex,
-    /// Their seats.
-    pub seats: Seats,
+    /// Their member records.
+    pub records: MemberRecords,
     /// Peer addresses in the membership of Raft, for founders that never moved.
     pub peers: BTreeMap<NodeId, String>,
     /// The addresses of this node that the others know.

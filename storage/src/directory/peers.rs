@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Mutex, PoisonError};
 
-use holdfast_inventory::{Incarnation, NodeId, Seats, Stay, codec};
+use holdfast_inventory::{Incarnation, MemberRecords, NodeId, Stay, codec};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -86,11 +86,11 @@ impl Peers {
         self.lock().members.clone_from(&roster.members);
     }
 
-    /// Judges by these seats from now on, instead of the roster of founders.
-    pub fn set_seats(&self, seats: &Seats) {
+    /// Judges by these member records from now on, instead of the roster of founders.
+    pub fn set_records(&self, records: &MemberRecords) {
         let mut known = self.lock();
-        known.members = seats.iter().map(|seat| (seat.node, seat.disk)).collect();
-        known.removed = seats.iter().filter(|seat| seat.stay == Stay::Gone).map(|seat| seat.node).collect();
+        known.members = records.iter().map(|record| (record.node, record.disk)).collect();
+        known.removed = records.iter().filter(|record| record.stay == Stay::Gone).map(|record| record.node).collect();
     }
 
     /// Whether `node` was removed from the cluster.
@@ -169,7 +169,7 @@ mod tests {
     use std::sync::{Arc, mpsc};
     use std::time::Duration;
 
-    use holdfast_inventory::{FirstSeat, SeatCommand};
+    use holdfast_inventory::{FirstMember, MemberCommand};
     use rustix::fs::{CWD, FileType, Mode, mknodat};
 
     use super::*;
@@ -227,9 +227,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let peers = open(dir.path());
         peers.admit(NODE, DISK, Incarnation(1), 1).unwrap();
-        let first = |node: u64| FirstSeat { node: NodeId(node), disk: DiskId(u128::from(node) * 10), weight: 1, votes: true };
-        let seats = Seats::first(&[NodeId(1)], &[first(1), first(2)]);
-        peers.set_seats(&seats.after(&SeatCommand::Remove { node: NODE }).unwrap());
+        let first = |node: u64| FirstMember { node: NodeId(node), disk: DiskId(u128::from(node) * 10), weight: 1, votes: true };
+        let records = MemberRecords::first(&[NodeId(1)], &[first(1), first(2)]);
+        peers.set_records(&records.after(&MemberCommand::Remove { node: NODE }).unwrap());
         assert!(peers.is_removed(NODE) && !peers.is_removed(NodeId(1)));
         assert!(matches!(peers.admit(NODE, DISK, Incarnation(1), 1), Err(AdmitError::Removed { .. })));
     }

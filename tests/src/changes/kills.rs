@@ -23,7 +23,7 @@ const EXIT_REMOVED: i32 = 4;
 const FOUNDERS: u64 = 3;
 
 /// What a joining node logs when the cluster has accepted it.
-const SEATED: &str = "this node has a seat in the cluster";
+const ADMITTED: &str = "this node is admitted to the cluster";
 
 /// A change of a member that is no founder, so that a majority is left without the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -180,7 +180,7 @@ impl Kills {
             let old = old.map(|old| old.to_string());
             let more: Vec<&str> = old.as_ref().map_or_else(Vec::new, |old| vec!["--replace", old]);
             cluster.join(node, &more)?;
-            return Ok((node, Wish::Joined, tokio::spawn(seated(cluster.log(node)))));
+            return Ok((node, Wish::Joined, tokio::spawn(with_members(cluster.log(node)))));
         }
         let node = old.context("there is no guest")?;
         let wish = match act {
@@ -218,11 +218,11 @@ impl Kills {
     }
 }
 
-/// Returns when a joining node has its seat.
-async fn seated(log: PathBuf) -> Result<()> {
+/// Returns when a joining node has its member record.
+async fn with_members(log: PathBuf) -> Result<()> {
     let until = Instant::now() + ASKED_WITHIN;
-    while !std::fs::read_to_string(&log).is_ok_and(|text| text.contains(SEATED)) {
-        ensure!(Instant::now() < until, "the new node got no seat within {ASKED_WITHIN:?}");
+    while !std::fs::read_to_string(&log).is_ok_and(|text| text.contains(ADMITTED)) {
+        ensure!(Instant::now() < until, "the new node was not admitted within {ASKED_WITHIN:?}");
         sleep(POLL_EVERY).await;
     }
     Ok(())

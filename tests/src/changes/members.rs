@@ -46,17 +46,17 @@ impl Wish {
 
     /// Whether the list shows it carried out. Nothing else may be under way.
     pub(super) fn is_met(self, node: u64, list: &MemberList) -> bool {
-        let Some(seat) = list.members.iter().find(|seat| seat.id == node) else { return false };
-        let is_here = seat.standing == Standing::Member;
+        let Some(record) = list.members.iter().find(|record| record.id == node) else { return false };
+        let is_here = record.standing == Standing::Member;
         list.changes.is_empty()
             && match self {
-                Wish::Joined => is_here && seat.sells && seat.votes == seat.shall_vote && seat.replaces.is_none(),
-                Wish::Voter => is_here && seat.votes,
-                Wish::Learner => is_here && !seat.votes,
-                Wish::Drained => is_here && seat.drained && !seat.sells,
-                Wish::Selling => is_here && !seat.drained && seat.sells,
-                Wish::Weight(weight) => is_here && seat.weight == weight,
-                Wish::Gone => seat.standing == Standing::Gone,
+                Wish::Joined => is_here && record.sells && record.votes == record.shall_vote && record.replaces.is_none(),
+                Wish::Voter => is_here && record.votes,
+                Wish::Learner => is_here && !record.votes,
+                Wish::Drained => is_here && record.drained && !record.sells,
+                Wish::Selling => is_here && !record.drained && record.sells,
+                Wish::Weight(weight) => is_here && record.weight == weight,
+                Wish::Gone => record.standing == Standing::Gone,
             }
     }
 }
@@ -126,19 +126,19 @@ pub(super) async fn let_lead(cluster: &Cluster, to: u64) -> Result<()> {
 
 /// Whether every selling member has at least half of its part of the units in slices, and every other node none.
 pub(super) fn slices_fit(list: &MemberList, audit: &Audit) -> bool {
-    let sells = |seat: &&MemberSeat| seat.standing == Standing::Member && !seat.drained;
-    let weights: u64 = list.members.iter().filter(sells).map(|seat| u64::from(seat.weight)).sum();
+    let sells = |record: &&MemberSeat| record.standing == Standing::Member && !record.drained;
+    let weights: u64 = list.members.iter().filter(sells).map(|record| u64::from(record.weight)).sum();
     let (sliced, units) = (audit.sliced(), |node| audit.slices.iter().filter(|(id, _)| *id == node).map(|(_, units)| units).sum::<u64>());
-    list.members
-        .iter()
-        .all(|seat| if sells(&seat) { 2 * units(seat.id) * weights >= sliced * u64::from(seat.weight) } else { units(seat.id) == 0 })
+    list.members.iter().all(|record| {
+        if sells(&record) { 2 * units(record.id) * weights >= sliced * u64::from(record.weight) } else { units(record.id) == 0 }
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn seat(id: u64, weight: u32) -> MemberSeat {
+    fn record(id: u64, weight: u32) -> MemberSeat {
         let (api, admin, peer) = (String::new(), String::new(), String::new());
         let (standing, behind, silent_ms) = (Standing::Member, Some(0), Some(0));
         let (votes, shall_vote, drained, sells, replaces) = (true, true, false, true, None);
@@ -152,8 +152,8 @@ mod tests {
 
     #[test]
     fn slices_fit_by_weight_and_only_members_that_sell_have_any() {
-        let drained = MemberSeat { drained: true, ..seat(3, 1) };
-        let list = MemberList { leader: Some(1), members: vec![seat(1, 1), seat(2, 3), drained], changes: Vec::new() };
+        let drained = MemberSeat { drained: true, ..record(3, 1) };
+        let list = MemberList { leader: Some(1), members: vec![record(1, 1), record(2, 3), drained], changes: Vec::new() };
         assert!(slices_fit(&list, &audit(&[(1, 25), (2, 75)])));
         assert!(slices_fit(&list, &audit(&[(1, 60), (2, 40)])), "more than half of its part");
         assert!(!slices_fit(&list, &audit(&[(1, 70), (2, 30)])));
@@ -163,16 +163,16 @@ mod tests {
 
     #[test]
     fn a_wish_is_met_only_when_nothing_is_under_way() {
-        let list = |seat| MemberList { leader: Some(1), members: vec![seat], changes: Vec::new() };
-        assert!(Wish::Voter.is_met(4, &list(seat(4, 1))) && !Wish::Learner.is_met(4, &list(seat(4, 1))));
-        assert!(!Wish::Joined.is_met(4, &list(MemberSeat { votes: false, ..seat(4, 1) })), "its vote is still to come");
-        assert!(!Wish::Gone.is_met(4, &list(MemberSeat { standing: Standing::Leaving, ..seat(4, 1) })));
+        let list = |record| MemberList { leader: Some(1), members: vec![record], changes: Vec::new() };
+        assert!(Wish::Voter.is_met(4, &list(record(4, 1))) && !Wish::Learner.is_met(4, &list(record(4, 1))));
+        assert!(!Wish::Joined.is_met(4, &list(MemberSeat { votes: false, ..record(4, 1) })), "its vote is still to come");
+        assert!(!Wish::Gone.is_met(4, &list(MemberSeat { standing: Standing::Leaving, ..record(4, 1) })));
         let change = holdfast_client::api::MemberChange {
             member: 4,
             change: holdfast_client::api::ChangeKind::Promote,
             detail: String::new(),
             blocked: false,
         };
-        assert!(!Wish::Voter.is_met(4, &MemberList { changes: vec![change], ..list(seat(4, 1)) }));
+        assert!(!Wish::Voter.is_met(4, &MemberList { changes: vec![change], ..list(record(4, 1)) }));
     }
 }

@@ -50,8 +50,8 @@ async fn restart(cluster: &mut Cluster, id: u64) -> Result<()> {
     cluster.ready(id).await?;
     wait::until(&format!("node {id} to have the log"), CHANGED_WITHIN, async || {
         let list = members::list(cluster).await?;
-        let seat = list.members.iter().find(|seat| seat.id == id)?;
-        seat.behind.is_some_and(|behind| behind <= NEAR_ENTRIES).then_some(())
+        let record = list.members.iter().find(|record| record.id == id)?;
+        record.behind.is_some_and(|behind| behind <= NEAR_ENTRIES).then_some(())
     })
     .await
 }

@@ -59,14 +59,14 @@ impl Wanted {
 
     /// Whether the list shows that it is done.
     fn is_done(self, list: &MemberList, id: u64) -> bool {
-        let Some(seat) = list.members.iter().find(|seat| seat.id == id).filter(|_| list.leader.is_some()) else { return false };
+        let Some(record) = list.members.iter().find(|record| record.id == id).filter(|_| list.leader.is_some()) else { return false };
         match self {
-            Wanted::Joined => seat.standing == Standing::Member && seat.sells,
-            Wanted::Vote(vote) => seat.votes == vote && !are_votes_changing(list),
-            Wanted::Drained(true) => seat.drained && !seat.sells,
-            Wanted::Drained(false) => !seat.drained && seat.sells,
-            Wanted::Weight(weight) => seat.weight == weight,
-            Wanted::Gone => seat.standing == Standing::Gone,
+            Wanted::Joined => record.standing == Standing::Member && record.sells,
+            Wanted::Vote(vote) => record.votes == vote && !are_votes_changing(list),
+            Wanted::Drained(true) => record.drained && !record.sells,
+            Wanted::Drained(false) => !record.drained && record.sells,
+            Wanted::Weight(weight) => record.weight == weight,
+            Wanted::Gone => record.standing == Standing::Gone,
         }
     }
 }
@@ -87,11 +87,11 @@ pub async fn leader(nodes: &Present) -> Option<u64> {
     list(nodes, &mut Lines::default()).await?.leader
 }
 
-/// Waits until node `id` has a seat.
-pub async fn seat(nodes: &Present, id: u64) -> Result<MemberSeat> {
+/// Waits until node `id` has a member record.
+pub async fn record(nodes: &Present, id: u64) -> Result<MemberSeat> {
     let mut lines = Lines::default();
-    let seat = async || list(nodes, &mut lines).await?.members.into_iter().find(|seat| seat.id == id);
-    crate::wait::until(&format!("a seat of node {id}"), CHANGED_WITHIN, seat).await
+    let record = async || list(nodes, &mut lines).await?.members.into_iter().find(|record| record.id == id);
+    crate::wait::until(&format!("the admission of node {id}"), CHANGED_WITHIN, record).await
 }
 
 /// Asks for a change until a node accepts it. From then on the cluster must complete it by itself. Returns how long it took.
@@ -131,9 +131,9 @@ pub async fn settled(nodes: &Present) -> Result<()> {
 }
 
 fn is_settled(list: &MemberList, ids: &[u64]) -> bool {
-    let present = || list.members.iter().filter(|seat| seat.standing != Standing::Gone);
-    let works = |seat: &MemberSeat| seat.standing == Standing::Member && seat.votes && seat.sells;
-    present().map(|seat| seat.id).eq(ids.iter().copied()) && present().all(works) && !are_votes_changing(list)
+    let present = || list.members.iter().filter(|record| record.standing != Standing::Gone);
+    let works = |record: &MemberSeat| record.standing == Standing::Member && record.votes && record.sells;
+    present().map(|record| record.id).eq(ids.iter().copied()) && present().all(works) && !are_votes_changing(list)
 }
 
 #[cfg(test)]
@@ -142,7 +142,7 @@ mod tests {
 
     use super::*;
 
-    fn seat(id: u64, standing: Standing) -> MemberSeat {
+    fn record(id: u64, standing: Standing) -> MemberSeat {
         MemberSeat {
             id,
             standing,
@@ -163,7 +163,7 @@ mod tests {
     #[test]
     fn a_change_is_done_only_when_a_leader_lists_it_without_a_rest() {
         let mut list =
-            MemberList { leader: Some(1), members: vec![seat(1, Standing::Member), seat(2, Standing::Gone)], changes: Vec::new() };
+            MemberList { leader: Some(1), members: vec![record(1, Standing::Member), record(2, Standing::Gone)], changes: Vec::new() };
         assert!(Wanted::Gone.is_done(&list, 2) && !Wanted::Gone.is_done(&list, 1) && !Wanted::Gone.is_done(&list, 3));
         assert!(Wanted::Vote(true).is_done(&list, 1) && !Wanted::Drained(true).is_done(&list, 1));
         assert!(is_settled(&list, &[1]) && !is_settled(&list, &[1, 2]) && !is_settled(&list, &[]));

@@ -60,7 +60,7 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
         OperatorCommand::SetSale { sku, open } => Command::SetSale { sku, open },
         OperatorCommand::RemoveSku { sku, if_version } => Command::RemoveSku { sku, if_version },
         OperatorCommand::RaiseLevel { to } => Command::RaiseLevel { to },
-        OperatorCommand::Seat(seat) => Command::Seat(seat),
+        OperatorCommand::Member(record) => Command::Member(record),
         OperatorCommand::Line(line) => Command::Line(line),
         _ => command,
     }
@@ -93,7 +93,7 @@ impl Authors {
         });
         match &**command {
             OperatorCommand::SetPolicy(set) => self.note_policy(set, &applied.outcome, head, tally)?,
-            OperatorCommand::Seat(_) => tally.saw(Seen::ActOnSeat),
+            OperatorCommand::Member(_) => tally.saw(Seen::ActOnMember),
             _ => {}
         }
         Ok(())
@@ -125,7 +125,7 @@ impl Authors {
 fn refusal_in(outcome: &CommandOutcome) -> Option<ActRefusal> {
     match outcome {
         CommandOutcome::Sku(Err(refusal)) => Some(ActRefusal::Sku(*refusal)),
-        CommandOutcome::Seat(Err(refusal)) => Some(ActRefusal::Seat(*refusal)),
+        CommandOutcome::Member(Err(refusal)) => Some(ActRefusal::Member(*refusal)),
         CommandOutcome::Policy(Err(refusal)) => Some(ActRefusal::Policy(*refusal)),
         _ => None,
     }
@@ -139,7 +139,7 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::SetSale { open: true, .. } => "sku open",
         OperatorCommand::SetSale { open: false, .. } => "sku close",
         OperatorCommand::RemoveSku { .. } => "sku remove",
-        OperatorCommand::Seat(_) => "member ",
+        OperatorCommand::Member(_) => "member ",
         OperatorCommand::Line(_) => "line ",
         _ => "sku change",
     }

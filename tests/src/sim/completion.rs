@@ -1,6 +1,6 @@
 //! The end of a run for the members: every change completes or is taken back, and slices follow a changed weight.
 
-use holdfast_inventory::{Level, Millis, Mode, NodeId, SeatChange, SeatCommand, Sku, Stay};
+use holdfast_inventory::{Level, MemberCommand, Millis, Mode, NodeId, RecordChange, Sku, Stay};
 
 use super::World;
 use super::consensus::place;
@@ -44,20 +44,20 @@ impl World {
         if self.head.level() < Level::MEMBERS {
             return Ok(());
         }
-        let (seats, now) = (self.head.seats(), self.log.membership());
-        let here: Vec<NodeId> = seats.iter().filter(|seat| seat.stay == Stay::Here).map(|seat| seat.node).collect();
-        let voters: Vec<NodeId> = here.iter().copied().filter(|node| seats.wants_vote(*node)).collect();
+        let (records, now) = (self.head.member_records(), self.log.membership());
+        let here: Vec<NodeId> = records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).collect();
+        let voters: Vec<NodeId> = here.iter().copied().filter(|node| records.wants_vote(*node)).collect();
         hold!(ChangesEnd, !now.is_joint(), "old and new voters still decide together: {now:?}");
         let is_wanted = now.members == here && now.voters() == voters;
-        let pending = self.plan_of(leader, seats).pending;
+        let pending = self.plan_of(leader, records).pending;
         hold!(ChangesEnd, is_wanted && pending.is_empty(), "the members {here:?} and voters {voters:?} are wanted: {now:?}, {pending:?}");
         let lost = here.iter().find(|node| self.lost.contains(&place(**node)));
         hold!(ChangesEnd, lost.is_none(), "node {lost:?} is lost, and can be neither removed nor replaced");
         let waits = here.iter().find(|node| self.nodes[place(**node)].stage == Stage::Joining);
         hold!(ChangesEnd, waits.is_none(), "node {waits:?} has no log");
-        for seat in seats.iter().filter(|seat| seat.drained || seat.stay != Stay::Here) {
-            let session = self.head.session_of(seat.node).filter(|session| session.open);
-            hold!(DrainedGetsNothing, session.is_none(), "{seat:?} has {session:?}");
+        for record in records.iter().filter(|record| record.drained || record.stay != Stay::Here) {
+            let session = self.head.session_of(record.node).filter(|session| session.open);
+            hold!(DrainedGetsNothing, session.is_none(), "{record:?} has {session:?}");
         }
         hold!(ChangesEnd, !self.present().is_empty(), "nobody sells");
         Ok(())
@@ -66,9 +66,9 @@ impl World {
     /// The operator changes the weight of a node that sells, and all slices follow.
     pub(super) fn change_a_weight(&mut self) {
         let (Some(leader), sellers) = (self.acting_leader(), self.present()) else { return };
-        let Some(seat) = self.random.pick(&sellers).and_then(|at| self.head.seats().get(self.nodes[at].id)) else { return };
-        let command = SeatCommand::Set { node: seat.node, change: SeatChange::Weight(seat.weight + 2) };
-        self.change_seat(leader, command);
+        let Some(record) = self.random.pick(&sellers).and_then(|at| self.head.member_records().get(self.nodes[at].id)) else { return };
+        let command = MemberCommand::Set { node: record.node, change: RecordChange::Weight(record.weight + 2) };
+        self.change_member(leader, command);
         let until = self.now.after(PATIENCE);
         self.run_until(self.now.after(LOOK_EVERY));
         while self.violation.is_none() {
@@ -86,7 +86,7 @@ impl World {
             return Ok(());
         }
         let ids: Vec<NodeId> = self.present().into_iter().map(|at| self.nodes[at].id).collect();
-        let weight = |node: NodeId| self.head.seats().get(node).map_or(1, |seat| u64::from(seat.weight));
+        let weight = |node: NodeId| self.head.member_records().get(node).map_or(1, |record| u64::from(record.weight));
         let (all, available): (u64, u64) = (ids.iter().map(|node| weight(*node)).sum(), sku.available());
         let spread = available - available * u64::from(self.plan.reconcile.buffer_per_mille) / 1_000;
         let least = (available / 64).max(ids.len() as u64);

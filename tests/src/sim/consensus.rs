@@ -94,7 +94,7 @@ impl World {
     /// Applies a committed entry to the state that all others are compared with, and to the ledger.
     fn account_for(&mut self, index: LogIndex) {
         let slot = self.log.slot(index).clone();
-        let seats = Arc::clone(self.head.seats());
+        let records = Arc::clone(self.head.member_records());
         let applied = node::apply(&mut self.head, index, &slot);
         self.digests.push(self.head.digest());
         self.tally.entries += 1;
@@ -113,7 +113,7 @@ impl World {
         self.record.feed.push((index, applied.stamp, applied.events.clone()));
         self.see(command.map(|(_, command)| command), &applied);
         if self.plan.changes_members() {
-            self.note_members(&slot, command.map(|(_, command)| command), &applied, &seats);
+            self.note_members(&slot, command.map(|(_, command)| command), &applied, &records);
         }
         let checked = self.ledger.note(command, &applied, &self.head, &self.history, &mut self.tally);
         self.check(checked);

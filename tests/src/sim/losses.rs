@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use holdfast_inventory::steward::{Pending, WayOut};
-use holdfast_inventory::{Level, NodeId, SeatChange, SeatCommand, Seats, Stay};
+use holdfast_inventory::{Level, MemberCommand, MemberRecords, NodeId, RecordChange, Stay};
 
 use super::World;
 use super::consensus::place;
@@ -26,8 +26,8 @@ impl World {
         let at = if self.random.chance(500) { self.nodes.len() - 1 } else { self.random.place(self.nodes.len()) };
         if self.can_miss(at) {
             self.tally.fired(Fault::LostInChange);
-            let (seats, node) = (self.head.seats(), self.nodes[at].id);
-            if seats.get(node).is_some_and(|seat| seat.replaces.is_some()) {
+            let (records, node) = (self.head.member_records(), self.nodes[at].id);
+            if records.get(node).is_some_and(|record| record.replaces.is_some()) {
                 self.tally.saw(Seen::ReplacementLost);
             }
             self.lose(at);
@@ -63,11 +63,11 @@ impl World {
             return self.start(at);
         }
         let Some(leader) = self.acting_leader().filter(|leader| self.may_tend(*leader)) else { return };
-        let seats = Arc::clone(self.nodes[leader].inventory.seats());
-        let Some(mut way) = self.next_goal(leader, &seats) else { return };
+        let records = Arc::clone(self.nodes[leader].inventory.member_records());
+        let Some(mut way) = self.next_goal(leader, &records) else { return };
         let mut no_spare = false;
         for _ in 0..MOST_DETOURS {
-            let Some(command) = self.command_for(way, &seats) else { return };
+            let Some(command) = self.command_for(way, &records) else { return };
             match self.vet(leader, &command, no_spare) {
                 Ok(needed) => return self.carry_on(leader, command, needed),
                 Err(objection) => {
@@ -84,47 +84,48 @@ impl World {
         }
     }
 
-    fn next_goal(&mut self, leader: usize, seats: &Seats) -> Option<WayOut> {
+    fn next_goal(&mut self, leader: usize, records: &MemberRecords) -> Option<WayOut> {
         let is_lost = |node: NodeId| self.lost.contains(&place(node));
-        let is_left_to_do = |node: &NodeId| is_lost(*node) && seats.successor(*node).is_none_or(is_lost);
-        let lost: Vec<NodeId> = seats.iter().filter(|seat| seat.stay == Stay::Here).map(|seat| seat.node).filter(is_left_to_do).collect();
+        let is_left_to_do = |node: &NodeId| is_lost(*node) && records.successor(*node).is_none_or(is_lost);
+        let lost: Vec<NodeId> =
+            records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).filter(is_left_to_do).collect();
         // A replacement of a lost member may wait for another lost one.
         let is_for_lost = |way: &WayOut| match way {
             WayOut::Remove(node) => is_lost(*node),
-            WayOut::AddVoter => !seats.iter().any(|seat| seats.wants_vote(seat.node)),
+            WayOut::AddVoter => !records.iter().any(|record| records.wants_vote(record.node)),
             _ => false,
         };
-        let listed = self.plan_of(leader, seats).pending.iter().map(Pending::way_out).find(is_for_lost);
+        let listed = self.plan_of(leader, records).pending.iter().map(Pending::way_out).find(is_for_lost);
         match self.random.pick(&lost) {
             Some(node) => Some(if self.random.chance(300) { WayOut::Replace(node) } else { WayOut::Remove(node) }),
             None => listed.or(self.present().is_empty().then_some(WayOut::AddSeller)),
         }
     }
 
-    fn command_for(&mut self, way: WayOut, seats: &Seats) -> Option<SeatCommand> {
-        let ask = |node, change| Some(SeatCommand::Set { node, change });
+    fn command_for(&mut self, way: WayOut, records: &MemberRecords) -> Option<MemberCommand> {
+        let ask = |node, change| Some(MemberCommand::Set { node, change });
         match way {
             WayOut::Wait | WayOut::Insist | WayOut::AskOtherwise => None,
-            WayOut::Remove(node) => Some(SeatCommand::Remove { node }),
-            WayOut::Demote(node) => ask(node, SeatChange::Vote(false)),
-            WayOut::Promote(node) => ask(node, SeatChange::Vote(true)),
+            WayOut::Remove(node) => Some(MemberCommand::Remove { node }),
+            WayOut::Demote(node) => ask(node, RecordChange::Vote(false)),
+            WayOut::Promote(node) => ask(node, RecordChange::Vote(true)),
             WayOut::Replace(node) => self.newcomer(false, Some(node)),
             WayOut::AddVoter => self.newcomer(true, None),
             WayOut::AddSeller => {
-                let is_there = |node| !self.lost.contains(&place(node)) && !seats.shall_go(node);
-                match seats.iter().find(|seat| seat.drained && is_there(seat.node)) {
-                    Some(seat) => ask(seat.node, SeatChange::Drained(false)),
+                let is_there = |node| !self.lost.contains(&place(node)) && !records.shall_go(node);
+                match records.iter().find(|record| record.drained && is_there(record.node)) {
+                    Some(record) => ask(record.node, RecordChange::Drained(false)),
                     None => self.newcomer(false, None),
                 }
             }
         }
     }
 
-    fn carry_on(&mut self, leader: usize, command: SeatCommand, needed: Level) {
-        if matches!(command, SeatCommand::Remove { node } if self.lost.contains(&place(node))) {
+    fn carry_on(&mut self, leader: usize, command: MemberCommand, needed: Level) {
+        if matches!(command, MemberCommand::Remove { node } if self.lost.contains(&place(node))) {
             self.tally.saw(Seen::DeadRemoved);
         }
         self.raise_for(leader, needed);
-        self.change_seat(leader, command);
+        self.change_member(leader, command);
     }
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use holdfast_inventory::steward::Objection;
 use holdfast_inventory::{
-    Addresses, Admission, Applied, Command, CommandOutcome, DiskId, FirstSeat, Level, Moment, NodeId, Seat, SeatChange, SeatCommand, Seats,
-    Standing, Stay, codec,
+    Addresses, Admission, Applied, Command, CommandOutcome, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Moment,
+    NodeId, RecordChange, Standing, Stay, codec,
 };
 
 use super::World;
@@ -38,7 +38,7 @@ impl World {
             self.tally.asked(act);
             return self.transfer(leader);
         }
-        let Some(command) = self.seat_command(act, leader) else { return };
+        let Some(command) = self.member_command(act, leader) else { return };
         self.tally.asked(act);
         let insists = self.random.chance(500);
         match self.vet(leader, &command, insists) {
@@ -47,7 +47,7 @@ impl World {
             // A leader that has not applied all entries lets these pass.
             Err(Objection::Refused(_) | Objection::Busy(_) | Objection::LastSeller { .. }) => {}
         }
-        self.change_seat(leader, command);
+        self.change_member(leader, command);
     }
 
     /// The rightful leader, if it knows that it leads and does not stand still.
@@ -55,10 +55,10 @@ impl World {
         self.log.leader.filter(|&leader| self.leads(leader) && self.nodes[leader].is_running(self.now))
     }
 
-    /// Sends a command on a seat to the leader, like any other proposal: so it may be lost with its leader, or played again much later.
-    pub(super) fn change_seat(&mut self, leader: usize, command: SeatCommand) {
+    /// Sends a command on a member record to the leader, like any other proposal: so it may be lost with its leader, or played again much later.
+    pub(super) fn change_member(&mut self, leader: usize, command: MemberCommand) {
         self.trace.note(self.now, || format!("an operator asks node {}: {command:?}", leader + 1));
-        let command = self.signed(leader, Command::Seat(command));
+        let command = self.signed(leader, Command::Member(command));
         self.send(leader, leader, Message::Propose(codec::encode(&command).into()));
     }
 
@@ -71,43 +71,43 @@ impl World {
 
     /// The command that raises the cluster to a level.
     pub(super) fn raising(&self, to: Level) -> Command<'static> {
-        let first = |node: &Node| FirstSeat { node: node.id, disk: node.disk, weight: 1, votes: true };
+        let first = |node: &Node| FirstMember { node: node.id, disk: node.disk, weight: 1, votes: true };
         if to < Level::MEMBERS {
             Command::RaiseLevel { to }
         } else {
-            Command::RaiseWithSeats { to, seats: self.nodes.iter().map(first).collect() }
+            Command::RaiseWithMembers { to, records: self.nodes.iter().map(first).collect() }
         }
     }
 
-    fn seat_command(&mut self, act: Act, leader: usize) -> Option<SeatCommand> {
-        let seats = Arc::clone(self.nodes[leader].inventory.seats());
-        let those = |is: &dyn Fn(&Seat) -> bool| -> Vec<NodeId> {
-            seats.iter().filter(|seat| seat.stay == Stay::Here && is(seat)).map(|seat| seat.node).collect()
+    fn member_command(&mut self, act: Act, leader: usize) -> Option<MemberCommand> {
+        let records = Arc::clone(self.nodes[leader].inventory.member_records());
+        let those = |is: &dyn Fn(&MemberRecord) -> bool| -> Vec<NodeId> {
+            records.iter().filter(|record| record.stay == Stay::Here && is(record)).map(|record| record.node).collect()
         };
         let (among, change) = match act {
             Act::Join | Act::Replace if self.nodes.len() >= self.plan.nodes + MOST_JOINED => return None,
             Act::Join => return Some(self.admission(None)),
             Act::Replace => {
-                let (dead, all) = (those(&|seat| !self.nodes[place(seat.node)].is_up), those(&|_| true));
+                let (dead, all) = (those(&|record| !self.nodes[place(record.node)].is_up), those(&|_| true));
                 let old = self.random.pick(if dead.is_empty() { &all } else { &dead })?;
                 return Some(self.admission(Some(old)));
             }
             Act::Remove => {
                 let node = self.random.pick(&those(&|_| true))?;
-                return Some(SeatCommand::Remove { node });
+                return Some(MemberCommand::Remove { node });
             }
-            Act::Promote => (those(&|seat| !seat.vote), SeatChange::Vote(true)),
-            Act::Demote => (those(&|seat| seat.vote), SeatChange::Vote(false)),
-            Act::DrainNode => (those(&|seat| !seat.drained), SeatChange::Drained(true)),
-            Act::Resume => (those(&|seat| seat.drained), SeatChange::Drained(false)),
-            Act::Weight => (those(&|_| true), SeatChange::Weight(self.random.one([1, 2, 5]))),
+            Act::Promote => (those(&|record| !record.vote), RecordChange::Vote(true)),
+            Act::Demote => (those(&|record| record.vote), RecordChange::Vote(false)),
+            Act::DrainNode => (those(&|record| !record.drained), RecordChange::Drained(true)),
+            Act::Resume => (those(&|record| record.drained), RecordChange::Drained(false)),
+            Act::Weight => (those(&|_| true), RecordChange::Weight(self.random.one([1, 2, 5]))),
             Act::Transfer => return None,
         };
-        self.random.pick(&among).map(|node| SeatCommand::Set { node, change })
+        self.random.pick(&among).map(|node| MemberCommand::Set { node, change })
     }
 
     /// A node asks to join. Now and then its operator gave it a used id, or a used disk.
-    fn admission(&mut self, replaces: Option<NodeId>) -> SeatCommand {
+    fn admission(&mut self, replaces: Option<NodeId>) -> MemberCommand {
         let (free, new) = (NodeId(self.nodes.len() as u64 + 1), self.new_disk());
         let used = &self.nodes[self.random.place(self.nodes.len())];
         let (node, disk) = match self.random.below(10) {
@@ -116,14 +116,14 @@ impl World {
             _ => (free, new),
         };
         let (weight, vote) = (self.random.one([1, 1, 2]), self.random.chance(500));
-        SeatCommand::Admit(Admission { node, disk, addresses: addresses(), weight, vote, replaces })
+        MemberCommand::Admit(Admission { node, disk, addresses: addresses(), weight, vote, replaces })
     }
 
     /// A node with a new id and an empty disk asks to join; none if the network has no room for it.
-    pub(super) fn newcomer(&mut self, vote: bool, replaces: Option<NodeId>) -> Option<SeatCommand> {
+    pub(super) fn newcomer(&mut self, vote: bool, replaces: Option<NodeId>) -> Option<MemberCommand> {
         let (node, disk) = (NodeId(self.nodes.len() as u64 + 1), self.new_disk());
         let has_room = self.nodes.len() < self.plan.nodes + MOST_JOINED + MOST_REPLACED;
-        has_room.then(|| SeatCommand::Admit(Admission { node, disk, addresses: addresses(), weight: 1, vote, replaces }))
+        has_room.then(|| MemberCommand::Admit(Admission { node, disk, addresses: addresses(), weight: 1, vote, replaces }))
     }
 
     fn new_disk(&mut self) -> DiskId {
@@ -131,27 +131,27 @@ impl World {
     }
 
     /// Notes what an entry does to the members. The steward looks at it soon.
-    pub(super) fn note_members(&mut self, slot: &Slot, command: Option<&Command<'_>>, applied: &Applied, before: &Seats) {
+    pub(super) fn note_members(&mut self, slot: &Slot, command: Option<&Command<'_>>, applied: &Applied, before: &MemberRecords) {
         let checked = self.roster.note(slot, command, applied, before, &self.head);
         self.check(checked);
         match (slot, command, &applied.outcome) {
-            (_, Some(Command::Seat(SeatCommand::Admit(admission))), CommandOutcome::Seat(Ok(done)))
+            (_, Some(Command::Member(MemberCommand::Admit(admission))), CommandOutcome::Member(Ok(done)))
                 if place(done.node) == self.nodes.len() =>
             {
                 self.join(admission.disk);
             }
-            (_, _, CommandOutcome::Seat(Err(_))) => self.tally.saw(Seen::SeatRefused),
+            (_, _, CommandOutcome::Member(Err(_))) => self.tally.saw(Seen::ChangeRefused),
             (Slot::Members(now), ..) if before.membership().members.iter().any(|node| !now.has(*node)) => self.tally.saw(Seen::Dropped),
             _ => {}
         }
-        if matches!(applied.outcome, CommandOutcome::Seat(_) | CommandOutcome::MembersSet) {
+        if matches!(applied.outcome, CommandOutcome::Member(_) | CommandOutcome::MembersSet) {
             let soon = Moment(self.now.0 + self.random.between(100, 3_000));
             self.at(soon, Event::Tend);
             self.lose_a_node();
         }
     }
 
-    /// A node has its seat, and waits for the log.
+    /// A node has its member record, and waits for the log.
     fn join(&mut self, disk: DiskId) {
         let time = self.log.leader.map_or(self.head.clock(), |leader| self.nodes[leader].clock.at(self.now));
         let clock = Clock::new(time, self.now, clock_speed(&self.plan, &mut self.random));
@@ -189,11 +189,11 @@ impl World {
 
     /// Whether a removed node reaches another one that knows of it.
     fn is_told_to_go(&self, at: usize) -> bool {
-        let is_gone = |seats: &Seats| seats.standing(self.nodes[at].id) == Some(Standing::Gone);
+        let is_gone = |records: &MemberRecords| records.standing(self.nodes[at].id) == Some(Standing::Gone);
         let tells = |other: usize| {
-            self.nodes[other].is_running(self.now) && self.are_linked(at, other) && is_gone(self.nodes[other].inventory.seats())
+            self.nodes[other].is_running(self.now) && self.are_linked(at, other) && is_gone(self.nodes[other].inventory.member_records())
         };
-        is_gone(self.head.seats()) && (0..self.nodes.len()).any(tells)
+        is_gone(self.head.member_records()) && (0..self.nodes.len()).any(tells)
     }
 }
 

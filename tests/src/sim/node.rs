@@ -20,7 +20,7 @@ pub(super) type Effects = Vec<Effect<usize>>;
 /// How far a node's life in the cluster is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// It has a seat and an empty disk, and waits for the log.
+    /// It has a member record and an empty disk, and waits for the log.
     Joining,
     /// It has the log.
     Member,
@@ -67,7 +67,7 @@ pub(super) struct Node {
     pub(super) reconciler: Reconciler,
     pub(super) policy_waits_for: LogIndex,
     pub(super) policy_waits_until: Moment,
-    /// The leader's: it makes the membership follow the seats.
+    /// The leader's: it makes the membership follow the member records.
     pub(super) steward: Steward,
     /// The last report of each member to this leader: when it came, and what was applied there.
     pub(super) heard: BTreeMap<NodeId, (Moment, LogIndex)>,
@@ -108,7 +108,7 @@ impl Node {
         }
     }
 
-    /// A node that was just given its seat.
+    /// A node that was just given its member record.
     pub(super) fn joining(at: usize, plan: &Plan, disk: DiskId, clock: Clock) -> Self {
         Self { disk, stage: Stage::Joining, is_up: false, ..Self::new(at, plan, &Inventory::new(), clock) }
     }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Action, Admission, Applied, Command, CommandOutcome, DiskId, Inventory, Level, Membership, NodeId, Seat, SeatChange, SeatCommand,
-    Seats, SessionOpened, Stay,
+    Action, Admission, Applied, Command, CommandOutcome, DiskId, Inventory, Level, MemberCommand, MemberRecord, MemberRecords, Membership,
+    NodeId, RecordChange, SessionOpened, Stay,
 };
 
 use super::log::Slot;
@@ -23,25 +23,25 @@ pub(super) struct Roster {
 }
 
 impl Roster {
-    /// Takes an entry that changed the seats from `before` to those of `head`.
+    /// Takes an entry that changed the member records from `before` to those of `head`.
     pub(super) fn note(
         &mut self,
         slot: &Slot,
         command: Option<&Command<'_>>,
         applied: &Applied,
-        before: &Seats,
+        before: &MemberRecords,
         head: &Inventory,
     ) -> Checked {
         match (command, &applied.outcome) {
-            (Some(Command::RaiseWithSeats { seats, .. }), _) if before.is_empty() => {
-                self.disks = seats.iter().map(|seat| (seat.node, seat.disk)).collect();
+            (Some(Command::RaiseWithMembers { records, .. }), _) if before.is_empty() => {
+                self.disks = records.iter().map(|record| (record.node, record.disk)).collect();
             }
-            (Some(Command::Seat(command)), CommandOutcome::Seat(Ok(done))) => {
+            (Some(Command::Member(command)), CommandOutcome::Member(Ok(done))) => {
                 if done.changed {
-                    self.note_seat(command)?;
+                    self.note_record(command)?;
                     changes_one_vote(command, before, head)?;
                 }
-                self.compare_disks(head.seats())?;
+                self.compare_disks(head.member_records())?;
             }
             (_, CommandOutcome::SessionOpened(SessionOpened::Opened { node, fresh: true, session, .. })) => {
                 hold!(DrainedGetsNothing, !self.drained.contains(node), "node {node} is drained and opens {session}");
@@ -56,44 +56,44 @@ impl Roster {
         Ok(())
     }
 
-    fn note_seat(&mut self, command: &SeatCommand) -> Checked {
+    fn note_record(&mut self, command: &MemberCommand) -> Checked {
         match command {
-            SeatCommand::Admit(Admission { node, disk, .. }) => {
+            MemberCommand::Admit(Admission { node, disk, .. }) => {
                 let is_known = self.disks.get(node) == Some(disk) && !self.removed.contains(node);
                 let is_new = !self.disks.contains_key(node) && !self.disks.values().any(|used| used == disk);
                 hold!(IdsUsedOnce, is_known || is_new, "node {node} is admitted with the disk {disk}, after {:?}", self.disks);
                 self.disks.insert(*node, *disk);
             }
-            SeatCommand::Set { node, change: SeatChange::Drained(true) } => {
+            MemberCommand::Set { node, change: RecordChange::Drained(true) } => {
                 self.drained.insert(*node);
             }
-            SeatCommand::Set { node, change: SeatChange::Drained(false) } => {
+            MemberCommand::Set { node, change: RecordChange::Drained(false) } => {
                 self.drained.remove(node);
             }
-            SeatCommand::Remove { node } => {
+            MemberCommand::Remove { node } => {
                 self.removed.insert(*node);
             }
-            SeatCommand::Set { .. } | SeatCommand::Arrived { .. } => {}
+            MemberCommand::Set { .. } | MemberCommand::Arrived { .. } => {}
         }
         Ok(())
     }
 
-    fn compare_disks(&self, seats: &Seats) -> Checked {
-        let same = seats.iter().map(|seat| (&seat.node, &seat.disk)).eq(&self.disks);
-        hold!(IdsUsedOnce, same, "the seats {seats:?} are not those of {:?}", self.disks);
+    fn compare_disks(&self, records: &MemberRecords) -> Checked {
+        let same = records.iter().map(|record| (&record.node, &record.disk)).eq(&self.disks);
+        hold!(IdsUsedOnce, same, "the records {records:?} are not those of {:?}", self.disks);
         Ok(())
     }
 }
 
 /// A command that changes whether a member shall vote is taken only while no other member's vote is changing, but for removals. From
 /// [`Level::REPAIRS`] on it is also taken if the member's vote is as wanted afterwards.
-fn changes_one_vote(command: &SeatCommand, before: &Seats, head: &Inventory) -> Checked {
-    let after: &Seats = head.seats();
-    let wants = |seats: &Seats, node| seats.get(node).is_some_and(|seat| seat.vote && seat.stay == Stay::Here);
+fn changes_one_vote(command: &MemberCommand, before: &MemberRecords, head: &Inventory) -> Checked {
+    let after: &MemberRecords = head.member_records();
+    let wants = |records: &MemberRecords, node| records.get(node).is_some_and(|record| record.vote && record.stay == Stay::Here);
     let is_changing = |node: NodeId| before.membership().voters.iter().any(|voters| voters.contains(&node) != wants(before, node));
-    let counts = |seat: &&Seat| seat.node != command.node() && is_changing(seat.node) && seat.stay != Stay::Leaving;
-    let others: Vec<NodeId> = before.iter().filter(counts).map(|seat| seat.node).collect();
-    let changes = after.iter().any(|seat| wants(before, seat.node) != wants(after, seat.node));
+    let counts = |record: &&MemberRecord| record.node != command.node() && is_changing(record.node) && record.stay != Stay::Leaving;
+    let others: Vec<NodeId> = before.iter().filter(counts).map(|record| record.node).collect();
+    let changes = after.iter().any(|record| wants(before, record.node) != wants(after, record.node));
     let is_as_wanted = |voters: &Vec<NodeId>| voters.contains(&command.node()) == wants(after, command.node());
     let takes_back = head.level() >= Level::REPAIRS && after.membership().voters.iter().all(is_as_wanted);
     hold!(OneVoteAtATime, !changes || takes_back || others.is_empty(), "{command:?} is taken while the votes of {others:?} change");
@@ -130,11 +130,11 @@ fn returns_units(was: &Membership, now: &Membership, head: &Inventory) -> Checke
 /// The leader's policy grants nothing to a node that shall not sell.
 pub(super) fn grants_to_sellers(action: &Action, state: &Inventory) -> Checked {
     let Action::Propose(Command::Grant(grants)) = action else { return Ok(()) };
-    for grant in grants.iter().filter(|_| !state.seats().is_empty()) {
+    for grant in grants.iter().filter(|_| !state.member_records().is_empty()) {
         let node = state.session(grant.session).map(|session| session.node);
-        let seat = node.and_then(|node| state.seats().get(node));
-        let shall_sell = seat.is_some_and(|seat| !seat.drained && seat.stay == Stay::Here);
-        hold!(DrainedGetsNothing, shall_sell, "{grant:?} goes to {seat:?}");
+        let record = node.and_then(|node| state.member_records().get(node));
+        let shall_sell = record.is_some_and(|record| !record.drained && record.stay == Stay::Here);
+        hold!(DrainedGetsNothing, shall_sell, "{grant:?} goes to {record:?}");
     }
     Ok(())
 }

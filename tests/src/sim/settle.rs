@@ -70,8 +70,8 @@ impl World {
 
     /// Nodes that are there in the end and may sell.
     pub(super) fn present(&self) -> Vec<usize> {
-        let seats = self.head.seats();
-        let may_sell = |at: usize| seats.is_empty() || seats.may_sell(self.nodes[at].id);
+        let records = self.head.member_records();
+        let may_sell = |at: usize| records.is_empty() || records.may_sell(self.nodes[at].id);
         (0..self.nodes.len()).filter(|at| !self.lost.contains(at) && may_sell(*at)).collect()
     }
 

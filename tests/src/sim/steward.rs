@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use holdfast_inventory::steward::{Objection, Peer, Plan, Step, Steward, View};
-use holdfast_inventory::{Command, Level, Membership, Millis, NodeId, SeatCommand, Seats, Stay, codec};
+use holdfast_inventory::{Command, Level, MemberCommand, MemberRecords, Membership, Millis, NodeId, Stay, codec};
 
 use super::World;
 use super::consensus::place;
@@ -19,11 +19,11 @@ impl World {
     /// The leader's steward takes its next step, if there is one. Now and then the leader dies right after it.
     pub(super) fn tend(&mut self) {
         let Some(leader) = self.acting_leader().filter(|&leader| self.may_tend(leader)) else { return };
-        let (seats, peers) = (Arc::clone(self.nodes[leader].inventory.seats()), self.peers(leader, None));
+        let (records, peers) = (Arc::clone(self.nodes[leader].inventory.member_records()), self.peers(leader, None));
         let node = &mut self.nodes[leader];
         let now = node.moment(self.now);
-        let wise = node.steward.look(now, &View { leader: node.id, seats: &seats, peers: &peers }).step;
-        let Some(step) = self.hasty_step(&seats).or(wise) else { return };
+        let wise = node.steward.look(now, &View { leader: node.id, records: &records, peers: &peers }).step;
+        let Some(step) = self.hasty_step(&records).or(wise) else { return };
         self.trace.note(self.now, || format!("the steward of node {}: {step}", leader + 1));
         self.take(leader, step);
         if !self.is_healed && self.plan.faults.contains(&Fault::Crash) && self.random.chance(150) {
@@ -35,26 +35,28 @@ impl World {
     /// Whether a leader has applied what the leaders before it have committed, and the membership that it counts by.
     pub(super) fn may_tend(&self, leader: usize) -> bool {
         let state = &self.nodes[leader].inventory;
-        state.level() >= Level::MEMBERS && self.log.is_caught_up(state.last_index()) && self.log.membership() == state.seats().membership()
+        state.level() >= Level::MEMBERS
+            && self.log.is_caught_up(state.last_index())
+            && self.log.membership() == state.member_records().membership()
     }
 
-    /// What a leader's steward would do if these were the seats.
-    pub(super) fn plan_of(&self, leader: usize, seats: &Seats) -> Plan {
+    /// What a leader's steward would do if these were the member records.
+    pub(super) fn plan_of(&self, leader: usize, records: &MemberRecords) -> Plan {
         let node = &self.nodes[leader];
-        node.steward.plan(node.moment(self.now), &View { leader: node.id, seats, peers: &self.peers(leader, None) })
+        node.steward.plan(node.moment(self.now), &View { leader: node.id, records, peers: &self.peers(leader, None) })
     }
 
     /// What a leader says to a command before it logs it.
-    pub(super) fn vet(&self, leader: usize, command: &SeatCommand, no_spare: bool) -> Result<Level, Objection> {
+    pub(super) fn vet(&self, leader: usize, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let node = &self.nodes[leader];
-        let view = View { leader: node.id, seats: node.inventory.seats(), peers: &self.peers(leader, Some(command)) };
+        let view = View { leader: node.id, records: node.inventory.member_records(), peers: &self.peers(leader, Some(command)) };
         node.steward.vet(&view, node.inventory.level(), command, no_spare)
     }
 
     /// The members as a leader knows them from their reports. The history of orders is left out: each member that is asked has it.
-    fn peers(&self, leader: usize, command: Option<&SeatCommand>) -> BTreeMap<NodeId, Peer> {
+    fn peers(&self, leader: usize, command: Option<&MemberCommand>) -> BTreeMap<NodeId, Peer> {
         let own = &self.nodes[leader];
-        let history = Steward::needs_history(own.inventory.seats(), command).then_some(100);
+        let history = Steward::needs_history(own.inventory.member_records(), command).then_some(100);
         let peer = |node: &NodeId| {
             let heard = own.heard.get(node).map(|(at, applied)| (self.log.appended().0 - applied.0, self.now.since(*at)));
             let heard = if *node == own.id { Some((0, Millis(0))) } else { heard };
@@ -72,12 +74,12 @@ impl World {
     }
 
     /// The state must make even a hasty leader safe, which drops a member that still has its session.
-    fn hasty_step(&mut self, seats: &Seats) -> Option<Step> {
-        if self.is_healed || self.plan.policy == Policy::Product || seats.membership().is_joint() {
+    fn hasty_step(&mut self, records: &MemberRecords) -> Option<Step> {
+        if self.is_healed || self.plan.policy == Policy::Product || records.membership().is_joint() {
             return None;
         }
-        let membership = seats.membership();
-        let mut leaving = seats.iter().filter(|seat| seat.stay == Stay::Leaving).map(|seat| seat.node);
+        let membership = records.membership();
+        let mut leaving = records.iter().filter(|record| record.stay == Stay::Leaving).map(|record| record.node);
         let node = leaving.find(|node| membership.has(*node) && !membership.votes(*node)).filter(|_| self.random.chance(500))?;
         if self.head.session_of(node).is_some_and(|session| session.open) {
             self.tally.saw(Seen::DroppedInSession);
@@ -108,7 +110,7 @@ impl World {
                 return;
             }
             Step::Replace { by, .. } => {
-                self.append(leader, &codec::encode(&Command::Seat(SeatCommand::Arrived { node: by })));
+                self.append(leader, &codec::encode(&Command::Member(MemberCommand::Arrived { node: by })));
                 return;
             }
             Step::HandOver(to) => return self.hand_over(leader, to),
@@ -119,8 +121,8 @@ impl World {
     /// The operator lets another voter lead.
     pub(super) fn transfer(&mut self, leader: usize) {
         let (node, peers) = (&self.nodes[leader], self.peers(leader, None));
-        let seats = node.inventory.seats();
-        let next = node.steward.next_leader(&View { leader: node.id, seats, peers: &peers }, seats.membership().voters());
+        let records = node.inventory.member_records();
+        let next = node.steward.next_leader(&View { leader: node.id, records, peers: &peers }, records.membership().voters());
         if let Some(next) = next {
             self.hand_over(leader, next);
         }

@@ -35,7 +35,7 @@ impl World {
         let mut lines = vec![format!("log: {} committed, {} not, term {}", self.log.committed(), self.log.uncommitted(), self.log.term)];
         if self.plan.changes_members() {
             lines.push(format!("{:?}", self.log.membership()));
-            lines.extend(self.head.seats().iter().map(|seat| format!("{seat:?}")));
+            lines.extend(self.head.member_records().iter().map(|record| format!("{record:?}")));
         }
         lines.extend(self.head.skus().map(|sku| format!("{sku:?}")));
         lines.extend(self.head.sessions().map(|session| {

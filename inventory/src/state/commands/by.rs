@@ -2,7 +2,7 @@
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Act, ActResult, CommandOutcome, EventKind, OperatorCommand, PolicyRefusal, SeatRefusal, SkuId, SkuRefusal, Who};
+use crate::{Act, ActResult, CommandOutcome, EventKind, MemberRefusal, OperatorCommand, PolicyRefusal, SkuId, SkuRefusal, Who};
 
 impl Inventory {
     pub(in crate::state) fn by(&mut self, cx: &mut EntryContext, who: &Who, command: &OperatorCommand) -> CommandOutcome {
@@ -24,7 +24,7 @@ impl Inventory {
             OperatorCommand::SetSale { sku, open } => CommandOutcome::Sku(self.set_sale(cx, *sku, *open)),
             OperatorCommand::RemoveSku { sku, if_version } => CommandOutcome::Sku(self.remove_sku(cx, *sku, *if_version)),
             OperatorCommand::RaiseLevel { to } => self.raise_level(*to),
-            OperatorCommand::Seat(command) => CommandOutcome::Seat(self.seat(cx, command)),
+            OperatorCommand::Member(command) => CommandOutcome::Member(self.record(cx, command)),
             OperatorCommand::SetPolicy(set) => CommandOutcome::Policy(self.set_policy(set)),
             OperatorCommand::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
             OperatorCommand::AcceptGaps(lost) => self.accept_gaps(cx, lost),
@@ -57,7 +57,7 @@ pub(in crate::state) fn outcome_below_level(command: &OperatorCommand) -> Comman
         | OperatorCommand::Line(_)
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)),
         OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => CommandOutcome::Done,
-        OperatorCommand::Seat(_) => CommandOutcome::Seat(Err(SeatRefusal::Level)),
+        OperatorCommand::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
         OperatorCommand::SetPolicy(_) => CommandOutcome::Policy(Err(PolicyRefusal::Level)),
     }
 }

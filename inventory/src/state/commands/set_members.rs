@@ -21,7 +21,7 @@ impl Inventory {
         }
         self.members = membership.members.as_slice().into();
         if self.level >= Level::MEMBERS {
-            Arc::make_mut(&mut self.seats).follow(membership);
+            Arc::make_mut(&mut self.member_records).follow(membership);
             self.forget_sessions();
         }
         CommandOutcome::MembersSet
@@ -29,8 +29,8 @@ impl Inventory {
 
     /// Forgets the sessions of removed members. Each has the outcomes of its last batch, and hundreds of them would not fit a snapshot's head.
     fn forget_sessions(&mut self) {
-        for seat in self.seats.iter().filter(|seat| self.seats.standing(seat.node) == Some(Standing::Gone)) {
-            self.sessions.remove(seat.node);
+        for record in self.member_records.iter().filter(|record| self.member_records.standing(record.node) == Some(Standing::Gone)) {
+            self.sessions.remove(record.node);
         }
     }
 }

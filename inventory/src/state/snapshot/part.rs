@@ -20,7 +20,7 @@ use crate::state::lines::written::LinePart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
 use crate::state::{Session, Sku};
-use crate::{AcceptedGaps, BuyerHash, Epoch, KeyHash, Level, LogIndex, Millis, NodeId, Params, Policy, Seats, Secret, Stamp};
+use crate::{AcceptedGaps, BuyerHash, Epoch, KeyHash, Level, LogIndex, MemberRecords, Millis, NodeId, Params, Policy, Secret, Stamp};
 
 /// First bytes of every snapshot.
 pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
@@ -44,7 +44,7 @@ const END: u8 = 11;
 const SHARDS: u8 = 12;
 const RAISED: u8 = 13;
 const SKUS_WITH_MORE: u8 = 14;
-const SEATS: u8 = 15;
+const MEMBER_RECORDS: u8 = 15;
 const POLICY: u8 = 16;
 const LINE: u8 = 17;
 const GAPS: u8 = 18;
@@ -78,7 +78,7 @@ pub(in crate::state) enum Part {
     SkusWithMore(Vec<Sku>),
     ReturnKeys(Vec<(KeyHash, PartEntry)>),
     ReturnKeysDue(u64, Vec<KeyHash>),
-    Seats(Seats),
+    MemberRecords(MemberRecords),
     Policy(Policy),
     Line(LinePart),
     Gaps(AcceptedGaps),
@@ -100,8 +100,8 @@ impl PartsOnto<'_> {
         self.by_serde(RAISED, raised);
     }
 
-    pub(in crate::state) fn seats(&mut self, seats: &Seats) {
-        self.by_serde(SEATS, seats);
+    pub(in crate::state) fn member_records(&mut self, member_records: &MemberRecords) {
+        self.by_serde(MEMBER_RECORDS, member_records);
     }
 
     pub(in crate::state) fn policy(&mut self, policy: &Policy) {
@@ -242,7 +242,7 @@ impl Part {
             SKUS => Self::Skus(codec::decode(rest)?),
             END => Self::End(codec::decode(rest)?),
             RAISED => Self::Raised(codec::decode(rest)?),
-            SEATS => Self::Seats(codec::decode(rest)?),
+            MEMBER_RECORDS => Self::MemberRecords(codec::decode(rest)?),
             GAPS => Self::Gaps(codec::decode(rest)?),
             POLICY => Self::Policy(codec::decode(rest)?),
             LINE => Self::Line(codec::decode(rest)?),

@@ -88,8 +88,8 @@ impl SnapshotReader {
         if !placed || !has_parts || state.buyer_cursor >= state.buyers.shards() {
             return Err(SnapshotError::Damaged("a key occurs twice, or the number of shards is impossible"));
         }
-        if state.level >= Level::MEMBERS && state.seats.is_empty() {
-            return Err(SnapshotError::Damaged("the members' seats are missing"));
+        if state.level >= Level::MEMBERS && state.member_records.is_empty() {
+            return Err(SnapshotError::Damaged("the member records are missing"));
         }
         if !state.skus.records().all(|sku| sku.is_conserved() && !(sku.removed && sku.stock > 0)) {
             return Err(SnapshotError::Damaged("the units of a SKU do not add up"));
@@ -173,8 +173,10 @@ impl Inventory {
     /// Adds a part to the state; false if it does not belong here.
     fn fill(&mut self, part: Part) -> bool {
         match part {
-            Part::Seats(seats) if self.level >= Level::MEMBERS && self.seats.is_empty() && !seats.is_empty() => {
-                self.seats = Arc::new(seats);
+            Part::MemberRecords(member_records)
+                if self.level >= Level::MEMBERS && self.member_records.is_empty() && !member_records.is_empty() =>
+            {
+                self.member_records = Arc::new(member_records);
                 true
             }
             Part::Policy(policy) if self.level >= Level::ACCESS && self.policy.version == 0 && policy.version > 0 => {
@@ -185,7 +187,7 @@ impl Inventory {
                 self.gaps = Arc::new(gaps);
                 true
             }
-            Part::Head(_) | Part::End(_) | Part::Shards(_) | Part::Seats(_) | Part::Policy(_) | Part::Gaps(_) => false,
+            Part::Head(_) | Part::End(_) | Part::Shards(_) | Part::MemberRecords(_) | Part::Policy(_) | Part::Gaps(_) => false,
             Part::Raised(Raised { level, timeline, return_keys: _ }) => {
                 let timeline = Timeline::from_marks(timeline).filter(|_| self.level == Level::RELEASED && level > Level::RELEASED);
                 self.level = level;

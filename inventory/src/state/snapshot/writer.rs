@@ -16,7 +16,7 @@ enum Place {
     Head,
     Shards,
     Raised,
-    Seats,
+    MemberRecords,
     Policy,
     Gaps,
     Skus(usize),
@@ -77,7 +77,7 @@ impl Inventory {
     fn places(&self) -> Vec<Place> {
         let mut places = vec![Place::Head, Place::Shards];
         places.extend((self.level > Level::RELEASED).then_some(Place::Raised));
-        places.extend((self.level >= Level::MEMBERS).then_some(Place::Seats));
+        places.extend((self.level >= Level::MEMBERS).then_some(Place::MemberRecords));
         places.extend((self.policy.version > 0).then_some(Place::Policy));
         places.extend((!self.gaps.is_empty()).then_some(Place::Gaps));
         places.extend((0..self.skus.chunks()).map(Place::Skus));
@@ -105,7 +105,7 @@ impl Inventory {
                 let timeline = self.timeline.marks().collect();
                 parts.raised(&Raised { level: self.level, timeline, return_keys: maps.return_keys });
             }
-            Place::Seats => parts.seats(&self.seats),
+            Place::MemberRecords => parts.member_records(&self.member_records),
             Place::Policy => parts.policy(&self.policy),
             Place::Gaps => parts.gaps(&self.gaps),
             Place::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),

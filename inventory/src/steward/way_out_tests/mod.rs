@@ -1,6 +1,6 @@
 //! Every change, at every step, with every set of lost members that leaves a majority: an operator who follows the advice gets out.
 //!
-//! `states` finds all seats that some commands lead to. `operator` loses members there, and does what the sentences say.
+//! `states` finds all records that some commands lead to. `operator` loses members there, and does what the sentences say.
 
 mod operator;
 mod states;
@@ -8,15 +8,15 @@ mod states;
 use self::operator::{Operator, Style, Trouble};
 use self::states::{Reach, founded, join, taken};
 use super::{Objection, Step, WayOut};
-use crate::{Level, NodeId, SeatChange, SeatCommand, SeatRefusal, Seats};
+use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, NodeId, RecordChange};
 
 /// Tries every loss in every state. Returns how many there were, and in how many the level had to rise.
 fn all_get_out(reach: Reach, level: Level) -> (usize, usize) {
     let (mut tried, mut raised, mut stuck) = (0, 0, Vec::new());
-    for (seats, way) in reach.states(level) {
-        for trouble in Trouble::all_of(&seats) {
+    for (records, way) in reach.states(level) {
+        for trouble in Trouble::all_of(&records) {
             for style in Style::ALL {
-                let mut operator = Operator::new(seats.clone(), level, trouble.clone());
+                let mut operator = Operator::new(records.clone(), level, trouble.clone());
                 if let Err(why) = operator.get_out(style) {
                     stuck.push(format!("{why} after {way:?}, with {trouble:?} and {style:?}: {:#?}", operator.diary()));
                 }
@@ -58,9 +58,9 @@ fn a_cluster_of_an_older_level_gets_out_too_and_seldom_has_to_raise_it() {
 const OLD: NodeId = NodeId(3);
 const NEW: NodeId = NodeId(4);
 
-fn replacing() -> Seats {
-    let seats = founded(3);
-    taken(&seats.after(&join(&seats, false, Some(OLD))).unwrap(), &Step::AddLearner(NEW))
+fn replacing() -> MemberRecords {
+    let records = founded(3);
+    taken(&records.after(&join(&records, false, Some(OLD))).unwrap(), &Step::AddLearner(NEW))
 }
 
 #[test]
@@ -69,35 +69,35 @@ fn a_replacement_that_is_lost_before_it_votes_is_removed_at_once_at_any_level() 
     let operator = Operator::new(replacing(), Level::MEMBERS, trouble);
     let again = operator.vet(&join(&replacing(), false, Some(OLD)), false).unwrap_err();
     assert_eq!(again.to_string(), "node 4 is taking the place of node 3: remove node 4 to take that back");
-    assert_eq!(operator.vet(&SeatCommand::Remove { node: NEW }, false), Ok(Level::MEMBERS));
+    assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(Level::MEMBERS));
 }
 
 /// The steward's step for node 4 is logged after the operator has taken that replacement back and begun the next one.
 #[test]
 fn the_older_rules_stay_and_the_level_rises_where_they_leave_no_way_out() {
-    let seats = replacing().after(&SeatCommand::Remove { node: NEW }).unwrap();
-    let seats = seats.after(&join(&seats, false, Some(OLD))).unwrap();
+    let records = replacing().after(&MemberCommand::Remove { node: NEW }).unwrap();
+    let records = records.after(&join(&records, false, Some(OLD))).unwrap();
     let steps = [Step::SetVoters([1, 2, 4].map(NodeId).into()), Step::EndJoint, Step::AddLearner(NodeId(5))];
-    let seats = steps.iter().fold(seats, |seats, step| taken(&seats, step));
-    let remove = SeatCommand::Remove { node: NodeId(5) };
-    assert_eq!(seats.after_at(Level::LINES, &remove), Err(SeatRefusal::VoteChange { node: OLD }));
-    let demote = SeatCommand::Set { node: OLD, change: SeatChange::Vote(false) };
-    assert_eq!(seats.after_at(Level::LINES, &demote), Err(SeatRefusal::Replaced { node: OLD, by: NodeId(5) }));
+    let records = steps.iter().fold(records, |records, step| taken(&records, step));
+    let remove = MemberCommand::Remove { node: NodeId(5) };
+    assert_eq!(records.after_at(Level::LINES, &remove), Err(MemberRefusal::VoteChange { node: OLD }));
+    let demote = MemberCommand::Set { node: OLD, change: RecordChange::Vote(false) };
+    assert_eq!(records.after_at(Level::LINES, &demote), Err(MemberRefusal::Replaced { node: OLD, by: NodeId(5) }));
 
-    let operator = Operator::new(seats, Level::LINES, Trouble { lost: vec![OLD, NodeId(5)], leader: NodeId(1), has_gap: false });
+    let operator = Operator::new(records, Level::LINES, Trouble { lost: vec![OLD, NodeId(5)], leader: NodeId(1), has_gap: false });
     assert_eq!(operator.vet(&remove, false), Ok(Level::REPAIRS));
 }
 
 #[test]
 fn a_vote_that_a_member_has_is_still_guarded() {
     let operator = Operator::new(founded(3), Level::REPAIRS, Trouble { lost: vec![OLD], leader: NodeId(1), has_gap: false });
-    let remove = SeatCommand::Remove { node: NodeId(2) };
+    let remove = MemberCommand::Remove { node: NodeId(2) };
     assert_eq!(operator.vet(&remove, false), Err(Objection::NoSpare { node: NodeId(2) }));
     assert_eq!(operator.vet(&remove, true).map_err(|objection| objection.way_out()), Err(WayOut::Remove(OLD)));
 }
 
 #[test]
-fn a_full_cluster_says_how_to_get_a_seat() {
-    assert!(SeatRefusal::Full { most: 64 }.to_string().ends_with("remove a member first"));
-    assert!(SeatRefusal::Full { most: 4_096 }.to_string().ends_with("as a new cluster"));
+fn a_full_cluster_says_how_to_make_room() {
+    assert!(MemberRefusal::Full { most: 64 }.to_string().ends_with("remove a member first"));
+    assert!(MemberRefusal::Full { most: 4_096 }.to_string().ends_with("as a new cluster"));
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::states::{LOST, WELL, join, short, steward, taken};
 use crate::steward::{Objection, Peer, Pending, Plan, Step, Steward, View, WayOut};
-use crate::{Level, Moment, NodeId, SeatChange, SeatCommand, Seats, Stay};
+use crate::{Level, MemberCommand, MemberRecords, Moment, NodeId, RecordChange, Stay};
 
 /// An operator who is refused more often goes in circles.
 const MOST_REFUSALS: usize = 24;
@@ -22,15 +22,15 @@ pub(super) struct Trouble {
 
 impl Trouble {
     /// All that leaves a majority of each set of voters. The first or the last voter that is left leads.
-    pub(super) fn all_of(seats: &Seats) -> Vec<Self> {
-        let present: Vec<NodeId> = seats.iter().filter(|seat| seat.stay != Stay::Gone).map(|seat| seat.node).collect();
+    pub(super) fn all_of(records: &MemberRecords) -> Vec<Self> {
+        let present: Vec<NodeId> = records.iter().filter(|record| record.stay != Stay::Gone).map(|record| record.node).collect();
         let mut all = Vec::new();
         for bits in 0..1_u32 << present.len() {
             let lost: Vec<NodeId> = present.iter().enumerate().filter(|(at, _)| bits >> at & 1 == 1).map(|(_, node)| *node).collect();
-            if !has_majority(seats, &lost) {
+            if !has_majority(records, &lost) {
                 continue;
             }
-            let left = || seats.membership().voters.iter().flatten().copied().filter(|voter| !lost.contains(voter));
+            let left = || records.membership().voters.iter().flatten().copied().filter(|voter| !lost.contains(voter));
             for (leader, has_gap) in [(left().min(), false), (left().max(), false), (left().min(), true)] {
                 all.push(Self { lost: lost.clone(), leader: leader.unwrap(), has_gap });
             }
@@ -39,8 +39,8 @@ impl Trouble {
     }
 }
 
-fn has_majority(seats: &Seats, lost: &[NodeId]) -> bool {
-    seats.membership().voters.iter().all(|voters| 2 * voters.iter().filter(|voter| !lost.contains(voter)).count() > voters.len())
+fn has_majority(records: &MemberRecords, lost: &[NodeId]) -> bool {
+    records.membership().voters.iter().all(|voters| 2 * voters.iter().filter(|voter| !lost.contains(voter)).count() > voters.len())
 }
 
 /// What the operator does first.
@@ -59,13 +59,13 @@ impl Style {
 }
 
 enum Entry {
-    Did(SeatCommand),
+    Did(MemberCommand),
     Read(Objection),
     Saw(Pending),
 }
 
 pub(super) struct Operator {
-    seats: Seats,
+    records: MemberRecords,
     pub(super) level: Level,
     trouble: Trouble,
     wants_spare: bool,
@@ -76,8 +76,8 @@ pub(super) struct Operator {
 type GotOut = Result<(), &'static str>;
 
 impl Operator {
-    pub(super) fn new(seats: Seats, level: Level, trouble: Trouble) -> Self {
-        Self { seats, level, trouble, wants_spare: false, refusals: 0, diary: Vec::new() }
+    pub(super) fn new(records: MemberRecords, level: Level, trouble: Trouble) -> Self {
+        Self { records, level, trouble, wants_spare: false, refusals: 0, diary: Vec::new() }
     }
 
     /// What happened, without repetitions.
@@ -88,7 +88,7 @@ impl Operator {
             Entry::Saw(pending) => format!("listed: {pending}"),
         };
         let mut seen = BTreeSet::new();
-        self.diary.iter().map(line).filter(|line| seen.insert(line.clone())).chain([format!("{:?}", self.seats.membership())]).collect()
+        self.diary.iter().map(line).filter(|line| seen.insert(line.clone())).chain([format!("{:?}", self.records.membership())]).collect()
     }
 
     /// Ends with members that all answer, and are as wanted.
@@ -109,9 +109,9 @@ impl Operator {
             self.follow(WayOut::Remove(node))?;
         }
         self.end_waits()?;
-        let here: Vec<NodeId> = self.seats.iter().filter(|seat| seat.stay == Stay::Here).map(|seat| seat.node).collect();
-        let voters: Vec<NodeId> = here.iter().copied().filter(|node| self.seats.wants_vote(*node)).collect();
-        let is_as_wanted = self.seats.membership().members == here && self.seats.membership().voters == [voters];
+        let here: Vec<NodeId> = self.records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).collect();
+        let voters: Vec<NodeId> = here.iter().copied().filter(|node| self.records.wants_vote(*node)).collect();
+        let is_as_wanted = self.records.membership().members == here && self.records.membership().voters == [voters];
         if is_as_wanted && !here.iter().any(|node| self.trouble.lost.contains(node)) {
             Ok(())
         } else {
@@ -120,20 +120,20 @@ impl Operator {
     }
 
     /// As the leader finds them. History that no member has counts as lost once all silent members shall go.
-    fn peers(&self, command: Option<&SeatCommand>) -> BTreeMap<NodeId, Peer> {
-        let (members, lost) = (&self.seats.membership().members, &self.trouble.lost);
-        let is_awaited = self.trouble.has_gap && members.iter().any(|node| lost.contains(node) && !self.seats.shall_go(*node));
-        let history = Steward::needs_history(&self.seats, command).then_some(if is_awaited { 90 } else { 100 });
+    fn peers(&self, command: Option<&MemberCommand>) -> BTreeMap<NodeId, Peer> {
+        let (members, lost) = (&self.records.membership().members, &self.trouble.lost);
+        let is_awaited = self.trouble.has_gap && members.iter().any(|node| lost.contains(node) && !self.records.shall_go(*node));
+        let history = Steward::needs_history(&self.records, command).then_some(if is_awaited { 90 } else { 100 });
         members.iter().map(|node| (*node, if lost.contains(node) { LOST } else { Peer { history, ..WELL } })).collect()
     }
 
-    pub(super) fn vet(&self, command: &SeatCommand, no_spare: bool) -> Result<Level, Objection> {
-        let view = View { leader: self.trouble.leader, seats: &self.seats, peers: &self.peers(Some(command)) };
+    pub(super) fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
+        let view = View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(Some(command)) };
         steward().vet(&view, self.level, command, no_spare)
     }
 
     fn plan(&self) -> Plan {
-        steward().plan(Moment(0), &View { leader: self.trouble.leader, seats: &self.seats, peers: &self.peers(None) })
+        steward().plan(Moment(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
     }
 
     /// Lets the steward work until it has no step. Says whether it had one.
@@ -142,9 +142,9 @@ impl Operator {
             match self.plan().step {
                 None => return Ok(count > 0),
                 Some(Step::HandOver(next)) => self.trouble.leader = next,
-                Some(step) => self.seats = taken(&self.seats, &step),
+                Some(step) => self.records = taken(&self.records, &step),
             }
-            if !has_majority(&self.seats, &self.trouble.lost) {
+            if !has_majority(&self.records, &self.trouble.lost) {
                 return Err("the steward gave the majority away");
             }
         }
@@ -180,18 +180,18 @@ impl Operator {
     fn follow(&mut self, way: WayOut) -> GotOut {
         let mut no_spare = false;
         loop {
-            let stays = |node| self.seats.get(node).is_some_and(|seat| seat.stay == Stay::Here);
+            let stays = |node| self.records.get(node).is_some_and(|record| record.stay == Stay::Here);
             let command = match way {
                 WayOut::Wait => return if self.wait()? { Ok(()) } else { Err("waiting does not help") },
                 WayOut::Insist | WayOut::AskOtherwise => return Err("the refusal names no way out"),
                 // A step before has removed it.
                 WayOut::Demote(node) | WayOut::Promote(node) | WayOut::Replace(node) if !stays(node) => return Ok(()),
-                WayOut::Remove(node) => SeatCommand::Remove { node },
-                WayOut::Demote(node) => SeatCommand::Set { node, change: SeatChange::Vote(false) },
-                WayOut::Promote(node) => SeatCommand::Set { node, change: SeatChange::Vote(true) },
-                WayOut::Replace(node) => join(&self.seats, false, Some(node)),
-                WayOut::AddVoter => join(&self.seats, true, None),
-                WayOut::AddSeller => join(&self.seats, false, None),
+                WayOut::Remove(node) => MemberCommand::Remove { node },
+                WayOut::Demote(node) => MemberCommand::Set { node, change: RecordChange::Vote(false) },
+                WayOut::Promote(node) => MemberCommand::Set { node, change: RecordChange::Vote(true) },
+                WayOut::Replace(node) => join(&self.records, false, Some(node)),
+                WayOut::AddVoter => join(&self.records, true, None),
+                WayOut::AddSeller => join(&self.records, false, None),
             };
             let objection = match self.vet(&command, no_spare) {
                 Ok(needed) => return self.log(command, needed),
@@ -209,9 +209,9 @@ impl Operator {
         }
     }
 
-    fn log(&mut self, command: SeatCommand, needed: Level) -> GotOut {
+    fn log(&mut self, command: MemberCommand, needed: Level) -> GotOut {
         self.level = self.level.max(needed);
-        self.seats = self.seats.after_at(self.level, &command).map_err(|_| "apply refuses what the leader lets pass")?;
+        self.records = self.records.after_at(self.level, &command).map_err(|_| "apply refuses what the leader lets pass")?;
         self.diary.push(Entry::Did(command));
         self.wait().map(drop)
     }

@@ -1,4 +1,4 @@
-//! All seats that some commands lead to, with the steward's steps anywhere between them.
+//! All records that some commands lead to, with the steward's steps anywhere between them.
 //!
 //! Only `apply` judges the commands: a leader may know too little, or run an older build. A step may be logged after commands that the steward
 //! had not seen when it decided.
@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::steward::{Peer, Step, Steward, StewardConfig, View};
 use crate::{
-    Addresses, Admission, DiskId, FirstSeat, Level, Membership, Millis, Moment, NodeId, Seat, SeatChange, SeatCommand, Seats, Stay, codec,
+    Addresses, Admission, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Membership, Millis, Moment, NodeId,
+    RecordChange, Stay, codec,
 };
 
 pub(super) const WELL: Peer = Peer { behind: 0, silent: Some(Millis(0)), history: Some(100), session: None, has_units: false };
@@ -17,33 +18,33 @@ pub(super) fn steward() -> Steward {
     Steward::new(StewardConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(0), rest: Millis(0) })
 }
 
-pub(super) fn founded(founders: u64) -> Seats {
+pub(super) fn founded(founders: u64) -> MemberRecords {
     let members: Vec<NodeId> = (1..=founders).map(NodeId).collect();
-    let first = |node: &NodeId| FirstSeat { node: *node, disk: DiskId(node.0.into()), weight: 1, votes: true };
-    Seats::first(&members, &members.iter().map(first).collect::<Vec<_>>())
+    let first = |node: &NodeId| FirstMember { node: *node, disk: DiskId(node.0.into()), weight: 1, votes: true };
+    MemberRecords::first(&members, &members.iter().map(first).collect::<Vec<_>>())
 }
 
-pub(super) fn join(seats: &Seats, vote: bool, replaces: Option<NodeId>) -> SeatCommand {
-    admit(seats.next_free(), vote, replaces)
+pub(super) fn join(records: &MemberRecords, vote: bool, replaces: Option<NodeId>) -> MemberCommand {
+    admit(records.next_free(), vote, replaces)
 }
 
-fn admit(node: NodeId, vote: bool, replaces: Option<NodeId>) -> SeatCommand {
+fn admit(node: NodeId, vote: bool, replaces: Option<NodeId>) -> MemberCommand {
     let addresses = Addresses { peer: "a".into(), api: "a".into(), admin: "a".into() };
-    SeatCommand::Admit(Admission { node, disk: DiskId(node.0.into()), addresses, weight: 1, vote, replaces })
+    MemberCommand::Admit(Admission { node, disk: DiskId(node.0.into()), addresses, weight: 1, vote, replaces })
 }
 
-/// The seats after a step is logged.
-pub(super) fn taken(seats: &Seats, step: &Step) -> Seats {
-    let Membership { mut members, mut voters } = seats.membership().clone();
+/// The records after a step is logged.
+pub(super) fn taken(records: &MemberRecords, step: &Step) -> MemberRecords {
+    let Membership { mut members, mut voters } = records.membership().clone();
     match step {
         Step::AddLearner(node) => members.insert(members.partition_point(|member| member < node), *node),
         Step::SetVoters(next) => voters.push(next.clone()),
         Step::EndJoint => drop(voters.remove(0)),
         Step::Drop(node) => members.retain(|member| member != node),
-        Step::Replace { by, .. } => return seats.after(&SeatCommand::Arrived { node: *by }).unwrap_or_else(|_| seats.clone()),
-        Step::CloseSession(_) | Step::HandOver(_) => return seats.clone(),
+        Step::Replace { by, .. } => return records.after(&MemberCommand::Arrived { node: *by }).unwrap_or_else(|_| records.clone()),
+        Step::CloseSession(_) | Step::HandOver(_) => return records.clone(),
     }
-    let mut next = seats.clone();
+    let mut next = records.clone();
     next.follow(Membership { members, voters });
     next
 }
@@ -59,7 +60,7 @@ pub(super) struct Reach {
 /// A point of the search.
 #[derive(Clone)]
 struct Point {
-    seats: Seats,
+    records: MemberRecords,
     /// A step that is decided and not logged yet.
     decided: Option<Step>,
     commands: usize,
@@ -74,42 +75,43 @@ impl Point {
 
 impl Reach {
     /// Each state with a way to it.
-    pub(super) fn states(self, level: Level) -> impl Iterator<Item = (Seats, Vec<String>)> {
+    pub(super) fn states(self, level: Level) -> impl Iterator<Item = (MemberRecords, Vec<String>)> {
         let (mut found, mut seen) = (BTreeMap::new(), BTreeSet::new());
-        let mut open = VecDeque::from([Point { seats: founded(self.founders), decided: None, commands: 0, way: Vec::new() }]);
+        let mut open = VecDeque::from([Point { records: founded(self.founders), decided: None, commands: 0, way: Vec::new() }]);
         while let Some(point) = open.pop_front() {
-            let written = codec::encode(&point.seats);
+            let written = codec::encode(&point.records);
             if !seen.insert((written.clone(), point.decided.as_ref().map(ToString::to_string), point.commands)) {
                 continue;
             }
-            for command in self.commands_on(&point.seats).into_iter().filter(|_| point.commands < self.commands) {
-                if let Some(seats) = point.seats.after_at(level, &command).ok().filter(|seats| *seats != point.seats) {
-                    open.push_back(Point { seats, commands: point.commands + 1, ..point.then(short(&command)) });
+            for command in self.commands_on(&point.records).into_iter().filter(|_| point.commands < self.commands) {
+                if let Some(records) = point.records.after_at(level, &command).ok().filter(|records| *records != point.records) {
+                    open.push_back(Point { records, commands: point.commands + 1, ..point.then(short(&command)) });
                 }
             }
             match &point.decided {
-                Some(step) => open.push_back(Point { seats: taken(&point.seats, step), decided: None, ..point.then(step.to_string()) }),
-                None => open.extend(steps(&point.seats).into_iter().map(|step| Point { decided: Some(step), ..point.clone() })),
+                Some(step) => open.push_back(Point { records: taken(&point.records, step), decided: None, ..point.then(step.to_string()) }),
+                None => open.extend(steps(&point.records).into_iter().map(|step| Point { decided: Some(step), ..point.clone() })),
             }
-            found.entry(written).or_insert((point.seats, point.way));
+            found.entry(written).or_insert((point.records, point.way));
         }
         found.into_values()
     }
 
-    fn commands_on(self, seats: &Seats) -> Vec<SeatCommand> {
-        let here = || seats.iter().filter(|seat| seat.stay == Stay::Here);
-        let mut commands = vec![join(seats, false, None), join(seats, true, None)];
+    fn commands_on(self, records: &MemberRecords) -> Vec<MemberCommand> {
+        let here = || records.iter().filter(|record| record.stay == Stay::Here);
+        let mut commands = vec![join(records, false, None), join(records, true, None)];
         // Founders that are as they began differ only in their ids.
         let first = founded(self.founders);
-        let is_untouched =
-            |seat: &Seat| first.get(seat.node) == Some(seat) && !seats.shall_go(seat.node) && seats.membership().votes(seat.node);
-        let middle = here().filter(|seat| is_untouched(seat)).nth(1).or(here().find(|seat| is_untouched(seat)));
-        for seat in here().filter(|seat| !is_untouched(seat)).chain(middle) {
-            let node = seat.node;
-            commands.extend([join(seats, false, Some(node)), SeatCommand::Remove { node }]);
-            commands.push(SeatCommand::Set { node, change: SeatChange::Vote(!seat.vote) });
-            commands.extend((!seat.vote).then(|| join(seats, true, Some(node))));
-            commands.extend(self.drains.then_some(SeatCommand::Set { node, change: SeatChange::Drained(!seat.drained) }));
+        let is_untouched = |record: &MemberRecord| {
+            first.get(record.node) == Some(record) && !records.shall_go(record.node) && records.membership().votes(record.node)
+        };
+        let middle = here().filter(|record| is_untouched(record)).nth(1).or(here().find(|record| is_untouched(record)));
+        for record in here().filter(|record| !is_untouched(record)).chain(middle) {
+            let node = record.node;
+            commands.extend([join(records, false, Some(node)), MemberCommand::Remove { node }]);
+            commands.push(MemberCommand::Set { node, change: RecordChange::Vote(!record.vote) });
+            commands.extend((!record.vote).then(|| join(records, true, Some(node))));
+            commands.extend(self.drains.then_some(MemberCommand::Set { node, change: RecordChange::Drained(!record.drained) }));
             // A new node asks again, with another configuration.
             commands.extend(here().filter(|new| new.node.0 > self.founders).map(|new| admit(new.node, false, Some(node))));
         }
@@ -118,21 +120,21 @@ impl Reach {
 }
 
 /// The next steps of all leaders, while all members answer or one does not.
-fn steps(seats: &Seats) -> Vec<Step> {
-    let (membership, mut steps) = (seats.membership(), Vec::new());
+fn steps(records: &MemberRecords) -> Vec<Step> {
+    let (membership, mut steps) = (records.membership(), Vec::new());
     for silent in membership.members.iter().map(Some).chain([None]) {
         let peers = membership.members.iter().map(|node| (*node, if Some(node) == silent { LOST } else { WELL })).collect();
         for leader in membership.voters.concat().into_iter().filter(|leader| Some(leader) != silent) {
-            let step = steward().plan(Moment(0), &View { leader, seats, peers: &peers }).step;
+            let step = steward().plan(Moment(0), &View { leader, records, peers: &peers }).step;
             steps.extend(step.filter(|step| !matches!(step, Step::HandOver(_)) && !steps.contains(step)));
         }
     }
     steps
 }
 
-pub(super) fn short(command: &SeatCommand) -> String {
+pub(super) fn short(command: &MemberCommand) -> String {
     match command {
-        SeatCommand::Admit(Admission { node, vote, replaces, .. }) => format!("join {node}, vote {vote}, for {replaces:?}"),
+        MemberCommand::Admit(Admission { node, vote, replaces, .. }) => format!("join {node}, vote {vote}, for {replaces:?}"),
         other => format!("{other:?}"),
     }
 }

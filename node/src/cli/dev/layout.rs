@@ -212,7 +212,7 @@ fn sync_dir(dir: &Path) -> io::Result<()> {
 mod tests {
     use std::os::unix::fs::PermissionsExt;
 
-    use holdfast_inventory::{FirstSeat, SeatChange, SeatCommand, Seats};
+    use holdfast_inventory::{FirstMember, MemberCommand, MemberRecords, RecordChange};
     use holdfast_storage::{ClusterId, DataDir, DiskId, KnownMembers, OpenMode, Roster};
 
     use super::*;
@@ -281,10 +281,10 @@ mod tests {
         let mut identity = data.start(NodeId(1)).unwrap();
         let founders = [(NodeId(1), identity.disk)].into();
         data.set_roster(&mut identity, Roster { cluster: ClusterId(5), members: founders }).unwrap();
-        let first = |node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: node == 1 };
-        let seats = Seats::first(&[NodeId(1)], &[first(1), first(2)]).after(&SeatCommand::Remove { node: NodeId(2) }).unwrap();
-        let seats = seats.after(&SeatCommand::Set { node: NodeId(1), change: SeatChange::Drained(true) }).unwrap();
-        data.set_members(&KnownMembers { seats, ..KnownMembers::default() }).unwrap();
+        let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: node == 1 };
+        let records = MemberRecords::first(&[NodeId(1)], &[first(1), first(2)]).after(&MemberCommand::Remove { node: NodeId(2) }).unwrap();
+        let records = records.after(&MemberCommand::Set { node: NodeId(1), change: RecordChange::Drained(true) }).unwrap();
+        data.set_members(&KnownMembers { records, ..KnownMembers::default() }).unwrap();
         drop((data, identity));
 
         let layout = Layout::prepare(Some(directory.path()), Some(2), None).unwrap();

@@ -47,17 +47,17 @@ impl Past {
 
     /// Whether the node was removed. It would be refused.
     pub(super) fn is_gone(&self, node: NodeId) -> bool {
-        self.members.as_ref().is_some_and(|members| members.seats.standing(node) == Some(Standing::Gone))
+        self.members.as_ref().is_some_and(|members| members.records.standing(node) == Some(Standing::Gone))
     }
 
     /// Whether an operator drained the node. It sells nothing after a restart either.
     pub(super) fn is_drained(&self, node: NodeId) -> bool {
-        self.members.as_ref().and_then(|members| members.seats.get(node)).is_some_and(|seat| seat.drained)
+        self.members.as_ref().and_then(|members| members.records.get(node)).is_some_and(|record| record.drained)
     }
 
     /// The lowest id that no member ever had.
     pub(super) fn next_free(&self, config: &Config) -> u64 {
         let configured = config.members.iter().map(|member| member.id.0 + 1).max().unwrap_or(1);
-        self.members.as_ref().map_or(configured, |members| configured.max(members.seats.next_free().0))
+        self.members.as_ref().map_or(configured, |members| configured.max(members.records.next_free().0))
     }
 }

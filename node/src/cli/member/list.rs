@@ -13,7 +13,7 @@ pub(super) async fn run(endpoints: &Endpoints) -> Result<(), Failure> {
     if endpoints.json {
         return output::json(&list);
     }
-    let rows: Vec<_> = list.members.iter().map(|seat| row(seat, list.leader)).collect();
+    let rows: Vec<_> = list.members.iter().map(|record| row(record, list.leader)).collect();
     output::table(["NODE", "ROLE", "STATE", "SELLS", "WEIGHT", "BEHIND", "API", "ADMIN"], &rows)?;
     output::line("")?;
     output::line(&summary(&list))
@@ -27,19 +27,19 @@ fn summary(list: &MemberList) -> String {
     }
 }
 
-fn row(seat: &MemberSeat, leader: Option<u64>) -> [String; 8] {
-    if seat.standing == Standing::Gone {
-        return [seat.id.to_string(), "-".into(), "gone".into(), "-".into(), "-".into(), "-".into(), "-".into(), "-".into()];
+fn row(record: &MemberSeat, leader: Option<u64>) -> [String; 8] {
+    if record.standing == Standing::Gone {
+        return [record.id.to_string(), "-".into(), "gone".into(), "-".into(), "-".into(), "-".into(), "-".into(), "-".into()];
     }
-    let role = match seat.votes {
-        _ if leader == Some(seat.id) => "leader",
+    let role = match record.votes {
+        _ if leader == Some(record.id) => "leader",
         true => "voter",
         false => "learner",
     };
-    let state = if seat.drained && seat.standing == Standing::Member { "drained".to_owned() } else { seat.standing.to_string() };
-    let silent = seat.silent_ms.filter(|silent| *silent >= SHOWN_SILENCE_MS);
+    let state = if record.drained && record.standing == Standing::Member { "drained".to_owned() } else { record.standing.to_string() };
+    let silent = record.silent_ms.filter(|silent| *silent >= SHOWN_SILENCE_MS);
     let state = silent.map_or(state.clone(), |silent| format!("{state}, silent for {} s", silent / 1_000));
-    let sells = if seat.sells { "yes" } else { "no" }.to_owned();
-    let (weight, behind) = (seat.weight.to_string(), or_dash(seat.behind));
-    [seat.id.to_string(), role.into(), state, sells, weight, behind, seat.api.clone(), seat.admin.clone()]
+    let sells = if record.sells { "yes" } else { "no" }.to_owned();
+    let (weight, behind) = (record.weight.to_string(), or_dash(record.behind));
+    [record.id.to_string(), role.into(), state, sells, weight, behind, record.api.clone(), record.admin.clone()]
 }

@@ -22,45 +22,49 @@ pub(super) struct Goal {
 
 impl Goal {
     /// Whether the member is gone, and a member that is gone is never as wanted.
-    fn is_out_of_reach(&self, seat: &MemberSeat) -> bool {
-        seat.standing == Standing::Gone && !(self.is_reached)(seat, &MemberList::default())
+    fn is_out_of_reach(&self, record: &MemberSeat) -> bool {
+        record.standing == Standing::Gone && !(self.is_reached)(record, &MemberList::default())
     }
 }
 
 pub(super) const DRAINED: Goal = Goal {
-    is_reached: |seat, _| seat.drained && !seat.sells,
+    is_reached: |record, _| record.drained && !record.sells,
     asked: "to be drained",
     goes_on: "will be drained",
     done: "is drained: it sells nothing and has no stock",
 };
 
-pub(super) const RESUMED: Goal =
-    Goal { is_reached: |seat, _| !seat.drained && seat.sells, asked: "to sell again", goes_on: "will sell again", done: "sells again" };
+pub(super) const RESUMED: Goal = Goal {
+    is_reached: |record, _| !record.drained && record.sells,
+    asked: "to sell again",
+    goes_on: "will sell again",
+    done: "sells again",
+};
 
 pub(super) const PROMOTED: Goal = Goal {
-    is_reached: |seat, list| seat.votes && !votes_change(seat, list),
+    is_reached: |record, list| record.votes && !votes_change(record, list),
     asked: "to get a vote",
     goes_on: "will get its vote",
     done: "votes",
 };
 
 pub(super) const DEMOTED: Goal = Goal {
-    is_reached: |seat, list| !seat.votes && !votes_change(seat, list),
+    is_reached: |record, list| !record.votes && !votes_change(record, list),
     asked: "to lose its vote",
     goes_on: "will lose its vote",
     done: "has no vote any more",
 };
 
 pub(super) const REMOVED: Goal = Goal {
-    is_reached: |seat, _| seat.standing == Standing::Gone,
+    is_reached: |record, _| record.standing == Standing::Gone,
     asked: "to be removed",
     goes_on: "will be removed",
     done: "is removed, and its id is never used again",
 };
 
 /// Whether old and new voters still decide together.
-fn votes_change(seat: &MemberSeat, list: &MemberList) -> bool {
-    list.changes.iter().any(|change| change.member == seat.id && super::is_of_vote(change.change))
+fn votes_change(record: &MemberSeat, list: &MemberList) -> bool {
+    list.changes.iter().any(|change| change.member == record.id && super::is_of_vote(change.change))
 }
 
 /// Asks for a change until no other change of votes is in its way.
@@ -81,12 +85,12 @@ pub(super) async fn until_done(client: &Client, node: u64, goal: &Goal) -> Resul
     loop {
         match client.members().await {
             Ok(list) => {
-                let seat = list.members.iter().find(|seat| seat.id == node);
-                if let Some(seat) = seat.filter(|seat| list.leader.is_some() && (goal.is_reached)(seat, &list)) {
+                let record = list.members.iter().find(|record| record.id == node);
+                if let Some(record) = record.filter(|record| list.leader.is_some() && (goal.is_reached)(record, &list)) {
                     progress.clear();
-                    return Ok(seat.clone());
+                    return Ok(record.clone());
                 }
-                if seat.is_some_and(|seat| goal.is_out_of_reach(seat)) {
+                if record.is_some_and(|record| goal.is_out_of_reach(record)) {
                     return Err(Failure::Failed(format!("node {node} was removed meanwhile: `holdfast member list` shows the members")));
                 }
                 progress.show(&waits_for(&list, node, goal));
@@ -156,7 +160,7 @@ mod tests {
 
     use super::*;
 
-    fn seat() -> MemberSeat {
+    fn record() -> MemberSeat {
         MemberSeat {
             id: 2,
             standing: Standing::Member,
@@ -176,28 +180,28 @@ mod tests {
 
     fn list(change: Option<ChangeKind>) -> MemberList {
         let of_two = |change| MemberChange { member: 2, change, detail: "Node 2 is on its way.".into(), blocked: false };
-        MemberList { leader: Some(1), members: vec![seat()], changes: change.into_iter().map(of_two).collect() }
+        MemberList { leader: Some(1), members: vec![record()], changes: change.into_iter().map(of_two).collect() }
     }
 
     #[test]
     fn a_goal_is_reached_only_when_everything_is_done() {
-        let reached = |goal: &Goal, seat: MemberSeat, change| (goal.is_reached)(&seat, &list(change));
-        assert!(!reached(&DRAINED, MemberSeat { drained: true, ..seat() }, None), "it still has a session");
-        assert!(reached(&DRAINED, MemberSeat { drained: true, sells: false, ..seat() }, None));
-        assert!(!reached(&PROMOTED, seat(), Some(ChangeKind::Promote)), "the old voters still decide too");
-        assert!(reached(&PROMOTED, seat(), None) && !reached(&DEMOTED, seat(), None));
-        assert!(!reached(&REMOVED, MemberSeat { standing: Standing::Leaving, ..seat() }, None));
-        assert!(reached(&REMOVED, MemberSeat { standing: Standing::Gone, ..seat() }, None));
+        let reached = |goal: &Goal, record: MemberSeat, change| (goal.is_reached)(&record, &list(change));
+        assert!(!reached(&DRAINED, MemberSeat { drained: true, ..record() }, None), "it still has a session");
+        assert!(reached(&DRAINED, MemberSeat { drained: true, sells: false, ..record() }, None));
+        assert!(!reached(&PROMOTED, record(), Some(ChangeKind::Promote)), "the old voters still decide too");
+        assert!(reached(&PROMOTED, record(), None) && !reached(&DEMOTED, record(), None));
+        assert!(!reached(&REMOVED, MemberSeat { standing: Standing::Leaving, ..record() }, None));
+        assert!(reached(&REMOVED, MemberSeat { standing: Standing::Gone, ..record() }, None));
     }
 
     #[test]
     fn nobody_waits_for_the_vote_of_a_removed_member() {
-        let gone = MemberSeat { standing: Standing::Gone, votes: false, shall_vote: false, sells: false, ..seat() };
+        let gone = MemberSeat { standing: Standing::Gone, votes: false, shall_vote: false, sells: false, ..record() };
         assert_eq!(
             [PROMOTED, DRAINED, RESUMED, DEMOTED, REMOVED].map(|goal| goal.is_out_of_reach(&gone)),
             [true, true, true, false, false]
         );
-        assert!(!PROMOTED.is_out_of_reach(&MemberSeat { votes: false, ..seat() }));
+        assert!(!PROMOTED.is_out_of_reach(&MemberSeat { votes: false, ..record() }));
     }
 
     #[test]

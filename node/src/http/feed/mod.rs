@@ -21,7 +21,7 @@
 //! | `history`, `happened` | reads the order log; what the feed reports of an event, and its frame |
 //! | `all` | the stream of an operator |
 //! | `one_buyer`, `leap` | the stream of a buyer; skips the history in which the buyer did nothing |
-//! | `shared_reader`, `seats` | the task that reads for all buyers; the streams that it serves |
+//! | `shared_reader`, `subscriptions` | the task that reads for all buyers; the streams that it serves |
 //! | `latest` | the newest few events, for the console |
 //! | `news` | waits for new entries |
 //!
@@ -34,8 +34,8 @@ mod latest;
 mod leap;
 mod news;
 mod one_buyer;
-mod seats;
 mod shared_reader;
+mod subscriptions;
 #[cfg(test)]
 mod tests;
 
@@ -49,7 +49,7 @@ use std::sync::Arc;
 use metrics::Gauge;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use self::seats::Seats;
+use self::subscriptions::Subscriptions;
 use super::HttpLimits;
 use super::limits::{MAX_CATCH_UPS, MAX_EVENT_READS};
 
@@ -63,7 +63,7 @@ pub(crate) struct Feeds {
     reads: Semaphore,
     /// Concurrent reads of buyers' streams that start in the past.
     catch_ups: Semaphore,
-    seats: Seats,
+    subscriptions: Subscriptions,
 }
 
 impl Feeds {
@@ -73,7 +73,7 @@ impl Feeds {
             api: Arc::new(Semaphore::new(limits.max_buyer_streams)),
             reads: Semaphore::new(MAX_EVENT_READS),
             catch_ups: Semaphore::new(MAX_CATCH_UPS),
-            seats: Seats::default(),
+            subscriptions: Subscriptions::default(),
         }
     }
 }

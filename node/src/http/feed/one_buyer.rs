@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::history::{self, Rest};
 use super::leap::{self, Leap};
-use super::seats::{Left, Seat};
+use super::subscriptions::{Left, Subscription};
 use super::{OpenStream, happened, shared_reader};
 use crate::http::App;
 use crate::http::limits::EVENT_HOLE_LOOK;
@@ -21,8 +21,8 @@ use crate::http::port::Port;
 pub(in crate::http) struct OneBuyer<P> {
     app: Arc<App<P>>,
     buyer: Arc<str>,
-    seat: Option<Seat<P>>,
-    /// Where to read without a seat.
+    subscription: Option<Subscription<P>>,
+    /// Where to read without a subscription.
     at: Position,
     ready: VecDeque<Frame>,
     _open: OpenStream,
@@ -48,8 +48,8 @@ impl Position {
 impl<P: Port> OneBuyer<P> {
     pub(in crate::http) fn new(app: &Arc<App<P>>, buyer: &str, next: Place, open: OpenStream) -> Self {
         let buyer = Arc::from(buyer);
-        let seat = shared_reader::join(app, &buyer, next);
-        Self { app: Arc::clone(app), buyer, seat, at: Position::new(next), ready: VecDeque::new(), _open: open }
+        let subscription = shared_reader::join(app, &buyer, next);
+        Self { app: Arc::clone(app), buyer, subscription, at: Position::new(next), ready: VecDeque::new(), _open: open }
     }
 
     /// The next frame; `None` when the stream ends.
@@ -58,29 +58,29 @@ impl<P: Port> OneBuyer<P> {
             if let Some(frame) = self.ready.pop_front() {
                 return Some(frame);
             }
-            let Some(seat) = &self.seat else {
+            let Some(subscription) = &self.subscription else {
                 self.catch_up().await?;
                 continue;
             };
-            match seat.mailbox.next().await {
+            match subscription.mailbox.next().await {
                 Ok(frame) => return Some(frame),
                 Err(Left::Closed) => return None,
                 Err(Left::Behind(place)) => {
                     self.at = Position::new(place);
-                    self.seat = None;
+                    self.subscription = None;
                 }
             }
         }
     }
 
-    /// Reads a chunk, or takes a seat if the shared reader is not ahead. `None` if the node drains or its order log cannot be read.
+    /// Reads a chunk, or takes a subscription if the shared reader is not ahead. `None` if the node drains or its order log cannot be read.
     async fn catch_up(&mut self) -> Option<()> {
         let stopping = self.app.port.stopping();
         if stopping.is_cancelled() {
             return None;
         }
-        self.seat = shared_reader::join(&self.app, &self.buyer, self.at.next);
-        if self.seat.is_some() {
+        self.subscription = shared_reader::join(&self.app, &self.buyer, self.at.next);
+        if self.subscription.is_some() {
             return Some(());
         }
         let rest = tokio::select! {

@@ -9,10 +9,10 @@ use holdfast_api::NodeCounters;
 use holdfast_inventory::steward::{Change, Pending, Wait};
 use holdfast_inventory::{
     Addresses, Answer, Ask, Attempt, Batch, BatchResult, Bootstrap, ClusterTime, Command, CommandOutcome, CreateSku, DiskId, Entry, Event,
-    FirstSeat, Incarnation, Inventory, Level, LogIndex, Millis, NodeId, OpenSession, Outcome, Params, Seat, SeatChange, SeatCommand,
-    SeatDone, Seats, Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Standing, Who,
+    FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord, MemberRecords, Millis, NodeId,
+    OpenSession, Outcome, Params, RecordChange, Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Standing, Who,
 };
-use holdfast_raft::{MemberError, SeatList, SeatStatus};
+use holdfast_raft::{MemberError, RecordList, RecordStatus};
 use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -47,8 +47,8 @@ pub(crate) struct Fake {
     pub(crate) has_older_member: AtomicBool,
     /// Whether a member never answers.
     pub(crate) has_hanging_member: AtomicBool,
-    /// The seats of three members. No steward carries their changes out.
-    seats: Mutex<Seats>,
+    /// The member records of three members. No steward carries their changes out.
+    records: Mutex<MemberRecords>,
     /// Makes changes of members fail.
     pub(crate) member_error: Mutex<Option<MemberError>>,
     readiness: OnceLock<Readiness>,
@@ -90,7 +90,7 @@ impl Fake {
             proof_comes: AtomicBool::new(true),
             has_older_member: AtomicBool::new(false),
             has_hanging_member: AtomicBool::new(false),
-            seats: Mutex::new(three_seats()),
+            records: Mutex::new(three_members()),
             member_error: Mutex::default(),
             readiness: OnceLock::new(),
             others: Mutex::default(),
@@ -113,9 +113,9 @@ impl Fake {
 
     /// Raises the level as a leader does.
     pub(crate) fn raise(&self, to: Level, by: Option<Who>) {
-        let seats = vec![FirstSeat { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
+        let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
         let is_first = to >= Level::MEMBERS && self.inventory().level() < Level::MEMBERS;
-        self.command(if is_first { Command::RaiseWithSeats { to, seats } } else { Command::RaiseLevel { to }.by(by) });
+        self.command(if is_first { Command::RaiseWithMembers { to, records } } else { Command::RaiseLevel { to }.by(by) });
     }
 
     /// Advances cluster time.
@@ -186,14 +186,14 @@ impl Fake {
         }
     }
 
-    fn change(&self, command: &SeatCommand) -> Result<SeatDone, MemberError> {
+    fn change(&self, command: &MemberCommand) -> Result<MemberDone, MemberError> {
         self.reached.fetch_add(1, Ordering::Relaxed);
         self.member_error.lock().unwrap().clone().map_or(Ok(()), Err)?;
-        let mut seats = self.seats.lock().unwrap();
-        let next = seats.after(command).map_err(MemberError::Refused)?;
-        let changed = next != *seats;
-        *seats = next;
-        Ok(SeatDone { node: command.node(), changed, index: *self.applied.borrow() })
+        let mut records = self.records.lock().unwrap();
+        let next = records.after(command).map_err(MemberError::Refused)?;
+        let changed = next != *records;
+        *records = next;
+        Ok(MemberDone { node: command.node(), changed, index: *self.applied.borrow() })
     }
 
     fn available(&self) -> Result<(), Unavailable> {
@@ -201,9 +201,9 @@ impl Fake {
     }
 }
 
-fn three_seats() -> Seats {
-    let first = |node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    Seats::first(&[1, 2, 3].map(NodeId), &[1, 2, 3].map(first))
+fn three_members() -> MemberRecords {
+    let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
+    MemberRecords::first(&[1, 2, 3].map(NodeId), &[1, 2, 3].map(first))
 }
 
 impl Port for Fake {
@@ -342,27 +342,27 @@ impl Port for Fake {
         Vec::new()
     }
 
-    async fn seats(&self) -> SeatList {
-        let seats = self.seats.lock().unwrap();
-        let one = |seat: &Seat| SeatStatus {
-            standing: seats.standing(seat.node).unwrap(),
-            votes: seats.membership().votes(seat.node),
+    async fn member_records(&self) -> RecordList {
+        let records = self.records.lock().unwrap();
+        let one = |record: &MemberRecord| RecordStatus {
+            standing: records.standing(record.node).unwrap(),
+            votes: records.membership().votes(record.node),
             addresses: Addresses { peer: "c".into(), api: "a".into(), admin: "b".into() },
-            sells: seats.may_sell(seat.node),
-            behind: Some(if seat.node == NODE { 0 } else { u64::MAX }),
+            sells: records.may_sell(record.node),
+            behind: Some(if record.node == NODE { 0 } else { u64::MAX }),
             silent: Some(Millis(3)),
-            seat: seat.clone(),
+            record: record.clone(),
         };
-        let pending = seats.vote_change().map(|node| Pending { node, change: Change::Leave, wait: Wait::Turn });
-        SeatList { leader: Some(NODE), seats: seats.iter().map(one).collect(), pending: pending.into_iter().collect() }
+        let pending = records.vote_change().map(|node| Pending { node, change: Change::Leave, wait: Wait::Turn });
+        RecordList { leader: Some(NODE), records: records.iter().map(one).collect(), pending: pending.into_iter().collect() }
     }
 
-    async fn set_member(&self, node: NodeId, change: SeatChange, _no_spare: bool, _by: Option<Who>) -> Result<SeatDone, MemberError> {
-        self.change(&SeatCommand::Set { node, change })
+    async fn set_member(&self, node: NodeId, change: RecordChange, _no_spare: bool, _by: Option<Who>) -> Result<MemberDone, MemberError> {
+        self.change(&MemberCommand::Set { node, change })
     }
 
-    async fn remove_member(&self, node: NodeId, no_spare: bool, _by: Option<Who>) -> Result<SeatDone, MemberError> {
-        if no_spare { self.change(&SeatCommand::Remove { node }) } else { Err(MemberError::NoSpare { node }) }
+    async fn remove_member(&self, node: NodeId, no_spare: bool, _by: Option<Who>) -> Result<MemberDone, MemberError> {
+        if no_spare { self.change(&MemberCommand::Remove { node }) } else { Err(MemberError::NoSpare { node }) }
     }
 
     async fn transfer_leader(&self, to: Option<NodeId>) -> Result<NodeId, MemberError> {

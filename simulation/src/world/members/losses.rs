@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use holdfast_inventory::{NodeId, Seats, Stay};
+use holdfast_inventory::{NodeId, MemberRecords, Stay};
 
 use crate::acts::{Doom, Step, Victim};
 use crate::trace;
@@ -17,7 +17,7 @@ impl World {
             return;
         }
         self.progress.wishes.borrow_mut().doom = None;
-        let members = &self.seats().membership().members;
+        let members = &self.member_records().membership().members;
         let victim = match doom.loss.victim {
             Victim::Subject => Some(doom.subject),
             Victim::Leader => self.cluster.leader(),
@@ -30,19 +30,19 @@ impl World {
         self.out.insert(node);
         self.progress.wishes.borrow_mut().lost.insert(node);
         self.progress.count(doom.loss.step.name());
-        match self.seats().get(NodeId(node)).filter(|_| doom.is_new && node == doom.subject) {
-            Some(seat) if seat.replaces.is_some() => self.progress.count("lost-replacement"),
+        match self.member_records().get(NodeId(node)).filter(|_| doom.is_new && node == doom.subject) {
+            Some(record) if record.replaces.is_some() => self.progress.count("lost-replacement"),
             Some(_) => self.progress.count("lost-newcomer"),
             None => self.progress.count("lost-member"),
         }
     }
 
     fn is_at(&self, doom: Doom) -> bool {
-        let (seats, node) = (self.seats(), NodeId(doom.subject));
-        let Some(seat) = seats.get(node) else { return false };
-        let membership = seats.membership();
+        let (records, node) = (self.member_records(), NodeId(doom.subject));
+        let Some(record) = records.get(node) else { return false };
+        let membership = records.membership();
         match doom.loss.step {
-            Step::Logged => doom.is_new || seat.drained || seat.stay != Stay::Here || seats.vote_change().is_some(),
+            Step::Logged => doom.is_new || record.drained || record.stay != Stay::Here || records.vote_change().is_some(),
             Step::Serving => membership.has(node) && self.cluster.members[&doom.subject].running.borrow().is_some(),
             Step::Joint => membership.is_joint(),
             Step::Voted => !membership.is_joint() && membership.votes(node) != doom.goes,
@@ -53,23 +53,23 @@ impl World {
     fn may_lose(&self, node: u64, doom: Doom) -> bool {
         let mut lost: BTreeSet<NodeId> = self.progress.wishes.borrow().lost.iter().copied().map(NodeId).collect();
         lost.insert(NodeId(node));
-        let seats = self.seats();
+        let records = self.member_records();
         let is_safe = |other: NodeId| !lost.contains(&other) && !(doom.goes && other.0 == doom.subject);
         let has_history = |other: &NodeId| lost.contains(other) || !self.cluster.members[&other.0].has_gap.get();
         self.is_well(node)
             && self.progress.healed.get().is_none()
-            && keeps_majority(seats, &lost, NodeId(doom.subject), is_safe)
-            && seats.sellers().any(is_safe)
-            && seats.membership().members.iter().all(has_history)
+            && keeps_majority(records, &lost, NodeId(doom.subject), is_safe)
+            && records.sellers().any(is_safe)
+            && records.membership().members.iter().all(has_history)
     }
 }
 
-fn keeps_majority(seats: &Seats, lost: &BTreeSet<NodeId>, subject: NodeId, is_safe: impl Fn(NodeId) -> bool) -> bool {
-    let sets = &seats.membership().voters;
-    let has_lost_successor = |node: NodeId| seats.successor(node).is_some_and(|by| lost.contains(&by));
-    let keeps_vote = |node: &NodeId| seats.wants_vote(*node) && sets.iter().all(|voters| voters.contains(node));
-    let sure = seats.iter().map(|seat| seat.node).filter(|node| keeps_vote(node) && is_safe(*node) && !has_lost_successor(*node));
-    let may_vote = |node: &NodeId| *node == subject || seats.wants_vote(*node) || sets.iter().any(|voters| voters.contains(node));
+fn keeps_majority(records: &MemberRecords, lost: &BTreeSet<NodeId>, subject: NodeId, is_safe: impl Fn(NodeId) -> bool) -> bool {
+    let sets = &records.membership().voters;
+    let has_lost_successor = |node: NodeId| records.successor(node).is_some_and(|by| lost.contains(&by));
+    let keeps_vote = |node: &NodeId| records.wants_vote(*node) && sets.iter().all(|voters| voters.contains(node));
+    let sure = records.iter().map(|record| record.node).filter(|node| keeps_vote(node) && is_safe(*node) && !has_lost_successor(*node));
+    let may_vote = |node: &NodeId| *node == subject || records.wants_vote(*node) || sets.iter().any(|voters| voters.contains(node));
     // A lost member and its lost successor have one vote between them.
     let dead = lost.iter().filter(|node| may_vote(node) && !has_lost_successor(**node));
     let is_majority = |voters: &Vec<NodeId>| 2 * voters.iter().filter(|voter| !lost.contains(voter)).count() > voters.len();

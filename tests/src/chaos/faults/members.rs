@@ -127,23 +127,23 @@ impl Shift<'_> {
         Ok(old)
     }
 
-    /// A new node replaces the member `seat`. After that the disk of node `old` must be refused.
-    async fn take_place_of(&mut self, seat: u64, old: u64) -> Result<()> {
-        self.join(&["--replace", &seat.to_string()], Wanted::Vote(true)).await?.context("no host is left")?;
+    /// A new node replaces the member `member record`. After that the disk of node `old` must be refused.
+    async fn take_place_of(&mut self, record: u64, old: u64) -> Result<()> {
+        self.join(&["--replace", &record.to_string()], Wanted::Vote(true)).await?.context("no host is left")?;
         members::settled(&self.site.nodes).await.with_context(|| self.told.join("; "))?;
         left_with(self.site.cluster.refused(old).await?, EXIT_REMOVED).with_context(|| format!("node {old} was replaced"))
     }
 
-    /// Starts a new node, and kills it for good as soon as it has a seat. Returns its id, and whether it got its vote all the same.
+    /// Starts a new node, and kills it for good as soon as it has a member record. Returns its id, and whether it got its vote all the same.
     async fn lose(&mut self, how: &[&str]) -> Result<(u64, bool)> {
         let id = self.site.add().await?.context("no host is left")?;
         self.site.cluster.join(id, how)?;
-        members::seat(&self.site.nodes, id).await?;
+        members::record(&self.site.nodes, id).await?;
         self.site.lose(id).await?;
         sleep(LOST_IS_NOTICED).await;
-        let seat = members::seat(&self.site.nodes, id).await?;
-        self.told.push(format!("node {id} was lost with its seat, {} a vote", if seat.votes { "and" } else { "without" }));
-        Ok((id, seat.votes))
+        let record = members::record(&self.site.nodes, id).await?;
+        self.told.push(format!("node {id} was lost after its admission, {} a vote", if record.votes { "and" } else { "without" }));
+        Ok((id, record.votes))
     }
 
     async fn take_back(&mut self, lost: u64) -> Result<()> {

@@ -12,9 +12,9 @@ use super::history::Chunk;
 use crate::http::App;
 use crate::http::limits::MAX_WAITING_BYTES;
 
-/// All seats, by buyer.
+/// All subscriptions, by buyer.
 #[derive(Default)]
-pub(super) struct Seats(Mutex<Taken>);
+pub(super) struct Subscriptions(Mutex<Taken>);
 
 #[derive(Default)]
 struct Taken {
@@ -23,8 +23,8 @@ struct Taken {
     by_buyer: HashMap<Arc<str>, Vec<Arc<Mailbox>>>,
 }
 
-impl Seats {
-    /// Takes a seat for a stream that needs the events from `from` on. `None` if the reader is past that place already.
+impl Subscriptions {
+    /// Takes a subscription for a stream that needs the events from `from` on. `None` if the reader is past that place already.
     ///
     /// Calls `start` if no reader runs. It must then start one at `end`, the place behind all applied entries.
     pub(super) fn take(&self, buyer: &Arc<str>, from: Place, end: Place, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
@@ -43,27 +43,27 @@ impl Seats {
 
     fn leave(&self, buyer: &str, mailbox: &Arc<Mailbox>) {
         let mut taken = self.lock();
-        let Some(seats) = taken.by_buyer.get_mut(buyer) else { return };
-        seats.retain(|seat| !Arc::ptr_eq(seat, mailbox));
-        if seats.is_empty() {
+        let Some(subscriptions) = taken.by_buyer.get_mut(buyer) else { return };
+        subscriptions.retain(|subscription| !Arc::ptr_eq(subscription, mailbox));
+        if subscriptions.is_empty() {
             taken.by_buyer.remove(buyer);
         }
     }
 
-    /// Moves the reader behind `chunk`, and returns the chunk's events for which there is a seat. A stream that takes its seat later does
+    /// Moves the reader behind `chunk`, and returns the chunk's events for which there is a subscription. A stream that takes its subscription later does
     /// not get them: it must have read them for itself.
     pub(super) fn advance<'a>(&self, chunk: &'a Chunk) -> Vec<(&'a Happened, Arc<Mailbox>)> {
         let mut taken = self.lock();
         taken.reached = Some(chunk.next);
-        let seats = |event: &'a Happened| {
+        let subscriptions = |event: &'a Happened| {
             let own = event.buyer().and_then(|buyer| taken.by_buyer.get(buyer));
             let all = event.is_for_all().then(|| taken.by_buyer.values()).into_iter().flatten();
-            own.into_iter().chain(all).flatten().map(move |seat| (event, Arc::clone(seat)))
+            own.into_iter().chain(all).flatten().map(move |subscription| (event, Arc::clone(subscription)))
         };
-        chunk.events.iter().flat_map(seats).collect()
+        chunk.events.iter().flat_map(subscriptions).collect()
     }
 
-    /// Whether no seat is taken. The reader must end then, because the next stream starts another one.
+    /// Whether no subscription is taken. The reader must end then, because the next stream starts another one.
     pub(super) fn are_empty(&self) -> bool {
         let mut taken = self.lock();
         if taken.by_buyer.is_empty() {
@@ -72,7 +72,7 @@ impl Seats {
         taken.by_buyer.is_empty()
     }
 
-    /// Ends all streams that have a seat.
+    /// Ends all streams that have a subscription.
     pub(super) fn close(&self) {
         let taken = std::mem::take(&mut *self.lock());
         taken.by_buyer.into_values().flatten().for_each(|mailbox| mailbox.close());
@@ -84,16 +84,16 @@ impl Seats {
     }
 }
 
-/// The seat of one stream. Dropping it frees the seat.
-pub(super) struct Seat<P> {
+/// The subscription of one stream. Dropping it frees the subscription.
+pub(super) struct Subscription<P> {
     pub(super) app: Arc<App<P>>,
     pub(super) buyer: Arc<str>,
     pub(super) mailbox: Arc<Mailbox>,
 }
 
-impl<P> Drop for Seat<P> {
+impl<P> Drop for Subscription<P> {
     fn drop(&mut self) {
-        self.app.feeds.seats.leave(&self.buyer, &self.mailbox);
+        self.app.feeds.subscriptions.leave(&self.buyer, &self.mailbox);
     }
 }
 

@@ -1,4 +1,4 @@
-//! The commands on seats. They are only ever the written form of themselves: append variants, never add a field.
+//! The commands on records. They are only ever the written form of themselves: append variants, never add a field.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::{DiskId, LogIndex, NodeId};
 
 /// A member when the level rises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FirstSeat {
+pub struct FirstMember {
     /// Its id.
     pub node: NodeId,
     /// Its disk.
@@ -18,17 +18,17 @@ pub struct FirstSeat {
     pub votes: bool,
 }
 
-/// A command on one seat.
+/// A command on one record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SeatCommand {
-    /// Give a new member its seat.
+pub enum MemberCommand {
+    /// Give a new member its record.
     Admit(Admission),
     /// Change what is wanted of a member.
     Set {
         /// The member.
         node: NodeId,
         /// The change.
-        change: SeatChange,
+        change: RecordChange,
     },
     /// Remove a member for ever.
     Remove {
@@ -42,7 +42,7 @@ pub enum SeatCommand {
     },
 }
 
-impl SeatCommand {
+impl MemberCommand {
     /// The member that the command is about.
     pub fn node(&self) -> NodeId {
         match self {
@@ -71,7 +71,7 @@ pub struct Admission {
 
 /// A change of what is wanted of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SeatChange {
+pub enum RecordChange {
     /// `true`: sell nothing more, and return all units. `false`: sell again.
     Drained(bool),
     /// `true`: vote. `false`: only receive the log.
@@ -82,12 +82,12 @@ pub enum SeatChange {
     Addresses(Addresses),
 }
 
-/// Outcome of a command on a seat that was not refused.
+/// Outcome of a command on a record that was not refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeatDone {
+pub struct MemberDone {
     /// The member.
     pub node: NodeId,
-    /// False if the seat was already as wanted.
+    /// False if the record was already as wanted.
     pub changed: bool,
     /// The entry.
     pub index: LogIndex,

@@ -1,11 +1,11 @@
-//! Seats: what the cluster knows of each member id, and what its operators want of that member.
+//! MemberRecords: what the cluster knows of each member id, and what its operators want of that member.
 //!
-//! The membership of Raft says who receives the log and who votes. The seats say who should. The leader's [`steward`](crate::steward) makes
-//! the membership follow the seats, one step at a time. So each act of an operator is one log entry, and the next leader can complete it.
+//! The membership of Raft says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward) makes
+//! the membership follow the records, one step at a time. So each act of an operator is one log entry, and the next leader can complete it.
 //!
 //! Promises:
 //!
-//! * An id belongs to one disk for ever, and a disk to one id. The seat of a removed member is kept, so neither is used again.
+//! * An id belongs to one disk for ever, and a disk to one id. The record of a removed member is kept, so neither is used again.
 //! * One change of votes at a time: a second one is refused until the first is complete or taken back. Only removals
 //!   refuse no other change: they can't be taken back, and may wait for a dead member that the other change takes out.
 //! * From [`Level::REPAIRS`](crate::Level::REPAIRS) on, no other change of votes stands in the way of taking one back.
@@ -13,24 +13,24 @@
 //! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its slices.
 //! * A repeated command has no further effect, so a caller without an answer may repeat it.
 //!
-//! Seats exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level has the first ones.
+//! MemberRecords exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level has the first ones.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `seat` | one seat |
-//! | `command`, `refusal` | the commands on seats; why they are refused |
+//! | `record` | one record |
+//! | `command`, `refusal` | the commands on records; why they are refused |
 //! | `judge`, `limits` | what a command changes, and within which bounds |
 
 mod command;
 mod judge;
 mod limits;
+mod record;
 mod refusal;
-mod seat;
 
 pub use command::*;
-pub use limits::{MAX_ADDRESS_BYTES, MAX_SEAT_WEIGHT};
+pub use limits::{MAX_ADDRESS_BYTES, MAX_MEMBER_WEIGHT};
+pub use record::*;
 pub use refusal::*;
-pub use seat::*;
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -76,59 +76,59 @@ impl Membership {
     }
 }
 
-/// All seats, with the membership that should follow them.
+/// All records, with the membership that should follow them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Seats {
+pub struct MemberRecords {
     /// Ascending by node.
-    seats: Vec<Seat>,
+    records: Vec<MemberRecord>,
     membership: Membership,
 }
 
-/// The written form of [`Seats`], in snapshots, in the digest and in the data directory.
+/// The written form of [`MemberRecords`], in snapshots, in the digest and in the data directory.
 #[derive(Serialize, Deserialize)]
-struct SeatsV1<S, M> {
-    seats: S,
+struct MemberRecordsV1<S, M> {
+    records: S,
     membership: M,
 }
 
-impl Serialize for Seats {
+impl Serialize for MemberRecords {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        SeatsV1 { seats: &self.seats, membership: &self.membership }.serialize(serializer)
+        MemberRecordsV1 { records: &self.records, membership: &self.membership }.serialize(serializer)
     }
 }
 
-impl<'de> Deserialize<'de> for Seats {
+impl<'de> Deserialize<'de> for MemberRecords {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let SeatsV1::<Vec<Seat>, Membership> { seats, membership } = Deserialize::deserialize(deserializer)?;
-        let is_sound = seats.is_sorted_by(|a, b| a.node < b.node) && membership.members.is_sorted_by(|a, b| a < b);
-        if is_sound { Ok(Self { seats, membership }) } else { Err(D::Error::custom("seats are not in order")) }
+        let MemberRecordsV1::<Vec<MemberRecord>, Membership> { records, membership } = Deserialize::deserialize(deserializer)?;
+        let is_sound = records.is_sorted_by(|a, b| a.node < b.node) && membership.members.is_sorted_by(|a, b| a < b);
+        if is_sound { Ok(Self { records, membership }) } else { Err(D::Error::custom("member records are not in order")) }
     }
 }
 
-impl Seats {
-    /// The seats of a cluster whose members never changed before.
-    pub fn first(members: &[NodeId], first: &[FirstSeat]) -> Self {
+impl MemberRecords {
+    /// The records of a cluster whose members never changed before.
+    pub fn first(members: &[NodeId], first: &[FirstMember]) -> Self {
         let mut first = first.to_vec();
-        first.sort_unstable_by_key(|seat| seat.node);
-        first.dedup_by_key(|seat| seat.node);
-        let voters = first.iter().filter(|seat| seat.votes).map(|seat| seat.node).collect();
+        first.sort_unstable_by_key(|record| record.node);
+        first.dedup_by_key(|record| record.node);
+        let voters = first.iter().filter(|record| record.votes).map(|record| record.node).collect();
         let membership = Membership { voters: vec![voters], ..Membership::of_voters(members) };
-        Self { seats: first.iter().map(Seat::founded).collect(), membership }
+        Self { records: first.iter().map(MemberRecord::founded).collect(), membership }
     }
 
     /// Whether there are none, as below the level.
     pub fn is_empty(&self) -> bool {
-        self.seats.is_empty()
+        self.records.is_empty()
     }
 
-    /// All seats by node, with those of removed members.
-    pub fn iter(&self) -> impl Iterator<Item = &Seat> {
-        self.seats.iter()
+    /// All records by node, with those of removed members.
+    pub fn iter(&self) -> impl Iterator<Item = &MemberRecord> {
+        self.records.iter()
     }
 
-    /// The seat of a member id, unless it was never given.
-    pub fn get(&self, node: NodeId) -> Option<&Seat> {
-        self.seats.binary_search_by_key(&node, |seat| seat.node).ok().map(|at| &self.seats[at])
+    /// The record of a member id, unless it was never given.
+    pub fn get(&self, node: NodeId) -> Option<&MemberRecord> {
+        self.records.binary_search_by_key(&node, |record| record.node).ok().map(|at| &self.records[at])
     }
 
     /// The membership, as far as the log is applied.
@@ -138,7 +138,7 @@ impl Seats {
 
     /// Whether a member is joining, present, leaving or gone; none if its id was never given.
     pub fn standing(&self, node: NodeId) -> Option<Standing> {
-        self.get(node).map(|seat| match seat.stay {
+        self.get(node).map(|record| match record.stay {
             Stay::Gone => Standing::Gone,
             Stay::Leaving => Standing::Leaving,
             Stay::Here if self.membership.has(node) => Standing::Member,
@@ -148,12 +148,12 @@ impl Seats {
 
     /// Whether a member shall vote.
     pub fn wants_vote(&self, node: NodeId) -> bool {
-        self.get(node).is_some_and(|seat| seat.vote && seat.stay == Stay::Here)
+        self.get(node).is_some_and(|record| record.vote && record.stay == Stay::Here)
     }
 
     /// The member whose vote is changing; none if all voters are those that shall vote.
     pub fn vote_change(&self) -> Option<NodeId> {
-        self.seats.iter().map(|seat| seat.node).find(|node| !self.has_its_vote(*node))
+        self.records.iter().map(|record| record.node).find(|node| !self.has_its_vote(*node))
     }
 
     fn has_its_vote(&self, node: NodeId) -> bool {
@@ -161,10 +161,10 @@ impl Seats {
         self.membership.voters.iter().all(|voters| voters.contains(&node) == wants)
     }
 
-    /// The voters once the vote of `node` is as its seat says.
+    /// The voters once the vote of `node` is as its record says.
     pub fn voters_with(&self, node: NodeId) -> Vec<NodeId> {
         let mut voters = self.membership.voters().to_vec();
-        let leaves = if self.wants_vote(node) { self.get(node).and_then(|seat| seat.replaces) } else { Some(node) };
+        let leaves = if self.wants_vote(node) { self.get(node).and_then(|record| record.replaces) } else { Some(node) };
         voters.retain(|voter| Some(*voter) != leaves);
         if self.wants_vote(node) && !voters.contains(&node) {
             voters.push(node);
@@ -175,7 +175,7 @@ impl Seats {
 
     /// The member that shall take the place of `node`.
     pub fn successor(&self, node: NodeId) -> Option<NodeId> {
-        self.seats.iter().find(|seat| seat.replaces == Some(node) && seat.stay == Stay::Here).map(|seat| seat.node)
+        self.records.iter().find(|record| record.replaces == Some(node) && record.stay == Stay::Here).map(|record| record.node)
     }
 
     /// Whether a member is being removed or replaced.
@@ -185,29 +185,30 @@ impl Seats {
 
     /// Whether a member may open a session and receive slices.
     pub fn may_sell(&self, node: NodeId) -> bool {
-        self.standing(node) == Some(Standing::Member) && self.get(node).is_some_and(|seat| !seat.drained)
+        self.standing(node) == Some(Standing::Member) && self.get(node).is_some_and(|record| !record.drained)
     }
 
     /// The members that may sell.
     pub fn sellers(&self) -> impl Iterator<Item = NodeId> {
-        self.seats.iter().map(|seat| seat.node).filter(|node| self.may_sell(*node))
+        self.records.iter().map(|record| record.node).filter(|node| self.may_sell(*node))
     }
 
     /// The lowest id above all that were ever given.
     pub fn next_free(&self) -> NodeId {
-        NodeId(self.seats.last().map_or(1, |seat| seat.node.0.saturating_add(1)))
+        NodeId(self.records.last().map_or(1, |record| record.node.0.saturating_add(1)))
     }
 
     /// A membership entry was applied. Ends the stay of dropped members and of those whose vote was taken over.
     pub(crate) fn follow(&mut self, membership: Membership) {
         self.membership = membership;
-        let replaced: Vec<NodeId> = self.seats.iter().filter(|seat| self.has_arrived(seat)).filter_map(|seat| seat.replaces).collect();
-        for seat in &mut self.seats {
-            if seat.stay == Stay::Here && replaced.contains(&seat.node) {
-                seat.stay = Stay::Leaving;
+        let replaced: Vec<NodeId> =
+            self.records.iter().filter(|record| self.has_arrived(record)).filter_map(|record| record.replaces).collect();
+        for record in &mut self.records {
+            if record.stay == Stay::Here && replaced.contains(&record.node) {
+                record.stay = Stay::Leaving;
             }
-            if seat.stay == Stay::Leaving && !self.membership.has(seat.node) {
-                seat.end();
+            if record.stay == Stay::Leaving && !self.membership.has(record.node) {
+                record.end();
             }
         }
         self.forget_replaced();
@@ -215,15 +216,15 @@ impl Seats {
 
     /// Ends the replacements of members that are gone.
     fn forget_replaced(&mut self) {
-        let gone: Vec<NodeId> = self.seats.iter().filter(|seat| seat.stay == Stay::Gone).map(|seat| seat.node).collect();
-        for seat in &mut self.seats {
-            seat.replaces = seat.replaces.filter(|replaced| !gone.contains(replaced));
+        let gone: Vec<NodeId> = self.records.iter().filter(|record| record.stay == Stay::Gone).map(|record| record.node).collect();
+        for record in &mut self.records {
+            record.replaces = record.replaces.filter(|replaced| !gone.contains(replaced));
         }
     }
 
     /// Whether a member has the vote that it joined for. It got that only with the log. Of a member without a vote the membership does not say
-    /// whether it has the log, so the steward does: see [`SeatCommand::Arrived`].
-    fn has_arrived(&self, seat: &Seat) -> bool {
-        seat.vote && seat.stay == Stay::Here && !self.membership.is_joint() && self.has_its_vote(seat.node)
+    /// whether it has the log, so the steward does: see [`MemberCommand::Arrived`].
+    fn has_arrived(&self, record: &MemberRecord) -> bool {
+        record.vote && record.stay == Stay::Here && !self.membership.is_joint() && self.has_its_vote(record.node)
     }
 }

@@ -1,19 +1,19 @@
-//! Why a command on a seat is refused, as the operator reads it.
+//! Why a command on a record is refused, as the operator reads it.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::limits::MAX_PRESENT;
-use super::{MAX_ADDRESS_BYTES, MAX_SEAT_WEIGHT};
+use super::{MAX_ADDRESS_BYTES, MAX_MEMBER_WEIGHT};
 use crate::NodeId;
 
-const FREE_A_SEAT: &str = "remove a member first";
-const BEGIN_ANEW: &str = "seats of removed members count too, so restore a backup as a new cluster";
+const MAKE_ROOM: &str = "remove a member first";
+const BEGIN_ANEW: &str = "removed members count too, so restore a backup as a new cluster";
 
-/// Why a command on a seat was refused. It had no effect. Written as it is: append variants, never fields.
+/// Why a command on a record was refused. It had no effect. Written as it is: append variants, never fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
-pub enum SeatRefusal {
-    /// The cluster's level has no seats.
+pub enum MemberRefusal {
+    /// The cluster's level has no records.
     #[error("the members of this cluster are fixed until its level is raised: run 'holdfast level raise'")]
     Level,
     /// The id was never given.
@@ -71,14 +71,14 @@ pub enum SeatRefusal {
         by: NodeId,
     },
     /// There are as many members, or there were as many, as a cluster can have.
-    #[error("the cluster has {most} seats, which is the most: {}", if *.most == MAX_PRESENT { FREE_A_SEAT } else { BEGIN_ANEW })]
+    #[error("the cluster has {most} member records, which is the most: {}", if *.most == MAX_PRESENT { MAKE_ROOM } else { BEGIN_ANEW })]
     Full {
         /// The bound.
         most: u32,
     },
     /// An id, a weight or an address is impossible.
     #[error(
-        "a node id must be 1 or more, a weight 1 to {MAX_SEAT_WEIGHT}, and an address host:port with at most {MAX_ADDRESS_BYTES} bytes"
+        "a node id must be 1 or more, a weight 1 to {MAX_MEMBER_WEIGHT}, and an address host:port with at most {MAX_ADDRESS_BYTES} bytes"
     )]
     OutOfBounds,
     /// With more voters a commit waits for too many disks.
@@ -88,7 +88,7 @@ pub enum SeatRefusal {
         most: u32,
     },
     /// A repeated request to join no longer wants the vote.
-    #[error("node {node} has its seat already, and is to vote: repeat --vote, or take that back with 'holdfast member demote {node}'")]
+    #[error("node {node} is admitted already, and is to vote: repeat --vote, or take that back with 'holdfast member demote {node}'")]
     WantsVote {
         /// The member.
         node: NodeId,

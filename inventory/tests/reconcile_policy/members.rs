@@ -1,19 +1,19 @@
-//! Who sells, and how much, by the seats of a raised level.
+//! Who sells, and how much, by the records of a raised level.
 
 use holdfast_inventory::*;
 
 use crate::bench::{Bench, SHOE, collects};
 
-fn set(bench: &mut Bench, node: u64, change: SeatChange) {
-    bench.apply(&Command::Seat(SeatCommand::Set { node: NodeId(node), change }));
+fn set(bench: &mut Bench, node: u64, change: RecordChange) {
+    bench.apply(&Command::Member(MemberCommand::Set { node: NodeId(node), change }));
 }
 
 /// 900 of 1,000 units are spread evenly; the configuration of the leader says otherwise, and does not count.
-fn seated() -> Bench {
+fn with_members() -> Bench {
     let weights = [(NodeId(1), 50)].into();
     let mut bench = Bench::new(1_000, ReconcileConfig { weights, ..ReconcileConfig::default() });
-    let first = |node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    bench.apply(&Command::RaiseWithSeats { to: Level::MEMBERS, seats: (1..=3).map(first).collect() });
+    let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
+    bench.apply(&Command::RaiseWithMembers { to: Level::MEMBERS, records: (1..=3).map(first).collect() });
     bench.report_all();
     bench.wake();
     assert_eq!(bench.slices(), (100, [300, 300, 300]));
@@ -22,21 +22,21 @@ fn seated() -> Bench {
 
 #[test]
 fn slices_follow_a_changed_weight() {
-    let mut bench = seated();
-    set(&mut bench, 1, SeatChange::Weight(8));
+    let mut bench = with_members();
+    set(&mut bench, 1, RecordChange::Weight(8));
     assert_eq!(collects(&bench.wake()), [(2, 210), (3, 210)], "its share is 720");
     bench.give_back(2, 210);
     bench.give_back(3, 210);
     bench.wake();
     assert_eq!(bench.slices(), (100, [720, 90, 90]));
-    set(&mut bench, 1, SeatChange::Weight(7));
+    set(&mut bench, 1, RecordChange::Weight(7));
     assert_eq!(collects(&bench.wake()), [], "a small difference is not worth a collection");
 }
 
 #[test]
 fn units_for_a_changed_weight_are_asked_for_again_until_they_come() {
-    let mut bench = seated();
-    set(&mut bench, 1, SeatChange::Weight(8));
+    let mut bench = with_members();
+    set(&mut bench, 1, RecordChange::Weight(8));
     let asked = [(2, 210), (3, 210)];
     assert_eq!(collects(&bench.wake()), asked);
     assert_eq!(collects(&bench.pass(150, &[1, 2, 3])), asked, "nobody returned any");
@@ -48,20 +48,20 @@ fn units_for_a_changed_weight_are_asked_for_again_until_they_come() {
 
 #[test]
 fn slices_that_differ_after_sales_stay_until_a_weight_changes() {
-    let mut bench = seated();
+    let mut bench = with_members();
     bench.give_back(1, 200);
     let adjust = AdjustStock { sku: SHOE, delta: -300, reason: "count".into(), reference: None, key: "k".into() };
     bench.apply(&Command::AdjustStock(adjust));
     assert_eq!(bench.slices(), (0, [100, 300, 300]));
     assert_eq!(collects(&bench.wake()), []);
-    set(&mut bench, 1, SeatChange::Weight(2));
+    set(&mut bench, 1, RecordChange::Weight(2));
     assert_eq!(collects(&bench.wake()), [(2, 143), (3, 72)]);
 }
 
 #[test]
 fn a_drained_node_is_granted_nothing_and_does_not_count_as_a_seller() {
-    let mut bench = seated();
-    set(&mut bench, 3, SeatChange::Drained(true));
+    let mut bench = with_members();
+    set(&mut bench, 3, RecordChange::Drained(true));
     bench.give_back(3, 300);
     bench.wake();
     assert_eq!(bench.slices(), (100, [450, 450, 0]));

@@ -11,9 +11,9 @@ use holdfast_inventory::*;
 #[test]
 fn a_drained_node_finishes_and_sells_again_when_it_is_resumed() {
     let mut bench = Bench::ready(100, 20);
-    let first = |node| FirstSeat { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    bench.commit(&Command::RaiseWithSeats { to: Level::MEMBERS, seats: vec![first(1), first(2)] });
-    let drain = |drained| Command::Seat(SeatCommand::Set { node: NodeId(1), change: SeatChange::Drained(drained) });
+    let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
+    bench.commit(&Command::RaiseWithMembers { to: Level::MEMBERS, records: vec![first(1), first(2)] });
+    let drain = |drained| Command::Member(MemberCommand::Set { node: NodeId(1), change: RecordChange::Drained(drained) });
     bench.ask("a", 2);
     bench.transcript();
     bench.commit(&drain(true));

@@ -1,7 +1,7 @@
-//! Bounds of the seats. `apply` reads them, so a changed one needs a new level.
+//! Bounds of the records. `apply` reads them, so a changed one needs a new level.
 
 /// Highest weight of a member.
-pub const MAX_SEAT_WEIGHT: u32 = 1_000;
+pub const MAX_MEMBER_WEIGHT: u32 = 1_000;
 
 /// Longest address, in bytes: a host name of 253, a port, and room for brackets.
 pub const MAX_ADDRESS_BYTES: usize = 264;
@@ -12,5 +12,5 @@ pub(super) const MAX_VOTERS: u32 = 7;
 /// Most members at a time, learners included.
 pub(super) const MAX_PRESENT: u32 = 64;
 
-/// Most seats, with those of removed members. They fit the small files of a data directory.
+/// Most records, with those of removed members. They fit the small files of a data directory.
 pub(super) const MAX_EVER: u32 = 4_096;

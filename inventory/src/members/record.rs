@@ -1,10 +1,10 @@
-//! One seat. A [`Seat`] is written as `SeatV1`.
+//! One record. A [`MemberRecord`] is written as `MemberRecordV1`.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{FirstSeat, MAX_ADDRESS_BYTES, MAX_SEAT_WEIGHT};
+use super::{FirstMember, MAX_ADDRESS_BYTES, MAX_MEMBER_WEIGHT};
 use crate::codec::written_as;
 use crate::{DiskId, NodeId};
 
@@ -29,7 +29,7 @@ impl Addresses {
 
 /// What the cluster knows of a member id, and what its operators want of that member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Seat {
+pub struct MemberRecord {
     /// The member's id.
     pub node: NodeId,
     /// Its disk. A node with this id on another disk is refused for ever.
@@ -48,10 +48,10 @@ pub struct Seat {
     pub replaces: Option<NodeId>,
 }
 
-/// The written form of [`Seat`].
+/// The written form of [`MemberRecord`].
 #[derive(Serialize, Deserialize)]
-#[serde(remote = "Seat")]
-struct SeatV1 {
+#[serde(remote = "MemberRecord")]
+struct MemberRecordV1 {
     node: NodeId,
     disk: DiskId,
     addresses: Option<Addresses>,
@@ -62,7 +62,7 @@ struct SeatV1 {
     replaces: Option<NodeId>,
 }
 
-written_as!(Seat, SeatV1);
+written_as!(MemberRecord, MemberRecordV1);
 
 /// Whether a member shall stay. Written as it is: append variants, never fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,10 +99,10 @@ impl fmt::Display for Standing {
     }
 }
 
-impl Seat {
-    pub(super) fn founded(first: &FirstSeat) -> Self {
-        let FirstSeat { node, disk, weight, votes } = *first;
-        let weight = weight.clamp(1, MAX_SEAT_WEIGHT);
+impl MemberRecord {
+    pub(super) fn founded(first: &FirstMember) -> Self {
+        let FirstMember { node, disk, weight, votes } = *first;
+        let weight = weight.clamp(1, MAX_MEMBER_WEIGHT);
         Self { node, disk, addresses: None, weight, vote: votes, drained: false, stay: Stay::Here, replaces: None }
     }
 

@@ -1,0 +1,22 @@
+//! `MemberRecord`: changes the wanted members. The leader's [`steward`](crate::steward) then changes the membership.
+
+use std::sync::Arc;
+
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::{Level, MemberCommand, MemberDone, MemberRefusal};
+
+impl Inventory {
+    pub(in crate::state) fn record(&mut self, cx: &EntryContext, command: &MemberCommand) -> Result<MemberDone, MemberRefusal> {
+        if self.level < Level::MEMBERS {
+            return Err(MemberRefusal::Level);
+        }
+        let next = self.member_records.after_at(self.level, command)?;
+        // Carry out.
+        let changed = next != *self.member_records;
+        if changed {
+            self.member_records = Arc::new(next);
+        }
+        Ok(MemberDone { node: command.node(), changed, index: cx.index })
+    }
+}
