@@ -19,11 +19,11 @@ use super::{output, stop};
 #[derive(Debug, Args)]
 pub(super) struct MemberArgs {
     #[command(subcommand)]
-    command: MemberAction,
+    command: MemberCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum MemberAction {
+enum MemberCommand {
     /// List the members, and what their changes wait for.
     List(Endpoints),
     /// Let a member finish its orders and sell nothing more, for example before maintenance. It keeps its vote.
@@ -75,9 +75,9 @@ struct WeightTarget {
 impl MemberArgs {
     pub(super) fn json(&self) -> bool {
         match &self.command {
-            MemberAction::List(endpoints) | MemberCommand::Weight(WeightTarget { endpoints, .. }) => endpoints.json,
-            MemberAction::Drain(target) | MemberCommand::Resume(target) | MemberCommand::Promote(target) => target.endpoints.json,
-            MemberAction::Demote(voter) | MemberCommand::Remove(voter) => voter.target.endpoints.json,
+            MemberCommand::List(endpoints) | MemberCommand::Weight(WeightTarget { endpoints, .. }) => endpoints.json,
+            MemberCommand::Drain(target) | MemberCommand::Resume(target) | MemberCommand::Promote(target) => target.endpoints.json,
+            MemberCommand::Demote(voter) | MemberCommand::Remove(voter) => voter.target.endpoints.json,
         }
     }
 }
@@ -85,15 +85,15 @@ impl MemberArgs {
 pub(super) async fn run(args: MemberArgs) -> Result<(), Failure> {
     let patch = PatchMember::default();
     match args.command {
-        MemberAction::List(endpoints) => list::run(&endpoints).await,
-        MemberAction::Drain(target) => set(&target, PatchMember { drained: Some(true), ..patch }, &wait::DRAINED).await,
-        MemberAction::Resume(target) => set(&target, PatchMember { drained: Some(false), ..patch }, &wait::RESUMED).await,
-        MemberAction::Promote(target) => set(&target, PatchMember { vote: Some(true), ..patch }, &wait::PROMOTED).await,
-        MemberAction::Demote(VoterTarget { target, no_spare }) => {
+        MemberCommand::List(endpoints) => list::run(&endpoints).await,
+        MemberCommand::Drain(target) => set(&target, PatchMember { drained: Some(true), ..patch }, &wait::DRAINED).await,
+        MemberCommand::Resume(target) => set(&target, PatchMember { drained: Some(false), ..patch }, &wait::RESUMED).await,
+        MemberCommand::Promote(target) => set(&target, PatchMember { vote: Some(true), ..patch }, &wait::PROMOTED).await,
+        MemberCommand::Demote(VoterTarget { target, no_spare }) => {
             set(&target, PatchMember { vote: Some(false), no_spare, ..patch }, &wait::DEMOTED).await
         }
-        MemberAction::Weight(target) => weigh(&target).await,
-        MemberAction::Remove(VoterTarget { target, no_spare }) => {
+        MemberCommand::Weight(target) => weigh(&target).await,
+        MemberCommand::Remove(VoterTarget { target, no_spare }) => {
             let client = target.endpoints.patient_client()?;
             change(&target, async || client.remove_member(target.node, RemovalQuery { no_spare }).await, &wait::REMOVED).await
         }
