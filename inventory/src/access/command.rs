@@ -1,8 +1,11 @@
-//! The commands that have an author.
+//! The commands that operators give, each with its level and its words in history.
+//!
+//! A new one is a variant of [`OperatorCommand`] only. The variants of [`Command`] that operators give are older, and convert to these.
 
 use serde::{Deserialize, Serialize};
 
-use super::{SetPolicy, Who};
+use super::words::{of_member, of_terms, settings};
+use super::{Deed, SetPolicy, Who};
 use crate::{AdjustStock, Command, CreateSku, Gap, Level, LineCommand, MemberCommand, MoreSettings, PatchSku, SkuId, Version};
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
@@ -73,6 +76,35 @@ impl OperatorCommand {
             Self::AcceptGaps(_) => Level::REPAIRS,
         }
     }
+
+    /// How history calls the command, with the names that SKUs have in the state. All replicas must write the same words: changing one
+    /// needs a new level.
+    pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
+        match self {
+            Self::CreateSku { create, more } => {
+                let stock = format!("stock={}", create.stock);
+                let said = [vec![stock], settings(&create.settings, *more)].concat();
+                Deed::new("sku create", create.name.as_str(), &said.join(", "))
+            }
+            Self::PatchSku { patch, more } => Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, *more).join(", ")),
+            Self::AdjustStock(adjust) => Deed::new("sku adjust", &name(adjust.sku), &format!("{:+}, {}", adjust.delta, adjust.reason)),
+            Self::SetSale { sku, open } => Deed::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
+            Self::RemoveSku { sku, .. } => Deed::new("sku remove", &name(*sku), ""),
+            Self::RaiseLevel { to } => Deed::new("level raise", &to.to_string(), ""),
+            Self::Member(command) => {
+                let (what, detail) = of_member(command);
+                Deed::new(what, &command.node().to_string(), &detail)
+            }
+            Self::SetPolicy(set) => Deed::new(&set.deed.what, &set.deed.on, &set.deed.detail),
+            Self::Line(LineCommand::Set { sku, terms, secret: _ }) => Deed::new("line set", &name(*sku), &of_terms(terms)),
+            Self::Line(LineCommand::Draw { sku, number }) => Deed::new("line draw", &name(*sku), number),
+            Self::Line(LineCommand::End { sku }) => Deed::new("line end", &name(*sku), ""),
+            Self::AcceptGaps(gaps) => {
+                let gaps: Vec<String> = gaps.iter().map(|gap| format!("index {} to {}", gap.from.0, gap.through.0)).collect();
+                Deed::new("history accept", "", &gaps.join(", "))
+            }
+        }
+    }
 }
 
 impl Command<'_> {
@@ -81,19 +113,27 @@ impl Command<'_> {
     /// Below [`Level::ACCESS`] the state refuses commands with an author.
     #[must_use]
     pub fn by(self, who: Option<Who>) -> Self {
-        let Some(who) = who else { return self };
-        let command = match self {
-            Self::CreateSku(create) => OperatorCommand::CreateSku { create, more: MoreSettings::default() },
-            Self::CreateSkuWith { create, more } => OperatorCommand::CreateSku { create, more },
-            Self::PatchSku(patch) => OperatorCommand::PatchSku { patch, more: MoreSettings::default() },
-            Self::PatchSkuWith { patch, more } => OperatorCommand::PatchSku { patch, more },
-            Self::AdjustStock(adjust) => OperatorCommand::AdjustStock(adjust),
-            Self::SetSale { sku, open } => OperatorCommand::SetSale { sku, open },
-            Self::RemoveSku { sku, if_version } => OperatorCommand::RemoveSku { sku, if_version },
-            Self::RaiseLevel { to } => OperatorCommand::RaiseLevel { to },
-            Self::Member(command) => OperatorCommand::Member(command),
-            Self::Line(command) => OperatorCommand::Line(command),
-            own @ (Self::Bootstrap(_)
+        match who.zip(self.to_operator_command()) {
+            Some((who, (command, _))) => Self::By { who, command: Box::new(command) },
+            None => self,
+        }
+    }
+
+    /// What an operator's command without an author stands for, and the level that brought this form of it. None for other commands.
+    pub(crate) fn to_operator_command(&self) -> Option<(OperatorCommand, Level)> {
+        let none = MoreSettings::default();
+        Some(match self {
+            Self::CreateSku(create) => (OperatorCommand::CreateSku { create: create.clone(), more: none }, Level::RELEASED),
+            Self::PatchSku(patch) => (OperatorCommand::PatchSku { patch: patch.clone(), more: none }, Level::RELEASED),
+            Self::AdjustStock(adjust) => (OperatorCommand::AdjustStock(adjust.clone()), Level::RELEASED),
+            &Self::SetSale { sku, open } => (OperatorCommand::SetSale { sku, open }, Level::RELEASED),
+            &Self::RaiseLevel { to } => (OperatorCommand::RaiseLevel { to }, Level::RELEASED),
+            Self::CreateSkuWith { create, more } => (OperatorCommand::CreateSku { create: create.clone(), more: *more }, Level::SHOPS),
+            Self::PatchSkuWith { patch, more } => (OperatorCommand::PatchSku { patch: patch.clone(), more: *more }, Level::SHOPS),
+            &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::SHOPS),
+            Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::MEMBERS),
+            Self::Line(command) => (OperatorCommand::Line(command.clone()), Level::LINES),
+            Self::Bootstrap(_)
             | Self::OpenSession(_)
             | Self::CloseSession { .. }
             | Self::Batch(_)
@@ -101,9 +141,8 @@ impl Command<'_> {
             | Self::SetMode { .. }
             | Self::Tick
             | Self::RaiseWithMembers { .. }
-            | Self::By { .. }) => return own,
-        };
-        Self::By { who, command: Box::new(command) }
+            | Self::By { .. } => return None,
+        })
     }
 
     /// The adjustment of stock that it makes, if it makes one.

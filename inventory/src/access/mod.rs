@@ -13,9 +13,9 @@
 //! | file | holds |
 //! |---|---|
 //! | `policy` | the policy, and what changes it |
-//! | `command` | the commands that have an author |
+//! | `command` | the commands that operators give, with their levels and their words in history |
 //! | `act` | an act as history keeps it |
-//! | `words` | how an act is called in history |
+//! | `words` | the details of an act in history |
 
 mod act;
 mod command;

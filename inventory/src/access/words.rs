@@ -1,39 +1,8 @@
-//! How an act is called in history. All replicas must write the same words: changing one needs a new level.
+//! The details of an act in history. All replicas must write the same words: changing one needs a new level.
 
-use super::{Deed, OperatorCommand};
-use crate::{LateConfirm, LineCommand, LineTerms, MemberCommand, MoreSettings, RecordChange, SettingsPatch, SkuId, Stamp};
+use crate::{LateConfirm, LineTerms, MemberCommand, MoreSettings, RecordChange, SettingsPatch, Stamp};
 
-impl OperatorCommand {
-    /// The deed, with the names that SKUs have in the state.
-    pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
-        match self {
-            Self::CreateSku { create, more } => {
-                let stock = format!("stock={}", create.stock);
-                let said = [vec![stock], settings(&create.settings, *more)].concat();
-                Deed::new("sku create", create.name.as_str(), &said.join(", "))
-            }
-            Self::PatchSku { patch, more } => Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, *more).join(", ")),
-            Self::AdjustStock(adjust) => Deed::new("sku adjust", &name(adjust.sku), &format!("{:+}, {}", adjust.delta, adjust.reason)),
-            Self::SetSale { sku, open } => Deed::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
-            Self::RemoveSku { sku, .. } => Deed::new("sku remove", &name(*sku), ""),
-            Self::RaiseLevel { to } => Deed::new("level raise", &to.to_string(), ""),
-            Self::Member(command) => {
-                let (what, detail) = of_member(command);
-                Deed::new(what, &command.node().to_string(), &detail)
-            }
-            Self::SetPolicy(set) => Deed::new(&set.deed.what, &set.deed.on, &set.deed.detail),
-            Self::Line(LineCommand::Set { sku, terms, secret: _ }) => Deed::new("line set", &name(*sku), &of_terms(terms)),
-            Self::Line(LineCommand::Draw { sku, number }) => Deed::new("line draw", &name(*sku), number),
-            Self::Line(LineCommand::End { sku }) => Deed::new("line end", &name(*sku), ""),
-            Self::AcceptGaps(gaps) => {
-                let gaps: Vec<String> = gaps.iter().map(|gap| format!("index {} to {}", gap.from.0, gap.through.0)).collect();
-                Deed::new("history accept", "", &gaps.join(", "))
-            }
-        }
-    }
-}
-
-fn of_member(command: &MemberCommand) -> (&'static str, String) {
+pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
     let change = match command {
         MemberCommand::Admit(admission) => return ("member join", admission.addresses.peer.to_string()),
         MemberCommand::Remove { .. } => return ("member remove", String::new()),
@@ -51,7 +20,7 @@ fn of_member(command: &MemberCommand) -> (&'static str, String) {
 }
 
 /// The terms of a line, as the API calls them.
-fn of_terms(terms: &LineTerms) -> String {
+pub(super) fn of_terms(terms: &LineTerms) -> String {
     let named = [
         Some(terms.order.draw_at().map_or_else(|| "order=arrival".to_owned(), |at| format!("order=draw, draw_at={}", utc(at)))),
         terms.offer_ttl.map(|ttl| format!("offer_ttl_ms={}", ttl.0)),
@@ -63,7 +32,7 @@ fn of_terms(terms: &LineTerms) -> String {
 }
 
 /// The settings that a command names, as the API calls them. The title comes last, because it may be long.
-fn settings(patch: &SettingsPatch, more: MoreSettings) -> Vec<String> {
+pub(super) fn settings(patch: &SettingsPatch, more: MoreSettings) -> Vec<String> {
     let late_confirm = patch.late_confirm.map(|late| match late {
         LateConfirm::Refuse => "refuse",
         LateConfirm::Reacquire => "reacquire",

@@ -1,17 +1,13 @@
 //! Applies an entry: moves the clock, sweeps what has expired, runs the command, serves the lines, adds notices, updates the digest.
 //!
-//! A new command needs a variant of [`Command`], an arm in `Inventory::run`, and a file in `commands`.
+//! `Inventory::run` dispatches the commands that nodes give. Those of operators go to the dispatcher in `commands`.
 
 use super::Inventory;
-use super::commands::by::outcome_below_level;
 use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
 use crate::planted::{self, Planted};
 use crate::state::tables::sku::Sku;
-use crate::{
-    Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, Level, LogIndex, MemberRefusal, Membership,
-    MoreSettings, SessionOpened, SkuId, SkuRefusal,
-};
+use crate::{Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, LogIndex, Membership, SessionOpened, SkuId};
 
 impl Inventory {
     /// Applies the entry at `index`. Total: any command that decodes gives an outcome.
@@ -41,32 +37,21 @@ impl Inventory {
     }
 
     fn run(&mut self, cx: &mut EntryContext, command: &Command<'_>) -> CommandOutcome {
-        if !self.is_bootstrapped && !matches!(command, Command::Bootstrap(_)) {
-            return outcome_before_bootstrap(command);
+        if let Some((command, level)) = command.to_operator_command() {
+            return self.without_author(cx, &command, level);
         }
         match command {
             Command::Bootstrap(bootstrap) => self.bootstrap(bootstrap),
-            Command::CreateSku(create) => CommandOutcome::Sku(self.create_sku(cx, create, MoreSettings::default())),
-            Command::PatchSku(patch) => CommandOutcome::Sku(self.patch_sku(cx, patch, MoreSettings::default())),
-            Command::AdjustStock(adjust) => CommandOutcome::Sku(self.adjust_stock(cx, adjust)),
-            Command::SetSale { sku, open } => CommandOutcome::Sku(self.set_sale(cx, *sku, *open)),
+            Command::By { who, command } => self.by(cx, who, command),
+            _ if !self.is_bootstrapped => outcome_before_bootstrap(command),
             Command::OpenSession(open) => CommandOutcome::SessionOpened(self.open_session(cx, *open)),
             Command::CloseSession { session } => self.close_session(cx, *session),
             Command::Batch(batch) => CommandOutcome::Batch(self.batch(cx, batch)),
             Command::Grant(grants) => self.grant(cx, grants),
             Command::SetMode { skus, mode } => self.set_mode(cx, skus, *mode),
             Command::Tick => self.tick(cx),
-            Command::RaiseLevel { to } => self.raise_level(*to),
             Command::RaiseWithMembers { to, records } => self.raise_with_members(*to, records),
-            Command::Member(command) => CommandOutcome::Member(self.record(cx, command)),
-            Command::By { who, command } => self.by(cx, who, command),
-            Command::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
-            Command::CreateSkuWith { .. } | Command::PatchSkuWith { .. } | Command::RemoveSku { .. } if self.level < Level::SHOPS => {
-                CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds))
-            }
-            Command::CreateSkuWith { create, more } => CommandOutcome::Sku(self.create_sku(cx, create, *more)),
-            Command::PatchSkuWith { patch, more } => CommandOutcome::Sku(self.patch_sku(cx, patch, *more)),
-            Command::RemoveSku { sku, if_version } => CommandOutcome::Sku(self.remove_sku(cx, *sku, *if_version)),
+            _ => unreachable!("all other commands are those of operators"),
         }
     }
 
@@ -119,29 +104,14 @@ impl Inventory {
     }
 }
 
-/// Before the bootstrap no other command has an effect.
+/// Before the bootstrap no command of a node has an effect.
 fn outcome_before_bootstrap(command: &Command<'_>) -> CommandOutcome {
     match command {
-        Command::CreateSku(_)
-        | Command::PatchSku(_)
-        | Command::AdjustStock(_)
-        | Command::SetSale { .. }
-        | Command::Line(_)
-        | Command::CreateSkuWith { .. }
-        | Command::PatchSkuWith { .. }
-        | Command::RemoveSku { .. } => CommandOutcome::Sku(Err(SkuRefusal::NotBootstrapped)),
-        Command::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
-        Command::By { command, .. } => outcome_below_level(command),
         Command::OpenSession(_) => CommandOutcome::SessionOpened(SessionOpened::NotMember),
         Command::CloseSession { session } => CommandOutcome::SessionClosed { session: *session, node: None, was_open: false },
         Command::Batch(batch) => {
             CommandOutcome::Batch(BatchApplied { session: batch.session, node: None, seq: batch.seq, result: BatchResult::Closed })
         }
-        Command::Bootstrap(_)
-        | Command::Grant(_)
-        | Command::SetMode { .. }
-        | Command::Tick
-        | Command::RaiseLevel { .. }
-        | Command::RaiseWithMembers { .. } => CommandOutcome::Done,
+        _ => CommandOutcome::Done,
     }
 }

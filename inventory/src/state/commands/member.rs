@@ -1,16 +1,13 @@
-//! `MemberRecord`: changes the wanted members. The leader's [`steward`](crate::steward) then changes the membership.
+//! `Member`: changes the wanted members. The leader's [`steward`](crate::steward) then changes the membership.
 
 use std::sync::Arc;
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Level, MemberCommand, MemberDone, MemberRefusal};
+use crate::{MemberCommand, MemberDone, MemberRefusal};
 
 impl Inventory {
-    pub(in crate::state) fn record(&mut self, cx: &EntryContext, command: &MemberCommand) -> Result<MemberDone, MemberRefusal> {
-        if self.level < Level::MEMBERS {
-            return Err(MemberRefusal::Level);
-        }
+    pub(in crate::state) fn change_member(&mut self, cx: &EntryContext, command: &MemberCommand) -> Result<MemberDone, MemberRefusal> {
         let next = self.member_records.after_at(self.level, command)?;
         // Carry out.
         let changed = next != *self.member_records;

@@ -7,13 +7,10 @@ use crate::line::is_beacon_text;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{DrawSecret, Drawn, EventKind, Level, LineCommand, LineOrder, LineTerms, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed};
+use crate::{DrawSecret, Drawn, EventKind, LineCommand, LineOrder, LineTerms, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed};
 
 impl Inventory {
     pub(in crate::state) fn operate_line(&mut self, cx: &mut EntryContext, command: &LineCommand) -> Result<SkuDone, SkuRefusal> {
-        if self.level < Level::LINES {
-            return Err(SkuRefusal::OutOfBounds);
-        }
         let sku = command.sku();
         let version = self.skus.get(sku).ok_or(SkuRefusal::Unknown)?.version;
         let is_so = match command {
