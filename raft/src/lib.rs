@@ -17,6 +17,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `limits`, `planted` | every bound; bugs for tests of the tests, empty without its feature |
+//! | `platform` | the socket option that only Linux has |
 //! | `names`, `net`, `blocking`, `chance` | host names, sockets, blocking work, random numbers: the system's, or those of a simulation |
 //! | `config`, `error`, `status`, `observer` | what callers pass, implement and get |
 //! | `alarm`, `sync_times` | the fault or refusal that stops the node; how long syncs take |
@@ -65,6 +66,8 @@ mod network;
 mod node;
 mod observer;
 pub mod planted;
+#[cfg(not(feature = "simulation"))]
+mod platform;
 mod replay;
 mod replica;
 mod retention;

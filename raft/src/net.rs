@@ -19,8 +19,8 @@ mod tcp {
     use socket2::{SockRef, TcpKeepalive};
     pub(crate) use tokio::net::{TcpListener as Listener, TcpStream as Stream};
 
-    use crate::limits;
     pub(crate) use crate::names::Names;
+    use crate::{limits, platform};
 
     /// A bound socket that peers connect to.
     #[derive(Debug)]
@@ -48,6 +48,6 @@ mod tcp {
         stream.set_nodelay(true)?;
         let (socket, idle) = (SockRef::from(stream), Duration::from_millis(limits::TCP_IDLE_MS));
         socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(idle).with_interval(idle / 4))?;
-        socket.set_tcp_user_timeout(Some(unacknowledged))
+        platform::limit_unacknowledged(&socket, unacknowledged)
     }
 }

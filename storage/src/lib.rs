@@ -11,7 +11,8 @@
 //! uses a blocking thread.
 //!
 //! *Architecture invariant:* only `orders/engine.rs` names `sled`. Nothing here knows Raft's types (heads, votes and entries are opaque
-//! bytes), the network, or a clock. The folders build on `disk` and `limits`, and `directory` on the stores, not the other way round.
+//! bytes), the network, or a clock. The folders build on `disk`, `platform` and `limits`, and `directory` on the stores, not the other way
+//! round.
 //!
 //! Map:
 //!
@@ -22,6 +23,7 @@
 //! | `orders` | the order log: the history of every order, in sled |
 //! | `snapshots` | snapshots of the state, as files |
 //! | `disk` | shared by all stores: files, checked values, syncs, and what happens when one fails |
+//! | `platform` | the calls that only Linux has, and what other systems do instead |
 //! | `cpu_time` | processor time of serial work, here and in the crates above |
 //! | `limits` | every bound by name |
 //! | `planted` | bugs that tests plant; empty without its feature |
@@ -40,6 +42,7 @@ pub mod limits;
 mod log;
 mod orders;
 pub mod planted;
+mod platform;
 #[cfg(feature = "simulation")]
 pub mod simulated;
 mod snapshots;

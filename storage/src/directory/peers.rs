@@ -166,11 +166,7 @@ impl Known {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, mpsc};
-    use std::time::Duration;
-
     use holdfast_inventory::{FirstMember, MemberCommand};
-    use rustix::fs::{CWD, FileType, Mode, mknodat};
 
     use super::*;
     use crate::ClusterId;
@@ -235,8 +231,14 @@ mod tests {
     }
 
     /// The file is written through a pipe that nobody reads yet. Opening it blocks, as on a disk that hangs.
+    #[cfg(target_os = "linux")]
     #[test]
     fn reading_a_latest_start_does_not_wait_for_another_to_be_recorded() {
+        use std::sync::{Arc, mpsc};
+        use std::time::Duration;
+
+        use rustix::fs::{CWD, FileType, Mode, mknodat};
+
         let dir = tempfile::tempdir().unwrap();
         let peers = Arc::new(open(dir.path()));
         let pipe = dir.path().join("peers.tmp");

@@ -9,7 +9,9 @@ use std::path::Path;
 use std::os::unix::fs::OpenOptionsExt;
 
 #[cfg(not(feature = "simulation"))]
-use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+use crate::platform;
+#[cfg(not(feature = "simulation"))]
+pub(crate) use crate::platform::end_direct;
 
 #[cfg(not(feature = "simulation"))]
 pub(crate) use std::fs::{DirBuilder, File, OpenOptions, metadata, read, read_dir, remove_file, rename, set_permissions};
@@ -46,34 +48,13 @@ pub(crate) fn free_bytes(_: &Path) -> u64 {
 /// Creates a file, readable by its owner alone, or empties it. Also gives whether writes bypass the page cache.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn create_direct(path: &Path) -> io::Result<(File, bool)> {
-    let mut options = OpenOptions::new();
-    direct(options.create(true).write(true).truncate(true).mode(0o600), path)
+    platform::open_direct(OpenOptions::new().create(true).write(true).truncate(true).mode(0o600), path)
 }
 
 /// Opens a file for reading. Also gives whether reads bypass the page cache.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn open_direct(path: &Path) -> io::Result<(File, bool)> {
-    direct(OpenOptions::new().read(true), path)
-}
-
-#[cfg(not(feature = "simulation"))]
-fn direct(options: &mut OpenOptions, path: &Path) -> io::Result<(File, bool)> {
-    match options.clone().custom_flags(OFlags::DIRECT.bits().cast_signed()).open(path) {
-        Err(error) if is_not_direct(&error) => Ok((options.open(path)?, false)),
-        opened => Ok((opened?, true)),
-    }
-}
-
-/// Whether the error means that the file system can't bypass its cache, or not with this memory or this position in the file.
-pub(crate) fn is_not_direct(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::InvalidInput | io::ErrorKind::Unsupported)
-}
-
-/// Makes all later reads and writes of the file use the page cache.
-#[cfg(not(feature = "simulation"))]
-pub(crate) fn end_direct(file: &File) -> io::Result<()> {
-    let flags = fcntl_getfl(file)?;
-    Ok(fcntl_setfl(file, flags - OFlags::DIRECT)?)
+    platform::open_direct(OpenOptions::new().read(true), path)
 }
 
 /// A simulated disk has no cache to bypass.

@@ -5,7 +5,7 @@
 //! | `files`, `chance` | files and randomness: the system's, or a simulation's |
 //! | `durable_file`, `frame`, `queue`, `lock` | files replaced atomically; values with a checksum; bounded queues; the directory's lock |
 //! | `syncer`, `poison`, `watchdog`, `bell` | the sync; a store after a failure; a disk that does not answer; the signal that wakes a writer |
-//! | `open_error`, `background`, `abort` | why a directory was not opened; low priority for threads; crash points for tests |
+//! | `open_error`, `abort` | why a directory was not opened; crash points for tests |
 //!
 //! A simulation replaces files, randomness and threads. Each replacement is an import in one small file: `files`, `bell` and `chance` here,
 //! `worker` in `log` and `orders`, and in other crates `raft/src/net.rs`, `blocking.rs`, `chance.rs` and `node/src/runtime/clock.rs`. With
@@ -14,7 +14,6 @@
 //! workspace.
 
 pub mod abort;
-pub(crate) mod background;
 pub(crate) mod bell;
 pub(crate) mod chance;
 pub(crate) mod durable_file;

@@ -22,10 +22,10 @@ use super::seen::LogSeen;
 use super::supply::{Maker, Supply, supply};
 use crate::CpuTime;
 use crate::disk::abort;
-use crate::disk::background::lower_priority;
 use crate::disk::queue::Drained;
 use crate::limits::LOG_BATCH_BYTES;
 use crate::planted::{self, Planted};
+use crate::platform::lower_priority;
 
 /// Processor time of the log's writer in this process.
 pub static LOG_TIME: CpuTime = CpuTime::zero();

@@ -18,11 +18,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crate::Syncer;
-use crate::disk::background::lower_priority;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::frame::damaged;
 use crate::limits::{ENGINE_CACHE_BYTES, ENGINE_FLUSH_EVERY_MS, ENGINE_LOCK_WAIT_MS};
 use crate::planted::{self, Planted};
+use crate::platform::lower_priority;
 
 /// Bytes from the engine; cheap to clone.
 pub(crate) type Slice = sled::IVec;

@@ -18,10 +18,10 @@ use super::marks;
 use super::memtable::Gathered;
 use super::statuses;
 use crate::disk::abort;
-use crate::disk::background::lower_priority;
 use crate::disk::frame::seal;
 use crate::limits::{ORDER_BATCH_BYTES, ORDER_GATHER_BYTES, ORDER_GATHER_MS};
 use crate::planted::{self, Planted};
+use crate::platform::lower_priority;
 
 /// Runs until the log is closed and written. A failure or a panic poisons the log, so that nobody waits for a writer that is gone.
 pub(crate) fn run_until_closed(core: &OrderCore) {

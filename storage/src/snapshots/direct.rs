@@ -2,20 +2,50 @@
 //!
 //! A snapshot is read at the next start at the earliest. Writing it through the cache would take more processor time than making it, evict
 //! pages that are in use, and leave the disk many bytes to write before the next sync of the Raft log returns. A gibibyte takes 5 s through
-//! the cache and 1 to 1.8 s past it. If the file system refuses, the cache is used, with a sync after every [`SNAPSHOT_SYNC_BYTES`].
+//! the cache and 1 to 1.8 s past it. If the file system refuses, and on other systems than Linux, the cache is used, with a sync after
+//! every [`SNAPSHOT_SYNC_BYTES`].
 
 use std::io::{self, Read, Write};
 use std::path::Path;
 
 use crate::disk::files::{self, File};
 use crate::limits::{DIRECT_BLOCK_BYTES, DIRECT_BUFFER_BYTES, DIRECT_SYNC_BYTES, SNAPSHOT_SYNC_BYTES};
+use crate::platform::is_not_direct;
+
+/// A file that bypasses the page cache until its file system refuses that.
+#[derive(Debug)]
+struct DirectFile {
+    file: File,
+    /// Whether it bypasses the page cache. Then reads and writes consist of whole blocks, in the file and in memory.
+    is_direct: bool,
+}
+
+impl DirectFile {
+    /// Reads or writes by `call`, and repeats that if it is interrupted or cannot bypass the cache.
+    fn attempt<T>(&mut self, mut call: impl FnMut(&mut File) -> io::Result<T>) -> io::Result<T> {
+        loop {
+            match call(&mut self.file) {
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                // The disk has larger blocks, or a part of a block is left: the cache can do that.
+                Err(error) if is_not_direct(&error) && self.is_direct => self.go_through_cache()?,
+                done => return done,
+            }
+        }
+    }
+
+    fn go_through_cache(&mut self) -> io::Result<()> {
+        if self.is_direct {
+            files::end_direct(&self.file)?;
+            self.is_direct = false;
+        }
+        Ok(())
+    }
+}
 
 /// A file being written, with a sync after a bounded number of bytes.
 #[derive(Debug)]
 pub(crate) struct DirectWriter {
-    file: File,
-    /// Whether writes bypass the page cache. Then they consist of whole blocks, in the file and in memory.
-    is_direct: bool,
+    to: DirectFile,
     buffer: Buffer,
     /// Bytes since the last sync.
     unsynced: usize,
@@ -27,7 +57,7 @@ impl DirectWriter {
     /// Creates the file, readable by its owner alone, or empties it.
     pub(crate) fn create(path: &Path) -> io::Result<Self> {
         let (file, is_direct) = files::create_direct(path)?;
-        Ok(Self { file, is_direct, buffer: Buffer::new(), unsynced: 0, written: 0 })
+        Ok(Self { to: DirectFile { file, is_direct }, buffer: Buffer::new(), unsynced: 0, written: 0 })
     }
 
     /// Adds bytes.
@@ -45,7 +75,7 @@ impl DirectWriter {
     pub(crate) fn flush(&mut self) -> io::Result<()> {
         if !self.buffer.filled().is_empty() {
             // The file usually ends within a block.
-            self.go_through_cache()?;
+            self.to.go_through_cache()?;
             self.write_out()?;
         }
         Ok(())
@@ -58,37 +88,24 @@ impl DirectWriter {
 
     /// Makes the file's bytes and its length durable.
     pub(crate) fn sync(&self) -> io::Result<()> {
-        self.file.sync_all()
+        self.to.file.sync_all()
     }
 
     fn write_out(&mut self) -> io::Result<()> {
         let mut written = 0;
         while written < self.buffer.filled().len() {
-            match self.file.write(&self.buffer.filled()[written..]) {
-                Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-                Ok(count) => {
-                    written += count;
-                    self.written += count as u64;
-                }
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                // The disk has larger blocks, or a part of a block is left: the cache can write that.
-                Err(error) if files::is_not_direct(&error) && self.is_direct => self.go_through_cache()?,
-                Err(error) => return Err(error),
+            let count = self.to.attempt(|file| file.write(&self.buffer.filled()[written..]))?;
+            if count == 0 {
+                return Err(io::ErrorKind::WriteZero.into());
             }
+            written += count;
+            self.written += count as u64;
         }
         self.buffer.clear();
         self.unsynced += written;
-        if self.unsynced >= if self.is_direct { DIRECT_SYNC_BYTES } else { SNAPSHOT_SYNC_BYTES } {
+        if self.unsynced >= if self.to.is_direct { DIRECT_SYNC_BYTES } else { SNAPSHOT_SYNC_BYTES } {
             self.unsynced = 0;
-            self.file.sync_data()?;
-        }
-        Ok(())
-    }
-
-    fn go_through_cache(&mut self) -> io::Result<()> {
-        if self.is_direct {
-            files::end_direct(&self.file)?;
-            self.is_direct = false;
+            self.to.file.sync_data()?;
         }
         Ok(())
     }
@@ -97,9 +114,7 @@ impl DirectWriter {
 /// A file being read.
 #[derive(Debug)]
 pub struct DirectReader {
-    file: File,
-    /// Whether reads bypass the page cache. Then they begin at whole blocks.
-    is_direct: bool,
+    from: DirectFile,
     buffer: Buffer,
     /// Bytes of the buffer that were returned.
     taken: usize,
@@ -109,27 +124,15 @@ impl DirectReader {
     /// Opens a file.
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let (file, is_direct) = files::open_direct(path)?;
-        Ok(Self { file, is_direct, buffer: Buffer::new(), taken: 0 })
+        Ok(Self { from: DirectFile { file, is_direct }, buffer: Buffer::new(), taken: 0 })
     }
 
     fn refill(&mut self) -> io::Result<()> {
         self.taken = 0;
         self.buffer.clear();
-        loop {
-            match self.buffer.fill(&mut self.file) {
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) if files::is_not_direct(&error) && self.is_direct => self.go_through_cache()?,
-                Err(error) => return Err(error),
-                // The next read, if any, begins within a block.
-                Ok(()) if !self.buffer.is_full() && self.is_direct => return self.go_through_cache(),
-                Ok(()) => return Ok(()),
-            }
-        }
-    }
-
-    fn go_through_cache(&mut self) -> io::Result<()> {
-        self.is_direct = false;
-        files::end_direct(&self.file)
+        self.from.attempt(|file| self.buffer.fill(file))?;
+        // Unless the buffer is full, the next read, if any, begins within a block.
+        if self.buffer.is_full() { Ok(()) } else { self.from.go_through_cache() }
     }
 }
 
@@ -193,6 +196,7 @@ impl Buffer {
 #[cfg(all(test, not(feature = "simulation")))]
 mod tests {
     use super::*;
+    use crate::platform::portable;
 
     fn read_back(path: &Path, piece: usize) -> io::Result<Vec<u8>> {
         let (mut file, mut back, mut part) = (DirectReader::open(path)?, Vec::new(), vec![0; piece]);
@@ -227,18 +231,29 @@ mod tests {
         }
     }
 
-    /// If the file system refuses a direct write, this one and all later ones go through the cache.
+    /// The refusal is injected: some file systems take direct writes of any memory, and some none at all.
     #[test]
     fn what_is_refused_goes_through_the_cache() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("once");
+        for refusal in [io::ErrorKind::InvalidInput, io::ErrorKind::Unsupported] {
+            let mut to = DirectFile { is_direct: true, ..DirectWriter::create(&path).unwrap().to };
+            let mut faults = [io::ErrorKind::Interrupted, refusal].into_iter();
+            to.attempt(|file| faults.next().map_or_else(|| file.write_all(b"no block"), |fault| Err(fault.into()))).unwrap();
+            assert_eq!((to.is_direct, std::fs::read(&path).unwrap()), (false, b"no block".to_vec()));
+            assert_eq!(to.attempt(|_| Err::<(), _>(refusal.into())).unwrap_err().kind(), refusal, "the cache's refusal is final");
+        }
+    }
+
+    /// Most file systems refuse such memory.
+    #[test]
+    fn memory_that_begins_within_a_block_is_written_and_read() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("once");
         let bytes = some(2 * DIRECT_BUFFER_BYTES + 5);
         let mut file = DirectWriter::create(&path).unwrap();
-        // Memory that begins in the middle of a block.
         file.buffer.start = file.buffer.start.checked_sub(1).unwrap_or(1);
-        file.put(&bytes[..DIRECT_BUFFER_BYTES]).unwrap();
-        let is_refused = !file.is_direct;
-        file.put(&bytes[DIRECT_BUFFER_BYTES..]).unwrap();
+        file.put(&bytes).unwrap();
         file.flush().unwrap();
         assert!(std::fs::read(&path).unwrap() == bytes);
         let mut file = DirectReader::open(&path).unwrap();
@@ -246,8 +261,19 @@ mod tests {
         let mut back = Vec::new();
         file.read_to_end(&mut back).unwrap();
         assert!(back == bytes);
-        if !is_refused {
-            eprintln!("NOT RUN: this file system takes direct writes of any memory, so nothing was refused");
-        }
+    }
+
+    #[test]
+    fn on_other_systems_all_goes_through_the_cache() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, bytes) = (dir.path().join("once"), some(SNAPSHOT_SYNC_BYTES + 5));
+        let mut writer = DirectWriter::create(&path).unwrap();
+        let (file, is_direct) = portable::open_direct(File::options().write(true), &path).unwrap();
+        portable::end_direct(&file).unwrap();
+        writer.to = DirectFile { file, is_direct };
+        writer.put(&bytes).unwrap();
+        assert_eq!((is_direct, writer.unsynced), (false, 0), "the cache holds a bounded number of unsynced bytes");
+        writer.flush().unwrap();
+        assert!(std::fs::read(&path).unwrap() == bytes);
     }
 }

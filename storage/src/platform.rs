@@ -1,0 +1,106 @@
+//! The calls that only Linux has, and what other systems do instead: they use the page cache, and run all threads at one priority.
+//!
+//! Syncs need no branch: on macOS `sync_all` and `sync_data` of `std` are `F_FULLFSYNC`, which also empties the drive's cache.
+
+#[cfg(all(target_os = "linux", not(holdfast_portable)))]
+pub(crate) use linux::{end_direct, lower_priority, open_direct};
+#[cfg(not(all(target_os = "linux", not(holdfast_portable))))]
+pub(crate) use portable::{end_direct, lower_priority, open_direct};
+
+/// Whether the error means that the file system can't bypass its cache, or not with this memory or this position in the file.
+pub(crate) fn is_not_direct(error: &std::io::Error) -> bool {
+    matches!(error.kind(), std::io::ErrorKind::InvalidInput | std::io::ErrorKind::Unsupported)
+}
+
+#[cfg(all(target_os = "linux", not(holdfast_portable)))]
+mod linux {
+    use std::fs::{File, OpenOptions};
+    use std::io;
+    use std::os::unix::fs::OpenOptionsExt;
+    use std::path::Path;
+
+    use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+    use rustix::process::setpriority_process;
+
+    use super::is_not_direct;
+    use crate::limits::BACKGROUND_NICE;
+
+    /// Opens a file past the page cache, if its file system can. Also gives whether it did.
+    pub(crate) fn open_direct(options: &OpenOptions, path: &Path) -> io::Result<(File, bool)> {
+        match options.clone().custom_flags(OFlags::DIRECT.bits().cast_signed()).open(path) {
+            Err(error) if is_not_direct(&error) => Ok((options.open(path)?, false)),
+            opened => Ok((opened?, true)),
+        }
+    }
+
+    /// Makes all later reads and writes of the file use the page cache.
+    pub(crate) fn end_direct(file: &File) -> io::Result<()> {
+        Ok(fcntl_setfl(file, fcntl_getfl(file)? - OFlags::DIRECT)?)
+    }
+
+    /// Lowers the priority of the calling thread, and of all threads that it starts from now on. If the system refuses, the thread runs as
+    /// before.
+    ///
+    /// This is for the threads of the order log, sled's own among them, and the one that makes segments. On few cores the writer of the
+    /// Raft log would otherwise wait up to 0.4 ms for its core while sled works. If no processor time is left, the order log's memory fills
+    /// up to its limit, and only then does applying wait for it.
+    pub(crate) fn lower_priority() {
+        // On Linux, `None` means the calling thread and not its process.
+        if let Err(error) = setpriority_process(None, BACKGROUND_NICE) {
+            tracing::debug!(%error, "background threads run at full priority");
+        }
+    }
+}
+
+#[cfg(any(test, not(all(target_os = "linux", not(holdfast_portable)))))]
+pub(crate) mod portable {
+    use std::fs::{File, OpenOptions};
+    use std::io;
+    use std::path::Path;
+
+    /// Opens a file that uses the page cache.
+    pub(crate) fn open_direct(options: &OpenOptions, path: &Path) -> io::Result<(File, bool)> {
+        Ok((options.open(path)?, false))
+    }
+
+    /// Does nothing: no file is direct.
+    #[allow(clippy::unnecessary_wraps, reason = "the signature of the other one")]
+    pub(crate) fn end_direct(_: &File) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Does nothing: elsewhere `setpriority` would lower the whole process, the writer of the Raft log included.
+    pub(crate) fn lower_priority() {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn priority() -> i32 {
+        rustix::process::getpriority_process(None).unwrap()
+    }
+
+    /// The priorities of a thread that calls `lower`, of one that it starts, and of the caller.
+    fn priorities_after(lower: fn()) -> [i32; 3] {
+        let lowered = std::thread::spawn(move || {
+            lower();
+            (priority(), std::thread::spawn(priority).join().unwrap())
+        });
+        let (own, started) = lowered.join().unwrap();
+        [own, started, priority()]
+    }
+
+    #[cfg(all(target_os = "linux", not(holdfast_portable)))]
+    #[test]
+    fn a_thread_that_gives_way_takes_those_it_starts_with_it_and_no_other() {
+        let (before, low) = (priority(), crate::limits::BACKGROUND_NICE);
+        assert_eq!(priorities_after(lower_priority), [low, low, before]);
+    }
+
+    #[test]
+    fn on_other_systems_no_thread_gives_way() {
+        let before = priority();
+        assert_eq!(priorities_after(portable::lower_priority), [before; 3]);
+    }
+}
