@@ -1,7 +1,7 @@
 //! Bugs that tests plant, one at a time, to show that the tests catch them.
 //!
 //! Without the feature `planted-bugs`, `is` is constantly false, and the compiler removes every planted bug. The core runs on its caller's
-//! thread, so its bugs are planted per thread. `Plot` is for crates with threads of their own.
+//! thread, so its bugs are planted per thread. Other crates get their switch from `planted_switch!`.
 
 /// The bugs of this crate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,13 +88,48 @@ pub enum Planted {
     OverwritePolicy,
 }
 
+/// Defines `plant` and `is` for the enum `Planted` of the calling module.
+///
+/// The arguments are the visibility of `plant`, whether a bug is planted in the `process` or on the `thread`, and the `cfg` under which
+/// bugs can be planted. Without that `cfg`, `is` is constantly false.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! planted_switch {
+    (@process) => {
+        static PLANTED: $crate::planted::Plot<Planted> = $crate::planted::Plot::empty();
+    };
+    (@thread) => {
+        thread_local!(static PLANTED: std::cell::Cell<Option<Planted>> = const { std::cell::Cell::new(None) });
+    };
+    ($vis:vis, $reach:ident, $on:meta) => {
+        #[cfg($on)]
+        $crate::planted_switch!(@$reach);
+
+        /// Plants a bug, or removes the planted one.
+        #[cfg($on)]
+        $vis fn plant(bug: Option<Planted>) {
+            PLANTED.set(bug);
+        }
+
+        #[cfg($on)]
+        pub(crate) fn is(bug: Planted) -> bool {
+            PLANTED.get() == Some(bug)
+        }
+
+        #[cfg(not($on))]
+        pub(crate) const fn is(_: Planted) -> bool {
+            false
+        }
+    };
+}
+
 /// The bug that is planted in the whole process. `T` lists the bugs of a crate.
 #[cfg(feature = "planted-bugs")]
 #[derive(Debug)]
 pub struct Plot<T>(std::sync::Mutex<Option<T>>);
 
 #[cfg(feature = "planted-bugs")]
-impl<T: Copy + PartialEq> Plot<T> {
+impl<T: Copy> Plot<T> {
     /// No bug is planted.
     #[must_use]
     pub const fn empty() -> Self {
@@ -102,31 +137,36 @@ impl<T: Copy + PartialEq> Plot<T> {
     }
 
     /// Plants a bug, or none.
-    pub fn plant(&self, bug: Option<T>) {
+    pub fn set(&self, bug: Option<T>) {
         *self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = bug;
     }
 
-    /// Whether this bug is planted.
-    pub fn holds(&self, bug: T) -> bool {
-        *self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner) == Some(bug)
+    /// The planted bug.
+    pub fn get(&self) -> Option<T> {
+        *self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 }
 
-/// Returns the bugs that their tests do not catch. A test is a function that panics; it must panic with its bug planted.
+/// A bug, a test that must panic while the bug is planted, and a part of that panic's message.
+#[cfg(feature = "planted-bugs")]
+pub type Catch<B> = (B, fn(), &'static str);
+
+/// Returns the bugs that their tests do not catch. A panic with another message, such as that of a timeout, catches nothing.
 ///
 /// # Panics
 /// If a test panics without its bug.
 #[cfg(feature = "planted-bugs")]
-pub fn not_caught<B: Copy>(plant: impl Fn(Option<B>), tests: &[(B, fn())]) -> Vec<B> {
-    let is_caught = |(bug, test): &(B, fn())| {
+pub fn not_caught<B: Copy>(plant: impl Fn(Option<B>), tests: &[Catch<B>]) -> Vec<B> {
+    let is_caught = |(bug, test, expected): &Catch<B>| {
         plant(None);
         test();
         plant(Some(*bug));
-        let failed = std::panic::catch_unwind(test).is_err();
+        let panic = std::panic::catch_unwind(test).err();
         plant(None);
-        failed
+        let message = panic.as_ref().and_then(|panic| panic.downcast_ref().map(String::as_str).or_else(|| panic.downcast_ref().copied()));
+        message.is_some_and(|message| message.contains(expected))
     };
-    tests.iter().filter(|test| !is_caught(test)).map(|(bug, _)| *bug).collect()
+    tests.iter().filter(|test| !is_caught(test)).map(|(bug, ..)| *bug).collect()
 }
 
 #[cfg(feature = "planted-bugs")]
@@ -243,3 +283,15 @@ mod switch {
 pub(crate) use switch::{is, order, wall};
 #[cfg(feature = "planted-bugs")]
 pub use switch::{plant, plant_everywhere, set_wall};
+
+#[cfg(all(test, feature = "planted-bugs"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_expected_panic_catches_a_bug() {
+        let test: fn() = || assert!(!is(Planted::HashOrder) && !is(Planted::AcceptGap), "the replicas differ");
+        let tests = [(Planted::HashOrder, test, "differ"), (Planted::AcceptGap, test, "a gap"), (Planted::ServeTwice, test, "differ")];
+        assert_eq!(not_caught(plant, &tests), [Planted::AcceptGap, Planted::ServeTwice]);
+    }
+}

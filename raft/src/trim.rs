@@ -146,6 +146,6 @@ mod tests {
     fn a_planted_bug_of_the_log_is_caught() {
         use holdfast_inventory::planted::not_caught;
         let test = the_log_is_kept_for_a_learner_that_goes_on as fn();
-        assert_eq!(not_caught(planted::plant, &[(Planted::PurgeUnderLearner, test)]), []);
+        assert_eq!(not_caught(planted::plant, &[(Planted::PurgeUnderLearner, test, "it gets the log from the first entry on")]), []);
     }
 }

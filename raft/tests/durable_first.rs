@@ -87,13 +87,13 @@ fn consensus_acts_only_on_what_is_durable() {
 #[cfg(feature = "planted-bugs")]
 #[test]
 fn every_planted_bug_is_caught_by_the_promise_that_it_breaks() {
-    use holdfast_inventory::planted::not_caught;
+    use holdfast_inventory::planted::{Catch, not_caught};
     use holdfast_raft::planted::{Planted, plant};
 
-    let promises: [(Planted, fn()); 3] = [
-        (Planted::CallBackBeforeSync, no_proposal_returns_before_its_entry_is_durable),
-        (Planted::VoteNotAwaited, no_node_leads_before_its_vote_is_durable),
-        (Planted::SnapshotBeforeOrders, no_snapshot_is_listed_before_the_order_log_is_durable),
+    let promises: [Catch<Planted>; 3] = [
+        (Planted::CallBackBeforeSync, no_proposal_returns_before_its_entry_is_durable, "returned before the sync"),
+        (Planted::VoteNotAwaited, no_node_leads_before_its_vote_is_durable, "leads before the sync"),
+        (Planted::SnapshotBeforeOrders, no_snapshot_is_listed_before_the_order_log_is_durable, "is durable only up to"),
     ];
     assert_eq!(not_caught(plant, &promises), []);
 }

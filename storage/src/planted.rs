@@ -28,33 +28,4 @@ pub enum Planted {
     SnapshotNameNotSynced,
 }
 
-#[cfg(feature = "planted-bugs")]
-mod switch {
-    use holdfast_inventory::planted::Plot;
-
-    use super::Planted;
-
-    static PLOT: Plot<Planted> = Plot::empty();
-
-    /// Plants a bug in this process, or removes the planted one.
-    pub fn plant(bug: Option<Planted>) {
-        PLOT.plant(bug);
-    }
-
-    pub(crate) fn is(bug: Planted) -> bool {
-        PLOT.holds(bug)
-    }
-}
-
-#[cfg(not(feature = "planted-bugs"))]
-mod switch {
-    use super::Planted;
-
-    pub(crate) const fn is(_: Planted) -> bool {
-        false
-    }
-}
-
-pub(crate) use switch::is;
-#[cfg(feature = "planted-bugs")]
-pub use switch::plant;
+holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

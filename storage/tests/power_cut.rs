@@ -2,7 +2,8 @@
 //!
 //! The data directory is on an ext4 file system in a loop file. The cut is ext4's own shutdown without flushing its journal, which loses
 //! everything unsynced, like a real power cut. The test needs root, loop devices, `mkfs.ext4` and `python3` (for the ioctl; this workspace
-//! has no unsafe code). Where they are missing, it says so and passes.
+//! has no unsafe code). Where they are missing, it fails if `CI` is set. Otherwise it says that it was skipped, also in the file that
+//! `HOLDFAST_SKIPS` names.
 #![allow(clippy::unwrap_used, clippy::cast_possible_truncation, reason = "a test may panic, and its numbers are small")]
 
 mod common;
@@ -144,9 +145,13 @@ impl CutDisk {
         Self::make()
             .inspect_err(|reason| {
                 assert!(std::env::var_os("CI").is_none(), "no power can be cut on this machine: {reason}");
+                let test = std::thread::current().name().unwrap_or_default().to_owned();
+                let skip = format!("power_cut {test}: needs root, loop mounts, mkfs.ext4 and python3 ({})\n", reason.replace('\n', " "));
                 // Written directly, because the test harness hides the output of tests that pass.
-                let notice = format!("NOT RUN: power cut test needs root, loop mounts, mkfs.ext4 and python3: {reason}\n");
-                std::io::stderr().write_all(notice.as_bytes()).unwrap();
+                std::io::stderr().write_all(format!("SKIPPED, NOT PASSED: {skip}").as_bytes()).unwrap();
+                if let Some(list) = std::env::var_os("HOLDFAST_SKIPS") {
+                    std::fs::File::options().create(true).append(true).open(list).unwrap().write_all(skip.as_bytes()).unwrap();
+                }
             })
             .ok()
     }

@@ -77,11 +77,12 @@ fn records_that_are_durable_are_there() {
     let log = rig.log();
     for index in 1..=24 {
         let left = rig.log_cut_when_durable(|done| log.append(vec![record(index, 700)], done));
-        assert_eq!(left.read(1, u64::MAX, usize::MAX).unwrap(), (1..=index).map(|index| record(index, 700)).collect::<Vec<_>>());
+        let all: Vec<_> = (1..=index).map(|index| record(index, 700)).collect();
+        assert_eq!(left.read(1, u64::MAX, usize::MAX).unwrap(), all, "a record is lost");
     }
     log.truncate_after(Some(20)).unwrap();
     let left = rig.log_cut_when_durable(|done| log.append(vec![record(21, 90)], done));
-    assert_eq!(left.read(20, u64::MAX, usize::MAX).unwrap(), [record(20, 700), record(21, 90)]);
+    assert_eq!(left.read(20, u64::MAX, usize::MAX).unwrap(), [record(20, 700), record(21, 90)], "the truncation is lost");
     log.purge(15, Bytes::from_static(b"mark")).unwrap();
     let left = rig.log_cut_when_durable(|done| log.append(vec![record(22, 90)], done));
     assert_eq!(left.bounds().purged, Some((15, Bytes::from_static(b"mark"))));
@@ -95,7 +96,7 @@ fn a_vote_that_is_durable_is_the_one_that_counts() {
     for term in 0..40_u64 {
         let vote = Bytes::from(term.to_le_bytes().to_vec());
         let left = rig.log_cut_when_durable(|done| log.save_vote(vote.clone(), done));
-        assert_eq!(left.vote(), Some(vote), "term {term}");
+        assert_eq!(left.vote(), Some(vote), "the vote is lost in term {term}");
     }
 }
 
@@ -111,7 +112,8 @@ fn orders_that_are_durable_are_there() {
         orders.sync_through(LogIndex(last)).unwrap();
         assert!(orders.durable_index() >= Some(LogIndex(last)));
         let left = rig.cut().orders().unwrap();
-        assert!(!left.was_reset() && left.durable_index() >= Some(LogIndex(last)), "{last}, found {:?}", left.durable_index());
+        let found = left.durable_index();
+        assert!(!left.was_reset() && found >= Some(LogIndex(last)), "orders are lost: {last}, found {found:?}");
         for index in 1..=last {
             assert!(left.order(at(index, 0)).unwrap().is_some(), "the order of entry {index}, of {last}");
         }
@@ -129,18 +131,18 @@ fn what_is_called_durable_outlives_a_power_cut() {
 #[cfg(feature = "planted-bugs")]
 #[test]
 fn every_planted_bug_is_caught_by_the_promise_that_it_breaks() {
-    use holdfast_inventory::planted::not_caught;
+    use holdfast_inventory::planted::{Catch, not_caught};
     use holdfast_storage::planted::{Planted, plant};
 
-    let promises: [(Planted, fn()); 8] = [
-        (Planted::LogNotSynced, records_that_are_durable_are_there),
-        (Planted::AcknowledgeBeforeSync, records_that_are_durable_are_there),
-        (Planted::TruncationNotWritten, records_that_are_durable_are_there),
-        (Planted::LogNotSynced, a_vote_that_is_durable_is_the_one_that_counts),
-        (Planted::VoteBeforeSync, a_vote_that_is_durable_is_the_one_that_counts),
-        (Planted::OldVoteBehindNewer, a_vote_that_is_durable_is_the_one_that_counts),
-        (Planted::OrdersNotSynced, orders_that_are_durable_are_there),
-        (Planted::OrdersDurableUnflushed, orders_that_are_durable_are_there),
+    let promises: [Catch<Planted>; 8] = [
+        (Planted::LogNotSynced, records_that_are_durable_are_there, "a record is lost"),
+        (Planted::AcknowledgeBeforeSync, records_that_are_durable_are_there, "a record is lost"),
+        (Planted::TruncationNotWritten, records_that_are_durable_are_there, "the truncation is lost"),
+        (Planted::LogNotSynced, a_vote_that_is_durable_is_the_one_that_counts, "the vote is lost"),
+        (Planted::VoteBeforeSync, a_vote_that_is_durable_is_the_one_that_counts, "the vote is lost"),
+        (Planted::OldVoteBehindNewer, a_vote_that_is_durable_is_the_one_that_counts, "the vote is lost"),
+        (Planted::OrdersNotSynced, orders_that_are_durable_are_there, "orders are lost"),
+        (Planted::OrdersDurableUnflushed, orders_that_are_durable_are_there, "orders are lost"),
     ];
     assert_eq!(not_caught(plant, &promises), []);
 }

@@ -1,12 +1,18 @@
 //! The client against scripted nodes: what it sends, how often, where to, and how it reads the answers.
+//!
+//! `bench` tests the load generator, and `oracle` the oracle.
 
 #![expect(clippy::unwrap_used, reason = "a test may end in a panic")]
 
 mod access;
+#[cfg(feature = "bench")]
+mod bench;
 mod feed;
 mod limited;
 mod many;
 mod operators;
+#[cfg(feature = "oracle")]
+mod oracle;
 mod orders;
 mod script;
 

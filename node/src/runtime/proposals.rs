@@ -88,7 +88,7 @@ impl Runtime {
 
     /// While this node leads, proposes batches again that consensus dropped. A batch that is logged twice has no second effect. This has no
     /// test of its own, because consensus drops a queued batch only if a thread stalls between two looks at the clock.
-    /// `raft/tests/replication.rs` tests that the drop is reported.
+    /// `raft/tests/raft/replication.rs` tests that the drop is reported.
     pub(super) async fn run_dropped(self: Arc<Self>, mut dropped: mpsc::Receiver<Bytes>) {
         while let Some(first) = dropped.recv().await {
             sleep(limits::DROPPED_PAUSE).await;

@@ -1,7 +1,7 @@
 //! Clusters in one process, with real disks, and real connections on free local ports.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
-#![allow(dead_code, unreachable_pub, reason = "each test file is a crate of its own and uses a part of this")]
+#![allow(dead_code, unreachable_pub, reason = "each of the two test executables uses a part of this")]
 
 pub mod held_disk;
 pub mod members;

@@ -36,7 +36,8 @@ pub(super) async fn an_order_is_read_where_its_entry_is_applied_and_nowhere_else
     let made = shop.node.without_pages(async {
         let made = shop.buy("k1", &one("ann")).await;
         let reply = shop.api(get(made.header("location"))).await;
-        assert_eq!((reply.status.as_u16(), reply.problem()), (503, "stale"));
+        assert_eq!(reply.status, 503, "its entry is not applied");
+        assert_eq!(reply.problem(), "stale");
         made
     });
     let made = made.await;

@@ -1,0 +1,4 @@
+//! The load generator against a fake cluster: what it counts and measures, and how it starts and ends.
+
+mod fake;
+mod runs;

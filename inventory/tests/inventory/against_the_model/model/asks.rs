@@ -1,0 +1,63 @@
+//! Turns random steps into the requests of a batch.
+
+use std::borrow::Cow;
+
+use holdfast_inventory::*;
+
+use super::ops::{Ask, lines_of, order};
+use crate::against_the_model::Run;
+
+impl Run {
+    pub(crate) fn request(&self, ask: Ask) -> Request<'static> {
+        match ask {
+            Ask::Order { buyer, key, lines, confirm, late } => {
+                let apply_before = if late { Stamp(self.clock) } else { Stamp(u64::MAX) };
+                Request::Order(OrderRequest { confirm, apply_before, ..order(buyer, key, &lines) })
+            }
+            Ask::OrderWith { buyer, key, lines, confirm, hold, noted } => {
+                let note = Note { reference: noted.0.then(|| "A-1".into()), metadata: noted.1.then(|| "{}".into()) };
+                let order = OrderRequest { confirm: confirm && hold.is_none(), ..order(buyer, key, &lines) };
+                let own = OrderWith { order, hold_ttl: hold.map(|ttl| Millis(ttl.into())), note };
+                Request::OrderWith(Box::new(own))
+            }
+            Ask::Part { cancels, pick, key, lines, spoilt } => {
+                let step = self.transition(pick, true, spoilt);
+                // Mostly SKUs that the order has.
+                let skus: Vec<u8> = step
+                    .content
+                    .iter()
+                    .flat_map(|content| &content.lines)
+                    .map(|line| u8::try_from(line.sku.0).expect("one of few"))
+                    .collect();
+                let lines: Vec<_> =
+                    lines.iter().map(|&(n, units)| (skus.get(usize::from(n) % 4).copied().unwrap_or(n % 6), units)).collect();
+                let part = Part { step, caller: "shop".into(), key: format!("part-{key}").into(), lines: lines_of(&lines) };
+                if cancels { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
+            }
+            Ask::Step { kind, pick, content, spoilt } => self.step(kind, pick, content, spoilt),
+            Ask::Return { sku, units } => Request::Return { sku: SkuId(u32::from(sku) % 6), units: u64::from(units) },
+        }
+    }
+
+    fn transition(&self, pick: u8, content: bool, spoilt: bool) -> Transition<'static> {
+        let recent = self.contents.values().rev().take(12).nth(usize::from(pick) % 12);
+        let unknown = OrderRef { index: LogIndex(u64::from(pick)), position: 9 };
+        let content = recent.filter(|_| content).map(|order| Content {
+            buyer: Cow::Owned(order.buyer.to_string()),
+            lines: order.lines.iter().map(|line| Line { units: line.units + u32::from(spoilt), ..*line }).collect(),
+            created: order.created,
+            node: order.node,
+        });
+        Transition { order: recent.map_or(unknown, |order| order.at), content, apply_before: Stamp(u64::MAX) }
+    }
+
+    fn step(&self, kind: u8, pick: u8, content: bool, spoilt: bool) -> Request<'static> {
+        let step = self.transition(pick, content, spoilt);
+        match kind % 5 {
+            0 | 4 => Request::Confirm(step),
+            1 => Request::Release(step),
+            2 => Request::Cancel(step),
+            _ => Request::Extend(step),
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! The state, the Desk and the leader's policies, tested through the public interface. A bug is planted only on its test's thread.
+
+#![allow(clippy::unwrap_used, reason = "a test may panic")]
+
+mod against_the_model;
+mod bench;
+mod desk_lines;
+mod desk_members;
+mod desk_pieces;
+mod desk_refills;
+mod desk_shops;
+mod desk_transcripts;
+mod level;
+mod lines;
+mod members;
+mod operators;
+mod pains;
+mod parts;
+mod precedence;
+mod reconcile_policy;
+mod scenarios;
+mod shops;
+mod steward;
+mod total;
+mod world;
+mod written;

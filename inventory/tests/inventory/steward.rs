@@ -1,0 +1,330 @@
+//! The steward reaches what the operators want from any state, and never changes two votes at once.
+
+use std::collections::BTreeMap;
+
+use holdfast_inventory::steward::{Peer, Plan, Step, Steward, StewardConfig, View, Wait};
+use holdfast_inventory::*;
+use proptest::prelude::*;
+
+const CONFIG: StewardConfig = StewardConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(5_000), rest: Millis(2_000) };
+/// More than any sequence of changes needs.
+const MOST_STEPS: usize = 200;
+
+const HEALTHY: Peer = Peer { behind: 0, silent: Some(Millis(0)), history: Some(100), session: None, has_units: false };
+
+/// A cluster whose leader dies at any step.
+struct Cluster {
+    state: Inventory,
+    steward: Steward,
+    leader: NodeId,
+    now: Moment,
+    /// Members that are not as they should be.
+    troubled: BTreeMap<NodeId, Peer>,
+}
+
+impl Cluster {
+    fn new(voters: u64) -> Self {
+        let mut cluster =
+            Self { state: Inventory::new(), steward: Steward::new(CONFIG), leader: NodeId(1), now: Moment(0), troubled: BTreeMap::new() };
+        let members: Vec<NodeId> = (1..=voters).map(NodeId).collect();
+        cluster.entry(&Entry::Members(members.clone().into()));
+        cluster.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([1; 16]) }));
+        let first = |node: &NodeId| FirstMember { node: *node, disk: DiskId(node.0.into()), weight: 1, votes: true };
+        cluster.command(Command::RaiseWithMembers { to: Level::MEMBERS, records: members.iter().map(first).collect() });
+        for node in members {
+            cluster.open(node);
+        }
+        cluster
+    }
+
+    fn entry(&mut self, entry: &Entry<'_>) -> CommandOutcome {
+        let index = LogIndex(self.state.last_index().0 + 1);
+        self.state.apply(index, entry).outcome
+    }
+
+    fn command(&mut self, command: Command<'_>) -> CommandOutcome {
+        self.entry(&Entry::Command(Stamp(1), command))
+    }
+
+    fn open(&mut self, node: NodeId) {
+        let attempt = Attempt(self.state.last_index().0);
+        self.command(Command::OpenSession(OpenSession { node, incarnation: Incarnation(1), attempt }));
+    }
+
+    fn join(&mut self, node: u64, vote: bool, replaces: Option<u64>) {
+        let address = || "host:1".into();
+        let addresses = Addresses { peer: address(), api: address(), admin: address() };
+        let replaces = replaces.map(NodeId);
+        let admission = Admission { node: NodeId(node), disk: DiskId(node.into()), addresses, weight: 1, vote, replaces };
+        self.command(Command::Member(MemberCommand::Admit(admission)));
+    }
+
+    fn peers(&self) -> BTreeMap<NodeId, Peer> {
+        let session = |node| self.state.session_of(node).filter(|session| session.open).map(|session| session.id);
+        let peer = |node: &NodeId| Peer { session: session(*node), ..self.troubled.get(node).copied().unwrap_or(HEALTHY) };
+        self.state.members().iter().map(|node| (*node, peer(node))).collect()
+    }
+
+    fn look(&mut self) -> Plan {
+        let peers = self.peers();
+        self.steward.look(self.now, &View { leader: self.leader, records: self.state.member_records(), peers: &peers })
+    }
+
+    fn take(&mut self, step: Step) {
+        let now = self.state.member_records().membership().clone();
+        let members = |members: Vec<NodeId>| Membership { members, ..now.clone() };
+        let next = match step {
+            Step::CloseSession(session) => return drop(self.command(Command::CloseSession { session })),
+            Step::Replace { old, by } => {
+                assert!(self.peers()[&by].behind <= CONFIG.near && !now.votes(old), "{old} leaves before {by} has the log");
+                return drop(self.command(Command::Member(MemberCommand::Arrived { node: by })));
+            }
+            Step::HandOver(to) => {
+                assert!(now.voters.iter().all(|voters| voters.contains(&to)) && to != self.leader);
+                return self.lead(to);
+            }
+            Step::AddLearner(node) => {
+                assert!(!now.has(node));
+                let mut all = now.members.clone();
+                all.push(node);
+                all.sort_unstable();
+                members(all)
+            }
+            Step::Drop(node) => {
+                assert!(now.has(node) && !now.votes(node) && !now.is_joint());
+                members(now.members.iter().copied().filter(|member| *member != node).collect())
+            }
+            Step::EndJoint => {
+                assert!(now.is_joint());
+                Membership { voters: vec![now.voters().to_vec()], ..now.clone() }
+            }
+            Step::SetVoters(voters) => {
+                let only_in = |one: &[NodeId], other: &[NodeId]| one.iter().filter(|node| !other.contains(node)).count();
+                let (added, removed) = (only_in(&voters, now.voters()), only_in(now.voters(), &voters));
+                assert!(!now.is_joint() && added <= 1 && removed <= 1 && added + removed > 0, "{now:?} to {voters:?}");
+                assert!(voters.contains(&self.leader) && voters.iter().all(|voter| now.has(*voter)), "{voters:?}");
+                Membership { voters: vec![now.voters().to_vec(), voters], ..now.clone() }
+            }
+        };
+        self.entry(&Entry::Membership(next));
+    }
+
+    /// A new leader has seen nothing yet.
+    fn lead(&mut self, node: NodeId) {
+        self.leader = node;
+        self.steward = Steward::new(CONFIG);
+    }
+
+    /// Lets the steward work until it has nothing to do.
+    fn settle(&mut self) {
+        for _ in 0..MOST_STEPS {
+            match self.look().step {
+                Some(step) => self.take(step),
+                None if self.now.since(Moment(0)) < Millis(60_000) => self.now = self.now.after(Millis(6_000)),
+                None => return,
+            }
+        }
+        panic!("the steward does not come to an end: {:?}", self.look());
+    }
+
+    fn check(&mut self) {
+        let records = self.state.member_records();
+        let wanted: Vec<NodeId> = records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).collect();
+        let voters: Vec<NodeId> = wanted.iter().copied().filter(|node| records.wants_vote(*node)).collect();
+        assert_eq!(records.membership(), &Membership { members: wanted, voters: vec![voters] }, "the membership is not what is wanted");
+        assert_eq!(self.look(), Plan::default());
+    }
+}
+
+#[derive(Clone, Debug)]
+enum Act {
+    Admit { vote: bool, replaces: Option<u64> },
+    Set { node: u64, change: RecordChange },
+    Remove { node: u64 },
+    Steps(usize),
+    Trouble { node: u64, peer: Peer },
+    Elect { at: usize },
+}
+
+fn change() -> impl Strategy<Value = RecordChange> {
+    prop_oneof![any::<bool>().prop_map(RecordChange::Vote), any::<bool>().prop_map(RecordChange::Drained)]
+}
+
+fn peer() -> impl Strategy<Value = Peer> {
+    prop_oneof![
+        Just(HEALTHY),
+        Just(Peer::UNKNOWN),
+        Just(Peer { silent: Some(Millis(40_000)), ..HEALTHY }),
+        Just(Peer { behind: 5_000, ..HEALTHY }),
+        Just(Peer { history: Some(61), ..HEALTHY }),
+    ]
+}
+
+fn act() -> impl Strategy<Value = Act> {
+    prop_oneof![
+        2 => (any::<bool>(), prop::option::of(1_u64..9)).prop_map(|(vote, replaces)| Act::Admit { vote, replaces }),
+        3 => (1_u64..9, change()).prop_map(|(node, change)| Act::Set { node, change }),
+        2 => (1_u64..9).prop_map(|node| Act::Remove { node }),
+        4 => (1_usize..4).prop_map(Act::Steps),
+        2 => (1_u64..9, peer()).prop_map(|(node, peer)| Act::Trouble { node, peer }),
+        1 => (0_usize..9).prop_map(|at| Act::Elect { at }),
+    ]
+}
+
+fn run(cluster: &mut Cluster, act: Act) {
+    match act {
+        Act::Admit { vote, replaces } => cluster.join(cluster.state.member_records().next_free().0, vote, replaces),
+        Act::Set { node, change } => drop(cluster.command(Command::Member(MemberCommand::Set { node: NodeId(node), change }))),
+        Act::Remove { node } => drop(cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(node) }))),
+        Act::Steps(count) => {
+            for _ in 0..count {
+                if let Some(step) = cluster.look().step {
+                    cluster.take(step);
+                }
+            }
+        }
+        Act::Trouble { node, peer } => drop(cluster.troubled.insert(NodeId(node), peer)),
+        Act::Elect { at } => {
+            // Of a joint membership any voter may lead, also one that loses its vote.
+            let voters: Vec<NodeId> = cluster.state.member_records().membership().voters.concat();
+            cluster.lead(voters[at % voters.len()]);
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 500, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn what_is_wanted_is_reached_from_any_state(voters in 1_u64..6, acts in prop::collection::vec(act(), 1..40)) {
+        let mut cluster = Cluster::new(voters);
+        for act in acts {
+            run(&mut cluster, act);
+        }
+        cluster.troubled.clear();
+        cluster.settle();
+        cluster.check();
+    }
+}
+
+fn wait(cluster: &mut Cluster) -> Wait {
+    let plan = cluster.look();
+    assert_eq!((plan.step, plan.pending.len()), (None, 1), "{:?}", plan.pending);
+    plan.pending[0].wait
+}
+
+#[test]
+fn no_vote_changes_without_a_majority_before_and_after() {
+    let mut cluster = Cluster::new(3);
+    let silent = Peer { silent: Some(Millis(40_000)), ..HEALTHY };
+    cluster.troubled.insert(NodeId(2), silent);
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(3), change: RecordChange::Vote(false) }));
+    assert_eq!(wait(&mut cluster), Wait::Majority { node: NodeId(2), silent: Some(Millis(40_000)) });
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(3), change: RecordChange::Vote(true) }));
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(2), change: RecordChange::Vote(false) }));
+    assert_eq!(cluster.look().step, Some(Step::SetVoters(vec![NodeId(1), NodeId(3)])), "the silent one can go");
+}
+
+/// Without node 2, nodes 1 and 3 would both be needed, and node 3 dies for good.
+#[test]
+fn a_dead_voter_can_be_removed_although_another_removal_waits_for_it() {
+    let mut cluster = Cluster::new(3);
+    let silent = Peer { silent: Some(Millis(40_000)), ..HEALTHY };
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(2) }));
+    cluster.troubled.insert(NodeId(3), silent);
+    let (plan, wait) = (cluster.look(), Wait::Majority { node: NodeId(3), silent: silent.silent });
+    assert!(plan.step.is_none() && plan.pending.iter().any(|pending| pending.wait == wait), "{plan:?}");
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(3) }));
+    assert_eq!(cluster.look().step, Some(Step::SetVoters(vec![NodeId(1), NodeId(2)])));
+    cluster.settle();
+    cluster.check();
+}
+
+#[test]
+fn history_outlives_the_voters_that_have_it() {
+    let mut cluster = Cluster::new(3);
+    cluster.troubled.insert(NodeId(3), Peer { history: Some(61), ..HEALTHY });
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(2), change: RecordChange::Vote(false) }));
+    assert_eq!(wait(&mut cluster), Wait::History { node: NodeId(3), percent: Some(61) });
+    cluster.troubled.clear();
+    assert!(matches!(cluster.look().step, Some(Step::SetVoters(_))));
+}
+
+/// Node 2 is being sent a snapshot: only when it is installed does node 2 know that it lacks finished orders.
+#[test]
+fn a_voter_that_is_far_behind_does_not_count_as_one_with_all_history() {
+    let mut cluster = Cluster::new(3);
+    cluster.join(4, false, Some(3));
+    assert_eq!(cluster.look().step, Some(Step::AddLearner(NodeId(4))));
+    cluster.take(Step::AddLearner(NodeId(4)));
+    cluster.troubled.insert(NodeId(2), Peer { behind: 80_000, ..HEALTHY });
+    cluster.troubled.insert(NodeId(4), Peer { history: Some(61), ..HEALTHY });
+    let plan = cluster.look();
+    let wait = Wait::History { node: NodeId(2), percent: None };
+    assert!(plan.step.is_none() && plan.pending.iter().any(|pending| pending.wait == wait), "{plan:?}");
+    cluster.troubled.remove(&NodeId(4));
+    assert_eq!(cluster.look().step, Some(Step::SetVoters([1, 2, 4].map(NodeId).into())), "nodes 1 and 4 have it");
+}
+
+#[test]
+fn a_learner_that_is_replaced_stays_until_the_new_one_has_the_log() {
+    let mut cluster = Cluster::new(3);
+    cluster.join(4, false, None);
+    cluster.settle();
+    cluster.join(5, false, Some(4));
+    cluster.take(Step::AddLearner(NodeId(5)));
+    for (peer, wait) in
+        [(Peer::UNKNOWN, Wait::Silent { silent: None }), (Peer { behind: 5_000, ..HEALTHY }, Wait::Behind { entries: 5_000 })]
+    {
+        cluster.troubled.insert(NodeId(5), peer);
+        assert_eq!(self::wait(&mut cluster), wait);
+        assert_eq!(cluster.state.member_records().standing(NodeId(4)), Some(Standing::Member));
+        assert!(cluster.state.member_records().may_sell(NodeId(4)));
+    }
+    cluster.troubled.clear();
+    assert_eq!(cluster.look().step, Some(Step::Replace { old: NodeId(4), by: NodeId(5) }));
+    cluster.settle();
+    cluster.check();
+    assert_eq!(cluster.state.member_records().standing(NodeId(4)), Some(Standing::Gone));
+}
+
+#[test]
+fn a_leader_hands_over_before_it_gives_up_its_vote() {
+    let mut cluster = Cluster::new(3);
+    cluster.troubled.insert(NodeId(2), Peer { behind: 500, ..HEALTHY });
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(1) }));
+    assert_eq!(cluster.look().step, Some(Step::HandOver(NodeId(3))), "node 2 lacks too much of the log");
+    cluster.troubled.insert(NodeId(3), Peer { behind: 500, ..HEALTHY });
+    assert_eq!(cluster.look().step, None);
+}
+
+#[test]
+fn a_drained_member_has_time_to_finish() {
+    let mut cluster = Cluster::new(3);
+    cluster.troubled.insert(NodeId(2), Peer { has_units: true, ..HEALTHY });
+    cluster.command(Command::Member(MemberCommand::Set { node: NodeId(2), change: RecordChange::Drained(true) }));
+    assert_eq!(wait(&mut cluster), Wait::Orders);
+    cluster.now = cluster.now.after(Millis(4_999));
+    assert_eq!(cluster.look().step, None);
+    cluster.now = cluster.now.after(Millis(1));
+    assert!(matches!(cluster.look().step, Some(Step::CloseSession(_))));
+}
+
+#[test]
+fn a_member_that_has_returned_its_units_needs_less_time() {
+    let mut cluster = Cluster::new(3);
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(2) }));
+    cluster.look();
+    cluster.now = cluster.now.after(Millis(2_000));
+    let steps: Vec<Step> = std::iter::from_fn(|| cluster.look().step.inspect(|step| cluster.take(step.clone()))).collect();
+    let wanted = [Step::SetVoters(vec![NodeId(1), NodeId(3)]), Step::EndJoint];
+    assert!(steps.starts_with(&wanted) && matches!(steps[2..], [Step::CloseSession(_), Step::Drop(NodeId(2))]), "{steps:?}");
+    assert_eq!(steps[3].to_string(), "node 2 is no member any more");
+}
+
+#[cfg(feature = "planted-bugs")]
+#[test]
+fn every_planted_bug_of_the_steward_is_caught() {
+    use planted::{Planted, not_caught, plant};
+    assert_eq!(not_caught(plant, &[(Planted::StayJoint, what_is_wanted_is_reached_from_any_state as fn(), "is not what is wanted")]), []);
+}

@@ -1,0 +1,188 @@
+//! When snapshots are made, how much log is kept behind them, and how nodes use them.
+
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+
+use holdfast_inventory::{AdjustStock, Command, Deed, LogIndex, Mode, NodeId, SetPolicy, SkuId, Who, codec};
+use holdfast_raft::{SnapshotPolicy, StartError};
+
+use crate::harness::{self, Cluster, eventually};
+
+/// Entries from one snapshot to the next.
+const EVERY: u64 = 20;
+
+/// A new cluster that makes many snapshots, and keeps no log for nodes that lag.
+async fn started(size: u64) -> Cluster {
+    let mut cluster = Cluster::new(size);
+    cluster.snapshots = SnapshotPolicy { every_entries: EVERY, keep_entries: 1, lag_entries: 2 * EVERY, ..SnapshotPolicy::default() };
+    cluster.start_all(true).await;
+    cluster.founded().await;
+    cluster
+}
+
+async fn create_skus(cluster: &Cluster, numbers: std::ops::Range<u64>) -> LogIndex {
+    let mut last = LogIndex(0);
+    for number in numbers {
+        last = cluster.create_sku(&format!("sku-{number}")).await;
+    }
+    last
+}
+
+fn snapshots(cluster: &Cluster, id: u64) -> PathBuf {
+    cluster.dirs[&NodeId(id)].path().join("snapshots")
+}
+
+fn damage(file: &std::path::Path) {
+    let mut bytes = std::fs::read(file).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    std::fs::write(file, bytes).unwrap();
+}
+
+/// Waits until node `id` has made its last snapshot, and purged the log behind the one before. Returns the last purged entry.
+async fn settled(cluster: &Cluster, id: u64, last: LogIndex) -> LogIndex {
+    eventually("the last snapshot, and a purged log", || {
+        let status = cluster.node(id).status();
+        let is_last = status.snapshot_index.0 + EVERY > last.0 && status.applied >= last;
+        (is_last && status.purged.0 + 2 * EVERY > status.snapshot_index.0).then_some(status.purged)
+    })
+    .await
+}
+
+/// A cluster of one, so that nothing can come from a peer.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_newest_snapshot_is_damaged_has_everything() {
+    let mut cluster = started(1).await;
+    let last = create_skus(&cluster, 0..100).await;
+    let purged = settled(&cluster, 1, last).await;
+    assert!(purged > LogIndex(0), "the log is complete, so no snapshot is needed");
+    cluster.stop(NodeId(1)).await;
+    damage(&harness::newest_snapshot(&snapshots(&cluster, 1)).unwrap());
+
+    cluster.try_start(NodeId(1), false).await.unwrap();
+    cluster.everyone_has(last).await;
+    assert_eq!(cluster.node(1).inventory().read().unwrap().skus().count(), 100);
+    let files = std::fs::read_dir(snapshots(&cluster, 1)).unwrap().map(|file| file.unwrap().path());
+    assert_eq!(files.filter(|file| file.extension().is_some_and(|kind| kind == "damaged")).count(), 1);
+}
+
+/// The device at the other end of the link is always full. The snapshot is small, so its first write is its last.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_without_room_for_a_snapshot_goes_on_and_gets_it_when_there_is_room() {
+    let mut cluster = started(3).await;
+    cluster.stop(NodeId(3)).await;
+    let last = create_skus(&cluster, 0..100).await;
+    let leader = cluster.leader().await;
+    settled(&cluster, leader.0, last).await;
+    std::os::unix::fs::symlink("/dev/full", snapshots(&cluster, 3).join("1.part")).unwrap();
+
+    let back = cluster.try_start(NodeId(3), false).await.unwrap();
+    cluster.everyone_has(last).await;
+    assert_eq!(*back.node.fatal().borrow(), None);
+    assert_eq!(back.observed.installed.load(Ordering::SeqCst), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_that_lags_behind_the_log_gets_a_snapshot() {
+    let mut cluster = started(3).await;
+    cluster.stop(NodeId(3)).await;
+    let last = create_skus(&cluster, 0..100).await;
+    let leader = cluster.leader().await;
+    eventually("a purged log", || (cluster.running[&leader].node.status().purged > LogIndex(60)).then_some(())).await;
+    let back = cluster.try_start(NodeId(3), false).await.unwrap();
+    cluster.everyone_has(last).await;
+    assert!(back.observed.installed.load(Ordering::SeqCst) > 0, "it caught up from the log");
+    drop(back);
+    let digest = |id| cluster.node(id).inventory().read().unwrap().digest();
+    assert_eq!(digest(3), digest(leader.0));
+
+    cluster.stop(NodeId(3)).await;
+    cluster.try_start(NodeId(3), false).await.unwrap();
+    cluster.everyone_has(last).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_damaged_snapshots_starts_from_a_copied_one() {
+    let mut cluster = started(3).await;
+    let mut last = create_skus(&cluster, 0..100).await;
+    let purged = settled(&cluster, 3, last).await;
+    cluster.stop(NodeId(3)).await;
+    for file in std::fs::read_dir(snapshots(&cluster, 3)).unwrap() {
+        damage(&file.unwrap().path());
+    }
+
+    let Err(refused) = cluster.try_start(NodeId(3), false).await else { panic!("it started without its state") };
+    assert!(matches!(refused, StartError::SnapshotLost { .. }) && !refused.refused(), "{refused}");
+
+    // Nodes make snapshots at different times, so the newest of node 1 may end before the log of node 3 starts.
+    for n in 100..1_000 {
+        if cluster.node(1).status().snapshot_index >= purged {
+            break;
+        }
+        last = cluster.create_sku(&format!("sku-{n}")).await;
+    }
+    let other = harness::newest_snapshot(&snapshots(&cluster, 1)).unwrap();
+    std::fs::copy(&other, snapshots(&cluster, 3).join(other.file_name().unwrap())).unwrap();
+    cluster.try_start(NodeId(3), false).await.unwrap();
+    cluster.everyone_has(last).await;
+    let digest = |id| cluster.node(id).inventory().read().unwrap().digest();
+    assert_eq!(digest(3), digest(1));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_log_over_its_bytes_is_purged_however_few_its_entries_are() {
+    let mut cluster = Cluster::new(1);
+    cluster.snapshots = SnapshotPolicy { keep_bytes: 1 << 20, ..SnapshotPolicy::default() };
+    cluster.start_all(true).await;
+    cluster.founded().await;
+    propose_large_entries(&cluster).await;
+    eventually("a purged log", || (cluster.node(1).status().purged > LogIndex(4)).then_some(())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_snapshot_holds_a_long_log_however_few_its_entries_are() {
+    let mut cluster = Cluster::new(1);
+    cluster.snapshots = SnapshotPolicy { tail_bytes: 1 << 20, ..SnapshotPolicy::default() };
+    cluster.start_all(true).await;
+    cluster.founded().await;
+    propose_large_entries(&cluster).await;
+    eventually("a snapshot", || (cluster.node(1).status().snapshot_index > LogIndex(4)).then_some(())).await;
+    assert_eq!(cluster.node(1).status().purged, LogIndex(0), "the log is below its size limit");
+}
+
+/// Proposes twelve entries of some hundred kilobytes each.
+async fn propose_large_entries(cluster: &Cluster) {
+    let large = Command::SetMode { skus: (0..150_000).map(SkuId).collect(), mode: Mode::Pooled };
+    let large: bytes::Bytes = codec::encode(&large).into();
+    for _ in 0..12 {
+        cluster.node(1).propose(large.clone()).await.expect("it is proposed");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn pages_that_a_snapshot_skipped_are_fetched_from_a_peer_with_the_acts_of_operators() {
+    let mut cluster = started(3).await;
+    cluster.raise_to_newest().await;
+    cluster.stop(NodeId(3)).await;
+    let policy = SetPolicy { if_version: 0, bytes: b"{}".to_vec(), deed: Deed::new("access keys", "", "") };
+    let leader = cluster.leader().await;
+    cluster.running[&leader].node.propose(codec::encode(&policy.by(Who::anyone())).into()).await.unwrap();
+    create_skus(&cluster, 0..60).await;
+    let sku = cluster.node(cluster.leader().await.0).inventory().read().unwrap().sku_id("sku-7").unwrap();
+    let adjust = AdjustStock { sku, delta: 5, reason: "delivery".into(), reference: None, key: "once".into() };
+    let adjust: bytes::Bytes = codec::encode(&Command::AdjustStock(adjust).by(Some(Who::new("anna.1")))).into();
+    let (adjusted, ..) = cluster.running[&cluster.leader().await].node.propose(adjust).await.unwrap();
+    let last = create_skus(&cluster, 60..120).await;
+    let leader = cluster.leader().await;
+    eventually("a purged log", || (cluster.running[&leader].node.status().purged > adjusted).then_some(())).await;
+    cluster.try_start(NodeId(3), false).await.unwrap();
+    cluster.everyone_has(last).await;
+    let events = |id: u64| cluster.node(id).orders().events((LogIndex(1), 0), 1 << 20).unwrap();
+    eventually("no missing page", || cluster.node(3).orders().missing().is_empty().then_some(())).await;
+    assert!(events(3).iter().any(|(index, ..)| *index == adjusted));
+    assert_eq!(events(3), events(leader.0));
+    let acts = |id: u64| cluster.node(id).orders().acts(None, 9, &[]).unwrap().expect("no page is missing");
+    assert_eq!(acts(3).iter().map(|stored| stored.act.who.as_str()).collect::<Vec<_>>(), ["anna.1", "anyone"]);
+    assert_eq!(acts(3), acts(leader.0));
+    assert_eq!(cluster.node(3).inventory().read().unwrap().policy().version, 1);
+}

@@ -1,0 +1,85 @@
+//! The acts of operators in the order log: all are found, newest first, also among many orders and from the pages of a peer.
+
+use std::path::Path;
+
+use holdfast_inventory::{Event, LogIndex, NodeId};
+use holdfast_storage::{DataDir, OpenMode, OrderLog};
+
+use crate::common::history::{acted, sold, stamp};
+
+fn open(root: &Path) -> OrderLog {
+    let dir = DataDir::open(root, OpenMode::Create).unwrap();
+    dir.start(NodeId(1)).unwrap();
+    dir.orders().unwrap()
+}
+
+/// Every tenth entry is an act. Its event has another position each time.
+fn entry(index: u64) -> Vec<Event> {
+    let mut events = sold(index);
+    if index.is_multiple_of(10) {
+        events.truncate(usize::try_from(index / 10 % 3).unwrap());
+        events.push(acted(u16::try_from(events.len()).unwrap(), &format!("anna.{index}")));
+    }
+    events
+}
+
+fn append(log: &OrderLog, entries: std::ops::RangeInclusive<u64>) {
+    entries.for_each(|index| log.append(LogIndex(index), stamp(index), &entry(index)).unwrap());
+}
+
+/// Pages until there is nothing older. The last item is none if history is missing there.
+fn all(log: &OrderLog, limit: usize) -> Vec<Option<u64>> {
+    let (mut all, mut before) = (Vec::new(), None);
+    loop {
+        let Some(acts) = log.acts(before, limit, &[]).unwrap() else {
+            all.push(None);
+            return all;
+        };
+        assert!(acts.len() <= limit);
+        let Some(last) = acts.last() else { return all };
+        before = Some(last.index);
+        for stored in acts {
+            assert_eq!((stored.act.who.as_str(), stored.stamp), (&*format!("anna.{}", stored.index), stamp(stored.index.0)));
+            all.push(Some(stored.index.0));
+        }
+    }
+}
+
+#[test]
+fn acts_are_listed_newest_first_before_and_after_a_restart() {
+    let root = tempfile::tempdir().unwrap();
+    let mut log = open(root.path());
+    assert_eq!(log.acts(None, 9, &[]).unwrap(), Some(vec![]));
+    append(&log, 1..=95);
+    for _ in 0..2 {
+        for limit in [1, 4, 9, 100] {
+            assert_eq!(all(&log, limit), (1..=9).rev().map(|n| Some(10 * n)).collect::<Vec<_>>());
+        }
+        assert_eq!(log.acts(Some(LogIndex(50)), 1, &[]).unwrap().unwrap()[0].index, LogIndex(40));
+        drop(log);
+        log = open(root.path());
+        log.check().unwrap();
+    }
+}
+
+#[test]
+fn a_missing_range_ends_the_list_until_a_peer_has_sent_its_pages() {
+    let (full_root, late_root) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (full, mut late) = (open(full_root.path()), open(late_root.path()));
+    append(&full, 1..=70);
+    append(&late, 1..=25);
+    late.jump_to(LogIndex(45)).unwrap();
+    append(&late, 46..=70);
+    assert_eq!(all(&late, 9), [Some(70), Some(60), Some(50), None]);
+    assert_eq!(late.acts(Some(LogIndex(30)), 9, &[]).unwrap(), None, "it begins within the range");
+    assert_eq!(late.acts(Some(LogIndex(26)), 9, &[]).unwrap().unwrap().len(), 2, "it begins before the range");
+    while let Some(gap) = late.missing().first().copied() {
+        late.install(&full.pages(gap.from, gap.through, 1).unwrap().unwrap()).unwrap();
+        assert!(all(&late, 9).starts_with(&[Some(70), Some(60), Some(50)]));
+    }
+    assert_eq!(all(&late, 9), all(&full, 9));
+    drop(late);
+    late = open(late_root.path());
+    late.check().unwrap();
+    assert_eq!(all(&late, 9), all(&full, 9));
+}
