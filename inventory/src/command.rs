@@ -79,7 +79,8 @@ pub enum Command<'a> {
         /// The version that the caller has seen, if it matters. Refused if the SKU has another by now.
         if_version: Option<Version>,
     },
-    /// [`RaiseLevel`](Self::RaiseLevel) up to [`Level::MEMBERS`] or further, with the first member records. They count only if there are none yet.
+    /// [`RaiseLevel`](Self::RaiseLevel) up to [`Level::MEMBERS`] or further, with the first member records. They count only if there are
+    /// none yet.
     RaiseWithMembers {
         /// To which level.
         to: Level,

@@ -24,9 +24,9 @@ impl Level {
     /// in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and keys may be longer.
     pub const SHOPS: Self = Self(1);
 
-    /// Members join, are drained, get or lose their vote, and are removed. The state has a [member record](crate::MemberRecords) for each, with its weight.
-    /// [`Command::RaiseWithMembers`](crate::Command::RaiseWithMembers) raises the level to this one, because the state does not know the disks
-    /// of the first members.
+    /// Members join, are drained, get or lose their vote, and are removed. The state has a [member record](crate::MemberRecords) for each,
+    /// with its weight. [`Command::RaiseWithMembers`](crate::Command::RaiseWithMembers) raises the level to this one, because the state
+    /// does not know the disks of the first members.
     pub const MEMBERS: Self = Self(2);
 
     /// Operators decide [who may ask what](crate::Policy), and history records their acts.

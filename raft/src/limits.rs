@@ -189,7 +189,7 @@ pub const FIRST_COMMAND_RETRY_MS: u64 = 100;
 /// two such parts, and what is appended while a snapshot is written.
 pub const SNAPSHOTS_IN_LOG: u64 = 3;
 
-/// Interval at which the leader checks whether the membership follows the member records. A change of the member records wakes it at once.
+/// Interval at which the leader checks whether the membership follows the member records. A changed record wakes it at once.
 pub const STEWARD_EVERY_MS: u64 = 200;
 
 /// A member that is behind by more entries gets no vote, and does not count towards the majorities that a change of votes needs.

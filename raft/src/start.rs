@@ -68,7 +68,7 @@ async fn start(
     stores.alarm_on_fault(&alarm);
     let key = ClusterKey::new(&config.cluster_name, &config.cluster_secret);
     let gate = Arc::new(Gate::new(&identity, key, data.peers(&identity)?, alarm.clone()));
-    gate.record(&roll.now().records);
+    gate.set_member_records(&roll.now().records);
     let dialer = Dialer::new(gate, Arc::clone(&roll), config.members.iter().map(|(id, node)| (id.0, node.peer.clone())).collect());
     let roster = identity.cluster.as_ref().map(bootstrap::to_wire);
     let own = BootstrapInfo { members: config.members.keys().map(|id| id.0).collect(), roster };
@@ -196,7 +196,7 @@ fn settle(data: &DataDir, identity: &mut Identity, host: &Host, roster: &Roster)
     Ok(())
 }
 
-/// Takes a member record in a running cluster. The members are durable before the cluster's id, because with the id this node is a member.
+/// Joins a running cluster. The members are durable before the cluster's id, because with the id this node is a member.
 fn enter(
     config: &RaftConfig,
     data: &DataDir,
@@ -212,7 +212,7 @@ fn enter(
     host.gate.levels().raise(admitted.level);
     settle(data, identity, host, &bootstrap::roster_of(&config.cluster_name, &admitted.roster.1))?;
     roll.publish(Known::from(&members));
-    host.gate.record(&members.records);
+    host.gate.set_member_records(&members.records);
     tracing::info!(node = config.node.0, "this node is admitted to the cluster, and waits for its log");
     Ok(())
 }

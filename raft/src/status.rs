@@ -92,7 +92,7 @@ pub struct RecordStatus {
     pub record: MemberRecord,
     /// Whether it is joining, present, leaving or gone.
     pub standing: Standing,
-    /// Whether it votes now. `member record.vote` says whether it shall.
+    /// Whether it votes now. `record.vote` says whether it shall.
     pub votes: bool,
     /// Where it is reached; empty if it was removed.
     pub addresses: Addresses,

@@ -16,7 +16,7 @@ impl<W> Desk<W> {
             CommandOutcome::Batch(batch) => self.batch_applied(now, batch, records),
             CommandOutcome::SessionOpened(opened) => self.session_opened(now, opened, records),
             CommandOutcome::SessionClosed { session, .. } => self.session_closed(now, *session),
-            CommandOutcome::MembersSet | CommandOutcome::Member(_) => self.follow_record(records),
+            CommandOutcome::MembersSet | CommandOutcome::Member(_) => self.follow_member_record(records),
             CommandOutcome::Done | CommandOutcome::Sku(_) | CommandOutcome::Policy(_) => {}
         }
         if self.proofs.reached(applied.index) {

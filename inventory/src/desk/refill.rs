@@ -79,8 +79,8 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Stops or resumes selling, as the member record of this node says. A node that shuts down does not resume.
-    pub(super) fn follow_record(&mut self, records: &impl Records) {
+    /// Stops or resumes selling, as this node's member record says. A node that shuts down does not resume.
+    pub(super) fn follow_member_record(&mut self, records: &impl Records) {
         match (records.is_retired() || self.is_stopping, self.drain) {
             (true, Drain::No) => self.drain = Drain::Going,
             (false, _) => self.drain = Drain::No,

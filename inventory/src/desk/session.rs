@@ -64,7 +64,7 @@ impl<W> Desk<W> {
         self.applied = records.applied();
         self.generation += 1;
         self.settle_rest(now, records);
-        self.follow_record(records);
+        self.follow_member_record(records);
         let latest = records.session();
         match (self.session(), latest) {
             (Some(ours), Some(latest)) if latest.session == ours && latest.open => self.jumped_within_session(now, &latest, records),

@@ -1,4 +1,4 @@
-//! What a command changes. The decision is made on a copy of the records, which are few, so a refused command leaves no trace.
+//! What a command changes. The decision is made on a copy of the few member records, so a refused command leaves no trace.
 
 use super::limits::{MAX_EVER, MAX_PRESENT, MAX_VOTERS};
 use super::{Addresses, Admission, MAX_MEMBER_WEIGHT, MemberCommand, MemberRecord, MemberRecords, MemberRefusal, RecordChange, Stay};
@@ -37,8 +37,8 @@ impl MemberRecords {
         }
     }
 
-    /// The voters stay as they are, so no rule about them applies. The steward decides on records that a command may change before its step is
-    /// logged. Then two votes are not as wanted, and without this each change would wait for the other.
+    /// The voters stay as they are, so no rule about them applies. The steward decides on records that a command may change before its step
+    /// is logged. Then two votes are not as wanted, and without this each change would wait for the other.
     fn take_back(&mut self, command: &MemberCommand) -> Result<(), MemberRefusal> {
         let node = command.node();
         let replaces = self.present(node)?.replaces;

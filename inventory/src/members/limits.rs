@@ -1,4 +1,4 @@
-//! Bounds of the records. `apply` reads them, so a changed one needs a new level.
+//! Bounds of the member records. `apply` reads them, so a changed one needs a new level.
 
 /// Highest weight of a member.
 pub const MAX_MEMBER_WEIGHT: u32 = 1_000;

@@ -1,7 +1,8 @@
-//! MemberRecords: what the cluster knows of each member id, and what its operators want of that member.
+//! Member records: what the cluster knows of each member id, and what its operators want of that member.
 //!
-//! The membership of Raft says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward) makes
-//! the membership follow the records, one step at a time. So each act of an operator is one log entry, and the next leader can complete it.
+//! The membership of Raft says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward)
+//! makes the membership follow the records, one step at a time. So each act of an operator is one log entry, and the next leader can
+//! complete it.
 //!
 //! Promises:
 //!
@@ -13,7 +14,7 @@
 //! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its slices.
 //! * A repeated command has no further effect, so a caller without an answer may repeat it.
 //!
-//! MemberRecords exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level has the first ones.
+//! Member records exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level has the first ones.
 //!
 //! | file | holds |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! One record. A [`MemberRecord`] is written as `MemberRecordV1`.
+//! The record of one member. A [`MemberRecord`] is written as `MemberRecordV1`.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Why a command on a record is refused, as the operator reads it.
+//! Why a command on a member record is refused, as the operator reads it.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -13,7 +13,7 @@ const BEGIN_ANEW: &str = "removed members count too, so restore a backup as a ne
 /// Why a command on a record was refused. It had no effect. Written as it is: append variants, never fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MemberRefusal {
-    /// The cluster's level has no records.
+    /// The cluster's level has no member records.
     #[error("the members of this cluster are fixed until its level is raised: run 'holdfast level raise'")]
     Level,
     /// The id was never given.

@@ -134,7 +134,7 @@ impl Steward {
         self.plan(now, view)
     }
 
-    /// Like [`Steward::look`] for records that are not applied yet, to find out whether a change could be completed.
+    /// Like [`Steward::look`] for member records that are not applied yet, to find out whether a change could be completed.
     pub fn plan(&self, now: Moment, view: &View<'_>) -> Plan {
         let mut plan = Plan::default();
         if view.records.membership().is_joint() && !planted::is(Planted::StayJoint) {

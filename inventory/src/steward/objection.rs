@@ -12,10 +12,10 @@ use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, Moment, NodeId, 
 /// With fewer voters none may fail.
 const SPARE_VOTERS: usize = 3;
 
-/// Why the leader does not log a command on a record.
+/// Why the leader does not log a command on a member record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Objection {
-    /// The records do not allow it.
+    /// The member records do not allow it.
     Refused(MemberRefusal),
     /// This other change of votes is not complete.
     Busy(Pending),

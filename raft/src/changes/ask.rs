@@ -57,7 +57,7 @@ impl RaftNode {
         }
     }
 
-    /// Gives a new node its member record, or a member that moved its addresses. Returns when this node has applied it.
+    /// Gives a new node its member record, or records the new addresses of a member that moved. Returns when this node has applied it.
     async fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> Result<Admitted, MemberError> {
         let command = match request {
             JoinRequest::Join { addresses, weight, vote, replaces } => {

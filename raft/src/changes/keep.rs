@@ -32,7 +32,7 @@ impl Keeper {
             let known = self.known.borrow_and_update().clone();
             let own = self.own.borrow_and_update().clone();
             if !known.records.is_empty() {
-                self.gate.record(&known.records);
+                self.gate.set_member_records(&known.records);
                 let stored = KnownMembers { at: known.at, records: (*known.records).clone(), peers: (*known.peers).clone(), own };
                 let data = self.data.clone();
                 if let Ok(Err(error)) = blocking(move || data.set_members(&stored)).await {

@@ -40,7 +40,7 @@ fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Res
 }
 
 impl RaftNode {
-    /// The command that raises the cluster to `to`. It has the member records if they have none yet.
+    /// The command that raises the cluster to `to`. It brings the first member records if the state has none yet.
     pub fn raising(&self, to: Level) -> Command<'static> {
         if to >= Level::MEMBERS && self.level() < Level::MEMBERS {
             Command::RaiseWithMembers { to, records: self.first_members() }

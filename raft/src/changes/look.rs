@@ -45,7 +45,7 @@ impl RaftNode {
         })
     }
 
-    /// Looks at the members with these member records. Asks them for their history only if a vote changes.
+    /// Looks at the members as if these were their records. Asks them for their history only if a vote changes.
     pub(super) async fn look(&self, records: Arc<MemberRecords>) -> Look {
         let with_history = Steward::needs_history(&records, None);
         self.look_with(records, with_history).await

@@ -1,7 +1,7 @@
 //! Changes of members while the cluster works.
 //!
-//! An operator's command is one log entry that changes a member record. The leader's steward then changes the membership of Raft step by step, and the
-//! next leader completes it. So each call returns when the wish is logged; [`RaftNode::member records`] says how far it is.
+//! An operator's command is one log entry that changes a member record. The leader's steward then changes the membership of Raft step by
+//! step, and the next leader completes it. So each call returns when the wish is logged; [`RaftNode::member_records`] says how far it is.
 //!
 //! Promises:
 //!

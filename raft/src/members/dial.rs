@@ -1,8 +1,8 @@
 //! Makes outgoing connections: TCP, then the hello.
 //!
-//! A member may have two addresses: that in its member record, which it named itself, and that in this node's configuration. Both are tried in turn,
-//! beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder that never
-//! moved has none in its member record.
+//! A member may have two addresses: that in its record, which it named itself, and that in this node's configuration. Both are tried in
+//! turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder
+//! that never moved has none in its record.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

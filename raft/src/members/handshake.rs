@@ -103,7 +103,7 @@ impl Gate {
     }
 
     /// Judges by these member records from here on, and ends the connections of removed members.
-    pub(crate) fn record(&self, records: &MemberRecords) {
+    pub(crate) fn set_member_records(&self, records: &MemberRecords) {
         if records.is_empty() {
             return;
         }

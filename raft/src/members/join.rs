@@ -1,8 +1,9 @@
 //! How a new node gets its member record in a running cluster.
 //!
-//! It asks the members in its configuration, one after the other. Each passes the request on to the leader, and answers once the member record is in the
-//! state: with the cluster's id, which no disk gets in any other way, and with the members. When both are durable here, the node starts without
-//! a log, and waits for the leader to send it one. If it stops before, it asks again with the same disk and gets the same member record.
+//! It asks the members in its configuration, one after the other. Each passes the request on to the leader, and answers once the record is
+//! in the state: with the cluster's id, which no disk gets in any other way, and with the members. When both are durable here, the node
+//! starts without a log, and waits for the leader to send it one. If it stops before, it asks again with the same disk and gets the same
+//! record.
 
 use std::time::Duration;
 
@@ -33,7 +34,7 @@ pub(crate) fn check(config: &RaftConfig) -> Result<(), StartError> {
     Ok(())
 }
 
-/// Waits for a member record, without a limit, and returns what is not yet durable. Dropping the future leaves at most the member record.
+/// Waits for its admission, without a limit, and returns what is not yet durable. Dropping the future leaves at most a member record.
 pub(crate) async fn join(config: &RaftConfig, join: Join, dialer: &Dialer) -> Result<Admitted, StartError> {
     let own = config.members.get(&config.node).cloned().unwrap_or_default();
     let request = request(&own, join);

@@ -29,7 +29,7 @@ pub(crate) trait Members: Send + Sync {
     /// As the leader, or about this node only.
     fn lead(&self, request: MemberRequest) -> BoxFuture<'static, MemberAnswer>;
 
-    /// Gives a new node its member record, or a member that moved its addresses, through the leader.
+    /// Has the leader give a new node its member record, or record the new addresses of a member that moved.
     fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> BoxFuture<'static, Result<Admitted, MemberError>>;
 }
 

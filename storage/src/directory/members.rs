@@ -19,7 +19,7 @@ const MEMBERS_KIND: u8 = 4;
 pub struct KnownMembers {
     /// The last entry that changed them, or a later one.
     pub at: LogIndex,
-    /// Their member records.
+    /// Their records.
     pub records: MemberRecords,
     /// Peer addresses in the membership of Raft, for founders that never moved.
     pub peers: BTreeMap<NodeId, String>,

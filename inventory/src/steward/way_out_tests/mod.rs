@@ -1,6 +1,6 @@
 //! Every change, at every step, with every set of lost members that leaves a majority: an operator who follows the advice gets out.
 //!
-//! `states` finds all records that some commands lead to. `operator` loses members there, and does what the sentences say.
+//! `states` finds all member records that some commands lead to. `operator` loses members there, and does what the sentences say.
 
 mod operator;
 mod states;

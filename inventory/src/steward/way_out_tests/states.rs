@@ -1,4 +1,4 @@
-//! All records that some commands lead to, with the steward's steps anywhere between them.
+//! All member records that some commands lead to, with the steward's steps anywhere between them.
 //!
 //! Only `apply` judges the commands: a leader may know too little, or run an older build. A step may be logged after commands that the steward
 //! had not seen when it decided.
