@@ -9,8 +9,8 @@ const BUGS: [(&str, &str, &str); 2] = [("LimitOffByOne", "F24", "I11: "), ("Sold
 #[tokio::test]
 async fn planted_bugs_of_real_processes_are_found_by_chaos() -> Result<()> {
     for (bug, faults, told) in BUGS {
-        let mut chaos = Command::new(env!("CARGO_BIN_EXE_chaos"));
-        chaos.args(["--minutes", "0.5", "--seed", "1", "--only", faults]).env("HOLDFAST_PLANT", bug).kill_on_drop(true);
+        let mut chaos = Command::new(holdfast_tests::program!());
+        chaos.args(["chaos", "--minutes", "0.5", "--seed", "1", "--only", faults]).env("HOLDFAST_PLANT", bug).kill_on_drop(true);
         let output = chaos.output().await.context("cannot start chaos")?;
         let said = String::from_utf8_lossy(&output.stdout);
         ensure!(output.status.code() == Some(1), "{bug}: {}\n{said}{}", output.status, String::from_utf8_lossy(&output.stderr));

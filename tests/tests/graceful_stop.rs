@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::operator::Audit;
 use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::process::is_there;
+use holdfast_tests::proc::is_there;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{checks, operator, program};

@@ -1,16 +1,14 @@
 //! Idle nodes use almost no processor time, in a cluster and alone after a restart.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
-use holdfast_tests::compare::processor::spent;
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
 use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{operator, proc, program, wait};
 
 /// Length of the measurement.
 const IDLE: Duration = Duration::from_secs(4);
@@ -37,13 +35,13 @@ async fn an_idle_node_does_not_spin_in_a_cluster_nor_alone_after_a_restart() -> 
 
 /// Measures the processor time of every running node.
 async fn ensure_idle(cluster: &Cluster) -> Result<()> {
-    let watched = cluster.up().into_iter().filter_map(|id| Some((format!("node {id}"), cluster.process_id(id)?))).collect();
-    let before = spent(&watched);
+    let nodes: Vec<u32> = cluster.up().into_iter().filter_map(|id| cluster.process_id(id)).collect();
+    let before: Vec<f64> = nodes.iter().copied().map(proc::processor_seconds).collect();
     // The measurement itself.
     tokio::time::sleep(IDLE).await;
-    let after = spent(&watched);
-    let busy: BTreeMap<_, _> = watched.iter().map(|(name, _)| (name, (after[name] - before[name]) / IDLE.as_secs_f64())).collect();
+    let busy: Vec<f64> =
+        nodes.iter().zip(before).map(|(node, before)| (proc::processor_seconds(*node) - before) / IDLE.as_secs_f64()).collect();
     println!("of a core: {busy:.3?}");
-    ensure!(busy.values().all(|share| *share <= BUSY_AT_MOST), "idle nodes use too much processor time: {busy:?}");
+    ensure!(busy.iter().all(|share| *share <= BUSY_AT_MOST), "idle nodes use too much processor time: {busy:?}");
     Ok(())
 }

@@ -1,7 +1,7 @@
-//! The product's `main` under the tests' own name: built whenever the tests are.
+//! The product's `main` under the tests' own name, built whenever the tests are, and with the command `chaos`.
 //!
-//! A node that is told a file by `HOLDFAST_TEST_DISK_HANGS` has a disk that hangs from the moment when that file is there. One that is built
-//! with `abort-points` crashes where the file that it is told for that says so.
+//! The disk of a node hangs from the moment when the file exists that `HOLDFAST_TEST_DISK_HANGS` names. With the feature `abort-points` a
+//! node crashes where its abort file says. With `planted-bugs` it has the bug that `HOLDFAST_PLANT` names.
 
 use std::fs::File;
 use std::io;
@@ -16,18 +16,22 @@ use holdfast_storage::{DataSync, Disk, Syncer};
 /// Shorter than the product's, for a test that waits for it; far longer than a sync of a disk that does not hang.
 const STALL_LIMIT: Duration = Duration::from_secs(5);
 
-fn main() -> ExitCode {
-    #[cfg(feature = "abort-points")]
-    if let Some(file) = std::env::var_os(holdfast_tests::cluster::ABORT_FILE)
-        && let Err(error) = holdfast_storage::abort::obey(file.into())
-    {
-        eprintln!("error: {error}");
-        return ExitCode::FAILURE;
+fn main() -> anyhow::Result<ExitCode> {
+    if std::env::args_os().nth(1).is_some_and(|first| first == "chaos") {
+        return holdfast_tests::chaos::command::main();
     }
-    match std::env::var_os("HOLDFAST_TEST_DISK_HANGS") {
+    #[cfg(feature = "abort-points")]
+    if let Some(file) = std::env::var_os(holdfast_tests::cluster::ABORT_FILE) {
+        holdfast_storage::abort::obey(file.into())?;
+    }
+    #[cfg(feature = "planted-bugs")]
+    if let Ok(bug) = std::env::var("HOLDFAST_PLANT") {
+        anyhow::ensure!(holdfast_inventory::planted::plant_everywhere(&bug), "there is no bug {bug} to plant");
+    }
+    Ok(match std::env::var_os("HOLDFAST_TEST_DISK_HANGS") {
         Some(file) => cli::main_on(Disk { syncer: Arc::new(HangingDisk(file.into())), stall_limit: STALL_LIMIT }),
         None => cli::main(),
-    }
+    })
 }
 
 /// Syncs until its file is there; then no sync returns any more.

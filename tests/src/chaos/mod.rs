@@ -23,12 +23,13 @@
 //! | `nemesis`, `probe` | causes the faults; measures the time until the cluster sells again |
 //! | `round` | one round |
 //! | `buyout`, `revisit`, `closing` | the end of a round: the last units, a second check of accepted orders, the reports of all nodes |
-//! | `tally` | the final table |
+//! | `command`, `tally` | the command line; the final table |
 
 pub mod authority;
 pub mod buyer;
 mod buyout;
 mod closing;
+pub mod command;
 pub mod crowd;
 pub mod fault;
 pub mod faults;
@@ -65,6 +66,7 @@ use self::nemesis::Nemesis;
 use self::plan::Plan;
 use self::round::Round;
 use self::tally::Tally;
+use crate::skip;
 use crate::turn::Turn;
 
 /// The parameters of a run.
@@ -74,6 +76,8 @@ pub struct Chaos {
     pub program: String,
     /// Total time with faults, over all rounds.
     pub lasting: Duration,
+    /// Whether it prefers kinds that have not fired yet, and ends as soon as each has.
+    pub until_fired: bool,
     /// Kinds of faults.
     pub kinds: Vec<FaultKind>,
     /// Decides all random choices, together with the round number.
@@ -85,19 +89,24 @@ pub struct Chaos {
 }
 
 impl Chaos {
-    /// Runs all rounds.
+    /// Runs all rounds. Kinds that this machine or build cannot cause are skipped.
     pub async fn run(&self) -> Result<Tally> {
         let turn = Turn::take().await?;
         let machine = Machine::look().await;
-        let mut tally = Tally::default();
         let (can, cannot) = plan::possible(&self.kinds, &machine);
+        let mut tally = Tally { wanted: can.clone(), ..Tally::default() };
         for (kind, reason) in cannot {
+            skip::not_run(&format!("chaos {kind}: {reason}"))?;
             tally.made(kind, &Made::not_run(reason));
         }
         let until = Instant::now() + self.lasting;
         let left = || until.saturating_duration_since(Instant::now()).min(limits::ROUND);
-        for number in (self.first_round..).take_while(|_| !can.is_empty() && !left().is_zero()) {
-            let (slow, usual) = (Plan::slow(&can, number), Plan::of(&can, number));
+        for number in (self.first_round..).take_while(|_| !left().is_zero()) {
+            let due = if self.until_fired { tally.missing() } else { can.clone() };
+            if due.is_empty() {
+                break;
+            }
+            let (slow, usual) = (Plan::slow(&due, number), Plan::with(&due, &can, number));
             // Both times are fixed first: a slow cluster may overrun, and must not take the round's place.
             let lasting = left();
             let slow = slow.map(|plan| (plan, if usual.is_some() { lasting / limits::SLOW_SHARE } else { lasting }));
@@ -106,7 +115,10 @@ impl Chaos {
                 let seed = self.seed.wrapping_add(number);
                 let round = Round { turn: &turn, program: &self.program, machine: &machine, plan: &plan, lasting, seed, rate: self.rate };
                 let known = tally.violations.len();
-                round.play(&mut Nemesis::new(plan.faults(), self.seed, number), &mut tally).await?;
+                let mut nemesis = Nemesis::new(plan.faults(), self.seed, number);
+                // Routines are counted after their round, so they need all of it.
+                nemesis.ends_early = self.until_fired && !due.iter().any(|kind| faults::is_routine(*kind) && plan.has(*kind));
+                round.play(&mut nemesis, &mut tally).await?;
                 if tally.violations.len() > known {
                     println!("repeat with: {}", self.command(&plan, lasting));
                 }
@@ -120,10 +132,8 @@ impl Chaos {
         let (round, kinds) = (plan.number, plan.kinds.iter().map(ToString::to_string).collect::<Vec<_>>().join(","));
         let features = if cfg!(feature = "abort-points") { " --features abort-points" } else { "" };
         let minutes = lasting.as_secs_f64() / 60.0;
-        format!(
-            "cargo run --release -p holdfast-tests{features} --bin chaos -- --minutes {minutes:.2} --only {kinds} --seed {} --round {round} --rate {}",
-            self.seed, self.rate
-        )
+        let choices = format!("--only {kinds} --seed {} --round {round} --rate {}", self.seed, self.rate);
+        format!("cargo run --release -p holdfast-tests{features} -- chaos --minutes {minutes:.2} {choices}")
     }
 }
 

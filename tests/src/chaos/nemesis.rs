@@ -19,6 +19,8 @@ use super::tally::Tally;
 /// enough for all kinds, so even rounds start with one half of them and odd rounds with the other. Kinds that come often come in between.
 #[derive(Debug)]
 pub struct Nemesis {
+    /// Whether it stops as soon as each of its kinds has fired.
+    pub ends_early: bool,
     /// Each of these is one of [`OFTEN_EVERY`] faults.
     often: Vec<FaultKind>,
     drawn: usize,
@@ -59,7 +61,7 @@ impl Nemesis {
             deck.rotate_left(kinds.len() / 2);
         }
         let drawn = random.random_range(0..OFTEN_EVERY);
-        Nemesis { often, drawn, kinds, deck, random, faults: 0, made: Vec::new() }
+        Nemesis { ends_early: false, often, drawn, kinds, deck, random, faults: 0, made: Vec::new() }
     }
 
     /// The faults since the last call.
@@ -92,6 +94,9 @@ impl Nemesis {
     /// Causes faults until `until`. Returns when all are repaired and every node serves.
     pub async fn rage(&mut self, site: &mut Site, around: &Surroundings, until: Instant, tally: &mut Tally) -> Result<()> {
         while Instant::now() < until {
+            if self.ends_early && self.often.iter().chain(&self.kinds).all(|kind| tally.fired.contains_key(kind)) {
+                break;
+            }
             sleep(Duration::from_millis(self.random.random_range(BETWEEN_FAULTS_MS))).await;
             let Some(kind) = self.draw() else { continue };
             let second = self.draw_second(kind);

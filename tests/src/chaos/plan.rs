@@ -37,6 +37,15 @@ impl Plan {
         (!kinds.is_empty()).then_some(Plan { number, kinds, on_cables })
     }
 
+    /// The same for the kinds that are still `due`, if any of them belongs there. Every routine of `asked` goes on beside them. Routines
+    /// begin their acts during faults, so without a due fault the round has all.
+    pub fn with(due: &[FaultKind], asked: &[FaultKind], number: u64) -> Option<Plan> {
+        let has_fault = due.iter().any(|kind| !faults::is_routine(*kind) && *kind != F32);
+        let kinds: Vec<FaultKind> =
+            asked.iter().copied().filter(|kind| !has_fault || due.contains(kind) || faults::is_routine(*kind)).collect();
+        Plan::of(&kinds, number).filter(|plan| due.iter().any(|kind| plan.has(*kind)))
+    }
+
     /// The slow cluster that comes before that round, if there is one.
     pub fn slow(asked: &[FaultKind], number: u64) -> Option<Plan> {
         let is_due = asked == [F32] || asked.contains(&F32) && number.is_multiple_of(SLOW_EVERY_ROUNDS);
@@ -90,6 +99,14 @@ mod tests {
         }
         assert_eq!(Plan::of(&[F27], 0), Some(Plan { number: 0, kinds: vec![F27], on_cables: true }));
         assert_eq!(Plan::of(&[F1], 2), Some(Plan { number: 2, kinds: vec![F1], on_cables: false }));
+    }
+
+    #[test]
+    fn a_round_for_due_kinds_has_them_with_its_routines_or_is_left_out() {
+        let with = |due: &[FaultKind], number| Plan::with(due, FaultKind::ALL, number);
+        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31]);
+        assert!(with(&[F28], 1).is_none() && with(&[F32], 0).is_none() && with(&[F28], 2).unwrap().has(F1));
+        assert!((0..4).all(|number| with(FaultKind::ALL, number) == Plan::of(FaultKind::ALL, number)));
     }
 
     #[test]

@@ -127,7 +127,7 @@ impl Site {
     pub async fn end(&mut self, id: u64) -> Result<()> {
         let Some(process) = self.cluster.process_id(id) else { return Ok(()) };
         self.cluster.kill(id).await?;
-        ensure!(!crate::process::is_there(process), "process {process} of node {id} still exists");
+        ensure!(!crate::proc::is_there(process), "process {process} of node {id} still exists");
         Ok(())
     }
 

@@ -13,6 +13,8 @@ use super::fault::{FaultKind, Made};
 /// The results of a run.
 #[derive(Debug, Default)]
 pub struct Tally {
+    /// The kinds that must fire: those that were asked for and that this machine allows.
+    pub wanted: Vec<FaultKind>,
     /// Time in which orders were placed.
     pub lasted: Duration,
     /// Calls, over all rounds.
@@ -92,13 +94,13 @@ impl Tally {
     }
 
     /// Requested faults that never happened.
-    pub fn missing(&self, asked: &[FaultKind]) -> Vec<FaultKind> {
-        asked.iter().copied().filter(|kind| !self.fired.contains_key(kind)).collect()
+    pub fn missing(&self) -> Vec<FaultKind> {
+        self.wanted.iter().copied().filter(|kind| !self.fired.contains_key(kind)).collect()
     }
 
     /// Whether there are no violations and every requested fault happened.
-    pub fn is_good(&self, asked: &[FaultKind]) -> bool {
-        self.violations.is_empty() && self.missing(asked).is_empty()
+    pub fn is_good(&self) -> bool {
+        self.violations.is_empty() && self.missing().is_empty()
     }
 }
 
@@ -142,6 +144,9 @@ impl fmt::Display for Tally {
         for (kind, (count, reason)) in &self.not_run {
             writeln!(f, "{:<34}{reason} ({count} times)", format!("not run: {kind}"))?;
         }
+        if !self.missing().is_empty() {
+            writeln!(f, "{:<34}{:?}", "asked for and not made", self.missing())?;
+        }
         let (longest, fault) = &self.longest_silence;
         writeln!(f, "{:<34}{longest:.2?} (in {fault})", "longest without acknowledgement")?;
         writeln!(f, "{:<34}{}", "… after a kill of the leader", middle_and_most(&self.after_leader))?;
@@ -165,15 +170,15 @@ mod tests {
 
     #[test]
     fn a_run_is_good_only_if_every_asked_for_fault_happened() {
-        let mut tally = Tally::default();
+        let mut tally = Tally { wanted: vec![FaultKind::F1, FaultKind::F5], ..Tally::default() };
         tally.made(FaultKind::F1, &Made::fired("", "gone"));
         tally.made(FaultKind::F5, &Made::not_run("no time"));
-        assert!(tally.is_good(&[FaultKind::F1]));
-        assert_eq!(tally.missing(&[FaultKind::F1, FaultKind::F5]), [FaultKind::F5]);
-        assert!(!tally.is_good(&[FaultKind::F1, FaultKind::F5]));
+        assert!(!tally.is_good() && tally.missing() == [FaultKind::F5]);
+        assert!(tally.to_string().contains("not run: F5") && tally.to_string().contains(" [F5]\n"), "{tally}");
+        tally.made(FaultKind::F5, &Made::fired("", "paused"));
+        assert!(tally.is_good());
         tally.violations.push("oversold".into());
-        assert!(!tally.is_good(&[FaultKind::F1]));
-        assert!(tally.to_string().contains("not run: F5"), "{tally}");
+        assert!(!tally.is_good());
     }
 
     #[test]

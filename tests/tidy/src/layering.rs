@@ -4,14 +4,17 @@ use crate::manifests::{dependencies, packages};
 use crate::repository::{Page, code, none, pages_ending};
 
 /// Folder of a package and the packages of this workspace that it may use.
-const ALLOWED: [(&str, &[&str]); 8] = [
+const ALLOWED: [(&str, &[&str]); 11] = [
     ("inventory", &[]),
     ("api", &[]),
     ("storage", &["inventory"]),
     ("raft", &["inventory", "storage"]),
     ("client", &["api"]),
     ("node", &["inventory", "storage", "raft", "api", "client"]),
-    ("tests", &["inventory", "storage", "raft", "api", "client", "node"]),
+    ("tests", &["inventory", "storage", "raft", "api", "client", "node", "harness", "sim"]),
+    ("tests/bench", &["client", "harness"]),
+    ("tests/harness", &["client"]),
+    ("tests/sim", &["inventory", "client"]),
     ("tests/tidy", &[]),
 ];
 
@@ -20,7 +23,7 @@ const CORE_MAY_USE: [&str; 8] = ["bincode", "bytes", "proptest", "serde", "sha2"
 
 /// A library, as its name begins, and the folders that may depend on it. The tests compare the server with a bare axum.
 const KEPT_INSIDE: [(&str, &[&str]); 4] =
-    [("sled", &["storage"]), ("openraft", &["raft"]), ("bincode", &["inventory"]), ("axum", &["node", "tests"])];
+    [("sled", &["storage"]), ("openraft", &["raft"]), ("bincode", &["inventory"]), ("axum", &["node", "tests/bench", "tests/harness"])];
 
 /// A path into a library, and the beginning of the paths of files that may write it.
 const NAMED_ONLY_IN: [(&str, &str); 3] = [("sled::", "storage/src/"), ("openraft::", "raft/"), ("bincode::", "inventory/src/codec.rs")];

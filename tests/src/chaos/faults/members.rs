@@ -127,14 +127,14 @@ impl Shift<'_> {
         Ok(old)
     }
 
-    /// A new node replaces the member `member record`. After that the disk of node `old` must be refused.
+    /// A new node replaces the member with the id `record`. After that the disk of node `old` must be refused.
     async fn take_place_of(&mut self, record: u64, old: u64) -> Result<()> {
         self.join(&["--replace", &record.to_string()], Wanted::Vote(true)).await?.context("no host is left")?;
         members::settled(&self.site.nodes).await.with_context(|| self.told.join("; "))?;
         left_with(self.site.cluster.refused(old).await?, EXIT_REMOVED).with_context(|| format!("node {old} was replaced"))
     }
 
-    /// Starts a new node, and kills it for good as soon as it has a member record. Returns its id, and whether it got its vote all the same.
+    /// Starts a new node, and kills it for good as soon as it is admitted. Returns its id, and whether it got its vote all the same.
     async fn lose(&mut self, how: &[&str]) -> Result<(u64, bool)> {
         let id = self.site.add().await?.context("no host is left")?;
         self.site.cluster.join(id, how)?;

@@ -43,7 +43,7 @@ pub struct Surroundings {
 }
 
 /// The reason why this build can never cause a fault.
-pub fn never(kind: FaultKind) -> Option<&'static str> {
+fn never(kind: FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::F2 if !cfg!(feature = "abort-points") => Some("this build has no abort points (feature abort-points)"),
         _ => None,

@@ -1,7 +1,6 @@
 //! F4 and F5: processes that are paused and do not notice when they resume.
 
 use std::net::SocketAddr;
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -14,7 +13,7 @@ use crate::chaos::fault::Made;
 use crate::chaos::site::Site;
 use crate::http::{self, Call};
 use crate::limits::LEADER_WITHIN;
-use crate::wait;
+use crate::{proc, wait};
 
 /// Longer than every election timeout, in milliseconds.
 const BEYOND_ELECTION_MS: std::ops::Range<u64> = 1_000..5_000;
@@ -56,7 +55,7 @@ async fn pause(site: &mut Site, id: u64, ms: u64, happened: impl Fn(&ClusterStat
     let process = site.cluster.process_id(id).with_context(|| format!("node {id} is down"))?;
     let admins = others(site, id);
     site.cluster.pause(id).await?;
-    wait::until("the process to stand still", LEADER_WITHIN, async || (state_of(process) == Some('T')).then_some(())).await?;
+    wait::until("the process to stand still", LEADER_WITHIN, async || (proc::state(process) == Some('T')).then_some(())).await?;
     let until = Instant::now() + Duration::from_millis(ms);
     let seen = wait::until("it to happen", Duration::from_millis(ms), async || {
         for &admin in &admins {
@@ -90,15 +89,4 @@ async fn session(admins: &[SocketAddr], id: u64) -> Option<u64> {
         }
     }
     None
-}
-
-/// State of a process from the kernel; `T` is paused.
-pub(super) fn state_of(process: u32) -> Option<char> {
-    state(&Path::new("/proc").join(process.to_string()))
-}
-
-/// As above, for a process or thread by its directory; `t` is stopped by a tracer.
-pub(super) fn state(task: &Path) -> Option<char> {
-    let stat = std::fs::read_to_string(task.join("stat")).ok()?;
-    stat.rsplit_once(") ")?.1.chars().next()
 }

@@ -8,7 +8,7 @@ use rand::rngs::StdRng;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep};
 
-use super::{memory, pause};
+use super::memory;
 use crate::chaos::fault::Made;
 use crate::chaos::site::Site;
 use crate::cluster::Start;
@@ -46,8 +46,7 @@ async fn of_descriptors(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     // The node ends those that stay silent: the most that it had open counts.
     let (until, mut open) = (Instant::now() + LASTING, 0);
     while Instant::now() < until {
-        let now = site.cluster.process_id(id).and_then(|process| std::fs::read_dir(format!("/proc/{process}/fd")).ok());
-        open = open.max(now.map_or(0, Iterator::count));
+        open = open.max(site.cluster.process_id(id).map_or(0, |process| crate::proc::listed(process, "fd").len()));
         sleep(POLL_EVERY).await;
     }
     drop(idle);
@@ -70,7 +69,7 @@ async fn of_time(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     while Instant::now() < until {
         site.cluster.pause(id).await?;
         sleep(OTHERS).await;
-        kept += u32::from(pause::state_of(process) == Some('T'));
+        kept += u32::from(crate::proc::state(process) == Some('T'));
         site.cluster.resume(id).await?;
         sleep(OWN).await;
     }

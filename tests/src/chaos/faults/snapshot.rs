@@ -16,8 +16,8 @@ use crate::wait;
 /// Entries after which the log that the node needs is gone: two snapshots, and what is kept behind one.
 const MISSED: u64 = 2_500;
 
-/// Until so many were applied.
-const MISSED_WITHIN: Duration = Duration::from_secs(40);
+/// Until so many were applied. A debug build on a busy machine applies fewer than 50 entries a second.
+const MISSED_WITHIN: Duration = Duration::from_mins(2);
 
 /// Until it has taken the snapshot at last.
 const TAKEN_WITHIN: Duration = Duration::from_secs(30);

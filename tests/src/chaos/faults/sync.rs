@@ -8,7 +8,6 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 use tokio::time::{Instant, sleep};
 
-use super::pause;
 use crate::chaos::fault::Made;
 use crate::chaos::limits::LEFT_WITHIN;
 use crate::chaos::site::Site;
@@ -99,8 +98,7 @@ async fn stalls(site: &mut Site, id: u64, stall: Duration) -> Result<Made> {
 
 /// Whether a thread of the process stands still because strace holds it.
 fn has_stopped_thread(process: u32) -> bool {
-    let Ok(threads) = std::fs::read_dir(format!("/proc/{process}/task")) else { return false };
-    threads.flatten().any(|thread| pause::state(&thread.path()) == Some('t'))
+    crate::proc::listed(process, "task").into_iter().any(|thread| crate::proc::state(thread) == Some('t'))
 }
 
 /// How often strace says that it did it; what it wrote is gone then.

@@ -1,0 +1,124 @@
+//! Holdfast beside its peers: `target/shipped/compare --rounds 5`.
+//!
+//! The bare handler and the service before Redis are this same program, started as `compare bare …` and `compare shop …`. Each ends when
+//! its standard input does, so that it does not outlive a comparison that was killed. Other servers are left behind after a SIGKILL.
+
+use std::io;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::thread;
+
+use anyhow::{Context, Result};
+use clap::Parser;
+use holdfast_bench::compare::{Compare, Floor, Growth, Part, bare, stack};
+use holdfast_bench::start::{self, Program, Verdict};
+use holdfast_harness::proc;
+use tokio::signal::unix::{SignalKind, signal};
+
+/// Measure Holdfast, a bare handler, its peers and the disk in turn, and tell their ratios.
+#[derive(Debug, Parser)]
+struct Args {
+    /// How often everything is measured.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
+    rounds: u32,
+    /// How long each cell is.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
+    seconds: u32,
+    /// How long batches are sent.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
+    batch_seconds: u32,
+    /// Only these parts; all but the long ones if not given.
+    #[arg(long, value_delimiter = ',')]
+    only: Vec<Part>,
+    /// Orders that `growth` stores.
+    #[arg(long, default_value_t = 10_000_000)]
+    stored: u64,
+    /// SKUs that `growth` puts on sale.
+    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..))]
+    skus: u64,
+    #[command(flatten)]
+    program: Program,
+    /// Writes every number into this file.
+    #[arg(long)]
+    json: Option<PathBuf>,
+    /// Half a minute against the bare handler alone: fails if a ratio is under half of the published one.
+    #[arg(long, conflicts_with_all = ["only", "json", "rounds", "seconds", "batch_seconds"])]
+    floor: bool,
+}
+
+fn main() -> ExitCode {
+    let words: Vec<String> = std::env::args().skip(1).collect();
+    let serve = match words.first().map(String::as_str) {
+        Some("bare") => serve_bare,
+        Some("shop") => serve_shop,
+        _ => return start::run(compare(&Args::parse())),
+    };
+    end_with_input();
+    serve(&words[1..]).inspect_err(|error| eprintln!("error: {error:#}")).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+}
+
+/// On a thread of its own: a blocking read cannot be given up.
+fn end_with_input() {
+    thread::spawn(|| {
+        _ = io::copy(&mut io::stdin(), &mut io::sink());
+        std::process::exit(0);
+    });
+}
+
+fn serve_bare(words: &[String]) -> Result<()> {
+    let address = words.first().map_or("127.0.0.1:7099", String::as_str);
+    // A node on two cores has as many.
+    let workers = words.get(1).map_or(Ok(2), |workers| workers.parse())?;
+    Ok(bare::serve(address, workers)?)
+}
+
+fn serve_shop(words: &[String]) -> Result<()> {
+    let [address, redis] = words else { anyhow::bail!("shop ADDRESS REDIS") };
+    stack::serve(address, redis.parse()?)
+}
+
+async fn compare(args: &Args) -> Result<Verdict> {
+    // Looked at before a signal is watched, which changes it.
+    let may_hang_up = !ignores_hang_up();
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut hang_up = if may_hang_up { Some(signal(SignalKind::hangup())?) } else { None };
+    let without_terminal = async { if let Some(signal) = &mut hang_up { signal.recv().await } else { std::future::pending().await } };
+    let work = async { if args.floor { floor(args).await } else { whole(args).await } };
+    // Dropped half-way it ends its servers, waits for them and removes their data, which a signal by itself would not.
+    tokio::select! {
+        done = work => done,
+        _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
+        _ = terminate.recv() => anyhow::bail!("terminated"),
+        _ = without_terminal => anyhow::bail!("hung up"),
+    }
+}
+
+/// As `nohup` has it: then the loss of its terminal is no reason to end.
+fn ignores_hang_up() -> bool {
+    let ignored = proc::status(std::process::id(), "SigIgn").and_then(|signals| u64::from_str_radix(&signals, 16).ok());
+    // SIGHUP is the first signal.
+    ignored.is_some_and(|signals| signals & 1 == 1)
+}
+
+fn program() -> Result<String> {
+    std::env::current_exe()?.into_os_string().into_string().ok().context("this program's path is not text")
+}
+
+async fn floor(args: &Args) -> Result<Verdict> {
+    let verdict = Floor { program: program()?, holdfast: args.program.find()? }.run().await?;
+    print!("{verdict}");
+    Ok(if verdict.has_collapsed() { Verdict::Violated } else { Verdict::Held })
+}
+
+async fn whole(args: &Args) -> Result<Verdict> {
+    let parts = if args.only.is_empty() { Part::USUAL.to_vec() } else { args.only.clone() };
+    let (rounds, seconds, batch_seconds) = (args.rounds, args.seconds, args.batch_seconds);
+    let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
+    let holdfast = args.program.find()?;
+    let results = Compare { program: program()?, holdfast, rounds, seconds, batch_seconds, parts: parts.clone(), growth }.run().await?;
+    println!("{}\n{}\n{}", results.durabilities(), results.cells(), results.table(&parts));
+    if let Some(file) = &args.json {
+        std::fs::write(file, results.json(&parts).to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+    }
+    Ok(if results.broken.is_none() { Verdict::Held } else { Verdict::Violated })
+}

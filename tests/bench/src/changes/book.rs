@@ -1,0 +1,136 @@
+//! Every order of a part with its outcome, and the figures of a span of time.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use holdfast_harness::report::SaleReport;
+
+/// From one moment to another, since the load began.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Span {
+    pub(super) from: Duration,
+    pub(super) to: Duration,
+}
+
+/// The outcome of one order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// Accepted, with this id.
+    Accepted(Box<str>),
+    /// Refused for this reason, although there was stock.
+    Refused(Box<str>),
+    /// No definite answer in time.
+    Unknown(Box<str>),
+}
+
+/// One order.
+#[derive(Clone, Debug)]
+pub(super) struct Placed {
+    /// When it should have been sent.
+    pub(super) due: Duration,
+    /// When its outcome was known.
+    pub(super) ended: Duration,
+    /// How often it was sent.
+    pub(super) sent: u32,
+    /// Whether the oracle judges its SKU.
+    pub(super) is_judged: bool,
+    pub(super) outcome: Outcome,
+}
+
+/// All orders of a part.
+#[derive(Debug, Default)]
+pub(super) struct Book {
+    pub(super) placed: Vec<Placed>,
+    /// The orders of the judged SKU, with every attempt.
+    pub(super) judged: SaleReport,
+    /// Why orders were sent again.
+    pub(super) again: BTreeMap<String, usize>,
+}
+
+impl Book {
+    /// The latency that 99 % of the orders due in `span` did not exceed.
+    pub(super) fn p99(&self, span: Span) -> Duration {
+        let due = self.placed.iter().filter(|order| (span.from..span.to).contains(&order.due));
+        let mut latencies: Vec<Duration> = due.map(|order| order.ended.saturating_sub(order.due)).collect();
+        latencies.sort_unstable();
+        let within = (latencies.len() * 99).div_ceil(100).saturating_sub(1);
+        latencies.get(within).copied().unwrap_or_default()
+    }
+
+    /// The longest time in `span` without an accepted order, up to the first one behind it.
+    pub(super) fn longest_gap(&self, span: Span) -> Duration {
+        let accepted = self.placed.iter().filter(|order| matches!(order.outcome, Outcome::Accepted(_)));
+        let mut moments: Vec<Duration> = accepted.map(|order| order.ended).filter(|at| *at >= span.from).collect();
+        moments.sort_unstable();
+        let (mut last, mut longest) = (span.from, Duration::ZERO);
+        for at in moments {
+            longest = longest.max(at.saturating_sub(last));
+            last = at;
+            if at >= span.to {
+                break;
+            }
+        }
+        longest.max(span.to.saturating_sub(last))
+    }
+
+    /// Orders that were sent more than once.
+    pub(super) fn sent_again(&self) -> usize {
+        self.placed.iter().filter(|order| order.sent > 1).count()
+    }
+
+    /// Ids of the accepted orders of the SKU that the oracle judges, or of the other one.
+    pub(super) fn accepted(&self, is_judged: bool) -> impl Iterator<Item = &str> {
+        self.placed.iter().filter(move |order| order.is_judged == is_judged).filter_map(|order| match &order.outcome {
+            Outcome::Accepted(id) => Some(&**id),
+            Outcome::Refused(_) | Outcome::Unknown(_) => None,
+        })
+    }
+
+    /// Orders without a yes, by what their buyers heard.
+    pub(super) fn denied(&self) -> BTreeMap<String, usize> {
+        let mut denied = BTreeMap::new();
+        for order in &self.placed {
+            let reason = match &order.outcome {
+                Outcome::Accepted(_) => continue,
+                Outcome::Refused(reason) => reason.to_string(),
+                Outcome::Unknown(reason) => format!("unknown: {reason}"),
+            };
+            *denied.entry(reason).or_default() += 1;
+        }
+        denied
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn book(times: &[(u64, u64)]) -> Book {
+        let ms = Duration::from_millis;
+        let order = |(due, ended): &(u64, u64)| {
+            let outcome = Outcome::Accepted(due.to_string().into());
+            Placed { due: ms(*due), ended: ms(*ended), sent: 1, is_judged: false, outcome }
+        };
+        Book { placed: times.iter().map(order).collect(), ..Book::default() }
+    }
+
+    fn span(from: u64, to: u64) -> Span {
+        Span { from: Duration::from_millis(from), to: Duration::from_millis(to) }
+    }
+
+    #[test]
+    fn latency_counts_from_when_an_order_was_due_in_the_span() {
+        let times: Vec<(u64, u64)> = (0..200).map(|due| (due, due + if due < 100 { 500 } else { due - 99 })).collect();
+        assert_eq!(book(&times).p99(span(100, 200)), Duration::from_millis(99));
+        assert_eq!(book(&times).p99(span(0, 100)), Duration::from_millis(500));
+        assert_eq!(book(&[]).p99(span(0, 9)), Duration::ZERO);
+    }
+
+    #[test]
+    fn a_gap_may_begin_before_the_first_order_and_end_behind_the_span() {
+        let book = book(&[(0, 10), (0, 130), (0, 100), (0, 900), (0, 1_500)]);
+        assert_eq!(book.longest_gap(span(50, 120)), Duration::from_millis(50));
+        assert_eq!(book.longest_gap(span(110, 500)), Duration::from_millis(770));
+        assert_eq!(book.longest_gap(span(2_000, 3_000)), Duration::from_secs(1), "nothing was sold");
+    }
+}

@@ -1,0 +1,139 @@
+//! Members come and go under half the plateau: what buyers notice of it.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use tokio::time::{Instant, sleep};
+
+use super::book::{Book, Span};
+use super::limits::{BETWEEN, CHANGED_WITHIN, GAP, P99_FACTOR, SLICES_FOLLOW_WITHIN, SPAN_AT_LEAST};
+use super::members::{self, Wish};
+use super::row::{Row, Table, tell};
+use super::site::Site;
+use super::wares::MANY;
+use super::{Plan, closing};
+use holdfast_harness::cluster::{Cluster, left_with};
+use holdfast_harness::limits::STOPPED_WITHIN;
+use holdfast_harness::operator::Audit;
+use holdfast_harness::options::ClusterOptions;
+use holdfast_harness::turn::Turn;
+use holdfast_harness::wait;
+
+const EXIT_REMOVED: i32 = 4;
+
+/// One change, as the load saw it.
+struct Change {
+    what: String,
+    span: Span,
+    /// From the request until it was complete.
+    took: Duration,
+    /// From then on until the slices fitted the members.
+    slices: Duration,
+}
+
+struct Moves {
+    site: Site,
+    changes: Vec<Change>,
+}
+
+/// Adds two nodes, removes two with the leader, and replaces a dead one.
+pub(super) async fn run(turn: &Turn, plan: &Plan, plateau: f64) -> Result<Table> {
+    let rate = plateau * plan.part_of_plateau;
+    let site = Site::open(turn, ClusterOptions::new(&plan.program), rate).await?;
+    let from = site.load.now();
+    sleep(plan.before).await;
+    let before = Span { from, to: site.load.now() };
+    let mut moves = Moves { site, changes: Vec::new() };
+    moves.join().await?;
+    moves.join().await?;
+    let follower = moves.site.cluster.follower().await?;
+    moves.remove(follower, "").await?;
+    let leader = moves.site.cluster.leader().await?;
+    moves.remove(leader, ", the leader,").await?;
+    moves.replace_dead().await?;
+
+    let Moves { site, changes } = moves;
+    let title = format!("changes of members at {rate:.0} orders/s, of {plateau:.0} at the plateau");
+    let mut table = Table { title, ..Table::default() };
+    let (cluster, book) = closing::close(site, &mut table).await?;
+    tell_all(&mut table, &book, before, &changes);
+    closing::end(cluster, table).await
+}
+
+impl Moves {
+    async fn join(&mut self) -> Result<()> {
+        let began = self.site.load.now();
+        let node = self.site.cluster.add()?;
+        self.site.cluster.join(node, &["--vote"])?;
+        self.site.cluster.ready(node).await?;
+        self.site.list_all_but(&[]);
+        members::done(&self.site.cluster, node, Wish::Voter).await?;
+        self.note(format!("node {node} joins and votes"), began).await
+    }
+
+    async fn remove(&mut self, node: u64, who: &str) -> Result<()> {
+        let began = self.site.load.now();
+        members::change(&self.site.cluster, node, Wish::Drained).await?;
+        self.site.list_all_but(&[node]);
+        self.note(format!("node {node}{who} is drained"), began).await?;
+        let began = self.site.load.now();
+        members::change(&self.site.cluster, node, Wish::Gone).await?;
+        left_with(self.site.cluster.left(node, STOPPED_WITHIN).await?, EXIT_REMOVED)?;
+        self.note(format!("node {node}{who} is removed"), began).await
+    }
+
+    async fn replace_dead(&mut self) -> Result<()> {
+        let dead = self.site.cluster.follower().await?;
+        self.site.cluster.kill(dead).await?;
+        sleep(BETWEEN).await;
+        let began = self.site.load.now();
+        let node = self.site.cluster.add()?;
+        self.site.cluster.join(node, &["--replace", &dead.to_string()])?;
+        self.site.cluster.ready(node).await?;
+        self.site.list_all_but(&[]);
+        members::done(&self.site.cluster, dead, Wish::Gone).await?;
+        self.note(format!("node {node} replaces node {dead}, which is dead"), began).await
+    }
+
+    /// Waits for the slices, and a moment more.
+    async fn note(&mut self, what: String, began: Duration) -> Result<()> {
+        let (took, done) = (self.site.load.now().saturating_sub(began), Instant::now());
+        slices_follow(&self.site.cluster).await?;
+        let slices = done.elapsed();
+        sleep(SPAN_AT_LEAST.saturating_sub(self.site.load.now().saturating_sub(began))).await;
+        let span = Span { from: began, to: self.site.load.now() };
+        println!("{what}: {}, slices after {}", tell(took), tell(slices));
+        self.changes.push(Change { what, span, took, slices });
+        sleep(BETWEEN).await;
+        Ok(())
+    }
+}
+
+async fn slices_follow(cluster: &Cluster) -> Result<()> {
+    let admin = cluster.admin(*cluster.up().first().context("no node runs")?);
+    let mut newest = None;
+    let fit = wait::until("slices that fit the members", CHANGED_WITHIN, async || {
+        let (list, audit) = (members::list(cluster).await?, Audit::of(admin, MANY).await.ok()?);
+        let fits = members::slices_fit(&list, &audit);
+        newest = Some(audit);
+        fits.then_some(())
+    });
+    fit.await.with_context(|| format!("{newest:?}"))
+}
+
+fn tell_all(table: &mut Table, book: &Book, before: Span, changes: &[Change]) {
+    let usual = book.p99(before);
+    let (mut p99, mut gap, mut slices) = (Duration::ZERO, Duration::ZERO, Duration::ZERO);
+    table.notes.push(format!("before: p99 {}, longest gap {}", tell(usual), tell(book.longest_gap(before))));
+    for change in changes {
+        let (own_p99, own_gap) = (book.p99(change.span), book.longest_gap(change.span));
+        let figures = format!("p99 {}, longest gap {}, slices after {}", tell(own_p99), tell(own_gap), tell(change.slices));
+        table.notes.push(format!("{}: {}, {figures}", change.what, tell(change.took)));
+        (p99, gap, slices) = (p99.max(own_p99), gap.max(own_gap), slices.max(change.slices));
+    }
+    table.rows.extend([
+        Row::time("p99 of orders during a change", p99, usual.mul_f64(P99_FACTOR)).of_speed(),
+        Row::time("longest gap between accepted orders", gap, GAP),
+        Row::time("slices fit the members again", slices, SLICES_FOLLOW_WITHIN),
+    ]);
+}

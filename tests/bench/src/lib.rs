@@ -1,0 +1,15 @@
+//! Benchmarks of a built `holdfast`. No test uses them.
+//!
+//! *Architecture invariant:* they do not link the server. They start the program that `--program` names.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `compare` | speed in relation to other systems, and to another build |
+//! | `changes` | what changes of members cost while the cluster sells |
+//! | `failover` | the time without an acknowledgement after the leader was killed |
+//! | `start` | what the three programs share |
+
+pub mod changes;
+pub mod compare;
+pub mod failover;
+pub mod start;
