@@ -1,102 +1,79 @@
-//! The sessions of the README and of the manual, typed as a newcomer types them: in one terminal, in a clone with a built program.
+//! The commands of the README and of the manual, typed as a newcomer types them: each page in one terminal, in a clone with a built
+//! program, beside a new cluster of `holdfast dev`.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::io::Write;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_tests::command_line::{self, Said};
+use futures_util::{StreamExt, stream};
+use holdfast_tests::command_line::{self, holdfast};
 use holdfast_tests::console::{self, Step};
 use holdfast_tests::dev::Dev;
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{disk, ports, program};
-use tokio::process::Command;
+use regex_lite::{Captures, Regex};
 
-/// `dev` uses ports from here on unless it is given a base; the pages print them.
-const PRINTED_BASE: u16 = 7_100;
+/// Their commands build, install or test the program, or need Kubernetes. The scripts in `tests/deploy` run those of the last two.
+const NOT_TYPED: [&str; 3] = ["docs/testing.md", "docs/operating/installing.md", "docs/operating/kubernetes.md"];
 
-/// In this order: from the fourth page on the cluster asks for keys.
-const PAGES: [&str; 5] = ["README.md", "docs/shops.md", "docs/operating/limits.md", "docs/operating/access.md", BUYERS];
+/// Pages mostly wait for their clusters.
+const SIDE_BY_SIDE: usize = 3;
 
-/// Its commands send a token that its program makes.
-const BUYERS: &str = "docs/buyers.md";
+/// A page takes some seconds on an idle machine.
+const PASTED_WITHIN: Duration = Duration::from_mins(2);
 
-/// A page takes some seconds; other clusters may run beside this one.
-const PASTED_WITHIN: Duration = Duration::from_mins(1);
-
-/// Printed between the outputs of two blocks.
-const END: &str = "-- end of a block --";
+/// Printed between the outputs of two steps.
+const END: &str = "-- end of a step --";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_sessions_that_the_manual_prints_work_when_pasted() -> Result<()> {
-    let turn = Turn::share().await?;
+async fn the_commands_that_the_manual_prints_work_when_pasted() -> Result<()> {
+    let tools = "command -v curl && command -v openssl && python3 -c 'import http.client, json, urllib.request'";
+    if command_line::run(holdfast("bash", &["-c", tools])).await?.code != Some(0) {
+        return disk::not_run("the manual needs curl, openssl and python3");
+    }
+    let top = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+    let found = command_line::run(holdfast("bash", &["-c", "cd \"$0\" && find README.md docs -name '*.md'", top])).await?;
+    let mut pages = Vec::new();
+    for page in found.stdout.lines().filter(|page| !NOT_TYPED.contains(page)) {
+        pages.push((page, console::steps(&std::fs::read_to_string(format!("{top}/{page}"))?).context(page.to_owned())?));
+    }
+    pages.retain(|(_, steps)| !steps.is_empty());
+    ensure!(pages.len() > 1, "the manual was not found: {}", found.stderr);
+    // Alone, so that no other test takes the ports of a node that joins later.
+    let (turn, mut bases) = (&Turn::take().await?, BTreeSet::new());
+    while bases.len() < pages.len() {
+        bases.insert(ports::free_base(5)?);
+    }
+    let runs = stream::iter(pages.iter().zip(bases))
+        .map(async |((page, steps), base)| paste(turn, steps, base).await.err().map(|error| format!("{page}: {error:#}")));
+    let failed: Vec<String> = runs.buffer_unordered(SIDE_BY_SIDE).filter_map(std::future::ready).collect().await;
+    ensure!(failed.is_empty(), "{}", failed.join("\n\n"));
+    Ok(())
+}
+
+/// Types the steps of a page into one shell, which ends at the first that fails, and compares what they print.
+async fn paste(turn: &Turn, steps: &[Step], base: u16) -> Result<()> {
     let room = tempfile::tempdir()?;
     // `cargo run --release` has left the program here. A newcomer has none on the path.
     std::fs::create_dir_all(room.path().join("target/release"))?;
     std::os::unix::fs::symlink(program!(), room.path().join("target/release/holdfast"))?;
-    let base = ports::free_base(3)?;
-    let dev = Dev::start(&turn, program!(), &room.path().join("shop"), base).await?;
-    for page in PAGES {
-        paste(page, room.path(), base).await.context(page)?;
+    let dev = Dev::start(turn, program!(), &room.path().join("shop"), base).await?;
+    // The pages print the ports from 7110 on; every base is a multiple of 100.
+    let port = Regex::new(r"\b71([1-5][0-2])\b")?;
+    let moved = |text: &str| port.replace_all(text, |found: &Captures<'_>| format!("{}{}", base / 100, &found[1])).into_owned();
+    let typed: Vec<String> = steps.iter().map(|step| format!("{}\nprintf '\\n{END}'\n", step.command)).collect();
+    let mut bash = holdfast("bash", &["-c", &moved(&(include_str!("fixtures/terminal.sh").to_owned() + &typed.concat()))]);
+    bash.current_dir(room.path());
+    if typed.concat().contains("import jwt") && command_line::run(holdfast("python3", &["-c", "import jwt"])).await?.code != Some(0) {
+        writeln!(std::io::stderr(), "PyJWT is not installed: the manual is tried with a stand-in")?;
+        bash.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/python"));
+    }
+    let said = command_line::run_within(bash, PASTED_WITHIN).await?;
+    ensure!(said.code == Some(0), "exit code {:?} after:\n{}\n{}", said.code, said.stdout, said.stderr);
+    for (step, real) in steps.iter().zip(said.stdout.split(END)).filter(|(step, _)| !step.output.is_empty()) {
+        console::compare(&moved(&step.output), real).with_context(|| format!("not as printed:\n{}", step.command))?;
     }
     ensure!(dev.interrupt().await? == Some(0), "Ctrl-C must end `dev` with exit code 0");
     Ok(())
-}
-
-/// Types every block of a page and compares what it prints. `cargo` blocks are left out: the cluster runs and the tests do.
-async fn paste(page: &str, room: &Path, base: u16) -> Result<()> {
-    let text = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(page))?;
-    let mut steps = console::steps(&text);
-    steps.retain(|step| !step.command.starts_with("cargo "));
-    if !has_python().await {
-        disk::not_run("no python3 with its standard library: the manual's programs are not tried")?;
-        if page == BUYERS {
-            return Ok(());
-        }
-        steps.retain(|step| step.language != "python");
-    }
-    ensure!(steps.iter().any(|step| step.command.contains("curl")), "the page prints no session");
-    let script: String = steps.iter().map(typed).collect();
-    let said = bash(room, base, &on_ports_of(base, &script)).await?;
-    ensure!(said.code == Some(0), "exit code {:?} after:\n{}\n{}", said.code, said.stdout, said.stderr);
-    for (step, real) in steps.iter().zip(said.stdout.split(END)) {
-        if !step.output.is_empty() {
-            console::compare(&step.output, real).with_context(|| format!("not as printed:\n{}", step.command))?;
-        }
-    }
-    Ok(())
-}
-
-fn typed(step: &Step) -> String {
-    let command = &step.command;
-    let command =
-        if step.language == "python" { format!("python3 - <<'END OF PROGRAM'\n{command}\nEND OF PROGRAM") } else { command.clone() };
-    format!("{command}\nprintf '\\n{END}'\n")
-}
-
-/// Replaces the printed ports 7110 … 7132 by those of this run.
-fn on_ports_of(base: u16, text: &str) -> String {
-    let offsets = (1..=3u16).flat_map(|node| (0..3).map(move |part| 10 * node + part));
-    offsets.fold(text.to_owned(), |text, offset| text.replace(&(PRINTED_BASE + offset).to_string(), &(base + offset).to_string()))
-}
-
-async fn has_python() -> bool {
-    can_import("http.client, json, urllib.request").await
-}
-
-async fn can_import(modules: &str) -> bool {
-    let tried = Command::new("python3").args(["-c", &format!("import {modules}")]).output().await;
-    tried.is_ok_and(|tried| tried.status.success())
-}
-
-/// Runs `script` in one shell, which ends at the first command that fails.
-async fn bash(dir: &Path, base: u16, script: &str) -> Result<Said> {
-    let mut command = Command::new("bash");
-    command.args(["-e", "-o", "pipefail", "-c", script]).current_dir(dir);
-    // Instead of the ports that the program asks when it is told none.
-    let nodes = |part: u16| (1..=3).map(|node| format!("http://127.0.0.1:{}", base + 10 * node + part)).collect::<Vec<_>>().join(",");
-    command.env("HOLDFAST_API", nodes(0)).env("HOLDFAST_ADMIN", nodes(1));
-    if !can_import("jwt").await {
-        command.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/python"));
-    }
-    command_line::run_within(command, PASTED_WITHIN).await
 }
