@@ -24,7 +24,7 @@ BUILDER_TOOLS = {
 
 def build(site: Site, base: str, kind: str, args: dict[str, str]) -> str:
     builder = site.container(base)
-    run("strip", "-o", site.dir / "prebuilt", site.binary)
+    run("strip", "-o", site.dir / "prebuilt", site.program)
     run("buildah", "copy", builder, site.dir / "prebuilt", "/prebuilt")
     run("buildah", "copy", builder, "/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/certs/")
     for tool, line in BUILDER_TOOLS[kind].items():
@@ -77,13 +77,13 @@ def compose_sells(site: Site, base: str) -> None:
 
 
 def main() -> None:
-    args = arguments(__doc__, with_image=True)
+    args = arguments(__doc__, with_image=True).parse_args()
     print(run("kubernetes-validate", "--strict", "-k", OLDEST_KUBERNETES, MANIFEST))
-    with Site(args) as site:
+    with Site(args.holdfast, args.base_port) as site:
         trained = site.container(build(site, args.image, "trained", {}))
         assert run("buildah", "run", "--isolation=chroot", trained, "sh", "-c", "sleep 0 && tar --version && holdfast --version")
         print("ok: the default image is the trained one, and has the tools that the manifest uses")
-    with Site(args) as site:
+    with Site(args.holdfast, args.base_port) as site:
         compose_sells(site, args.image)
 
 

@@ -49,7 +49,7 @@ def nginx_works_beside_the_default_site(site: Site) -> None:
     site.start("nginx", "nginx", "-g", "daemon off;")
     until("nginx", Path("/run/nginx.pid").exists)
     dev = site.dev()
-    (site.dir / "holdfast").symlink_to(site.binary)
+    (site.dir / "holdfast").symlink_to(site.program)
     os.environ["PATH"] = f"{site.dir}:{os.environ['PATH']}"
     os.environ["HOLDFAST_ADMIN"] = f"http://{site.address(1, 'admin')}"
     os.environ["HOLDFAST_KEY"] = run("holdfast", "key", "root", "--secret-file", site.dir / "cluster/access.secret")
@@ -103,7 +103,7 @@ def a_node_follows_certbot(site: Site) -> None:
     addresses = "".join(f'{listener} = "{site.address(1, listener)}"\n' for listener in ("api", "admin", "peer"))
     (etc / "cluster.toml").write_text(f'[[members]]\nid = 1\n{addresses}[tls]\ncertificate = "cert.pem"\nkey = "key.pem"\n')
     run("install", "-d", "-o", "nobody", site.dir / "data")
-    program = shutil.copy(site.binary, etc)
+    program = shutil.copy(site.program, etc)
     site.start("node", *NOBODY, program, "serve", "--config=etc/cluster.toml", "--node=1", "--data=data/node", "--bootstrap")
     until("the node", lambda: call(f"http://{site.address(1, 'admin')}/readyz")["ready"])
 
@@ -118,10 +118,10 @@ def a_node_follows_certbot(site: Site) -> None:
 
 
 def main() -> None:
-    args = arguments(__doc__)
+    args = arguments(__doc__).parse_args()
     isolate()
     for check in (nginx_works_beside_the_default_site, a_node_follows_certbot):
-        with Site(args) as site:
+        with Site(args.holdfast, args.base_port) as site:
             check(site)
 
 

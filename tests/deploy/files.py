@@ -6,7 +6,7 @@ import tomllib
 from typing import Any
 
 import yaml
-from harness import TOP, arguments
+from harness import TOP
 
 # From docs/operating/sizing.md, in MB. For a million orders: the state and its copy for a snapshot; three snapshots, reserve and history.
 MEMORY_MB, MEMORY_MB_A_MILLION = 100 + 300 + 80 + 270, 170 + 120
@@ -53,7 +53,6 @@ def the_package_depends_on_what_the_units_run() -> None:
 
 
 def main() -> None:
-    arguments(__doc__)
     for check in (the_manifest_agrees_with_its_configuration, compose_builds_one_untrained_image, the_package_depends_on_what_the_units_run):
         check()
         print(f"ok: {check.__name__.replace('_', ' ')}")

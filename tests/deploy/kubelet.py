@@ -184,7 +184,7 @@ class Kubelet:
         self.stop = threading.Event()
         for folder in ("image", "exec", "bin"):
             (site.dir / folder).mkdir()
-        shutil.copy(site.binary, site.dir / "image/holdfast")
+        shutil.copy(site.program, site.dir / "image/holdfast")
         replace(site.dir / "bin/kubectl", KUBECTL.format(real=shutil.which("kubectl"), folder=site.dir / "exec").encode(), 0o755)
         os.environ["PATH"] = f"{site.dir / 'bin'}:{os.environ['PATH']}"
         for words in ("link add name pods type bridge", "address add 10.9.0.1/24 dev pods", "link set pods up"):

@@ -194,11 +194,11 @@ def a_backup_is_restored(it: Installation, order: str) -> None:
 
 
 def main() -> None:
-    args = arguments(__doc__)
+    args = arguments(__doc__).parse_args()
     isolate()
     # Pods have sessions of their own, and would outlive this process.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with Site(args) as site:
+    with Site(args.holdfast, args.base_port) as site:
         plane = ControlPlane(site)
         with closing(Kubelet(site, plane)) as kubelet:
             it = Installation(site, plane, kubelet)

@@ -7,10 +7,9 @@ import shutil
 import subprocess
 from contextlib import suppress
 from typing import Any
-from urllib.error import HTTPError
 from urllib.parse import urlencode
 
-from harness import NODES, TOP, Site, arguments, call, run, until
+from harness import NODES, TOP, Refused, Site, arguments, call, run, until
 
 FILES = TOP / "deploy/prometheus"
 VARIABLES = {"$job": "holdfast", "$sku": ".*", "$__rate_interval": "20s"}
@@ -47,7 +46,7 @@ def has_value_in_a_sale(site: Site, query: str, labels: list[str]) -> bool:
     for node, sku in zip(NODES, ["demo", "demo", "rare"]):
         orders = f"http://{site.address(node, 'api')}/v1/orders"
         # The rare one sells out.
-        with suppress(HTTPError):
+        with suppress(Refused):
             order = call(orders, {"buyer": f"buyer-{node}", "lines": [{"sku": sku, "quantity": 1}]})
             call(f"{orders}/{order['id']}/confirm", {})
     series = prometheus(site, "query", query=query)["result"]
@@ -67,14 +66,15 @@ def replace_node_3(site: Site) -> subprocess.Popen[bytes]:
     """Starts node 4 at the addresses of node 3, and leaves Prometheus as it is."""
     config = (site.dir / "cluster/cluster.toml").read_text()
     (site.dir / "cluster/replaced.toml").write_text(config.replace("id = 3", "id = 4"))
-    node = site.start("node-4", site.binary, "serve", "--config=cluster/replaced.toml", "--node=4", "--join", "--replace=3")
+    node = site.start("node-4", site.program, "serve", "--config=cluster/replaced.toml", "--node=4", "--join", "--replace=3")
     until("node 4 to vote", lambda: prometheus(site, "query", query='holdfast_member_votes{node="3",member="4"} == 1')["result"])
     until("node 3 to be gone", lambda: prometheus(site, "query", query='holdfast_member_votes{member="3",state="gone"}')["result"])
     return node
 
 
 def main() -> None:
-    with Site(arguments(__doc__)) as site:
+    args = arguments(__doc__).parse_args()
+    with Site(args.holdfast, args.base_port) as site:
         run("promtool", "check", "config", FILES / "prometheus.yml")
         run("promtool", "test", "rules", FILES / "alerts.test.yml")
         print("ok: promtool check config, promtool test rules")

@@ -21,13 +21,13 @@ def tarball_works(site: Site, tarball: Path) -> None:
 
 
 def main() -> None:
-    args = arguments(__doc__, with_image=True)
-    with Site(args) as dist:
-        tarball, package, _ = map(Path, run(TOP / "deploy/package/build.sh", "--binary", args.binary, "--out", dist.dir).splitlines())
+    args = arguments(__doc__, with_image=True).parse_args()
+    with Site(args.holdfast, args.base_port) as dist:
+        tarball, package, _ = map(Path, run(TOP / "deploy/package/build.sh", "--binary", args.holdfast, "--out", dist.dir).splitlines())
         run("env", "-C", dist.dir, "sha256sum", "--check", "SHA256SUMS")
-        run(TOP / "deploy/package/build.sh", "--binary", args.binary, "--out", dist.dir / "again")
+        run(TOP / "deploy/package/build.sh", "--binary", args.holdfast, "--out", dist.dir / "again")
         run("cmp", dist.dir / "SHA256SUMS", dist.dir / "again/SHA256SUMS")
-        with Site(args) as site:
+        with Site(args.holdfast, args.base_port) as site:
             tarball_works(site, tarball)
 
         container = dist.container(args.image)
@@ -38,7 +38,7 @@ def main() -> None:
         assert "one at a time" in run(*inside, "dpkg", "--install", "/holdfast.deb")
         run(*inside, "grep", "^ExecStart=/usr/bin/holdfast ", "/usr/lib/systemd/system/holdfast@.service")
         run(*inside, "install", "-d", "-o", "holdfast", "/var/lib/holdfast")
-        with Site(args) as site:
+        with Site(args.holdfast, args.base_port) as site:
             sells(site, *inside[:-1], "--user=holdfast", "--workingdir=/var/lib/holdfast", container, "holdfast")
         run(*inside, "dpkg", "--purge", "holdfast")
         run(*inside, "sh", "-c", "test ! -e /usr/bin/holdfast && test -e /var/lib/holdfast/cluster/node-1/identity")

@@ -77,7 +77,7 @@ class Handler(BaseHTTPRequestHandler):
 
 def sender(site: Site, name: str, receiver: Receiver, *options: str) -> subprocess.Popen[bytes]:
     files = ["--secret-file", "secret", "--cursor", f"{name}.cursor"]
-    process = site.start(name, site.binary, "webhook", "--url", receiver.url, *files, *options, *site.endpoints())
+    process = site.start(name, site.program, "webhook", "--url", receiver.url, *files, *options, *site.endpoints())
     until("the sender", lambda: "following the feed" in site.log(name))
     return process
 
@@ -159,7 +159,8 @@ def another_cluster_at_the_same_addresses_ends_the_sender(site: Site, dev: subpr
 
 
 def main() -> None:
-    with Site(arguments(__doc__)) as site:
+    args = arguments(__doc__).parse_args()
+    with Site(args.holdfast, args.base_port) as site:
         (site.dir / "secret").write_text(SECRET)
         dev = site.dev()
         orders = every_event_arrives_through_failures_and_kills(site) + a_clean_stop_repeats_nothing(site)

@@ -6,7 +6,7 @@ import socket
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
-from cluster import HOST
+from harness import HOST
 
 # A relay has the port of its node, at another address of this machine.
 RELAY_HOST = "127.0.0.2"

@@ -16,8 +16,8 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from cluster import HOST, NODES, Checks, Cluster, arguments, order_of, prepared, wait_for
 from distance import RELAY_HOST, relays
+from harness import HOST, NODES, Checks, Cluster, arguments, order_of, until
 
 PARTS = ("kills", "steady", "resolver")
 MEDIAN_SECONDS = 0.35
@@ -77,7 +77,7 @@ class Buyers:
         body = json.dumps(order_of(key))
         head = f"POST /v1/orders HTTP/1.1\r\nHost: {HOST}\r\nContent-Type: application/json\r\nIdempotency-Key: {key}\r\n"
         with suppress(OSError, asyncio.TimeoutError):
-            answer, request = await asyncio.open_connection(HOST, self.cluster.api(node))
+            answer, request = await asyncio.open_connection(HOST, self.cluster.port(node))
             with closing(request):
                 request.write(f"{head}Content-Length: {len(body)}\r\n\r\n{body}".encode())
                 if (await asyncio.wait_for(answer.readline(), ANSWER_SECONDS)).startswith(b"HTTP/1.1 201"):
@@ -89,7 +89,7 @@ class Buyers:
         def accepted() -> list[float]:
             return [sale.accepted for sale in self.sales if sale.sent > sent_after]
 
-        wait_for("an accepted order", lambda: bool(accepted()))
+        until("an accepted order", lambda: bool(accepted()))
         return min(accepted())
 
 
@@ -111,17 +111,17 @@ def selling(cluster: Cluster, slowness: Slowness) -> Iterator[Buyers]:
 @contextmanager
 def slow_cluster(args: argparse.Namespace, slowness: Slowness, peer_host: str = HOST) -> Iterator[Cluster]:
     """A new cluster that has been slow since before its bootstrap."""
-    with ExitStack() as outer, prepared(args.holdfast, args.base_port) as cluster:
-        library = cluster.folder / "surroundings.so"
+    with ExitStack() as outer, Cluster(args.holdfast, args.base_port) as cluster:
+        library = cluster.dir / "surroundings.so"
         subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("surroundings.c"), "-ldl"], check=True)
-        (cluster.folder / "sync-ms").write_text(str(slowness.sync_ms))
-        cluster.environment = {
+        (cluster.dir / "sync-ms").write_text(str(slowness.sync_ms))
+        cluster.node_environment = {
             "LD_PRELOAD": str(library),
-            "SLOW_SYNC_FILE": str(cluster.folder / "sync-ms"),
-            "RESOLVER_DOWN_FILE": str(cluster.folder / "resolver-down"),
+            "SLOW_SYNC_FILE": str(cluster.dir / "sync-ms"),
+            "RESOLVER_DOWN_FILE": str(cluster.dir / "resolver-down"),
         }
         if slowness.round_trip_ms:
-            outer.enter_context(relays([cluster.peer(node) for node in NODES], slowness.round_trip_ms / 1000))
+            outer.enter_context(relays([cluster.port(node, "peer") for node in NODES], slowness.round_trip_ms / 1000))
             cluster.configure(f'bind_host = "{HOST}"', RELAY_HOST)
         else:
             cluster.configure("", peer_host)
@@ -131,10 +131,10 @@ def slow_cluster(args: argparse.Namespace, slowness: Slowness, peer_host: str = 
 
 @contextmanager
 def resolver_down(cluster: Cluster) -> Iterator[None]:
-    flag = Path(cluster.environment["RESOLVER_DOWN_FILE"])
+    flag = Path(cluster.node_environment["RESOLVER_DOWN_FILE"])
     flag.touch()
     lookup = f"import socket; socket.getaddrinfo('{NAME.format(node=1)}', 1)"
-    with subprocess.Popen([sys.executable, "-c", lookup], env=cluster.environment) as witness:
+    with subprocess.Popen([sys.executable, "-c", lookup], env=cluster.node_environment) as witness:
         try:
             yield
             has_hung = witness.poll() is None
@@ -158,7 +158,7 @@ def kills(args: argparse.Namespace, slowness: Slowness, without_resolver: bool =
     gaps = []
     with slow_cluster(args, slowness, NAME if without_resolver else HOST) as cluster:
         for _ in range(args.kills or (9 if is_plain else 3)):
-            cluster.start(*(node for node in NODES if node not in cluster.up()))
+            cluster.serve(*(node for node in NODES if node not in cluster.up()))
             with resolver_down(cluster) if without_resolver else nullcontext():
                 gaps.append(failover(cluster, slowness))
     told = f"longest {max(gaps):.3f} s, at most {slowness.bound:.2f}; median {median(gaps):.3f} s"

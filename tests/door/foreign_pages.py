@@ -5,7 +5,7 @@ import shutil
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from cluster import HOST, SKU, Checks, arguments, order_of, running
+from harness import HOST, SKU, Checks, arguments, order_of, running
 from playwright.sync_api import Page, sync_playwright
 
 ONLY_LOOPBACK = ["--no-proxy-server", "--disable-quic", f"--host-resolver-rules=MAP localhost {HOST}, MAP * ~NOTFOUND, EXCLUDE {HOST}"]
@@ -43,7 +43,7 @@ def main() -> None:
     other_site, other_port = f"http://localhost:{args.base_port}", f"http://{HOST}:{args.base_port}"
     with running(args.holdfast, args.base_port) as cluster, sync_playwright() as playwright:
         page = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=ONLY_LOOPBACK).new_page()
-        api, admin = f"http://{HOST}:{cluster.api(1)}", f"http://{HOST}:{cluster.admin(1)}"
+        api, admin = cluster.url(1), cluster.url(1, "admin")
         order = json.dumps(order_of("ann"))
         on_admin = [(f"{admin}/v1/orders", order), (f"{admin}/v1/skus/{SKU}/close", "")]
         for origin, requests in {other_site: [(f"{api}/v1/orders", order), *on_admin], other_port: on_admin}.items():

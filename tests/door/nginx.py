@@ -5,7 +5,7 @@ import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from cluster import HOST, TOP, Cluster, wait_for
+from harness import HOST, TOP, Cluster, until
 
 MAIN = """daemon off; master_process off; pid nginx.pid; error_log nginx.log warn;
 events { worker_connections 900; }
@@ -22,14 +22,14 @@ def in_front_of(cluster: Cluster, servers: str, tls_settings: str = "") -> Itera
     """Yields its port. With `tls_settings` it calls the nodes by https."""
     site = (TOP / "deploy/nginx/holdfast.conf").read_text()
     assert "listen 80 " in site, "the configuration listens elsewhere"
-    site = site.replace("listen 80 ", f"{tls_settings}listen {HOST}:{cluster.base} ")
+    site = site.replace("listen 80 ", f"{tls_settings}listen {HOST}:{cluster.base_port} ")
     if tls_settings:
         site = site.replace("http://holdfast;", "https://holdfast;")
     for name, text in {"nginx.conf": MAIN, "holdfast.conf": site, "holdfast-servers.conf": servers}.items():
-        (cluster.folder / name).write_text(text)
-    with subprocess.Popen([shutil.which("nginx") or "/usr/sbin/nginx", "-p", cluster.folder, "-c", "nginx.conf"]) as process:
+        (cluster.dir / name).write_text(text)
+    with subprocess.Popen([shutil.which("nginx") or "/usr/sbin/nginx", "-p", cluster.dir, "-c", "nginx.conf"]) as process:
         try:
-            wait_for("nginx", (cluster.folder / "nginx.pid").exists)
-            yield cluster.base
+            until("nginx", (cluster.dir / "nginx.pid").exists)
+            yield cluster.base_port
         finally:
             process.kill()

@@ -9,7 +9,7 @@ from typing import Any
 
 import jwt
 import requests
-from cluster import HOST, NODES, Checks, arguments, order_of, running
+from harness import HOST, NODES, Checks, arguments, order_of, running
 from http_message_signatures import HTTPMessageSigner, HTTPSignatureKeyResolver, algorithms
 
 # Method, target and body, and the headers by their names.
@@ -66,7 +66,7 @@ def main() -> None:
     with running(args.holdfast, args.base_port, access_secret=True) as cluster:
 
         def expect(status: int, what: str, *asked: Parts) -> None:
-            statuses = Counter(send(cluster.api(NODES[n % len(NODES)]), parts) for n, parts in enumerate(asked))
+            statuses = Counter(send(cluster.port(NODES[n % len(NODES)]), parts) for n, parts in enumerate(asked))
             checks.that(set(statuses) == {status}, f"{what}: {dict(statuses)}")
 
         key = cluster.ask_for_keys()

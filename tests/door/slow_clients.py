@@ -2,6 +2,7 @@
 
 import argparse
 import resource
+import secrets
 import select
 import socket
 import threading
@@ -12,8 +13,7 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from cluster import HOST, PATIENCE_SECONDS, Checks, Cluster, running, wait_for
-from load import BUYERS, load_arguments, order, prepare, wrk
+from harness import HOST, PATIENCE_SECONDS, SKU, TOP, Checks, Cluster, arguments, run, running, until
 
 MIB = 1 << 20
 REQUEST_MEMORY = 256 * MIB
@@ -39,6 +39,21 @@ CROWDS = [
     Crowd("slow heads", 2_000, b"GET /v1/time HTTP/1.1\r\nX: " + b"x" * 6_000, True, 2_000, 80),
     Crowd("slow bodies of 8 MB", 64, BATCH + b" " * 8_000_000, True, 24, 320),
 ]
+
+
+class Round(NamedTuple):
+    p99_ms: float
+    failed: int  # Answers other than 2xx, and requests without one.
+
+
+def wrk(port: int, seconds: int) -> Round:
+    """Orders at 100 connections."""
+    command = ["wrk", "-t1", "-c100", f"-d{seconds}s", "-s", TOP / "tests/bench/orders.lua", f"http://{HOST}:{port}"]
+    words = run(*command, "--", secrets.token_hex(4), SKU, seconds=seconds + PATIENCE_SECONDS).splitlines()[-1].split()
+    told = dict(zip(words[::2], map(float, words[1::2]), strict=True))
+    if not told["expected"]:
+        raise RuntimeError(f"no request succeeded: {told}")
+    return Round(told["p99_ms"], int(told["non_2xx"] + told["lost"]))
 
 
 @contextmanager
@@ -83,8 +98,8 @@ def peak_mib(cluster: Cluster, node: int) -> float:
 
 
 def measure(args: argparse.Namespace, checks: Checks, crowd: Crowd, cluster: Cluster) -> None:
-    node, requests = cluster.leader(), prepare(cluster.folder / "orders", map(order, BUYERS))
-    port, before, what = cluster.api(node), peak_mib(cluster, node), f"{crowd.size:,} {crowd.name}"
+    node = cluster.leader()
+    port, before, what = cluster.port(node), peak_mib(cluster, node), f"{crowd.size:,} {crowd.name}"
     alone, beside, kept = [], [], []
     for number in range(args.rounds):
         with present(crowd, port) as clients:
@@ -93,11 +108,11 @@ def measure(args: argparse.Namespace, checks: Checks, crowd: Crowd, cluster: Clu
                 grown, counted = peak_mib(cluster, node) - before, cluster.metric(node, "holdfast_request_memory_bytes")
                 is_bounded = grown <= crowd.most_mib and counted <= REQUEST_MEMORY
                 checks.that(is_bounded, f"{what}: {grown:.0f} MiB more, at most {crowd.most_mib} ({counted / MIB:.0f} MiB counted)")
-                wrk(port, requests, 1)
-            beside.append(wrk(port, requests, args.seconds))
+                wrk(port, 1)
+            beside.append(wrk(port, args.seconds))
             kept.append(still_waiting(clients))
-        wait_for("the memory to be free", lambda: cluster.metric(node, "holdfast_request_memory_bytes") == 0)
-        alone.append(wrk(port, requests, args.seconds))
+        until("the memory to be free", lambda: cluster.metric(node, "holdfast_request_memory_bytes") == 0)
+        alone.append(wrk(port, args.seconds))
     p99, usual = (median(one.p99_ms for one in side) for side in (beside, alone))
     failed = sum(one.failed for one in beside + alone)
     checks.that(p99 < 2 * usual, f"{what}: p99 of orders {p99:.1f} ms, without them {usual:.1f} ms")
@@ -105,7 +120,10 @@ def measure(args: argparse.Namespace, checks: Checks, crowd: Crowd, cluster: Clu
 
 
 def main() -> None:
-    args, checks = load_arguments(__doc__, rounds=3).parse_args(), Checks()
+    parser = arguments(__doc__)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=2, help="length of each measurement")
+    args, checks = parser.parse_args(), Checks()
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     for crowd in CROWDS:

@@ -7,7 +7,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import nginx
-from cluster import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, running, wait_for
+from harness import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, running, until
 
 CA = "--ca=ca.pem"
 EXPIRY = "holdfast_tls_expiry_timestamp_seconds"
@@ -19,7 +19,7 @@ def printed(language: str) -> list[str]:
 
 
 def shell(cluster: Cluster, script: str) -> str:
-    return subprocess.run(["bash", "-ec", script], cwd=cluster.folder, check=True, capture_output=True, text=True).stdout
+    return subprocess.run(["bash", "-ec", script], cwd=cluster.dir, check=True, capture_output=True, text=True).stdout
 
 
 def curl(cluster: Cluster, scheme: str, port: int, options: str = "") -> str:
@@ -28,12 +28,12 @@ def curl(cluster: Cluster, scheme: str, port: int, options: str = "") -> str:
 
 def switch_on(cluster: Cluster, checks: Checks) -> None:
     shell(cluster, "".join(printed("sh")))
-    cluster.tls = ssl.create_default_context(cafile=cluster.folder / "ca.pem")
+    cluster.tls = ssl.create_default_context(cafile=cluster.dir / "ca.pem")
     for only, plain in (("false", "now_ms"), ("true", "takes only TLS")):
         cluster.configure(f"{printed('toml')[0]}only = {only}")
         for node in NODES:
-            cluster.start(node)
-        for port in (cluster.api(1), cluster.admin(1)):
+            cluster.serve(node)
+        for port in (cluster.port(1), cluster.port(1, "admin")):
             takes_tls = all("now_ms" in curl(cluster, "https", port, version) for version in ("--tls-max 1.2", "--tlsv1.3"))
             checks.that(takes_tls and plain in curl(cluster, "http", port), f"only = {only}, port {port}: TLS 1.2, 1.3 and plain HTTP")
 
@@ -44,7 +44,7 @@ def call(cluster: Cluster, checks: Checks) -> None:
         "order list --buyer ann": "held",
         "member list": HOST,
         "access status": "open",
-        f"verify --from {cluster.urls(cluster.admin)}": SKU,
+        f"verify --from {cluster.urls('admin')}": SKU,
         "bench rate --plateau 100 --at 100 --connections 6 --seconds 1 --check": ": 0 violations",
     }.items():
         checks.that(says in cluster.run(*command.split(), CA), f"holdfast {command}")
@@ -61,12 +61,12 @@ def renew(cluster: Cluster, checks: Checks) -> None:
         return [cluster.buy(node).status for _ in iter(over.is_set, True)]
 
     def all_show(metric: str, value: float) -> None:
-        wait_for(f"{metric} {value}", lambda: all(cluster.metric(node, metric) == value for node in NODES))
+        until(f"{metric} {value}", lambda: all(cluster.metric(node, metric) == value for node in NODES))
 
     with ThreadPoolExecutor(len(NODES)) as pool:
         buyers = pool.map(buy, NODES)
         try:
-            (cluster.folder / "key.pem").write_text("half a key")
+            (cluster.dir / "key.pem").write_text("half a key")
             all_show("holdfast_tls_files_unusable", 1)
             shell(cluster, printed("sh")[1].replace("-days 365", "-days 366"))
             all_show(EXPIRY, ssl.cert_time_to_seconds(shell(cluster, "openssl x509 -in cert.pem -noout -enddate").strip().split("=")[1]))
@@ -75,8 +75,8 @@ def renew(cluster: Cluster, checks: Checks) -> None:
             over.set()
         statuses = [status for buyer in buyers for status in buyer]
     checks.that(set(statuses) == {201}, f"{len(statuses)} orders while the key broke and the pair was renewed: {set(statuses)}")
-    presented = {ssl.get_server_certificate((HOST, port_of(node))) for node in NODES for port_of in (cluster.api, cluster.admin)}
-    checks.that(presented == {(cluster.folder / "cert.pem").read_text()}, "all listeners present the new certificate")
+    presented = {ssl.get_server_certificate((HOST, cluster.port(node, kind))) for node in NODES for kind in ("api", "admin")}
+    checks.that(presented == {(cluster.dir / "cert.pem").read_text()}, "all listeners present the new certificate")
 
 
 def main() -> None:

@@ -4,7 +4,7 @@ import time
 from typing import Any
 
 import jwt
-from cluster import NODES, Checks, arguments, running
+from harness import NODES, Checks, arguments, running
 
 
 def sign(shop_key: str, claims: dict[str, Any], algorithm: str = "HS256") -> str:

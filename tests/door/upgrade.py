@@ -8,7 +8,7 @@ from contextlib import suppress
 from copy import copy
 from pathlib import Path
 
-from cluster import NODES, PATIENCE_SECONDS, Checks, Cluster, arguments, running, wait_for
+from harness import NODES, PATIENCE_SECONDS, Checks, Cluster, arguments, running, until
 
 LOAD = ("bench", "mix", "--check", "--skus=4", "--connections=18")
 # How long each mixture of builds sells.
@@ -37,7 +37,7 @@ class Upgrade:
 
     def start(self, node: int, build: str) -> None:
         self.cluster.program, self.builds[node] = self.programs[build], build
-        self.cluster.start(node)
+        self.cluster.serve(node)
         time.sleep(MIXED_SECONDS)
 
     def replace_one(self, build: str) -> None:
@@ -82,7 +82,7 @@ class Upgrade:
                 print(str(refusal).strip())
                 return False
 
-        self.sells(f"the {giver} leader hands over to the {taker} node {target}", lambda: wait_for("a transfer", has_handed_over))
+        self.sells(f"the {giver} leader hands over to the {taker} node {target}", lambda: until("a transfer", has_handed_over))
 
     def forward_with_faults(self) -> None:
         for killed in ("old", "new"):
@@ -102,7 +102,7 @@ class Upgrade:
     def old_build_is_refused(self) -> None:
         with suppress(RuntimeError):
             self.start(1, "old")
-        code, reason = self.cluster.processes[1].poll(), (self.cluster.folder / "node-1.log").read_text().splitlines()[-1]
+        code, reason = self.cluster.processes[1].poll(), self.cluster.log("node-1").splitlines()[-1]
         is_told = "format version" in reason or "knows levels up to" in reason
         self.checks.that(code == DIRECTORY_REFUSED and is_told, f"the old build is refused: {reason}")
         self.sells("the new build starts on that directory again", lambda: self.start(1, "new"))
@@ -135,7 +135,7 @@ def main() -> None:
         print(load.result())
         if has_keys:
             checks.that(all(cluster.buy(node).status == 401 for node in NODES), "an order without a key is still refused")
-        print(cluster.run("verify", "--from", cluster.urls(cluster.admin)))
+        print(cluster.run("verify", "--from", cluster.urls("admin")))
     checks.end()
 
 

@@ -17,8 +17,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "door"))
-from cluster import HOST, NODES, Checks, Cluster, arguments, running, wait_for
+from harness import HOST, NODES, Checks, Cluster, arguments, call, http, run, running, until
 
 ROWS = [
     ("requests", "requests", "{:,}"),
@@ -30,7 +29,7 @@ ROWS = [
 
 
 def bench(cluster: Cluster, options: list[str], meanwhile: Callable[[Cluster], None] = lambda _: None) -> Any:
-    nodes = ["--api", cluster.urls(cluster.api), "--admin", cluster.urls(cluster.admin)]
+    nodes = cluster.endpoints()
     with subprocess.Popen([cluster.program, "bench", "flash", "--line", "--json", *nodes, *options], stdout=subprocess.PIPE) as process:
         try:
             meanwhile(cluster)
@@ -44,13 +43,13 @@ def bench(cluster: Cluster, options: list[str], meanwhile: Callable[[Cluster], N
 
 def kill_the_leader_at_the_opening(cluster: Cluster) -> None:
     def newest() -> Any:
-        return cluster.call(cluster.admin(1), "GET", "/v1/skus").body["skus"][-1]
+        return call(f"{cluster.url(1, 'admin')}/v1/skus")["skus"][-1]
 
-    wait_for("the time of the opening", lambda: newest()["opens_at"] is not None)
+    until("the time of the opening", lambda: newest()["opens_at"] is not None)
     sku = newest()
     time.sleep(max(0, datetime.fromisoformat(sku["opens_at"]).timestamp() - time.time() - 0.5))
     leader, deadline = cluster.leader(), time.monotonic() + 30
-    while not (front := cluster.call(cluster.api(leader), "GET", f"/v1/skus/{sku['sku']}/line").body.get("front")):
+    while not (front := http("GET", f"{cluster.url(leader)}/v1/skus/{sku['sku']}/line").body.get("front")):
         if time.monotonic() > deadline:
             raise TimeoutError("the line does not open")
         time.sleep(0.002)
@@ -58,9 +57,13 @@ def kill_the_leader_at_the_opening(cluster: Cluster) -> None:
     print(f"killed the leader when {front:,} of {sku['stock']:,} units were offered", flush=True)
 
 
+def survivor(cluster: Cluster) -> int:
+    return next(node for node in NODES if cluster.processes[node].poll() is None)
+
+
 def served_tickets(cluster: Cluster, count: int) -> list[int]:
     """The first tickets that the change feed reports as served."""
-    admin = cluster.admin(next(node for node in NODES if cluster.processes[node].poll() is None))
+    admin = cluster.port(survivor(cluster), "admin")
     with closing(HTTPConnection(HOST, admin, timeout=10)) as feed:
         feed.request("GET", "/v1/events?from=1")
         events = (json.loads(line[5:]) for line in feed.getresponse() if line.startswith(b"data:"))
@@ -81,6 +84,8 @@ def main() -> None:
         killed = bench(cluster, [*options, "--no-button"], kill_the_leader_at_the_opening)
         verified = json.loads(cluster.run("line", "verify", killed["line"]["sku"], "--json"))
         served = served_tickets(cluster, given.units)
+        recompute = [sys.executable, Path(__file__).with_name("recompute.py"), f"--first={given.units}"]
+        recomputed = run(*recompute, cluster.url(survivor(cluster)), killed["line"]["sku"]).split()
 
     sales = [calm["button"], calm["line"], killed["line"]]
     print(f"\n| {given.buyers:,} buyers, {given.units:,} units | button | line | line, leader killed at the opening |\n|---|---|---|---|")
@@ -94,6 +99,7 @@ def main() -> None:
     checks.that(not any("too late" in note for note in calm["notes"] + killed["notes"]), "every buyer was in the draw")
     expected = [{"rank": rank, "ticket": ticket} for rank, ticket in enumerate(served)]
     checks.that(verified["winners"] == expected, f"after the kill, the feed has the {len(served):,} winners of `line verify`, in their order")
+    checks.that(list(map(int, recomputed)) == served, "the manual's description of a draw gives the same winners")
     checks.end()
 
 

@@ -7,19 +7,19 @@ import re
 import subprocess
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta, timezone
 
+from harness import http, until
 from playwright.sync_api import Page, Route, expect
-
-from stage import Stage, http, press, staged, until
+from stage import Stage, press, serving, staged
 
 SOME = re.compile("[1-9]")
 
 
 def console(stage: Stage, node: int = 1) -> Page:
     page = stage.page()
-    page.goto(f"{stage.admin(node)}/console")
+    page.goto(f"{stage.url(node, 'admin')}/console")
     return page
 
 
@@ -35,12 +35,14 @@ def crowd(stage: Stage) -> Iterator[None]:
 
     def buy() -> None:
         while not over.wait(random.uniform(0.1, 0.7)):
-            orders = f"{stage.api(random.randint(1, 3))}/v1/orders"
+            orders = f"{stage.url(random.randint(1, 3))}/v1/orders"
             # With two units or more in every order, the last one could stay unsold.
             line = {"sku": random.choice(["tee-m", "tee-m", "row-a"]), "quantity": random.randint(1, 7)}
-            status, text = http("POST", orders, {"buyer": f"b{random.getrandbits(40)}", "lines": [line]})
-            if status == 201 and random.random() < 0.8:
-                http("POST", f"{orders}/{json.loads(text)['id']}/confirm")
+            # One node is killed meanwhile.
+            with suppress(OSError):
+                answer = http("POST", orders, {"buyer": f"b{random.getrandbits(40)}", "lines": [line]})
+                if answer.status == 201 and random.random() < 0.8:
+                    http("POST", f"{orders}/{answer.body['id']}/confirm")
 
     buyers = [threading.Thread(target=buy) for _ in range(48)]
     for buyer in buyers:
@@ -59,7 +61,7 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
     stage.call("POST", "/v1/skus", {"sku": "row-a", "title": "Front rows, Saturday", "stock": 2400})
     stage.call("POST", "/v1/skus", {"sku": "tee-m", "title": "Tour shirt, M", "stock": 20000})
     page = stage.page()
-    page.goto(stage.admin(1))
+    page.goto(stage.url(1, "admin"))
     expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
     expect(page.locator("#accepted")).to_have_text("0")
     victim = 3 if stage.call("GET", "/v1/cluster")["leader"] == 2 else 2
@@ -71,7 +73,7 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
         expect(page.locator("#feed")).to_contain_text("× tee-m sold")
         expect(page.locator("[data-key=row-a] .chip")).to_contain_text("all taken", timeout=120_000)
         expect(page.locator("#refused-why")).to_contain_text("sold out")
-        until("a third to be sold", lambda: stage.call("GET", "/v1/skus/tee-m")["available"] < 13000, page)
+        until("a third to be sold", lambda: stage.call("GET", "/v1/skus/tee-m")["available"] < 13000, serving(page))
         stage.look(page, "console-sale")
         stage.kill(victim)
         expect(page.locator("#alarms")).to_contain_text(f"node {victim} does not respond")
@@ -147,14 +149,14 @@ def a_title_is_text_and_a_repeated_adjustment_counts_once(stage: Stage) -> None:
     page.keyboard.press("Enter")
     expect(page.locator("#done")).to_contain_text("is changed")
     assert stage.call("GET", "/v1/skus/Gig%20%2F%20floor%3F")["stock"] == 15
-    stage.holdfast("sku", "remove", "Gig / floor?")
+    stage.run("sku", "remove", "Gig / floor?")
     expect(page.locator("#more")).to_contain_text("No sale has")
 
 
 def a_form_on_another_port_does_not_stop_a_sale(stage: Stage) -> None:
     page = stage.page()
-    page.goto(f"{stage.api(1)}/livez")
-    page.set_content(f'<form method="post" action="{stage.admin(1)}/v1/skus/demo/close"><button>Send</button></form>')
+    page.goto(f"{stage.url(1)}/livez")
+    page.set_content(f'<form method="post" action="{stage.url(1, "admin")}/v1/skus/demo/close"><button>Send</button></form>')
     act(page, "Send")
     expect(page.locator("body")).to_contain_text("foreign-origin")
     assert stage.call("GET", "/v1/skus/demo")["state"] == "open"
@@ -162,7 +164,7 @@ def a_form_on_another_port_does_not_stop_a_sale(stage: Stage) -> None:
 
 def the_page_and_status_watch_outlive_their_node_and_the_majority(stage: Stage) -> None:
     page = console(stage)
-    command = ["timeout", "120", stage.options.holdfast, "status", "--watch", "--json"]
+    command = ["timeout", "120", str(stage.program), "status", "--watch", "--json"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, env=stage.environment()) as watch:
         reports = map(json.loads, watch.stdout or [])
         assert any(not report["alarms"] for report in reports)
@@ -188,7 +190,7 @@ def in_mode_keys_a_viewer_watches_and_an_operator_acts(stage: Stage) -> None:
         page.keyboard.press("Enter")
 
     stage.ask_for_keys()
-    viewer = stage.holdfast("key", "create", "wall", "--role", "viewer")
+    viewer = stage.run("key", "create", "wall", "--role", "viewer")
     page = console(stage)
     sign_in("mistyped")
     expect(page.locator("#key-problem")).not_to_be_empty()
@@ -198,9 +200,9 @@ def in_mode_keys_a_viewer_watches_and_an_operator_acts(stage: Stage) -> None:
     act(page, "Stop: demo", "Stop the sale")
     expect(page.locator("#act-problem")).to_contain_text("operators")
     page.keyboard.press("Escape")
-    stage.holdfast("key", "revoke", "wall")
+    stage.run("key", "revoke", "wall")
     expect(page.locator("#board")).to_be_hidden()
-    sign_in(stage.key)
+    sign_in(stage.operator_key)
     act(page, "Stop: demo", "Stop the sale")
     expect(page.locator("[data-key=demo] .chip")).to_have_text("stopped")
     act(page, "Forget the key")

@@ -7,10 +7,10 @@ from datetime import datetime, timedelta, timezone
 from typing import Any
 
 import jwt
+from harness import http, until
 from playwright.sync_api import expect
-
-from shop import NGINX, choose, orders, says, sell, start_nginx, visit
-from stage import PAGES, Stage, http, staged, until
+from shop import choose, orders, says, sell, start_nginx, visit
+from stage import PAGES, Stage, staged
 
 
 def after(seconds: int) -> str:
@@ -25,7 +25,7 @@ def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
     page = visit(stage, sell(stage, "drawn", stock=500, opens_at=after(3600)))
     asked: list[str] = []
     page.on("request", lambda request: asked.append(request.url))
-    stage.holdfast("line", "set", "drawn", "--draw-at", after(30), "--beacon", "the lottery", "--offer-ttl-ms", "60000", "--any-name")
+    stage.run("line", "set", "drawn", "--draw-at", after(30), "--beacon", "the lottery", "--offer-ttl-ms", "60000", "--any-name")
     others = [join(stage, "drawn", f"buyer-{number}") for number in range(30)]
     says(page, "30 people wait for 500 units. Everyone who joins by")
     stage.look(page, "line-join")
@@ -34,28 +34,28 @@ def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
     page.reload()
     says(page, "then an offer waits 60 seconds for you")
     stage.look(page, "line-before")
-    console = visit(stage, f"{stage.admin(1)}/console")
+    console = visit(stage, f"{stage.url(1, 'admin')}/console")
     expect(console.locator("#sales")).to_contain_text("the draw needs its number")
     expect(console.locator("#sales")).to_contain_text("31 buyers in line")
     stage.look(console, "line-console")
     console.close()
 
-    stage.holdfast("line", "draw", "drawn", "--beacon", "4 8 15")
+    stage.run("line", "draw", "drawn", "--beacon", "4 8 15")
     says(page, "Yours at about")
     stage.look(page, "line-drawn")
     assert not any("/v1/places/" in url for url in asked), "a waiting page asked a node"
-    draw = json.loads(stage.holdfast("line", "verify", "drawn", "--json", "--api", stage.url(NGINX)))["draw"]
+    draw = json.loads(stage.run("line", "verify", "drawn", "--json", "--api", stage.front))["draw"]
     rank_of = "async (given) => (await import('/shop/page/line.js')).rankOf(...given)"
     for place in others[:5]:
         assert page.evaluate(rank_of, [place["ticket"], 31, draw["seed"]]) == stage.call("GET", f"/v1/places/{place['id']}")["rank"]
-    assert page.request.patch(f"{stage.admin(1)}/v1/skus/drawn", data={"opens_at": None}, headers={"If-Match": "*"}).ok
+    assert page.request.patch(f"{stage.url(1, 'admin')}/v1/skus/drawn", data={"opens_at": None}, headers={"If-Match": "*"}).ok
     says(page, "It is yours, for now")
     says(page, "10:")  # The minute of the offer, extended by the SKU's ten.
 
 
 def a_waiting_list_for_two_together(stage: Stage) -> None:
     url = sell(stage, "pair", stock=2)
-    stage.holdfast("line", "set", "pair", "--max-quantity", "2")
+    stage.run("line", "set", "pair", "--max-quantity", "2")
     ann, bob, cy = (join(stage, "pair", buyer) for buyer in ("ann", "bob", "cy"))
     page = visit(stage, url)
     page.get_by_label("How many?").select_option("2")
@@ -66,30 +66,30 @@ def a_waiting_list_for_two_together(stage: Stage) -> None:
     says(page, "You are not in line any more.")
     choose(page, "Join the line")
     says(page, "Ticket 3,")
-    stage.holdfast("line", "leave", cy["id"])
+    stage.run("line", "leave", cy["id"])
     dan = join(stage, "pair", "dan")  # Needs only one, and so is served first.
-    stage.holdfast("order", "release", ann["order"]["id"])
+    stage.run("order", "release", ann["order"]["id"])
     says(page, "Waiting for 2 together")
-    stage.holdfast("order", "release", stage.call("GET", f"/v1/places/{dan['id']}")["order"]["id"])
-    stage.holdfast("order", "confirm", bob["order"]["id"])
+    stage.run("order", "release", stage.call("GET", f"/v1/places/{dan['id']}")["order"]["id"])
+    stage.run("order", "confirm", bob["order"]["id"])
     says(page, "Only cancellations or new stock can help. You keep your place.")
-    stage.holdfast("order", "cancel", bob["order"]["id"])
+    stage.run("order", "cancel", bob["order"]["id"])
     says(page, "2 are yours, for now")
 
     line = "/v1/skus/pair/line"
     for method, path in [("PUT", line), ("DELETE", line), ("POST", f"{line}/draw"), ("GET", f"/v1/places/{cy['id']}?wait_ms=9")]:
-        status, text = http(method, stage.url(NGINX) + path)
+        status, text = http(method, stage.front + path)
         assert status == 404 and "nginx" in text, f"{method} {path} was passed on"
 
 
 def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stage) -> None:
     stage.ask_for_keys()
-    name, secret = stage.holdfast("key", "create", "web", "--role", "shop").rsplit(".", 1)
+    name, secret = stage.run("key", "create", "web", "--role", "shop").rsplit(".", 1)
     token = jwt.encode({"sub": "ann", "exp": int(time.time()) + 600}, secret, headers={"kid": name})
     (stage.dir / "shop.html").write_text((PAGES / "shop.html").read_text().replace('data-token-url=""', 'data-token-url="/token"'))
     (stage.dir / "line.js").write_text((PAGES / "line.js").read_text().replace("Join the line", "Queue up"))
     url = sell(stage, "signed", stock=1)
-    stage.holdfast("line", "set", "signed", "--max-quantity", "2")
+    stage.run("line", "set", "signed", "--max-quantity", "2")
     bob = join(stage, "signed", "bob")
     for quantity in "12":
         page = stage.page()
@@ -99,7 +99,7 @@ def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stag
         page.get_by_label("How many?").select_option(quantity)
         choose(page, "Queue up")
         says(page, "Ticket 1,")
-    stage.holdfast("order", "release", bob["order"]["id"])
+    stage.run("order", "release", bob["order"]["id"])
     says(page, "It is yours, for now")
     until("one order each", lambda: [order["buyer"] for order in orders(stage, "signed")] == ["ann", "bob"])
 

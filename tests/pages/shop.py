@@ -9,12 +9,9 @@ from typing import Any
 from urllib.parse import quote
 
 import jwt
+from harness import TOP, http, until
 from playwright.sync_api import Page, Route, expect
-
-from stage import PAGES, TOP, Stage, http, press, staged, until
-
-NGINX = 40
-"""Its port, above the base."""
+from stage import PAGES, Stage, press, serving, staged
 
 NGINX_CONF = """daemon off; master_process off; pid nginx.pid; error_log stderr crit; events {}
 http {
@@ -26,21 +23,21 @@ http {
 
 def start_nginx(stage: Stage) -> None:
     conf = (TOP / "deploy/nginx/shop.conf").read_text()
-    address = stage.url(NGINX).removeprefix("http://")
+    address = stage.front.removeprefix("http://")
     for theirs, ours in [("listen 80 ", f"listen {address} "), ("/var/cache", str(stage.dir)), ("/var/www/holdfast", str(stage.dir))]:
         assert theirs in conf
         conf = conf.replace(theirs, ours)
     (stage.dir / "shop.conf").write_text(conf)
     (stage.dir / "nginx.conf").write_text(NGINX_CONF)
-    (stage.dir / "holdfast-servers.conf").write_text(stage.holdfast("deploy", "nginx"))
-    stage.start(shutil.which("nginx") or "/usr/sbin/nginx", "-p", stage.dir, "-c", "nginx.conf")
-    until("nginx", lambda: http("GET", f"{stage.url(NGINX)}/v1/time")[0] == 200)
+    (stage.dir / "holdfast-servers.conf").write_text(stage.run("deploy", "nginx"))
+    stage.start("nginx", shutil.which("nginx") or "/usr/sbin/nginx", "-p", stage.dir, "-c", "nginx.conf")
+    until("nginx", lambda: http("GET", f"{stage.front}/v1/time")[0] == 200)
 
 
 def sell(stage: Stage, sku: str, **settings: object) -> str:
     """Creates a SKU, and returns the address of its page."""
     stage.call("POST", "/v1/skus", {"sku": sku, "title": "Tour shirt, M", "stock": 3486, **settings})
-    return f"{stage.url(NGINX)}/shop/{quote(sku, safe='')}?utm_source=mail"
+    return f"{stage.front}/shop/{quote(sku, safe='')}?utm_source=mail"
 
 
 def visit(stage: Stage, url: str) -> Page:
@@ -70,7 +67,7 @@ def sign_in(page: Page, shop_key: str, **claims: object) -> None:
 
 
 def nginx_passes_only_what_buyers_need(stage: Stage) -> None:
-    front, order = stage.url(NGINX), {"buyer": "ann", "lines": [{"sku": "demo", "quantity": 1}]}
+    front, order = stage.front, {"buyer": "ann", "lines": [{"sku": "demo", "quantity": 1}]}
     own = "/v1/orders/" + json.loads(http("POST", f"{front}/v1/orders", order)[1])["id"]
     left = "/v1/skus/demo/availability"
     reads = ["/v1/orders?buyer=ann", "/v1/events?buyer=ann", "/v1/skus/demo", f"{left}?consistency=linearizable", "/openapi.json", "/console"]
@@ -86,12 +83,12 @@ def nginx_passes_only_what_buyers_need(stage: Stage) -> None:
 
 
 def a_browser_finds_its_way_from_the_api_address(stage: Stage) -> None:
-    page = visit(stage, stage.api(1))
+    page = visit(stage, stage.url(1))
     expect(page.get_by_role("textbox")).to_have_value("demo")
     stage.look(page, "signpost")
     choose(page, "Open its page")
     says(page, "The demo SKU")
-    says(visit(stage, f"{stage.api(1)}/shop/mistyped"), "This is not for sale")
+    says(visit(stage, f"{stage.url(1)}/shop/mistyped"), "This is not for sale")
 
 
 def two_clicks_a_killed_node_and_a_reload_make_one_order(stage: Stage) -> None:
@@ -100,10 +97,10 @@ def two_clicks_a_killed_node_and_a_reload_make_one_order(stage: Stage) -> None:
     caught: list[Route] = []
     page.route("**/v1/orders", lambda route: caught.append(route) if not caught else route.fallback())
     page.get_by_role("button", name="Hold for me").dblclick()
-    until("the order", lambda: caught, page)
+    until("the order", lambda: caught, serving(page))
     expect(page.locator("#go")).to_be_disabled()
     # The leader takes the order and dies. Its answer never reaches the page.
-    taken = caught[0].fetch(url=f"{stage.api(leader)}/v1/orders").json()
+    taken = caught[0].fetch(url=f"{stage.url(leader)}/v1/orders").json()
     stage.kill(leader)
     says(page, "Ordering")
     page.reload()
@@ -162,7 +159,7 @@ def a_refusal_is_final_only_after_every_unanswered_attempt(stage: Stage) -> None
     caught: list[Route] = []
     page.route("**/v1/orders", lambda route: caught.append(route) if not caught else route.fallback())
     choose(page, "Hold for me")
-    until("the order", lambda: caught, page)
+    until("the order", lambda: caught, serving(page))
     stage.call("POST", "/v1/skus/doubt/close")
     deadline = int(caught[0].request.headers["apply-before"])
     caught[0].abort()
@@ -208,16 +205,16 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     page.context.unroute_all()
     page.goto(url)
     says(page, "Please sign in")
-    sign_in(page, stage.holdfast("key", "create", "web", "--role", "shop"), sub="ann")
+    sign_in(page, stage.run("key", "create", "web", "--role", "shop"), sub="ann")
     says(page, "On sale now")
-    sign_in(page, stage.holdfast("key", "rotate", "web"), sub="ann")
+    sign_in(page, stage.run("key", "rotate", "web"), sub="ann")
     choose(page, "Hold for me")
     says(page, "It is yours")
     stage.look(page, "shop-held")
     [order] = orders(stage, "signed")
     assert order["buyer"] == "ann"
     choose(page, "Pay now")
-    expect(page).to_have_url(f"{stage.url(NGINX)}/pay?order={order['id']}")
+    expect(page).to_have_url(f"{stage.front}/pay?order={order['id']}")
     page.evaluate("localStorage.clear()")
     page.goto(url)
     choose(page, "Hold for me")
@@ -226,15 +223,15 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
 
 def standing_and_rate_limits_are_explained(stage: Stage) -> None:
     """Goes on with the mode and the copy of the scene before."""
-    url, key = sell(stage, "members"), stage.holdfast("key", "create", "club", "--role", "shop")
-    stage.holdfast("limit", "standing", "members", "2")
+    url, key = sell(stage, "members"), stage.run("key", "create", "club", "--role", "shop")
+    stage.run("limit", "standing", "members", "2")
     page = stage.page()
     page.context.unroute_all()
     sign_in(page, key, sub="bob", standing=1)
     page.goto(url)
     choose(page, "Hold for me")
     says(page, "Your account does not qualify for this sale. Nothing was ordered.")
-    stage.holdfast("limit", "buyer", "1/10m")
+    stage.run("limit", "buyer", "1/10m")
     sign_in(page, key, sub="bob", standing=2)
     page.reload()
     for button in ("Hold for me", "Give back", "Hold for me"):
