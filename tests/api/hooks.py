@@ -23,6 +23,12 @@ def map_path_parameters(context, path_parameters):
     return mapped(path_parameters)
 
 
+@schemathesis.hook
+def filter_case(context, case):
+    # This body may be absent, and the call takes `null` for that. Its schema does not.
+    return not (case.path == "/v1/access/keys/{name}/rotate" and case.body is None)
+
+
 def mapped(value, may_sell=True):
     # To a schema 31.0 is a whole number, and to the contract it is not.
     if isinstance(value, float) and value.is_integer():
