@@ -11,7 +11,10 @@ else
     export RUSTC_BOOTSTRAP=1
 fi
 
-for target in $("${cargo[@]}" run --quiet --release --bin seeds); do
+# On a line of its own, so that a failed build ends the script.
+targets=$("${cargo[@]}" run --quiet --locked --bin seeds)
+for target in $targets; do
     printf '\n==> %s\n' "$target"
-    "${cargo[@]}" fuzz run --fuzz-dir . "$target" -- -max_total_time="${1:-60}" -max_len=65536 -malloc_limit_mb=64 -timeout=5 -print_final_stats=1
+    "${cargo[@]}" fuzz run --fuzz-dir . --codegen-units 16 "$target" -- \
+        -max_total_time="${1:-60}" -max_len=65536 -malloc_limit_mb=64 -timeout=5 -print_final_stats=1
 done

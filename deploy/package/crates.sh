@@ -5,13 +5,17 @@ set -euo pipefail
 out=$(realpath -m "${1:?usage: $0 DIR}")
 mkdir "$out" "$out/.cargo"
 cd "$(dirname "$0")/../.."
+# The crates of the program. All have its version.
+tree=$(cargo tree --locked --package holdfast-node --edges normal,build --prefix none)
+mapfile -t names < <(grep -o '^holdfast-[a-z-]*' <<<"$tree" | sort -u)
+version=$(sed -n '1s/^[^ ]* v\([^ ]*\).*/\1/p' <<<"$tree")
 # The crates are in no registry, so Cargo can neither lock nor build one of them by itself.
-cargo package --quiet --workspace --exclude holdfast-tests --exclude holdfast-tidy --exclude-lockfile --no-verify --target-dir "$out"
+cargo package --quiet "${names[@]/#/--package=}" --exclude-lockfile --no-verify --target-dir "$out"
 
 echo '[patch.crates-io]' >"$out/.cargo/config.toml"
-for name in holdfast-{api,client,inventory,storage,raft,node}; do
+for name in "${names[@]}"; do
     mkdir "$out/$name"
-    tar -xzf "$out/package/$name"-*.crate -C "$out/$name" --strip-components=1
+    tar -xzf "$out/package/$name-$version.crate" -C "$out/$name" --strip-components=1
     [ "$name" = holdfast-node ] || echo "$name.path = \"$name\"" >>"$out/.cargo/config.toml"
 done
 # Keeps the tested versions, and proves that the packages find each other.
