@@ -11,7 +11,7 @@ use holdfast_tests::command_line::{self, holdfast};
 use holdfast_tests::console::{self, Step};
 use holdfast_tests::dev::Dev;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{disk, ports, program};
+use holdfast_tests::{ports, program, skip};
 use regex_lite::{Captures, Regex};
 
 /// Their commands build, install or test the program, or need Kubernetes. The scripts in `tests/deploy` run those of the last two.
@@ -30,7 +30,7 @@ const END: &str = "-- end of a step --";
 async fn the_commands_that_the_manual_prints_work_when_pasted() -> Result<()> {
     let tools = "command -v curl && command -v openssl && python3 -c 'import http.client, json, urllib.request'";
     if command_line::run(holdfast("bash", &["-c", tools])).await?.code != Some(0) {
-        return disk::not_run("the manual needs curl, openssl and python3");
+        return skip::not_run("the manual needs curl, openssl and python3");
     }
     let top = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
     let found = command_line::run(holdfast("bash", &["-c", "cd \"$0\" && find README.md docs -name '*.md'", top])).await?;
