@@ -11,9 +11,9 @@ use std::process::{Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use common::history::{is_sold, sold, stamp};
-use common::{append_and_wait, record};
-use holdfast_inventory::{LogIndex, NodeId};
-use holdfast_storage::{DataDir, OpenError, OpenMode};
+use common::{append_and_wait, record, started};
+use holdfast_inventory::LogIndex;
+use holdfast_storage::OpenError;
 
 const CHILD_DIR: &str = "STORAGE_TEST_CHILD_DIR";
 
@@ -24,12 +24,6 @@ fn alone() -> MutexGuard<'static, ()> {
     TURN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn open(root: &Path) -> DataDir {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir
-}
-
 fn payload_bytes(index: u64) -> usize {
     (index as usize * 37) % 9_000
 }
@@ -38,7 +32,7 @@ fn payload_bytes(index: u64) -> usize {
 #[test]
 fn child_that_appends_until_it_is_killed() {
     let Some(root) = std::env::var_os(CHILD_DIR) else { return };
-    let dir = open(Path::new(&root));
+    let dir = started(Path::new(&root));
     let (log, orders) = (dir.log().unwrap(), dir.orders().unwrap());
     let mut next = log.bounds().last.map_or(1, |(last, _)| last + 1);
     loop {
@@ -82,7 +76,7 @@ fn after_a_kill_every_acknowledged_record_and_synced_order_is_there() {
     let root = tempfile::tempdir().unwrap();
     for round in 1..=4 {
         let acknowledged = append_and_kill(root.path(), round * 60);
-        let dir = open(root.path());
+        let dir = started(root.path());
         let log = dir.log().unwrap();
         let last = log.bounds().last.unwrap().0;
         assert!(last >= acknowledged, "acknowledged {acknowledged}, found {last}");
@@ -107,7 +101,7 @@ fn after_a_kill_every_acknowledged_record_and_synced_order_is_there() {
 fn a_torn_tail_of_acknowledged_records_refuses_to_open() {
     let _alone = alone();
     let root = tempfile::tempdir().unwrap();
-    let log = open(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     for index in 0..200 {
         append_and_wait(&log, vec![record(index, 2_000)]);
     }
@@ -118,7 +112,7 @@ fn a_torn_tail_of_acknowledged_records_refuses_to_open() {
     while length > 0 {
         length = length.saturating_sub(70_001);
         std::fs::File::options().write(true).open(&segment).unwrap().set_len(length).unwrap();
-        match open(root.path()).log() {
+        match started(root.path()).log() {
             Ok(log) => assert_eq!(log.read(0, u64::MAX, usize::MAX).unwrap().len(), 200),
             Err(error) => {
                 assert!(matches!(error, OpenError::LogDamaged { .. }), "{error}");

@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use crate::world::{World, order};
+use crate::world::{World, bytes, order, read};
 
 const MINUTE: u64 = 60_000;
 
@@ -31,16 +31,6 @@ fn wait(world: &mut World, minutes: u64) {
         world.clock += MINUTE;
         (0..16).for_each(|_| drop(world.apply(Command::Tick)));
     }
-}
-
-fn bytes(state: &Inventory) -> Vec<u8> {
-    state.snapshot().flatten().collect()
-}
-
-fn read(bytes: &[u8]) -> Result<Inventory, SnapshotError> {
-    let mut reader = SnapshotReader::new();
-    reader.push(bytes)?;
-    reader.finish()
 }
 
 #[test]

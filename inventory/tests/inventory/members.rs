@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use crate::world::{self, World};
+use crate::world::{self, World, through_bytes};
 
 const NEW: NodeId = NodeId(4);
 
@@ -251,12 +251,8 @@ fn member_records_survive_a_snapshot_and_count_in_the_digest() {
     let mut world = raised();
     operate(&mut world, MemberCommand::Admit(Admission { vote: true, ..admission(NEW) })).unwrap();
     membership(&mut world, &[1, 2, 3, 4], &[&[1, 2, 3], &[1, 2, 3, 4]]);
-    let bytes: Vec<u8> = world.state.snapshot().flatten().collect();
-    let mut reader = SnapshotReader::new();
-    reader.push(&bytes).unwrap();
-    let back = reader.finish().unwrap();
+    let back = through_bytes(&world.state);
     assert_eq!((back.member_records(), back.level()), (world.state.member_records(), Level::MEMBERS));
-    assert!(back.snapshot().flatten().eq(bytes));
 
     let digest = |change| {
         let mut state = back.clone();

@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use crate::world::World;
+use crate::world::{World, bytes, through_bytes};
 
 /// Two nodes and a SKU, with the level of members.
 fn with_members() -> (World, SkuId) {
@@ -58,16 +58,6 @@ fn set_by_anna(world: &mut World, set: SetPolicy) -> (Result<PolicySet, PolicyRe
         }
         other => panic!("{other:?}"),
     }
-}
-
-fn bytes(state: &Inventory) -> Vec<u8> {
-    state.snapshot().flatten().collect()
-}
-
-fn through_bytes(state: &Inventory) -> Inventory {
-    let mut reader = SnapshotReader::new();
-    reader.push(&bytes(state)).expect("own bytes");
-    reader.finish().expect("all bytes")
 }
 
 fn adjust(sku: SkuId, delta: i64) -> Command<'static> {

@@ -4,7 +4,7 @@
 #[allow(dead_code)] // Shared with tests that use other parts of it.
 use holdfast_inventory::*;
 
-use crate::world::{World, order};
+use crate::world::{World, order, through_bytes};
 
 /// A world with one SKU of `stock`, held for ten seconds.
 fn selling(stock: u64, settings: SettingsPatch) -> World {
@@ -129,11 +129,7 @@ fn the_limit_counts_all_lines_and_orders_of_a_buyer() {
 fn a_key_is_known_to_a_state_that_came_by_a_snapshot() {
     let mut world = selling(3, SettingsPatch::default());
     let first = bought(&mut world, 1, "key", 2);
-    let mut reader = SnapshotReader::new();
-    for chunk in world.state.snapshot() {
-        reader.push(&chunk).expect("own bytes");
-    }
-    world.state = reader.finish().expect("own bytes");
+    world.state = through_bytes(&world.state);
     for node in [1, 2] {
         assert_eq!(buy(&mut world, node, "key", 2), Outcome::Replayed { order: first });
     }

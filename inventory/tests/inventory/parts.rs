@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use crate::world::{World, order};
+use crate::world::{World, order, through_bytes};
 
 const MINUTE: u64 = 60_000;
 
@@ -161,11 +161,7 @@ fn a_snapshot_keeps_reduced_orders_and_the_keys_of_returns() {
     let held = accepted(world.request(1, Request::Order(order("ann", "k", &[(tee, 3)]))));
     let part = part(&world, held, "r", &[(tee, 1)]);
     world.request(1, Request::ReleasePart(part.clone()));
-    let bytes: Vec<u8> = world.state.snapshot().flatten().collect();
-    let mut reader = SnapshotReader::new();
-    reader.push(&bytes).expect("own bytes");
-    world.state = reader.finish().expect("whole");
-    assert!(world.state.snapshot().flatten().eq(bytes));
+    world.state = through_bytes(&world.state);
     assert_eq!(world.request(1, Request::ReleasePart(part)), Outcome::Replayed { order: held });
     assert_eq!(release(&mut world, held, "s", &[(tee, 2)]), changed(held, Status::Released));
 }

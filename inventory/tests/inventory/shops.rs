@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use crate::world::{World, order};
+use crate::world::{World, order, through_bytes};
 
 fn world() -> World {
     let mut world = World::new(Params { pooled_below_per_node: 1, ..Params::default() });
@@ -124,11 +124,7 @@ fn a_snapshot_keeps_removed_skus_and_the_longest_hold() {
     let gone = create(&mut world, "tee", 1_000, None);
     answer(&mut world, Command::RemoveSku { sku: gone, if_version: None }).expect("unused");
     let tee = create(&mut world, "tee", 1_000, Some(5_000));
-    let bytes: Vec<u8> = world.state.snapshot().flatten().collect();
-    let mut reader = SnapshotReader::new();
-    reader.push(&bytes).expect("own bytes");
-    let state = reader.finish().expect("whole");
-    assert!(state.snapshot().flatten().eq(bytes));
+    let state = through_bytes(&world.state);
     assert_eq!((state.sku(gone), state.sku_id("tee")), (None, Some(tee)));
     assert_eq!(state.sku(tee).expect("created").settings.longest_hold(), Millis(5_000));
 }

@@ -88,3 +88,20 @@ pub(crate) fn order(buyer: &str, key: &str, lines: &[(SkuId, u32)]) -> OrderRequ
         apply_before: Stamp(u64::MAX),
     }
 }
+
+pub(crate) fn bytes(state: &Inventory) -> Vec<u8> {
+    state.snapshot().flatten().collect()
+}
+
+pub(crate) fn read(bytes: &[u8]) -> Result<Inventory, SnapshotError> {
+    let mut reader = SnapshotReader::new();
+    reader.push(bytes)?;
+    reader.finish()
+}
+
+/// The state that the snapshot of `state` holds. Its own snapshot must be the same.
+pub(crate) fn through_bytes(state: &Inventory) -> Inventory {
+    let back = read(&bytes(state)).expect("own bytes");
+    assert!(bytes(&back) == bytes(state), "it gives other bytes");
+    back
+}

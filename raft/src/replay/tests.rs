@@ -115,15 +115,20 @@ fn an_order_log_that_ends_before_purged_entries_is_damaged() {
     }
 }
 
-#[test]
-fn in_a_cluster_of_one_an_order_log_behind_the_snapshot_is_damaged() {
+fn sole_founder_behind_its_snapshot(root: &tempfile::TempDir) -> DataDir {
     let (_, log, events) = testing::history();
-    let root = tempfile::tempdir().unwrap();
-    let data = crashed(&root, &log, &events[..3]);
+    let data = crashed(root, &log, &events[..3]);
     add_snapshot(&data, &log, 6);
     let mut identity = data.start(NodeId(1)).unwrap();
     let roster = Roster { cluster: ClusterId(5), members: [(NodeId(1), identity.disk)].into() };
     data.set_roster(&mut identity, roster).unwrap();
+    data
+}
+
+#[test]
+fn in_a_cluster_of_one_an_order_log_behind_the_snapshot_is_damaged() {
+    let root = tempfile::tempdir().unwrap();
+    let data = sole_founder_behind_its_snapshot(&root);
     let Err(error) = replay(&data) else { panic!("no error") };
     assert!(error.to_string().contains("reaches index 3, but had reached index 6"), "{error}");
 }
@@ -131,13 +136,8 @@ fn in_a_cluster_of_one_an_order_log_behind_the_snapshot_is_damaged() {
 /// Its snapshot may be that of a member that joined.
 #[test]
 fn in_a_cluster_that_was_founded_alone_and_grew_it_is_not() {
-    let (_, log, events) = testing::history();
     let root = tempfile::tempdir().unwrap();
-    let data = crashed(&root, &log, &events[..3]);
-    add_snapshot(&data, &log, 6);
-    let mut identity = data.start(NodeId(1)).unwrap();
-    let roster = Roster { cluster: ClusterId(5), members: [(NodeId(1), identity.disk)].into() };
-    data.set_roster(&mut identity, roster).unwrap();
+    let data = sole_founder_behind_its_snapshot(&root);
     let first = |node: u64| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
     let records = MemberRecords::first(&[NodeId(1), NodeId(2)], &[first(1), first(2)]);
     data.set_members(&KnownMembers { records, ..KnownMembers::default() }).unwrap();

@@ -5,6 +5,14 @@ use holdfast_inventory::{
 };
 use holdfast_storage::OrderLog;
 
+pub fn open(root: &std::path::Path) -> OrderLog {
+    super::started(root).orders().unwrap()
+}
+
+pub fn append(log: &OrderLog, index: u64, events: &[Event]) {
+    log.append(LogIndex(index), stamp(index), events).unwrap();
+}
+
 pub fn at(index: u64, position: u16) -> OrderRef {
     OrderRef { index: LogIndex(index), position }
 }

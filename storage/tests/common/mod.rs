@@ -5,10 +5,19 @@ pub mod history;
 pub mod synced_disk;
 
 use std::io;
+use std::path::Path;
 use std::sync::mpsc::channel;
 
 use bytes::Bytes;
-use holdfast_storage::{Completion, LogRecord, LogStore};
+use holdfast_inventory::NodeId;
+use holdfast_storage::{Completion, DataDir, LogRecord, LogStore, OpenMode};
+
+/// The data directory at `root`, after a start of node 1.
+pub fn started(root: &Path) -> DataDir {
+    let dir = DataDir::open(root, OpenMode::Create).unwrap();
+    dir.start(NodeId(1)).unwrap();
+    dir
+}
 
 /// A record whose bytes follow from its index.
 pub fn record(index: u64, bytes: usize) -> LogRecord {

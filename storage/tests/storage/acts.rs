@@ -1,17 +1,9 @@
 //! The acts of operators in the order log: all are found, newest first, also among many orders and from the pages of a peer.
 
-use std::path::Path;
+use holdfast_inventory::{Event, LogIndex};
+use holdfast_storage::OrderLog;
 
-use holdfast_inventory::{Event, LogIndex, NodeId};
-use holdfast_storage::{DataDir, OpenMode, OrderLog};
-
-use crate::common::history::{acted, sold, stamp};
-
-fn open(root: &Path) -> OrderLog {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir.orders().unwrap()
-}
+use crate::common::history::{acted, open, sold, stamp};
 
 /// Every tenth entry is an act. Its event has another position each time.
 fn entry(index: u64) -> Vec<Event> {

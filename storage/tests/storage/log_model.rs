@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use holdfast_inventory::NodeId;
-use holdfast_storage::{DataDir, DataSync, LogRecord, LogStore, OpenMode};
+use holdfast_storage::{DataSync, LogRecord, LogStore};
 use proptest::prelude::*;
 
-use crate::common::{append_and_wait, record, wait};
+use crate::common::{append_and_wait, record, started, wait};
 
 #[derive(Clone, Debug)]
 enum Operation {
@@ -49,9 +48,7 @@ impl Model {
 }
 
 fn open(root: &std::path::Path) -> LogStore {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir.log_sized(Arc::new(DataSync), 2_048, 32_768).unwrap()
+    started(root).log_sized(Arc::new(DataSync), 2_048, 32_768).unwrap()
 }
 
 fn check(log: &LogStore, model: &Model) {

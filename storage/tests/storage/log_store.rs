@@ -9,29 +9,22 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
-use holdfast_inventory::NodeId;
-use holdfast_storage::{DataDir, DataSync, LogStore, OpenError, OpenMode, Syncer};
+use holdfast_storage::{DataSync, LogStore, OpenError, Syncer};
 
-use crate::common::{append_and_wait, record, wait};
+use crate::common::{append_and_wait, record, started, wait};
 
 /// Nothing here takes this long.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-fn dir(root: &std::path::Path) -> DataDir {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir
-}
-
 fn reopen(root: &std::path::Path, log: LogStore) -> LogStore {
     drop(log);
-    dir(root).log().unwrap()
+    started(root).log().unwrap()
 }
 
 #[test]
 fn records_votes_and_marks_come_back_after_a_restart() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     append_and_wait(&log, (0..10).map(|i| record(i, 100)).collect());
     log.save_committed(Bytes::from_static(b"c9"));
     wait(|done| log.save_vote(Bytes::from_static(b"vote"), done)).unwrap();
@@ -44,7 +37,7 @@ fn records_votes_and_marks_come_back_after_a_restart() {
 #[test]
 fn records_of_any_size_come_back() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     let sizes = [0, 1, 3_880, 3_899, 3_900, 3_901, 7_800, 100_000, 3_000_000];
     let records: Vec<_> = (0..).zip(sizes).map(|(i, size)| record(i, size)).collect();
     append_and_wait(&log, records.clone());
@@ -55,7 +48,7 @@ fn records_of_any_size_come_back() {
 #[test]
 fn a_gap_or_an_overlap_is_refused_and_changes_nothing() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     append_and_wait(&log, vec![record(0, 1), record(1, 1)]);
     for wrong in [1, 3] {
         let error = wait(|done| log.append(vec![record(wrong, 1)], done)).unwrap_err();
@@ -67,7 +60,7 @@ fn a_gap_or_an_overlap_is_refused_and_changes_nothing() {
 #[test]
 fn a_conflict_is_cut_off_and_replaced() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     append_and_wait(&log, (0..3_000).map(|i| record(i, 8)).collect());
     log.truncate_after(Some(99)).unwrap();
     assert_eq!(log.bounds().last.unwrap().0, 99);
@@ -86,7 +79,7 @@ fn a_conflict_is_cut_off_and_replaced() {
 #[test]
 fn a_purge_keeps_its_marker_and_may_pass_the_end() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     append_and_wait(&log, (0..5_000).map(|i| record(i, 8)).collect());
     log.purge(3_999, Bytes::from_static(b"m1")).unwrap();
     assert!(log.read(3_999, 4_001, usize::MAX).unwrap().is_empty());
@@ -106,7 +99,7 @@ fn a_purge_keeps_its_marker_and_may_pass_the_end() {
 #[test]
 fn old_records_leave_memory_and_are_read_from_disk() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log().unwrap();
+    let log = started(root.path()).log().unwrap();
     for start in (0..3_000).step_by(100) {
         append_and_wait(&log, (start..start + 100).map(|i| record(i, 10_000)).collect());
     }
@@ -149,7 +142,7 @@ impl Syncer for TestSync {
 fn what_gathers_during_a_sync_is_one_group() {
     let root = tempfile::tempdir().unwrap();
     let syncer = Arc::new(TestSync::default());
-    let log = dir(root.path()).log_with(syncer.clone()).unwrap();
+    let log = started(root.path()).log_with(syncer.clone()).unwrap();
     syncer.hold(true);
     let (sender, done) = channel();
     for index in 0..100 {
@@ -171,7 +164,7 @@ fn what_gathers_during_a_sync_is_one_group() {
 fn the_committed_mark_is_never_durable_before_what_was_queued_when_it_was_saved() {
     let root = tempfile::tempdir().unwrap();
     let syncer = Arc::new(TestSync::default());
-    let log = dir(root.path()).log_with(syncer.clone()).unwrap();
+    let log = started(root.path()).log_with(syncer.clone()).unwrap();
     syncer.hold(true);
     let (sender, done) = channel();
     let append = |index| {
@@ -191,7 +184,7 @@ fn the_committed_mark_is_never_durable_before_what_was_queued_when_it_was_saved(
     let found = |name: &str| {
         let left = killed.path().join(name);
         assert!(Command::new("cp").arg("-r").args([root.path(), &left]).status().unwrap().success());
-        dir(&left).log().unwrap().committed()
+        started(&left).log().unwrap().committed()
     };
     assert_eq!(found("before"), None);
     append(2);
@@ -203,7 +196,7 @@ fn the_committed_mark_is_never_durable_before_what_was_queued_when_it_was_saved(
 fn a_barrier_is_reached_after_all_before_it_and_changes_nothing() {
     let root = tempfile::tempdir().unwrap();
     let syncer = Arc::new(TestSync::default());
-    let log = dir(root.path()).log_with(syncer.clone()).unwrap();
+    let log = started(root.path()).log_with(syncer.clone()).unwrap();
     let (sender, done) = channel();
     let say = |word: &'static str| {
         let sender = sender.clone();
@@ -220,7 +213,7 @@ fn a_barrier_is_reached_after_all_before_it_and_changes_nothing() {
     assert_eq!([done.recv().unwrap().0, done.recv().unwrap().0, done.recv().unwrap().0], ["entry", "barrier", "vote"]);
     assert_eq!(reopen(root.path(), log).vote(), Some(Bytes::from_static(b"new")));
     let failing = Arc::new(TestSync { fail_from: Some(2), ..TestSync::default() });
-    let log = dir(root.path()).log_with(failing).unwrap();
+    let log = started(root.path()).log_with(failing).unwrap();
     log.append(vec![record(1, 50)], say("entry"));
     log.barrier(say("barrier"));
     assert_eq!([done.recv().unwrap(), done.recv().unwrap()], [("entry", false), ("barrier", false)]);
@@ -230,7 +223,7 @@ fn a_barrier_is_reached_after_all_before_it_and_changes_nothing() {
 fn a_failed_sync_poisons_the_log_and_is_never_tried_again() {
     let root = tempfile::tempdir().unwrap();
     let syncer = Arc::new(TestSync { fail_from: Some(3), ..TestSync::default() });
-    let log = dir(root.path()).log_with(syncer.clone()).unwrap();
+    let log = started(root.path()).log_with(syncer.clone()).unwrap();
     let (alarm, alarmed) = channel();
     log.on_poison(Box::new(move |reason| alarm.send(reason.to_owned()).unwrap()));
     append_and_wait(&log, vec![record(0, 1)]);
@@ -247,19 +240,19 @@ fn a_failed_sync_poisons_the_log_and_is_never_tried_again() {
 #[test]
 fn recovered_records_are_synced_before_they_are_returned() {
     let root = tempfile::tempdir().unwrap();
-    append_and_wait(&dir(root.path()).log().unwrap(), vec![record(0, 1)]);
+    append_and_wait(&started(root.path()).log().unwrap(), vec![record(0, 1)]);
     let syncer = Arc::new(TestSync::default());
-    let log = dir(root.path()).log_with(syncer.clone()).unwrap();
+    let log = started(root.path()).log_with(syncer.clone()).unwrap();
     assert_eq!((log.bounds().last.unwrap().0, syncer.calls.load(Ordering::SeqCst)), (0, 1), "a killed process may not have synced it");
     let failing = Arc::new(TestSync { fail_from: Some(1), ..TestSync::default() });
     drop(log);
-    assert!(matches!(dir(root.path()).log_with(failing), Err(OpenError::Io { .. })));
+    assert!(matches!(started(root.path()).log_with(failing), Err(OpenError::Io { .. })));
 }
 
 #[test]
 fn reading_while_segments_are_written_again_is_right_or_empty() {
     let root = tempfile::tempdir().unwrap();
-    let log = dir(root.path()).log_sized(Arc::new(DataSync), 1 << 20, 1 << 20).unwrap();
+    let log = started(root.path()).log_sized(Arc::new(DataSync), 1 << 20, 1 << 20).unwrap();
     let (reader, done) = (log.clone(), AtomicBool::new(false));
     std::thread::scope(|scope| {
         let read = scope.spawn(|| {
@@ -287,7 +280,7 @@ fn reading_while_segments_are_written_again_is_right_or_empty() {
 fn after_a_failure_every_waiting_call_gets_an_error() {
     let root = tempfile::tempdir().unwrap();
     let syncer = Arc::new(TestSync { fail_from: Some(2), ..TestSync::default() });
-    let log = dir(root.path()).log_with(syncer.clone()).unwrap();
+    let log = started(root.path()).log_with(syncer.clone()).unwrap();
     syncer.hold(true);
     let (sender, done) = channel();
     let append = |index| {
@@ -309,9 +302,9 @@ fn a_lost_log_is_not_taken_for_a_new_one() {
     ];
     for lose in lose {
         let root = tempfile::tempdir().unwrap();
-        append_and_wait(&dir(root.path()).log().unwrap(), vec![record(0, 100)]);
+        append_and_wait(&started(root.path()).log().unwrap(), vec![record(0, 100)]);
         lose(&root.path().join("log"));
-        let error = dir(root.path()).log().err().unwrap();
+        let error = started(root.path()).log().err().unwrap();
         assert!(matches!(error, OpenError::LogDamaged { .. }) && !error.refused(), "{error}");
     }
 }
@@ -319,7 +312,7 @@ fn a_lost_log_is_not_taken_for_a_new_one() {
 #[test]
 fn a_log_of_the_old_format_is_refused_and_left_alone() {
     let root = tempfile::tempdir().unwrap();
-    let data = dir(root.path());
+    let data = started(root.path());
     std::fs::write(root.path().join("log/db"), b"an older format").unwrap();
     let error = data.log().err().unwrap();
     assert!(matches!(error, OpenError::Version { version: 1, .. }) && error.refused(), "{error}");
@@ -333,10 +326,10 @@ fn looking_at_a_log_writes_nothing() {
         files.sort();
         files.into_iter().map(|path| (std::fs::read(&path).unwrap(), path)).collect::<Vec<_>>()
     };
-    drop(dir(root.path()).log().unwrap());
+    drop(started(root.path()).log().unwrap());
     assert!(files().is_empty() && !root.path().join("log.made").exists());
-    append_and_wait(&dir(root.path()).log().unwrap(), vec![record(0, 100)]);
+    append_and_wait(&started(root.path()).log().unwrap(), vec![record(0, 100)]);
     let before = files();
-    assert_eq!(dir(root.path()).log().unwrap().read(0, 1, 0).unwrap().len(), 1);
+    assert_eq!(started(root.path()).log().unwrap().read(0, 1, 0).unwrap().len(), 1);
     assert!(before == files());
 }

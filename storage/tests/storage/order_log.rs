@@ -1,21 +1,9 @@
 //! The promises of the order log: orders are found by place, listed by SKU and buyer, read in order, and missing ranges are filled.
 
-use std::path::Path;
+use holdfast_inventory::{BuyerHash, Event, LogIndex, OrderRef, SkuId, Status};
+use holdfast_storage::{BuyerChain, ListPage, OrderLog, Query};
 
-use holdfast_inventory::{BuyerHash, Event, LogIndex, NodeId, OrderRef, SkuId, Status};
-use holdfast_storage::{BuyerChain, DataDir, ListPage, OpenMode, OrderLog, Query};
-
-use crate::common::history::{accepted, at, changed, forgotten, order, stamp};
-
-fn open(root: &Path) -> OrderLog {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir.orders().unwrap()
-}
-
-fn append(log: &OrderLog, index: u64, events: &[Event]) {
-    log.append(LogIndex(index), stamp(index), events).unwrap();
-}
+use crate::common::history::{accepted, append, at, changed, forgotten, open, order, stamp};
 
 /// Entries `first` to `last`, each with `per_entry` orders of SKU `index % 3`, which are confirmed in the next entry.
 fn fill(log: &OrderLog, first: u64, last: u64, per_entry: u16) {

@@ -1,21 +1,9 @@
 //! Notes and partial returns in the order log: whoever reads an order gets what was noted on it and what is left of it.
 
-use std::path::Path;
+use holdfast_inventory::{Event, LogIndex, OrderRef, SkuId, Status};
+use holdfast_storage::{OrderLog, Query, StoredOrder};
 
-use holdfast_inventory::{Event, LogIndex, NodeId, OrderRef, SkuId, Status};
-use holdfast_storage::{DataDir, OpenMode, OrderLog, Query, StoredOrder};
-
-use crate::common::history::{accepted, at, changed, noted, order, reduced, stamp};
-
-fn open(root: &Path) -> OrderLog {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir.orders().unwrap()
-}
-
-fn append(log: &OrderLog, index: u64, events: &[Event]) {
-    log.append(LogIndex(index), stamp(index), events).unwrap();
-}
+use crate::common::history::{accepted, append, at, changed, noted, open, order, reduced, stamp};
 
 fn read(log: &OrderLog, order: OrderRef) -> StoredOrder {
     log.order(order).unwrap().expect("it is there")

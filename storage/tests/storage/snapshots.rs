@@ -1,13 +1,12 @@
 //! Snapshot files: complete or absent, the newest two are kept, and damage is found and survived.
 
-use holdfast_inventory::NodeId;
 use holdfast_storage::limits::SNAPSHOT_CHUNK_BYTES;
 use holdfast_storage::{DataDir, Loaded, OpenMode, SnapshotInfo, Snapshots};
 
+use crate::common::started;
+
 fn open(root: &std::path::Path) -> Snapshots {
-    let dir = DataDir::open(root, OpenMode::Create).unwrap();
-    dir.start(NodeId(1)).unwrap();
-    dir.snapshots().unwrap()
+    started(root).snapshots().unwrap()
 }
 
 fn write(snapshots: &Snapshots, index: u64) -> SnapshotInfo {

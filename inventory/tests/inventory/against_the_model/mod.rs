@@ -12,6 +12,8 @@ use model::{Model, ModelSku};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
+use crate::world::bytes as bytes_of;
+
 const NODES: u64 = 3;
 
 fn params() -> Params {
@@ -292,10 +294,6 @@ impl Run {
 
 fn node_of(n: u8) -> NodeId {
     NodeId(u64::from(n) % NODES + 1)
-}
-
-fn bytes_of(state: &Inventory) -> Vec<u8> {
-    state.snapshot().collect::<Vec<_>>().concat()
 }
 
 fn replay(state: &mut Inventory, index: u64, bytes: &[u8]) {

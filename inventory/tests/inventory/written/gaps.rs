@@ -4,6 +4,7 @@ use holdfast_inventory::*;
 
 use super::values::encoded;
 use super::{hex, lines, run};
+use crate::world::through_bytes;
 
 const FIXTURE: &str = include_str!("../../fixtures/gaps.txt");
 
@@ -21,9 +22,7 @@ fn the_command_and_its_part_of_a_snapshot_are_as_they_always_were() {
         run::parts("", &run.state).into_iter().filter(|(name, _)| name.ends_with("of kind 18")).map(|(_, bytes)| ("part".into(), bytes));
     let written = encoded("command", vec![("accept gaps", accept())]).into_iter().chain(part);
     assert_eq!(written.map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect::<Vec<_>>(), FIXTURE.lines().collect::<Vec<_>>());
-    let mut reader = SnapshotReader::new();
-    run.state.snapshot().for_each(|chunk| reader.push(&chunk).expect("it is read"));
-    assert_eq!(reader.finish().expect("it is whole").accepted_gaps(), run.state.accepted_gaps());
+    assert_eq!(through_bytes(&run.state).accepted_gaps(), run.state.accepted_gaps());
     assert_eq!(run.state.accepted_gaps().iter().count(), 2);
 }
 

@@ -4,7 +4,7 @@ use holdfast_inventory::*;
 
 use super::Line as Written;
 use super::run::{self, Run, ask};
-use super::values::{FAR, ORDER, SKU, encoded, lines, written_events};
+use super::values::{FAR, ORDER, SKU, encoded, lines, order, written_events};
 
 const NEW: SkuId = SkuId(2);
 
@@ -60,15 +60,7 @@ fn refusals() -> Vec<Written> {
 }
 
 fn events() -> Vec<Written> {
-    let order = Order {
-        at: ORDER,
-        buyer: "ann".into(),
-        lines: lines(),
-        created: FAR,
-        node: NodeId(3),
-        key: KeyHash(u128::MAX / 3),
-        previous: None,
-    };
+    let order = order();
     let reduced = |status, content| EventKind::Reduced { order: ORDER, returned: lines(), left: lines(), status, content };
     written_events(vec![
         ("noted", EventKind::Noted { order: ORDER, reference: Some("A-1".into()), metadata: None }),

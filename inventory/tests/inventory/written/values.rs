@@ -134,16 +134,12 @@ fn refusals() -> Vec<Written> {
     encoded("refusals", vec![("of requests", refusals)]).into_iter().chain(encoded("refusals", vec![("of SKUs", of_skus)])).collect()
 }
 
+pub(crate) fn order() -> Order {
+    Order { at: ORDER, buyer: "ann".into(), lines: lines(), created: FAR, node: NodeId(3), key: KeyHash(u128::MAX / 3), previous: None }
+}
+
 fn events() -> Vec<Written> {
-    let order = Order {
-        at: ORDER,
-        buyer: "ann".into(),
-        lines: lines(),
-        created: FAR,
-        node: NodeId(3),
-        key: KeyHash(u128::MAX / 3),
-        previous: Some(OrderRef { index: LogIndex(7), position: 1 }),
-    };
+    let order = Order { previous: Some(OrderRef { index: LogIndex(7), position: 1 }), ..order() };
     let first = Order { previous: None, key: KeyHash(9), ..order.clone() };
     let held = Status::Held { until: FAR, extended: false };
     let adjusted = EventKind::Adjusted { sku: SKU, delta: -7, stock: 1 << 40, reason: "broken".into(), reference: Some("note 7".into()) };
