@@ -9,9 +9,9 @@ use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Answer, Call};
 use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{command_line, operator, program, wait};
+use holdfast_tests::{keys, operator, program, wait};
 use hyper::Method;
-use serde_json::{Value, json};
+use holdfast_tests::buyer::Wanted;
 
 const SECRET: &str = "6f0d9a1c2b3e4f5061728394a5b6c7d8e9fa0b1c2d3e4f5061728394a5b6c7d8\n";
 
@@ -31,42 +31,17 @@ async fn start(turn: &Turn) -> Result<Cluster> {
     Ok(cluster)
 }
 
-fn with_key(call: Call, key: &str) -> Call {
-    if key.is_empty() { call } else { call.header("authorization", format!("Bearer {key}")) }
-}
-
-/// The key of whoever has the access secret.
-async fn root_key(cluster: &Cluster) -> Result<String> {
-    let file = cluster.dir().join("access.secret");
-    let file = file.to_str().context("a path in UTF-8")?;
-    let said = command_line::run(command_line::holdfast(program!(), &["key", "root", "--secret-file", file])).await?;
-    ensure!(said.code == Some(0), "{}", said.stderr);
-    Ok(said.stdout.trim().to_owned())
-}
-
-async fn create_key(cluster: &Cluster, at: u64, by: &str, name: &str, role: &str) -> Result<String> {
-    let call = Call::post("/v1/access/keys", &json!({ "name": name, "role": role }));
-    let given = http::call(cluster.admin(at), &with_key(call, by)).await?.expect(201)?;
-    given["key"].as_str().map(str::to_owned).context("no key")
-}
-
-async fn set_mode(cluster: &Cluster, at: u64, by: &str, mode: &str) -> Result<Value> {
-    let call = Call::new(Method::PATCH, "/v1/access").json(&json!({ "mode": mode }));
-    http::call(cluster.admin(at), &with_key(call, by)).await?.expect(200)
-}
-
 async fn buy(cluster: &Cluster, at: u64, key: &str, number: &str) -> Result<Answer> {
-    let order = json!({ "buyer": "ann", "lines": [{ "sku": "tee", "quantity": 1 }] });
-    http::call(cluster.api(at), &with_key(Call::post("/v1/orders", &order).header("idempotency-key", number), key)).await
+    http::call(cluster.api(at), &Wanted::one("ann", number, "tee").call().key(key)).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = start(&turn).await?;
-    let ops = create_key(&cluster, 1, &root_key(&cluster).await?, "ops", "operator").await?;
-    let shop = create_key(&cluster, 2, &ops, "shop-web", "shop").await?;
-    ensure!(set_mode(&cluster, 3, &ops, "keys").await?["mode"] == "keys");
+    let ops = keys::create(cluster.admin(1), &keys::root(program!(), cluster.dir()).await?, "ops", "operator").await?;
+    let shop = keys::create(cluster.admin(2), &ops, "shop-web", "shop").await?;
+    ensure!(keys::set_mode(cluster.admin(3), &ops, "keys").await?["mode"] == "keys");
     for id in cluster.ids() {
         let refused = buy(&cluster, id, "", "none").await?;
         ensure!((refused.status, refused.problem().as_deref()) == (401, Some("unauthorized")), "node {id}: {refused:?}");
@@ -74,11 +49,11 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
     }
 
     // Node `alone` sleeps while the key is revoked, and wakes up when the others sleep.
-    let status = http::call(cluster.admin(1), &with_key(Call::get("/v1/cluster"), &ops)).await?.expect(200)?;
+    let status = http::call(cluster.admin(1), &Call::get("/v1/cluster").key(&ops)).await?.expect(200)?;
     let alone = cluster.ids().into_iter().find(|id| status["leader"] != *id).context("no follower")?;
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != alone).collect();
     cluster.pause(alone).await?;
-    let revoke = with_key(Call::new(Method::DELETE, "/v1/access/keys/shop-web"), &ops);
+    let revoke = Call::new(Method::DELETE, "/v1/access/keys/shop-web").key(&ops);
     http::call(cluster.admin(others[0]), &revoke).await?.expect(200)?;
     for id in &others {
         ensure!(buy(&cluster, *id, &shop, "late").await?.status == 401, "node {id} accepts a revoked key");
@@ -87,7 +62,7 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
     cluster.resume(alone).await?;
     let until = std::time::Instant::now() + ASKED_FOR;
     while std::time::Instant::now() < until {
-        let list = http::call(cluster.api(alone), &with_key(Call::get("/v1/orders?buyer=ann"), &shop)).await?;
+        let list = http::call(cluster.api(alone), &Call::get("/v1/orders?buyer=ann").key(&shop)).await?;
         ensure!([401, 503].contains(&list.status), "the node that is cut off shows orders: {list:?}");
         tokio::time::sleep(ASKED_EVERY).await;
     }
@@ -97,7 +72,7 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
     }
 
     let log = wait::until("the acts", APPLIED_WITHIN, async || {
-        let log = http::call(cluster.admin(alone), &with_key(Call::get("/v1/access/log"), &ops)).await.ok()?;
+        let log = http::call(cluster.admin(alone), &Call::get("/v1/access/log").key(&ops)).await.ok()?;
         log.expect(200).ok()
     })
     .await?;
@@ -117,11 +92,11 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
 async fn a_node_that_missed_the_change_to_keys_does_not_serve_everybody() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = start(&turn).await?;
-    let ops = create_key(&cluster, 1, &root_key(&cluster).await?, "ops", "operator").await?;
+    let ops = keys::create(cluster.admin(1), &keys::root(program!(), cluster.dir()).await?, "ops", "operator").await?;
     let late = cluster.follower().await?;
     cluster.kill(late).await?;
     let up = cluster.up();
-    set_mode(&cluster, up[0], "", "keys").await?;
+    keys::set_mode(cluster.admin(up[0]), "", "keys").await?;
     for id in up {
         cluster.kill(id).await?;
     }
@@ -130,7 +105,7 @@ async fn a_node_that_missed_the_change_to_keys_does_not_serve_everybody() -> Res
     let skus = wait::until("the node to listen", APPLIED_WITHIN, ask).await?;
     ensure!(skus.problem().as_deref() == Some("stale"), "it still believes in mode `open`: {skus:?}");
     cluster.start_all().await?;
-    let listed = |key: &str| with_key(Call::get("/v1/skus"), key);
+    let listed = |key: &str| Call::get("/v1/skus").key(key);
     ensure!(http::call(cluster.admin(late), &listed("")).await?.status == 401);
     ensure!(http::call(cluster.admin(late), &listed(&ops)).await?.status == 200);
     cluster.end().await

@@ -1,7 +1,11 @@
 //! An idempotency key makes one order: with concurrent requests, and after a restart, a snapshot or a new leader.
 
 use anyhow::{Context, Result, ensure};
-use holdfast_tests::buyer::{Buyer, Nodes, Wanted};
+use holdfast_tests::buyer::{Buyer, Wanted, hear};
+use holdfast_tests::keys::{self, Keys, SECRET_FILE};
+use holdfast_tests::command_line::enter;
+use holdfast_tests::http::Call;
+use futures_util::stream::{self, StreamExt, TryStreamExt};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::limits::LEADER_WITHIN;
 use holdfast_tests::options::ClusterOptions;
@@ -49,6 +53,31 @@ async fn a_key_sent_a_hundred_times_at_once_to_three_nodes_makes_one_order() -> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_order_sent_a_thousand_times_by_its_buyer_and_by_the_shop_is_one_order() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).set("access", "secret_file", SECRET_FILE))?;
+    ensure!(enter(&cluster, 1, "", "access init").await?.code == Some(0));
+    cluster.start_all().await?;
+    operator::create_sku_with(cluster.admin(1), &serde_json::json!({ "sku": "ticket", "stock": 1_000 })).await?;
+    let Keys { operator, shop } = Keys::require(program!(), cluster.dir(), cluster.admin(1)).await?;
+    let calls = [shop.clone(), keys::token(&shop, "ann").context("no token")?].map(|key| Wanted::one("ann", "one-key", "ticket").call().key(&key));
+
+    let repeats = (0..1_000).zip(calls.iter().cycle()).map(|(number, call)| answered(&cluster, number % 3 + 1, call));
+    let answers: Vec<http::Answer> = stream::iter(repeats).buffer_unordered(60).try_collect().await?;
+    let order = answers[0].expect(201)?;
+    for answer in &answers {
+        ensure!(answer.expect(201)?["id"] == order["id"], "another order than {order}: {answer:?}");
+    }
+    for api in cluster.apis() {
+        let list = http::call(api, &Call::get("/v1/orders?buyer=ann").key(&shop)).await?.expect(200)?;
+        ensure!(list["orders"].as_array().is_some_and(|orders| orders.len() == 1), "{api}: {list}");
+    }
+    let sku = enter(&cluster, 1, &operator, "sku show ticket --json").await?.json()?;
+    ensure!(sku["held"] == 1, "{sku}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all_restarted() -> Result<()> {
     let turn = Turn::share().await?;
     let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 10);
@@ -86,32 +115,32 @@ async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all
 /// Fails unless every running node answers the key with its order, and refuses it with another body.
 async fn ensure_known(cluster: &Cluster, wanted: &Wanted, order: &str) -> Result<()> {
     for id in cluster.up() {
-        let replay = answered(cluster, id, wanted).await?;
+        let replay = answered(cluster, id, &wanted.call()).await?;
         ensure!(
             replay.expect(201)?["id"] == order && replay.header("idempotency-replayed") == Some("true"),
             "node {id} does not return the order of the key: {replay:?}"
         );
-        let other = answered(cluster, id, &Wanted { quantity: 2, ..wanted.clone() }).await?;
+        let other = answered(cluster, id, &Wanted { quantity: 2, ..wanted.clone() }.call()).await?;
         ensure!(other.status == 422 && other.problem().as_deref() == Some("idempotency-key-reused"), "node {id}: {other:?}");
     }
     Ok(())
 }
 
-/// Repeats the request until the answer is not a 503, as it is while there is no leader.
-async fn answered(cluster: &Cluster, id: u64, wanted: &Wanted) -> Result<http::Answer> {
+/// Repeats the request while there is no leader, or another request with its key is in progress.
+async fn answered(cluster: &Cluster, id: u64, call: &Call) -> Result<http::Answer> {
     wait::until(&format!("a definite answer of node {id}"), LEADER_WITHIN, async || {
-        http::call(cluster.api(id), &wanted.call()).await.ok().filter(|answer| answer.status != 503)
+        http::call(cluster.api(id), call).await.ok().filter(|answer| !matches!(hear(answer), Fate::Unknown(_)))
     })
     .await
 }
 
 /// Sends the same request many times at once and returns the order id of each answer.
 async fn send_at_once(cluster: &Cluster, wanted: &Wanted) -> Result<Vec<String>> {
-    let nodes = Nodes::new(cluster.apis());
+    let nodes = cluster.nodes();
     let mut senders = JoinSet::new();
     for _ in 0..AT_ONCE {
         let (nodes, wanted) = (nodes.clone(), wanted.clone());
-        senders.spawn(async move { Buyer::new(&nodes).buy(&wanted).await });
+        senders.spawn(async move { Buyer::new(&nodes).buy(wanted).await });
     }
     let mut ids = Vec::new();
     for attempted in senders.join_all().await {

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::limits::GAP_AFTER_KILL;
 use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::report::SaleReport;
+use holdfast_tests::report::{SaleReport, longest_gap};
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{checks, operator, program};
@@ -58,7 +58,7 @@ async fn kill_and_bring_back(cluster: &mut Cluster, sale: &Sale, id: u64) -> Res
 }
 
 fn ensure_selling_went_on(report: &SaleReport, who: &str, killed: Duration) -> Result<()> {
-    let gap = report.longest_gap(killed, killed + AWAY).with_context(|| format!("nothing sold after the kill of the {who}"))?;
+    let gap = longest_gap(report.acknowledged().map(|order| order.at), killed, killed + AWAY).with_context(|| format!("nothing sold after the kill of the {who}"))?;
     println!("longest time without an acknowledgement after the kill of the {who}: {gap:.0?}");
     ensure!(gap < GAP_AFTER_KILL, "{gap:?} without an acknowledgement after the kill of the {who}");
     Ok(())

@@ -1,7 +1,5 @@
 //! A cluster behind nginx, as the manual sets it up.
 
-mod nginx;
-
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -18,8 +16,8 @@ use holdfast_tests::{checks, operator, program};
 use http_body_util::BodyExt;
 use hyper::Method;
 use serde_json::json;
-
-use self::nginx::Nginx;
+use holdfast_tests::nginx::Nginx;
+use holdfast_tests::command_line;
 
 const STOCK: usize = 3_000;
 
@@ -27,7 +25,7 @@ const STOCK: usize = 3_000;
 async fn a_sale_behind_nginx_sells_out_also_when_the_leader_is_killed() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
-    let Some(nginx) = Nginx::start(&cluster).await? else { return cluster.end().await };
+    let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
     for sku in ["crowd", "killed"] {
         operator::create_sku(cluster.admin(1), sku, STOCK as u64).await?;
     }
@@ -62,7 +60,7 @@ async fn sold(cluster: &Cluster, sku: &str, report: &SaleReport) -> Result<()> {
 async fn a_page_behind_nginx_follows_its_buyer_through_a_restart_of_every_node() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
-    let Some(nginx) = Nginx::start(&cluster).await? else { return cluster.end().await };
+    let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
     let mut page = Page::open(nginx.address, "/v1/events?buyer=ann&from=0");
     let mut bought = Vec::new();
@@ -86,7 +84,7 @@ async fn a_page_behind_nginx_follows_its_buyer_through_a_restart_of_every_node()
 async fn nginx_passes_requests_on_as_they_are_and_answers_for_a_stopped_cluster() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
-    let Some(nginx) = Nginx::start(&cluster).await? else { return cluster.end().await };
+    let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
 
     let unknown = Call::get("/v1/skus/a%2Fb%20c/availability").header("cookie", "shop=".to_owned() + &"x".repeat(7_000));
@@ -181,3 +179,16 @@ async fn read(api: SocketAddr, path: &str, last: &mut Option<String>, found: &to
     }
     Ok(())
 }
+
+/// Writes the list of servers, and then fails to write it again: nginx must start all the same.
+async fn in_front_of(cluster: &Cluster) -> Result<Option<Nginx>> {
+let file = cluster.dir().join("holdfast-servers.conf");
+    let write = ["deploy", "nginx", "--out", file.to_str().context("the path is no text")?];
+    let said = command_line::ask(cluster, 1, &write).await?;
+    ensure!(said.code == Some(0) && said.stdout.is_empty(), "{said:?}");
+    let wrong_listener = format!("--admin=http://{}", cluster.api(1));
+    let said = command_line::ask(cluster, 1, &[&write[..], &[&wrong_listener]].concat()).await?;
+    ensure!(said.code == Some(1), "{said:?}");
+Nginx::start(&std::fs::read_to_string(file)?).await
+}
+

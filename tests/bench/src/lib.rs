@@ -7,9 +7,10 @@
 //! | `compare` | speed in relation to other systems, and to another build |
 //! | `changes` | what changes of members cost while the cluster sells |
 //! | `failover` | the time without an acknowledgement after the leader was killed |
-//! | `start` | what the three programs share |
+//! | `generator`, `start` | load from `holdfast bench`; what the three programs share |
 
 pub mod changes;
 pub mod compare;
 pub mod failover;
+pub mod generator;
 pub mod start;

@@ -58,7 +58,7 @@ impl Namespace {
     /// Runs `ip` in it.
     async fn ip(&self, arguments: &str) -> Result<()> {
         let mut command = Command::new("nsenter");
-        run(command.arg(self.path()).arg("ip").args(arguments.split(' '))).await
+        tool(command.arg(self.path()).arg("ip").args(arguments.split(' '))).await
     }
 
     fn path(&self) -> String {
@@ -77,10 +77,10 @@ impl Cables {
         switch.ip("link add switch type bridge").await?;
         switch.ip("link set switch up").await?;
         let own = format!("hf{}x{}", std::process::id(), MADE.fetch_add(1, Ordering::Relaxed));
-        run(Command::new("ip").args(["link", "add", &own, "type", "veth", "peer", "name", "port0", "netns", &switch.id.to_string()]))
+        tool(Command::new("ip").args(["link", "add", &own, "type", "veth", "peer", "name", "port0", "netns", &switch.id.to_string()]))
             .await?;
-        run(Command::new("ip").args(["address", "add", &format!("{}/{PREFIX}", address(0)), "dev", &own])).await?;
-        run(Command::new("ip").args(["link", "set", &own, "up"])).await?;
+        tool(Command::new("ip").args(["address", "add", &format!("{}/{PREFIX}", address(0)), "dev", &own])).await?;
+        tool(Command::new("ip").args(["link", "set", &own, "up"])).await?;
         let mut cables = Cables { switch, hosts: Vec::new() };
         cables.switch.ip("link set port0 master switch up").await?;
         for host in 1..=hosts {
@@ -119,14 +119,6 @@ impl Cables {
 async fn is_reached(address: Ipv4Addr, within: Duration) -> bool {
     let asked = tokio::time::timeout(within, TcpStream::connect((address, CLOSED_PORT))).await;
     matches!(asked, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
-}
-
-async fn run(command: &mut Command) -> Result<()> {
-    let output = command.output().await.with_context(|| format!("cannot run {:?}", command.as_std()))?;
-    if !output.status.success() {
-        bail!("{:?}: {}", command.as_std(), String::from_utf8_lossy(&output.stderr).trim());
-    }
-    Ok(())
 }
 
 #[cfg(test)]

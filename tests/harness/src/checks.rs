@@ -125,8 +125,8 @@ fn history(members: &[Member], report: &SaleReport, reads: &[(String, Attempt)])
     let mut history = History::default();
     let Some(began) = report.orders.iter().flat_map(|order| &order.attempts).map(|attempt| attempt.began).min() else { return Ok(history) };
     for order in &report.orders {
-        let [key, buyer, sku] = [&order.key, &order.buyer, &order.sku].map(|name| history.names.number(name));
-        let body = history.body(buyer, &[Line { sku, units: order.quantity.try_into()? }], false);
+        let [key, buyer, sku] = [&order.wanted.key, &order.wanted.buyer, &order.wanted.sku].map(|name| history.names.number(name));
+        let body = history.body(buyer, &[Line { sku, units: order.wanted.quantity.try_into()? }], false);
         for attempt in &order.attempts {
             record(&mut history, members, began, Asked::Order { key, body, apply_before: None }, attempt)?;
         }
@@ -228,14 +228,13 @@ async fn terms(admin: SocketAddr, sku: &str, events: &[Event], history: &mut His
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use holdfast_client::oracle::{Invariant, Judgement};
     use hyper::HeaderMap;
 
     use super::*;
     use crate::http::Answer;
-    use crate::report::{Bought, Fate};
+    use crate::report::Bought;
+    use crate::buyer::Wanted;
 
     const ORDER: &str = r#"{"id":"o-1","status":"confirmed","buyer":"ann","lines":[{"sku":"tee","quantity":1}],
         "created_at":"2026-01-01T00:00:00.000Z","node":1,"index":7}"#;
@@ -245,9 +244,7 @@ mod tests {
         let node = SocketAddr::from(([127, 0, 0, 1], 1));
         let answer = answer.map(|body| Answer { status: 201, headers: HeaderMap::new(), body: body.to_owned().into() });
         let attempt = Attempt { began: Instant::now(), ended: Instant::now(), node, answer };
-        let (fate, at) = (Fate::Unknown(String::new()), Duration::ZERO);
-        let [buyer, key, sku] = ["ann", "k", "tee"].map(str::to_owned);
-        let bought = Bought { buyer, key, sku, quantity: 1, fate, at, attempts: vec![attempt], ambiguous: false };
+        let bought = Bought { attempts: vec![attempt], ..Bought::new(Wanted::one("ann", "k", "tee")) };
         let mut history = history(&[], &SaleReport { orders: vec![bought] }, &[]).unwrap();
         let mut ledger = Ledger::default();
         for event in events {

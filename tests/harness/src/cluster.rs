@@ -1,5 +1,6 @@
 //! A cluster of child processes that a test starts, disturbs and stops.
 
+mod addresses;
 mod starts;
 
 use std::collections::BTreeMap;
@@ -254,36 +255,6 @@ impl Cluster {
     pub async fn follower(&self) -> Result<u64> {
         let leader = self.leader().await?;
         self.up().into_iter().find(|&id| id != leader).context("no follower runs")
-    }
-
-    /// Ids of all nodes.
-    pub fn ids(&self) -> Vec<u64> {
-        self.members.iter().map(|m| m.id).collect()
-    }
-
-    /// Ids of the nodes that run.
-    pub fn up(&self) -> Vec<u64> {
-        self.ids().into_iter().filter(|&id| self.running[index(id)].is_some()).collect()
-    }
-
-    /// API address of node `id`.
-    pub fn api(&self, id: u64) -> SocketAddr {
-        self.members[index(id)].api
-    }
-
-    /// Admin address of node `id`.
-    pub fn admin(&self, id: u64) -> SocketAddr {
-        self.members[index(id)].admin
-    }
-
-    /// Address of node `id` for the other nodes.
-    pub fn peer(&self, id: u64) -> SocketAddr {
-        self.members[index(id)].peer
-    }
-
-    /// API addresses of all nodes.
-    pub fn apis(&self) -> Vec<SocketAddr> {
-        self.members.iter().map(|m| m.api).collect()
     }
 
     /// The members in `cluster.toml`.

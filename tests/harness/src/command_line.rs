@@ -1,14 +1,16 @@
 //! Runs subcommands of the program as an operator does.
 
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
-use crate::limits::REFUSED_WITHIN;
+use crate::limits::{READY_WITHIN, REFUSED_WITHIN, TOOL_WITHIN};
+use crate::nodes::Node;
 
 /// Exit code and output of a subcommand.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,11 +56,38 @@ pub fn holdfast(program: impl AsRef<Path>, args: &[&str]) -> Command {
     command
 }
 
+/// Runs a command that must exit with 0 in time, and returns its standard output.
+pub async fn succeed(command: &mut Command, within: Duration) -> Result<String> {
+    let output = tokio::time::timeout(within, command.kill_on_drop(true).output()).await;
+    let output = output.with_context(|| format!("{:?} does not exit", command.as_std()))?.with_context(|| format!("cannot run {:?}", command.as_std()))?;
+    let [stdout, stderr] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    ensure!(output.status.success(), "{:?}: {}: {stdout}{}", command.as_std(), output.status, stderr.trim());
+    Ok(stdout.into_owned())
+}
+
+/// Runs a tool of the system, which must exit with 0.
+pub async fn tool(command: &mut Command) -> Result<()> {
+    succeed(command, TOOL_WITHIN).await.map(drop)
+}
+
+/// `holdfast ARGS` against these nodes.
+pub fn against(program: impl AsRef<Path>, nodes: &[Node], args: &[&str]) -> Command {
+    let urls = |at: fn(&Node) -> SocketAddr| nodes.iter().map(|node| format!("http://{}", at(node))).collect::<Vec<_>>().join(",");
+    let mut command = holdfast(program, args);
+    command.env("HOLDFAST_API", urls(|node| node.api)).env("HOLDFAST_ADMIN", urls(|node| node.admin));
+    command
+}
+
 /// Runs a subcommand against node `id` of `cluster`.
 pub async fn ask(cluster: &Cluster, id: u64, args: &[&str]) -> Result<Said> {
-    let mut command = holdfast(&cluster.options().program, args);
-    command.env("HOLDFAST_API", format!("http://{}", cluster.api(id))).env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(id)));
-    run(command).await
+    run(against(&cluster.options().program, &[cluster.node(id)], args)).await
+}
+
+/// The same for a line of words, in the directory of the cluster, with this key and with time for a change of members or a restore.
+pub async fn enter(cluster: &Cluster, id: u64, key: &str, line: &str) -> Result<Said> {
+    let mut command = against(&cluster.options().program, &[cluster.node(id)], &line.split(' ').collect::<Vec<_>>());
+    command.current_dir(cluster.dir()).envs(Some(("HOLDFAST_KEY", key)).filter(|_| !key.is_empty()));
+    run_within(command, READY_WITHIN).await
 }
 
 #[cfg(test)]

@@ -5,8 +5,10 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use tokio::process::Command;
+
+use crate::command_line::tool;
 
 pub use crate::skip::not_run;
 
@@ -30,7 +32,7 @@ impl PowerCutDisk {
         let disk = PowerCutDisk { image: dir.join(format!("{name}.ext4")), mounted_at: dir.join(name) };
         std::fs::File::create(&disk.image)?.set_len(DISK_BYTES)?;
         std::fs::create_dir_all(&disk.mounted_at)?;
-        run(Command::new("mkfs.ext4").arg("-q").arg("-F").arg(&disk.image)).await?;
+        tool(Command::new("mkfs.ext4").arg("-q").arg("-F").arg(&disk.image)).await?;
         disk.mount().await?;
         Ok(disk)
     }
@@ -42,27 +44,27 @@ impl PowerCutDisk {
 
     /// Mounts it and replays its journal, as at boot.
     pub async fn mount(&self) -> Result<()> {
-        run(Command::new("mount").args(["-o", "loop"]).arg(&self.image).arg(&self.mounted_at)).await
+        tool(Command::new("mount").args(["-o", "loop"]).arg(&self.image).arg(&self.mounted_at)).await
     }
 
     /// Cuts the power: nothing more is written, not even the journal in memory.
     pub async fn cut(&self) -> Result<()> {
-        run(Command::new("python3").args(["-c", SHUT_DOWN]).arg(&self.mounted_at)).await
+        tool(Command::new("python3").args(["-c", SHUT_DOWN]).arg(&self.mounted_at)).await
     }
 
     /// Blocks every write until [`thaw`](Self::thaw). A killed process that writes to it cannot exit until then.
     pub async fn freeze(&self) -> Result<()> {
-        run(Command::new("fsfreeze").arg("--freeze").arg(&self.mounted_at)).await
+        tool(Command::new("fsfreeze").arg("--freeze").arg(&self.mounted_at)).await
     }
 
     /// Unblocks writes.
     pub async fn thaw(&self) -> Result<()> {
-        run(Command::new("fsfreeze").arg("--unfreeze").arg(&self.mounted_at)).await
+        tool(Command::new("fsfreeze").arg("--unfreeze").arg(&self.mounted_at)).await
     }
 
     /// Unmounts it. No process may use it.
     pub async fn unmount(&self) -> Result<()> {
-        run(Command::new("umount").arg(&self.mounted_at)).await
+        tool(Command::new("umount").arg(&self.mounted_at)).await
     }
 }
 
@@ -93,12 +95,6 @@ pub async fn why_not() -> Option<String> {
         Ok(())
     };
     tried.await.err().map(|e: anyhow::Error| format!("{e:#}"))
-}
-
-async fn run(command: &mut Command) -> Result<()> {
-    let output = command.output().await.with_context(|| format!("cannot run {command:?}"))?;
-    ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(())
 }
 
 #[cfg(test)]

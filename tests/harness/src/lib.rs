@@ -14,7 +14,9 @@
 //! | `dev` | a cluster of `holdfast dev` |
 //! | `disk` | a file system whose power can be cut |
 //! | `cables` | hosts on a network of their own, whose cables can be pulled |
-//! | `http`, `admission`, `operator` | an HTTP client; its keys and TLS; calls of an operator |
+//! | `nginx` | the load balancer of the manual |
+//! | `http`, `admission`, `nodes` | an HTTP client; its keys and TLS; which node gets the next attempt |
+//! | `operator`, `members`, `keys` | calls of an operator |
 //! | `buyer`, `sale`, `report` | one order until its outcome is known; many concurrent orders; their outcome |
 //! | `ledger`, `checks` | lists of orders; the checks after a sale, by the oracle |
 //! | `feed` | the change feed from its beginning |
@@ -32,9 +34,13 @@ pub mod dev;
 pub mod disk;
 pub mod feed;
 pub mod http;
+pub mod keys;
 pub mod ledger;
 pub mod liar;
 pub mod limits;
+pub mod members;
+pub mod nginx;
+pub mod nodes;
 pub mod operator;
 pub mod options;
 pub mod ports;

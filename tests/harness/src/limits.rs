@@ -52,3 +52,12 @@ pub const LOG_TAIL_LINES: usize = 60;
 
 /// Longest pause in a sale after a node was killed, with the default election settings.
 pub const GAP_AFTER_KILL: Duration = Duration::from_secs(1);
+
+/// Until a change of members is complete, with a kill in the middle of it. History that only a lost disk had is given up after a minute.
+pub const CHANGED_WITHIN: Duration = Duration::from_secs(90);
+
+/// Timeout of a tool of the system, such as `mount`.
+pub const TOOL_WITHIN: Duration = Duration::from_mins(2);
+
+/// Validity of a buyer's token: longer than any run.
+pub const TOKEN_LIFE: Duration = Duration::from_hours(6);

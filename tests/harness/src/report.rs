@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 
+use crate::buyer::Wanted;
 use crate::http::Answer;
 
 /// The outcome of an order for its buyer.
@@ -41,14 +42,8 @@ pub struct Attempt {
 /// One order of a sale.
 #[derive(Clone, Debug)]
 pub struct Bought {
-    /// The buyer.
-    pub buyer: String,
-    /// Idempotency key.
-    pub key: String,
-    /// The SKU.
-    pub sku: String,
-    /// Units.
-    pub quantity: u64,
+    /// The request.
+    pub wanted: Wanted,
     /// Its outcome.
     pub fate: Fate,
     /// When the outcome was known, since the start of the sale.
@@ -57,6 +52,20 @@ pub struct Bought {
     pub attempts: Vec<Attempt>,
     /// Whether the outcome of an earlier attempt is unknown. It may still succeed after a refusal.
     pub ambiguous: bool,
+}
+
+impl Bought {
+    /// An order before its first attempt.
+    pub fn new(wanted: Wanted) -> Bought {
+        Bought { wanted, fate: Fate::Unknown(String::new()), at: Duration::ZERO, attempts: Vec::new(), ambiguous: false }
+    }
+}
+
+/// The longest time between two `moments`, from `from` up to the first one after `to`. `None` if there is none from `from` on.
+pub fn longest_gap(moments: impl IntoIterator<Item = Duration>, from: Duration, to: Duration) -> Option<Duration> {
+    let mut moments: Vec<Duration> = moments.into_iter().filter(|at| *at >= from).chain([from]).collect();
+    moments.sort_unstable();
+    moments.windows(2).take_while(|pair| pair[0] <= to).map(|pair| pair[1].saturating_sub(pair[0])).max()
 }
 
 /// The outcome of a sale.
@@ -104,17 +113,6 @@ impl SaleReport {
         self.orders.iter().filter(|order| matches!(order.fate, Fate::Unknown(_)))
     }
 
-    /// The longest time without an acknowledgement that began at or after `from`, up to the first one after `to`.
-    /// None if nothing was acknowledged after `from`.
-    pub fn longest_gap(&self, from: Duration, to: Duration) -> Option<Duration> {
-        let mut moments: Vec<Duration> = self.acknowledged().map(|order| order.at).filter(|at| *at >= from).collect();
-        moments.sort_unstable();
-        let end = moments.iter().position(|at| *at > to).map_or(moments.len(), |after| after + 1);
-        let mut last = from;
-        let gaps = moments[..end].iter().map(|&at| at.saturating_sub(std::mem::replace(&mut last, at)));
-        gaps.max()
-    }
-
     /// Fails unless every order is acknowledged or refused, `acknowledged` of them so, and every refusal is `problem`.
     pub fn ensure_exactly(&self, acknowledged: usize, problem: &str) -> Result<()> {
         ensure!(self.unknown().next().is_none(), "orders with an unknown outcome: {self}");
@@ -144,33 +142,30 @@ impl fmt::Display for SaleReport {
 mod tests {
     use super::*;
 
-    fn bought(at_ms: u64, fate: Fate) -> Bought {
-        let at = Duration::from_millis(at_ms);
-        Bought { buyer: "b".into(), key: "k".into(), sku: "s".into(), quantity: 1, fate, at, attempts: Vec::new(), ambiguous: false }
+    fn bought(fate: Fate) -> Bought {
+        Bought { fate, ..Bought::new(Wanted::one("b", "k", "s")) }
     }
 
-    fn acknowledged(at_ms: u64) -> Bought {
-        bought(at_ms, Fate::Acknowledged { id: at_ms.to_string(), index: at_ms })
+    fn acknowledged() -> Bought {
+        bought(Fate::Acknowledged { id: "o".into(), index: 1 })
     }
 
     #[test]
     fn the_longest_gap_counts_from_the_fault_to_the_first_sale_after_the_window() {
-        let report = SaleReport { orders: [10, 900, 100, 130, 1000].map(acknowledged).to_vec() };
         let ms = Duration::from_millis;
-        assert_eq!(report.longest_gap(ms(120), ms(500)), Some(ms(770)));
-        assert_eq!(report.longest_gap(ms(20), ms(110)), Some(ms(80)));
-        assert_eq!(report.longest_gap(ms(2000), ms(3000)), None);
+        let gap = |from, to| longest_gap([10, 900, 100, 130, 1000].map(ms), ms(from), ms(to));
+        assert_eq!([gap(120, 500), gap(20, 110), gap(950, 5000), gap(2000, 3000)], [Some(ms(770)), Some(ms(80)), Some(ms(50)), None]);
     }
 
     #[test]
     fn a_sale_with_an_unknown_outcome_or_another_refusal_is_not_exact() {
-        let refused = |problem: &str| bought(1, Fate::Refused(problem.into()));
-        let exact = SaleReport { orders: vec![acknowledged(1), refused("sold-out")] };
+        let refused = |problem: &str| bought(Fate::Refused(problem.into()));
+        let exact = SaleReport { orders: vec![acknowledged(), refused("sold-out")] };
         exact.ensure_exactly(1, "sold-out").unwrap();
         assert!(exact.ensure_exactly(2, "sold-out").is_err());
-        let other = SaleReport { orders: vec![acknowledged(1), refused("insufficient-stock")] };
+        let other = SaleReport { orders: vec![acknowledged(), refused("insufficient-stock")] };
         assert!(other.ensure_exactly(1, "sold-out").is_err());
-        let unknown = SaleReport { orders: vec![acknowledged(1), bought(2, Fate::Unknown("timeout".into()))] };
+        let unknown = SaleReport { orders: vec![acknowledged(), bought(Fate::Unknown("timeout".into()))] };
         assert!(unknown.ensure_exactly(1, "sold-out").unwrap_err().to_string().contains("timeout"));
     }
 }

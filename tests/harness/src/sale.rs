@@ -9,7 +9,8 @@ use anyhow::{Context, Result};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
-use crate::buyer::{Buyer, Nodes, Wanted};
+use crate::buyer::{Buyer, Wanted};
+use crate::nodes::Nodes;
 use crate::limits::{ATTEMPTS_ARE_OVER, SALE_WITHIN};
 use crate::report::{Bought, Fate, SaleReport};
 
@@ -100,7 +101,7 @@ impl Sale {
             next: AtomicUsize::new(0),
             acknowledged: sender,
             sold_out: watch::channel(false).0,
-            nodes: Nodes::new(apis),
+            nodes: Nodes::at(apis),
         };
         Sale { began, acknowledged, buyers: tokio::spawn(run(Arc::new(counter))) }
     }
@@ -152,27 +153,15 @@ async fn work(counter: Arc<Counter>) -> Vec<Bought> {
             return orders;
         }
         wait_for_turn(&counter, number).await;
-        let wanted = counter.plan.wanted(number);
-        let attempted = buyer.buy(&wanted).await;
-        match &attempted.fate {
+        let order = buyer.buy(counter.plan.wanted(number)).await;
+        match &order.fate {
             Fate::Acknowledged { .. } => counter.acknowledged.send_modify(|count| *count += 1),
             Fate::Refused(problem) if problem == "sold-out" => {
                 counter.sold_out.send_replace(true);
             }
             Fate::Refused(_) | Fate::Unknown(_) => {}
         }
-        let Wanted { buyer, key, sku, quantity } = wanted;
-        let at = counter.began.elapsed();
-        orders.push(Bought {
-            buyer,
-            key,
-            sku,
-            quantity,
-            fate: attempted.fate,
-            at,
-            attempts: attempted.attempts,
-            ambiguous: attempted.ambiguous,
-        });
+        orders.push(Bought { at: counter.began.elapsed(), ..order });
     }
 }
 
@@ -197,8 +186,7 @@ async fn settle(counter: &Counter, report: &mut SaleReport) {
     tokio::time::sleep(ATTEMPTS_ARE_OVER).await;
     let mut buyer = Buyer::new(&counter.nodes);
     for order in open {
-        let wanted = Wanted { buyer: order.buyer.clone(), key: order.key.clone(), sku: order.sku.clone(), quantity: order.quantity };
-        let attempted = buyer.buy(&wanted).await;
+        let attempted = buyer.buy(order.wanted.clone()).await;
         order.fate = attempted.fate;
         order.attempts.extend(attempted.attempts);
         order.ambiguous = attempted.ambiguous;

@@ -12,11 +12,11 @@ use tokio::time::Instant;
 
 use super::crowd::Crowd;
 use super::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, IMPATIENT_MS};
-use super::present::{Lines, Node};
-use super::protection::token;
+use crate::nodes::{Lines, Node};
+use crate::keys::token;
 use super::recorder::Attempted;
 use crate::http::Call;
-use crate::limits::{ATTEMPT_WITHIN, RETRY_PAUSE_MS};
+use crate::limits::ATTEMPT_WITHIN;
 
 /// An order request with its key.
 #[derive(Clone, Debug)]
@@ -115,36 +115,29 @@ impl Buyer {
 
     /// Retries an order until its outcome is known or time is up. `None`: refused or unknown.
     pub async fn place(&mut self, wish: &Wish) -> Option<Bought> {
-        let began = Instant::now();
-        let deadline = began + ASKED_WITHIN;
-        while Instant::now() < deadline {
-            let node = self.crowd.nodes.pick();
-            match self.place_at(node, wish).await {
-                Attempted::Heard(Heard::Order { status, .. }, Some(id)) => {
-                    return Some(Bought { id, status, token: wish.credential.clone() });
-                }
+        let (status, id) = self.insist(&Question::Wish(wish.clone())).await?;
+        Some(Bought { id: id?, status, token: wish.credential.clone() })
+    }
+
+    /// Retries a request until its outcome is known, and returns status and id of its order. The crowd gets a request whose time is up.
+    pub async fn insist(&mut self, question: &Question) -> Option<(OrderStatus, Option<String>)> {
+        let (began, mut attempts) = (Instant::now(), self.crowd.nodes.attempts(ASKED_WITHIN));
+        while let Some(node) = attempts.next().await {
+            let within = self.patience();
+            let attempted = match question {
+                Question::Wish(wish) => self.place_within(node, wish, within).await,
+                Question::Call(call, asked) => self.crowd.recorder.attempt(self.lines.at(node.api), node.id, *asked, call, within).await,
+            };
+            match attempted {
+                Attempted::Heard(Heard::Order { status, .. }, id) => return Some((status, id)),
+                Attempted::Heard(Heard::Available { .. }, _) => return None,
                 Attempted::Heard(heard, _) if heard.is_final_no() => return None,
                 Attempted::Heard(Heard::Nothing, _) | Attempted::NotSent => self.crowd.nodes.avoid(node.id),
                 Attempted::Heard(..) => {}
             }
-            self.pause().await;
         }
-        self.crowd.give_up(Question::Wish(wish.clone()), began);
+        self.crowd.give_up(question.clone(), began);
         None
-    }
-
-    /// Repeats a request that was given up.
-    pub async fn ask_again(&mut self, question: &Question) {
-        match question {
-            Question::Wish(wish) => drop(self.place(wish).await),
-            Question::Call(call, asked) => drop(self.ask(call, *asked).await),
-        }
-    }
-
-    /// One attempt at a node.
-    async fn place_at(&mut self, node: Node, wish: &Wish) -> Attempted {
-        let within = self.patience();
-        self.place_within(node, wish, within).await
     }
 
     /// One attempt at a node, with a timeout.
@@ -207,37 +200,23 @@ impl Buyer {
         };
         let asked = Asked::Step { order: self.crowd.recorder.name(&order.id), step };
         let token = order.token.as_deref().filter(|_| matches!(step, Step::Release | Step::Extend));
-        self.ask(&Call::post(format!("/v1/orders/{}/{word}", order.id), &json!({})).key_if(token), asked).await
+        self.ask(Call::post(format!("/v1/orders/{}/{word}", order.id), &json!({})).key_if(token), asked).await
     }
 
     /// Reads an order at any node.
     pub async fn read(&mut self, order: &Bought) -> Option<OrderStatus> {
         let asked = Asked::Read { order: self.crowd.recorder.name(&order.id) };
-        self.ask(&Call::get(format!("/v1/orders/{}", order.id)).key_if(order.token.as_deref()), asked).await
+        self.ask(Call::get(format!("/v1/orders/{}", order.id)).key_if(order.token.as_deref()), asked).await
     }
 
     /// Reads the availability of a SKU, linearizable.
     pub async fn look(&mut self, sku: &str) {
         let asked = Asked::Look { sku: self.crowd.recorder.name(sku) };
-        self.ask(&Call::get(format!("/v1/skus/{sku}/availability?consistency=linearizable")), asked).await;
+        self.ask(Call::get(format!("/v1/skus/{sku}/availability?consistency=linearizable")), asked).await;
     }
 
-    async fn ask(&mut self, call: &Call, asked: Asked) -> Option<OrderStatus> {
-        let began = Instant::now();
-        let deadline = began + ASKED_WITHIN;
-        while Instant::now() < deadline {
-            let (node, within) = (self.crowd.nodes.pick(), self.patience());
-            match self.crowd.recorder.attempt(self.lines.at(node.api), node.id, asked, call, within).await {
-                Attempted::Heard(Heard::Order { status, .. }, _) => return Some(status),
-                Attempted::Heard(Heard::Available { .. }, _) => return None,
-                Attempted::Heard(heard, _) if heard.is_final_no() => return None,
-                Attempted::Heard(Heard::Nothing, _) | Attempted::NotSent => self.crowd.nodes.avoid(node.id),
-                Attempted::Heard(..) => {}
-            }
-            self.pause().await;
-        }
-        self.crowd.give_up(Question::Call(call.clone(), asked), began);
-        None
+    async fn ask(&mut self, call: Call, asked: Asked) -> Option<OrderStatus> {
+        Some(self.insist(&Question::Call(call, asked)).await?.0)
     }
 
     /// Timeout of the next attempt.
@@ -247,9 +226,5 @@ impl Buyer {
         } else {
             ATTEMPT_WITHIN
         }
-    }
-
-    async fn pause(&mut self) {
-        tokio::time::sleep(Duration::from_millis(self.random.random_range(RETRY_PAUSE_MS))).await;
     }
 }

@@ -11,8 +11,9 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::crowd::Crowd;
-use super::limits::{BOUGHT_OUT_WITHIN, SERVES_WITHIN};
-use super::present::Node;
+use super::limits::BOUGHT_OUT_WITHIN;
+use super::probe;
+use crate::nodes::Node;
 use super::recorder::Attempted;
 use super::shop::{self, SHUT};
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
@@ -32,22 +33,9 @@ pub(super) async fn buy_out(crowd: &Arc<Crowd>) -> Result<Vec<String>> {
 
 /// Orders a unit of the stopped and resumed SKU at every node. Returns the nodes that do not sell it.
 pub(super) async fn resumed(crowd: &Arc<Crowd>) -> Vec<String> {
-    let mut buyer = crowd.buyer("resumed".into(), u64::MAX / 5);
     let mut silent = Vec::new();
     for node in crowd.nodes.all() {
-        let deadline = Instant::now() + SERVES_WITHIN;
-        loop {
-            let wish = buyer.wish(None, &[(SHUT.sku, 1)], false);
-            let heard = buyer.place_within(node, &wish, ATTEMPT_WITHIN).await;
-            if matches!(heard, Attempted::Heard(Heard::Order { .. }, _)) {
-                break;
-            }
-            if Instant::now() > deadline {
-                silent.push(format!("I20: node {} does not sell a resumed SKU, last answer: {heard:?}", node.id));
-                break;
-            }
-            sleep(POLL_EVERY).await;
-        }
+        silent.extend(probe::serves(crowd, 0, node, (SHUT.sku, ATTEMPT_WITHIN)).await.err().map(|told| format!("I20: after a stop {told}")));
     }
     silent
 }

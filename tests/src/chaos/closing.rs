@@ -9,7 +9,7 @@ use holdfast_client::api::{Audit, ClusterStatus, Event};
 use holdfast_client::oracle::{Closing, Counters, Ledger, SkuCounters};
 
 use super::limits::{LEDGER_WITHIN, QUIET_WITHIN};
-use super::present::Lines;
+use crate::nodes::Lines;
 use super::recorder::Recorder;
 use super::routines::is_about_a_line;
 use super::shop::{self, BRIEF, HOT, Ware};

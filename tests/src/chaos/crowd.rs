@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::buyer::{Buyer, Question};
 use super::life::{self, Memory};
 use super::limits::{BURST_BUYERS, BURST_TICK, BUYERS, PERSISTENT};
-use super::present::Present;
+use crate::nodes::Nodes;
 use super::recorder::Recorder;
 
 /// What all buyers share.
@@ -21,7 +21,7 @@ pub struct Crowd {
     /// Records their calls.
     pub recorder: Arc<Recorder>,
     /// The nodes that it asks.
-    pub nodes: Arc<Present>,
+    pub nodes: Arc<Nodes>,
     /// In mode `keys`: the key that signs their tokens.
     pub shop_key: Option<String>,
     impatient: AtomicBool,
@@ -51,7 +51,7 @@ pub struct Burst {
 
 impl Crowd {
     /// Buyers for these nodes. `seed` decides what they do.
-    pub fn new(recorder: Arc<Recorder>, nodes: Arc<Present>, shop_key: Option<String>, seed: u64) -> Arc<Crowd> {
+    pub fn new(recorder: Arc<Recorder>, nodes: Arc<Nodes>, shop_key: Option<String>, seed: u64) -> Arc<Crowd> {
         let (impatient, calm_since) = (AtomicBool::new(false), Mutex::new(Some(Instant::now())));
         Arc::new(Crowd { recorder, nodes, shop_key, impatient, calm_since, unanswered: Mutex::default(), seed })
     }
@@ -96,7 +96,7 @@ impl Crowd {
             let mut buyer = self.buyer(format!("u{number}"), u64::MAX / 3 - number);
             persistent.spawn(async move {
                 for question in &part {
-                    buyer.ask_again(question).await;
+                    buyer.insist(question).await;
                 }
             });
         }

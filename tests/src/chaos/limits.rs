@@ -54,9 +54,6 @@ pub const AWAY_MS: Range<u64> = 0..10_000;
 /// Hosts that cables join: the first nodes, and those that come. A network has no more addresses.
 pub const HOSTS: u8 = 12;
 
-/// Until a change of members is complete, with a kill in the middle of it. History that only a lost disk had is given up after a minute.
-pub const CHANGED_WITHIN: Duration = Duration::from_secs(90);
-
 /// From the start of a change until a node is killed, in milliseconds.
 pub const STRUCK_AFTER_MS: Range<u64> = 0..2_500;
 
@@ -127,9 +124,6 @@ pub const LEDGER_WITHIN: Duration = Duration::from_mins(2);
 
 /// Until a node that was started with a fault has exited.
 pub const LEFT_WITHIN: Duration = Duration::from_secs(40);
-
-/// The life of a buyer's token: longer than a round.
-pub const TOKEN_LIFE: Duration = Duration::from_hours(6);
 
 /// Until a call of a routine has a definite answer, or its effect shows. Longer than any fault.
 pub const INSISTED_FOR: Duration = Duration::from_secs(90);

@@ -3,6 +3,7 @@
 use tokio::process::Command;
 
 use crate::cables::Cables;
+use crate::command_line::tool;
 use crate::disk;
 
 /// The reasons why some faults are not possible here; `None`: possible.
@@ -25,10 +26,6 @@ impl Machine {
 }
 
 async fn no_strace() -> Option<String> {
-    let tried = Command::new("strace").args(["-f", "--seccomp-bpf", "-e", "trace=fdatasync", "-o", "/dev/null", "true"]).output().await;
-    match tried {
-        Ok(output) if output.status.success() => None,
-        Ok(output) => Some(format!("strace: {}", String::from_utf8_lossy(&output.stderr).trim())),
-        Err(error) => Some(format!("strace: {error}")),
-    }
+    let tried = tool(Command::new("strace").args(["-f", "--seccomp-bpf", "-e", "trace=fdatasync", "-o", "/dev/null", "true"])).await;
+    tried.err().map(|error| format!("{error:#}"))
 }

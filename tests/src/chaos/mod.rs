@@ -17,7 +17,6 @@
 //! | `machine`, `plan` | which faults this machine allows; which of them a round has |
 //! | `site`, `links`, `proxy`, `slowness` | nodes, disks and network |
 //! | `protection`, `authority` | keys and TLS of a cluster |
-//! | `present`, `members` | the members at the moment; how an operator changes them |
 //! | `shop`, `stops`, `crowd`, `buyer`, `life` | the SKUs, the operator and the buyers |
 //! | `recorder` | records every call for the oracle |
 //! | `nemesis`, `probe` | causes the faults; measures the time until the cluster sells again |
@@ -37,10 +36,8 @@ pub mod life;
 pub mod limits;
 pub mod links;
 pub mod machine;
-pub mod members;
 pub mod nemesis;
 pub mod plan;
-pub mod present;
 pub mod probe;
 pub mod protection;
 pub mod proxy;

@@ -10,7 +10,8 @@ use tokio::time::{Instant, sleep};
 
 use super::fault::{FaultKind, Made};
 use super::faults::{self, Surroundings, crash};
-use super::limits::{BETWEEN_FAULTS_MS, LIVE_AGAIN_WITHIN, OFTEN_EVERY};
+use super::limits::{BETWEEN_FAULTS_MS, LIVE_AGAIN_WITHIN, OFTEN_EVERY, PROBE_WITHIN};
+use super::shop::HOT;
 use super::probe;
 use super::site::Site;
 use super::tally::Tally;
@@ -155,7 +156,7 @@ impl Nemesis {
             site.cluster.ready(id).await?;
         }
         for node in around.crowd.nodes.all() {
-            if let Err(told) = probe::serves(&around.crowd, self.faults, node).await {
+            if let Err(told) = probe::serves(&around.crowd, self.faults, node, (HOT.sku, PROBE_WITHIN)).await {
                 tally.violations.push(format!("I20: after {kind} {told}"));
             }
         }

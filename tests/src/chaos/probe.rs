@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::crowd::Crowd;
 use super::limits::{PROBE_PAUSE, PROBE_WITHIN, SERVES_WITHIN};
-use super::present::Node;
+use crate::nodes::Node;
 use super::recorder::Attempted;
 use super::shop::HOT;
 use crate::limits::READY_WITHIN;
@@ -27,18 +27,18 @@ pub async fn live_again(crowd: &Arc<Crowd>, number: u64, healed: Instant) -> Opt
     None
 }
 
-/// Sends new orders to a node that reports ready, until it accepts one. The error has its last answer.
-pub async fn serves(crowd: &Arc<Crowd>, number: u64, node: Node) -> Result<(), String> {
-    let mut buyer = crowd.buyer(format!("p{number}-{}", node.id), u64::MAX / 2 - 256 * number - node.id);
+/// Sends new orders of `sku` to a node that reports ready, until it accepts one. The error has its last answer.
+pub async fn serves(crowd: &Arc<Crowd>, number: u64, node: Node, (sku, within): (&str, Duration)) -> Result<(), String> {
+    let mut buyer = crowd.buyer(format!("p{number}-{}-{sku}", node.id), u64::MAX / 2 - 256 * number - node.id);
     let until = Instant::now() + SERVES_WITHIN;
     loop {
-        let wish = buyer.wish(None, &[(HOT.sku, 1)], false);
-        let heard = buyer.place_within(node, &wish, PROBE_WITHIN).await;
+        let wish = buyer.wish(None, &[(sku, 1)], false);
+        let heard = buyer.place_within(node, &wish, within).await;
         if let Attempted::Heard(Heard::Order { .. }, _) = heard {
             return Ok(());
         }
         if Instant::now() >= until {
-            return Err(format!("node {} is ready, but accepted no order for {SERVES_WITHIN:?}; last answer: {heard:?}", node.id));
+            return Err(format!("node {} is ready, but accepted no order of {sku} for {SERVES_WITHIN:?}; last answer: {heard:?}", node.id));
         }
         tokio::time::sleep(PROBE_PAUSE).await;
     }

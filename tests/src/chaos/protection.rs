@@ -3,37 +3,17 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context, Result, ensure};
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use hmac::{Hmac, KeyInit, Mac};
-use hyper::Method;
-use serde_json::json;
-use sha2::Sha256;
+use anyhow::Result;
 
 use super::authority::{Authority, CERTIFICATE_FILE, KEY_FILE};
 use super::fault::FaultKind;
-use super::limits::TOKEN_LIFE;
 use super::plan::Plan;
 use crate::admission::{Admission, Admissions};
 use crate::cluster::Cluster;
 use crate::command_line;
-use crate::http::{self, Call};
+use crate::keys::{Keys, SECRET_FILE};
 use crate::options::ClusterOptions;
-
-/// The access secret, beside the configuration.
-pub const SECRET_FILE: &str = "access.secret";
-
-/// The keys that stay valid for the whole round.
-#[derive(Clone, Debug)]
-pub struct Keys {
-    /// For all calls to admin listeners.
-    pub operator: String,
-    /// For calls to api listeners. Signs the tokens of buyers.
-    pub shop: String,
-}
 
 /// What callers need. The default is nothing.
 #[derive(Debug, Default)]
@@ -73,14 +53,8 @@ impl Protection {
 
     /// Makes the keys and changes to mode `keys`.
     pub async fn ask_for_keys(&mut self, cluster: &Cluster) -> Result<()> {
-        let root = run_in(cluster.dir(), &cluster.options().program, &["key", "root"]).await?;
-        let create = async |role: &str| {
-            let call = Call::post("/v1/access/keys", &json!({ "name": role, "role": role })).key(root.trim());
-            http::call(cluster.admin(1), &call).await?.expect(201)?["key"].as_str().map(str::to_owned).context("no key in the answer")
-        };
-        self.keys = Some(Keys { operator: create("operator").await?, shop: create("shop").await? });
+        self.keys = Some(Keys::require(&cluster.options().program, cluster.dir(), cluster.admin(1)).await?);
         self.admit(cluster);
-        http::call(cluster.admin(1), &Call::new(Method::PATCH, "/v1/access").json(&json!({ "mode": "keys" }))).await?.expect(200)?;
         Ok(())
     }
 
@@ -104,19 +78,5 @@ impl Protection {
 
 /// Runs a subcommand in `dir` and returns its output. Fails unless it exits with 0.
 pub async fn run_in(dir: &Path, program: &Path, args: &[&str]) -> Result<String> {
-    let mut command = command_line::holdfast(program, args);
-    command.current_dir(dir);
-    let said = command_line::run_within(command, super::limits::VERIFIED_WITHIN).await?;
-    ensure!(said.code == Some(0), "holdfast {} ends with {:?}: {}{}", args.join(" "), said.code, said.stdout, said.stderr);
-    Ok(said.stdout)
-}
-
-/// The token that a shop signs for a buyer, as the manual describes it. `None` if `shop_key` is no key.
-pub fn token(shop_key: &str, buyer: &str) -> Option<String> {
-    let (name, secret) = shop_key.rsplit_once('.')?;
-    let ends = (SystemTime::now() + TOKEN_LIFE).duration_since(UNIX_EPOCH).ok()?.as_secs();
-    let parts = [json!({ "alg": "HS256", "kid": name }), json!({ "sub": buyer, "exp": ends })];
-    let signed = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-    let signature = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).ok()?.chain_update(&signed).finalize().into_bytes();
-    Some(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+    command_line::succeed(command_line::holdfast(program, args).current_dir(dir), super::limits::VERIFIED_WITHIN).await
 }

@@ -27,7 +27,8 @@ use super::routines::Routines;
 use super::shop::{self, SHUT};
 use super::site::Site;
 use super::stops::{self, Doorkeeper};
-use super::tally::{Tally, silence};
+use super::tally::Tally;
+use crate::report::longest_gap;
 use crate::turn::Turn;
 
 /// The parameters of a round.
@@ -142,12 +143,12 @@ impl Round<'_> {
 }
 
 fn note_silences(book: &Book, nemesis: &mut Nemesis, tally: &mut Tally) {
-    let mut acknowledged = book.acknowledged_us.clone();
-    acknowledged.sort_unstable();
-    let (Some(first), Some(last)) = (acknowledged.first(), acknowledged.last()) else { return };
+    let acknowledged = &book.acknowledged_us;
+    let (Some(first), Some(last)) = (acknowledged.iter().min(), acknowledged.iter().max()) else { return };
     tally.lasted += Duration::from_micros(last - first);
     for when in nemesis.take_made() {
-        let lasted = silence(&acknowledged, when.from_us, when.to_us);
+        let (from, to) = (Duration::from_micros(when.from_us), Duration::from_micros(when.to_us));
+        let lasted = longest_gap(acknowledged.iter().copied().map(Duration::from_micros), from, to).unwrap_or(to.saturating_sub(from));
         tally.silent(lasted, &when.told);
         if when.killed_leader {
             tally.after_leader.push(lasted);

@@ -10,11 +10,11 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use super::limits::{ASKED_WITHIN, BRIEF_HOLD_MS};
-use super::present::{Lines, Present};
+use crate::nodes::{Lines, Nodes};
 use super::recorder::{Attempted, Recorder};
 use crate::cluster::Cluster;
 use crate::http::{self, Call};
-use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
+use crate::limits::ATTEMPT_WITHIN;
 use crate::operator;
 
 /// A SKU of the round.
@@ -95,7 +95,7 @@ pub fn terms(recorder: &Recorder) -> Vec<Terms> {
 }
 
 /// Restocks SKUs until `stop` is set.
-pub async fn keep(recorder: Arc<Recorder>, nodes: Arc<Present>, mut stop: watch::Receiver<bool>) {
+pub async fn keep(recorder: Arc<Recorder>, nodes: Arc<Nodes>, mut stop: watch::Receiver<bool>) {
     let mut lines = Lines::default();
     for number in 0.. {
         if *stop.borrow() {
@@ -119,18 +119,16 @@ async fn available(admin: SocketAddr, sku: &str) -> Option<u64> {
 }
 
 /// Adjusts the stock once, with the same key at one node after another. Returns whether it was acknowledged.
-pub async fn adjust(recorder: &Recorder, (nodes, lines): (&Present, &mut Lines), sku: &str, delta: i64, reference: &str) -> bool {
+pub async fn adjust(recorder: &Recorder, (nodes, lines): (&Arc<Nodes>, &mut Lines), sku: &str, delta: i64, reference: &str) -> bool {
     let body = json!({ "delta": delta, "reason": "delivery", "reference": reference });
     let call = Call::post(format!("/v1/skus/{sku}/adjustments"), &body).header("idempotency-key", reference);
     let asked = Asked::Adjust { sku: recorder.name(sku), delta, reference: recorder.name(reference) };
-    let deadline = tokio::time::Instant::now() + ASKED_WITHIN;
-    while tokio::time::Instant::now() < deadline {
-        let node = nodes.pick();
+    let mut attempts = nodes.attempts(ASKED_WITHIN);
+    while let Some(node) = attempts.next().await {
         let attempt = recorder.attempt(lines.at(node.admin), node.id, asked, &call, ATTEMPT_WITHIN).await;
         if let Attempted::Heard(Heard::Adjusted { .. }, _) = attempt {
             return true;
         }
-        tokio::time::sleep(POLL_EVERY).await;
     }
     false
 }

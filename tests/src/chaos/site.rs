@@ -14,7 +14,7 @@ use super::fault::FaultKind;
 use super::limits::{HOSTS, VERIFIED_WITHIN};
 use super::links::Links;
 use super::plan::Plan;
-use super::present::{Node, Present};
+use crate::nodes::Nodes;
 use super::protection::Protection;
 use super::slowness::{self, Slowness};
 use crate::cables::Cables;
@@ -35,7 +35,7 @@ pub struct Site {
     /// Declared before the disks, so that the processes end before their file systems are unmounted.
     pub cluster: Cluster,
     /// The members, for all who send them calls. The cluster also knows those that were removed.
-    pub nodes: Arc<Present>,
+    pub nodes: Arc<Nodes>,
     /// Between the nodes, unless cables join them.
     pub links: Arc<Links>,
     /// One for each node in order of id, if this machine can cut power. Otherwise the nodes share a directory.
@@ -75,7 +75,7 @@ impl Site {
         let cluster = Cluster::prepare(turn, Protection::configure(plan, options))?;
         let protection = Protection::prepare(plan, &cluster).await?;
         let links = Arc::new(if on_cables { Links::default() } else { Links::between(&cluster).await? });
-        let nodes = Present::new(cluster.members().iter().map(|member| Node { id: member.id, api: member.api, admin: member.admin }));
+        let nodes = Nodes::new(cluster.ids().into_iter().map(|id| cluster.node(id)));
         let mut site = Site { cluster, nodes, links, disks, cables, protection, changes: plan.number, lost: Vec::new(), room };
         if plan.has(FaultKind::F32) {
             slowness::build_library(&site.cluster).await?;

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::limits::{ASKED_WITHIN, BETWEEN_STOPS_MS, OPENED_FOR_GOOD, STOPPED_FOR_MS};
-use super::present::{Lines, Present};
+use crate::nodes::{Lines, Nodes};
 use super::shop::SHUT;
 use crate::http::Call;
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
@@ -26,7 +26,7 @@ pub struct Stop {
 /// The operator who stops the sale.
 #[derive(Debug)]
 pub struct Doorkeeper {
-    nodes: Arc<Present>,
+    nodes: Arc<Nodes>,
     lines: Lines,
     /// Time of the last unanswered attempt to resume, which may still take effect.
     doubtful: Option<Instant>,
@@ -34,7 +34,7 @@ pub struct Doorkeeper {
 
 impl Doorkeeper {
     /// Asks these nodes.
-    pub fn new(nodes: Arc<Present>) -> Doorkeeper {
+    pub fn new(nodes: Arc<Nodes>) -> Doorkeeper {
         Doorkeeper { nodes, lines: Lines::default(), doubtful: None }
     }
 
@@ -65,9 +65,9 @@ impl Doorkeeper {
     /// Stops or resumes the sale. Returns the log index at which a node reports the new state.
     async fn set(&mut self, to: SaleState) -> Option<u64> {
         let call = Call::post(format!("/v1/skus/{}/{}", SHUT.sku, if to == SaleState::Open { "open" } else { "close" }), &json!({}));
-        let deadline = Instant::now() + ASKED_WITHIN;
-        while Instant::now() < deadline {
-            let admin = self.lines.at(self.nodes.pick().admin);
+        let mut attempts = self.nodes.attempts(ASKED_WITHIN);
+        while let Some(node) = attempts.next().await {
+            let admin = self.lines.at(node.admin);
             if admin.ready(ATTEMPT_WITHIN).await.is_ok() {
                 let told = admin.send(&call, ATTEMPT_WITHIN).await.ok().filter(|answer| answer.status == 200);
                 if let Some(sku) = told.and_then(|answer| serde_json::from_slice::<Sku>(&answer.body).ok()) {
@@ -77,7 +77,6 @@ impl Doorkeeper {
                     self.doubtful = Some(Instant::now());
                 }
             }
-            tokio::time::sleep(POLL_EVERY).await;
         }
         None
     }

@@ -104,15 +104,6 @@ impl Tally {
     }
 }
 
-/// Longest time without an accepted order that begins within `[from, to]`, in microseconds. `acknowledged` is sorted.
-pub fn silence(acknowledged: &[u64], from: u64, to: u64) -> Duration {
-    let first = acknowledged.partition_point(|at| *at < from);
-    let last = acknowledged.partition_point(|at| *at <= to);
-    let mut before = from;
-    let gaps = acknowledged[first..(last + 1).min(acknowledged.len())].iter().map(|at| at - std::mem::replace(&mut before, *at));
-    Duration::from_micros(gaps.max().unwrap_or(to.saturating_sub(from)))
-}
-
 fn median(durations: &[Duration]) -> Duration {
     let mut sorted = durations.to_vec();
     sorted.sort_unstable();
@@ -159,14 +150,6 @@ impl fmt::Display for Tally {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_silence_lasts_until_the_next_acknowledgement() {
-        let us = Duration::from_micros;
-        assert_eq!(silence(&[10, 20, 90, 95], 15, 30), us(70));
-        assert_eq!(silence(&[10, 20], 12, 100), us(8));
-        assert_eq!(silence(&[], 5, 30), us(25));
-    }
 
     #[test]
     fn a_run_is_good_only_if_every_asked_for_fault_happened() {

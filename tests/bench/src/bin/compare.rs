@@ -10,12 +10,14 @@ use std::thread;
 
 use anyhow::{Context, Result};
 use clap::Parser;
-use holdfast_bench::compare::{Compare, Floor, Growth, Part, bare, stack};
+use holdfast_bench::compare::{Compare, Growth, Part, bare, stack};
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::proc;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Measure Holdfast, a bare handler, its peers and the disk in turn, and tell their ratios.
+///
+/// Exit code 1: an error, failed requests, or a collapse under --floor. 3: `builds`, `builds-batches`, `keys` or `reads` missed a bound.
 #[derive(Debug, Parser)]
 struct Args {
     /// How often everything is measured.
@@ -38,6 +40,18 @@ struct Args {
     skus: u64,
     #[command(flatten)]
     program: Program,
+    /// The `holdfast` that `builds`, `builds-batches` and `keys` divide by.
+    #[arg(long)]
+    against: Option<String>,
+    /// Connections at which `builds` compares.
+    #[arg(long, value_delimiter = ',', default_value = "100", value_parser = clap::value_parser!(u32).range(1..))]
+    connections: Vec<u32>,
+    /// Lets `builds` ask a follower instead of the leader.
+    #[arg(long)]
+    follower: bool,
+    /// The lowest ratio of rates for `builds` and `builds-batches`, such as 0.97.
+    #[arg(long)]
+    at_least: Option<f64>,
     /// Writes every number into this file.
     #[arg(long)]
     json: Option<PathBuf>,
@@ -83,10 +97,9 @@ async fn compare(args: &Args) -> Result<Verdict> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut hang_up = if may_hang_up { Some(signal(SignalKind::hangup())?) } else { None };
     let without_terminal = async { if let Some(signal) = &mut hang_up { signal.recv().await } else { std::future::pending().await } };
-    let work = async { if args.floor { floor(args).await } else { whole(args).await } };
     // Dropped half-way it ends its servers, waits for them and removes their data, which a signal by itself would not.
     tokio::select! {
-        done = work => done,
+        done = whole(args) => done,
         _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         _ = terminate.recv() => anyhow::bail!("terminated"),
         _ = without_terminal => anyhow::bail!("hung up"),
@@ -104,21 +117,20 @@ fn program() -> Result<String> {
     std::env::current_exe()?.into_os_string().into_string().ok().context("this program's path is not text")
 }
 
-async fn floor(args: &Args) -> Result<Verdict> {
-    let verdict = Floor { program: program()?, holdfast: args.program.find()? }.run().await?;
-    print!("{verdict}");
-    Ok(if verdict.has_collapsed() { Verdict::Violated } else { Verdict::Held })
-}
-
 async fn whole(args: &Args) -> Result<Verdict> {
-    let parts = if args.only.is_empty() { Part::USUAL.to_vec() } else { args.only.clone() };
+    let parts = if args.floor { vec![Part::Floor] } else if args.only.is_empty() { Part::USUAL.to_vec() } else { args.only.clone() };
     let (rounds, seconds, batch_seconds) = (args.rounds, args.seconds, args.batch_seconds);
     let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
-    let holdfast = args.program.find()?;
-    let results = Compare { program: program()?, holdfast, rounds, seconds, batch_seconds, parts: parts.clone(), growth }.run().await?;
-    println!("{}\n{}\n{}", results.durabilities(), results.cells(), results.table(&parts));
-    if let Some(file) = &args.json {
-        std::fs::write(file, results.json(&parts).to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+    let (program, holdfast, against, connections) = (program()?, args.program.find()?, args.against.clone(), args.connections.clone());
+    let (follower, at_least) = (args.follower, args.at_least);
+    let asked = Compare { program, holdfast, against, connections, follower, at_least, rounds, seconds, batch_seconds, parts, growth };
+    let results = asked.run().await?;
+    if !results.rounds.is_empty() {
+        println!("{}\n{}", results.durabilities(), results.cells());
     }
-    Ok(if results.broken.is_none() { Verdict::Held } else { Verdict::Violated })
+    println!("{}", results.table(&asked.parts));
+    if let Some(file) = &args.json {
+        std::fs::write(file, results.json(&asked.parts).to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+    }
+    Ok(results.verdict())
 }

@@ -1,10 +1,12 @@
 //! Kills of the leader, beside etcd's: `target/shipped/failover --kills 50`.
 
 use std::process::ExitCode;
+use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use holdfast_bench::compare::spread::Spread;
 use clap::Parser;
-use holdfast_bench::failover::{Etcd, Gaps, Holdfast, System, kill_leader};
+use holdfast_bench::failover::{Etcd, Holdfast, System, kill_leader};
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::skip;
 use holdfast_harness::turn::Turn;
@@ -31,23 +33,20 @@ async fn failover(args: &Args) -> Result<Verdict> {
         None => Some(Etcd::start().await?),
         Some(reason) => skip::not_run(&reason).map(|()| None)?,
     };
-    let (mut own, mut others) = (Gaps::default(), Gaps::default());
+    let (mut own, mut others) = (Vec::new(), Vec::new());
+    let ms = |gap: Duration| (gap.as_secs_f64() * 1e3).round();
     for round in 0..args.kills {
-        own.0.push(kill_leader(&mut holdfast, round).await?);
+        own.push(ms(kill_leader(&mut holdfast, round).await?));
         if let Some(etcd) = &mut etcd {
-            others.0.push(kill_leader(etcd, round).await?);
+            others.push(ms(kill_leader(etcd, round).await?));
         }
-        println!(
-            "kill {}: {:.0?}{}",
-            round + 1,
-            own.0.last().unwrap_or(&own.median()),
-            others.0.last().map_or_else(String::new, |gap| format!(", etcd {gap:.0?}"))
-        );
+        let other = others.last().map(|gap| format!(", etcd {gap} ms")).unwrap_or_default();
+        println!("kill {}: {} ms{other}", round + 1, own[own.len() - 1]);
     }
-    println!("{:<24}{own}", holdfast.name());
-    if let Some(etcd) = etcd {
-        println!("{:<24}{others}", etcd.name());
-        println!("{:<24}{:.2}", "ratio of the medians", own.median().as_secs_f64() / others.median().as_secs_f64());
+    let own = Spread::of(&own).context("no leader was killed")?;
+    println!("{:<24}median, least–most in ms\n{:<24}{own:.0}", format!("{} kills", args.kills), holdfast.name());
+    if let Some((etcd, others)) = etcd.zip(Spread::of(&others)) {
+        println!("{:<24}{others:.0}\n{:<24}{:>7.2}", etcd.name(), "ratio of the medians", own.median / others.median);
         etcd.end().await?;
     }
     holdfast.end().await.map(|()| Verdict::Held)

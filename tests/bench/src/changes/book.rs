@@ -3,24 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use holdfast_harness::report::SaleReport;
+use holdfast_harness::report::{Fate, SaleReport, longest_gap};
 
 /// From one moment to another, since the load began.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Span {
     pub(super) from: Duration,
     pub(super) to: Duration,
-}
-
-/// The outcome of one order.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
-    /// Accepted, with this id.
-    Accepted(Box<str>),
-    /// Refused for this reason, although there was stock.
-    Refused(Box<str>),
-    /// No definite answer in time.
-    Unknown(Box<str>),
 }
 
 /// One order.
@@ -34,7 +23,7 @@ pub(super) struct Placed {
     pub(super) sent: u32,
     /// Whether the oracle judges its SKU.
     pub(super) is_judged: bool,
-    pub(super) outcome: Outcome,
+    pub(super) fate: Fate,
 }
 
 /// All orders of a part.
@@ -59,18 +48,9 @@ impl Book {
 
     /// The longest time in `span` without an accepted order, up to the first one behind it.
     pub(super) fn longest_gap(&self, span: Span) -> Duration {
-        let accepted = self.placed.iter().filter(|order| matches!(order.outcome, Outcome::Accepted(_)));
-        let mut moments: Vec<Duration> = accepted.map(|order| order.ended).filter(|at| *at >= span.from).collect();
-        moments.sort_unstable();
-        let (mut last, mut longest) = (span.from, Duration::ZERO);
-        for at in moments {
-            longest = longest.max(at.saturating_sub(last));
-            last = at;
-            if at >= span.to {
-                break;
-            }
-        }
-        longest.max(span.to.saturating_sub(last))
+        let moments = self.placed.iter().filter(|order| matches!(order.fate, Fate::Acknowledged { .. })).map(|order| order.ended);
+        let after_the_last = span.to.saturating_sub(moments.clone().fold(span.from, Duration::max));
+        longest_gap(moments, span.from, span.to).unwrap_or_default().max(after_the_last)
     }
 
     /// Orders that were sent more than once.
@@ -80,9 +60,9 @@ impl Book {
 
     /// Ids of the accepted orders of the SKU that the oracle judges, or of the other one.
     pub(super) fn accepted(&self, is_judged: bool) -> impl Iterator<Item = &str> {
-        self.placed.iter().filter(move |order| order.is_judged == is_judged).filter_map(|order| match &order.outcome {
-            Outcome::Accepted(id) => Some(&**id),
-            Outcome::Refused(_) | Outcome::Unknown(_) => None,
+        self.placed.iter().filter(move |order| order.is_judged == is_judged).filter_map(|order| match &order.fate {
+            Fate::Acknowledged { id, .. } => Some(id.as_str()),
+            Fate::Refused(_) | Fate::Unknown(_) => None,
         })
     }
 
@@ -90,10 +70,10 @@ impl Book {
     pub(super) fn denied(&self) -> BTreeMap<String, usize> {
         let mut denied = BTreeMap::new();
         for order in &self.placed {
-            let reason = match &order.outcome {
-                Outcome::Accepted(_) => continue,
-                Outcome::Refused(reason) => reason.to_string(),
-                Outcome::Unknown(reason) => format!("unknown: {reason}"),
+            let reason = match &order.fate {
+                Fate::Acknowledged { .. } => continue,
+                Fate::Refused(reason) => reason.clone(),
+                Fate::Unknown(reason) => format!("unknown: {reason}"),
             };
             *denied.entry(reason).or_default() += 1;
         }
@@ -108,8 +88,8 @@ mod tests {
     fn book(times: &[(u64, u64)]) -> Book {
         let ms = Duration::from_millis;
         let order = |(due, ended): &(u64, u64)| {
-            let outcome = Outcome::Accepted(due.to_string().into());
-            Placed { due: ms(*due), ended: ms(*ended), sent: 1, is_judged: false, outcome }
+            let fate = Fate::Acknowledged { id: due.to_string(), index: 0 };
+            Placed { due: ms(*due), ended: ms(*ended), sent: 1, is_judged: false, fate }
         };
         Book { placed: times.iter().map(order).collect(), ..Book::default() }
     }

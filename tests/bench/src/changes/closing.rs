@@ -4,6 +4,10 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
+use holdfast_harness::cluster::Cluster;
+use holdfast_harness::operator::Audit;
+use holdfast_harness::sale::{Sale, SalePlan};
+use holdfast_harness::{checks, ledger};
 
 use super::book::Book;
 use super::limits::LAST_UNITS;
@@ -11,14 +15,10 @@ use super::row::{Row, Table};
 use super::site::Site;
 use super::wares::{self, JUDGED, MANY};
 use crate::start::Verdict;
-use holdfast_harness::cluster::Cluster;
-use holdfast_harness::operator::Audit;
-use holdfast_harness::sale::{Sale, SalePlan};
-use holdfast_harness::{checks, ledger};
 
 /// Ends the load, and adds the rows that every part has.
 pub(super) async fn close(site: Site, table: &mut Table) -> Result<(Cluster, Book)> {
-    let Site { cluster, load } = site;
+    let Site { cluster, load, .. } = site;
     let mut book = load.end().await?;
     // The newest member has most of its history from others.
     let newest = cluster.up().into_iter().next_back().context("no node runs")?;
@@ -75,8 +75,7 @@ async fn many(cluster: &Cluster, admin: SocketAddr, book: &Book) -> Result<Many>
 async fn last_units(cluster: &Cluster, book: &mut Book) -> Result<u64> {
     let up = cluster.up();
     let left = wares::leave_last_units(cluster.admin(up[0])).await?;
-    let apis = up.into_iter().map(|id| cluster.api(id)).collect();
-    let report = Sale::begin(apis, SalePlan::new(JUDGED, usize::try_from(2 * left)?).named("last")).finish().await?;
+    let report = Sale::begin(cluster.apis_up(), SalePlan::new(JUDGED, usize::try_from(2 * left)?).named("last")).finish().await?;
     let bought = report.acknowledged_count() as u64;
     book.judged.orders.extend(report.orders);
     Ok(bought)

@@ -7,17 +7,18 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
-
-use super::limits::{ASKED_WITHIN, CHANGED_WITHIN};
-use super::members::{self, Wish};
-use super::row::{Row, Table, tell};
-use super::site::Site;
-use super::steps::Steps;
-use super::{Plan, closing};
+use holdfast_harness::members::Wanted;
 use holdfast_harness::cluster::left_with;
 use holdfast_harness::limits::{POLL_EVERY, STOPPED_WITHIN};
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
+
+use super::limits::{ASKED_WITHIN, CHANGED_WITHIN};
+use super::members;
+use super::row::{Row, Table, tell};
+use super::site::Site;
+use super::steps::Steps;
+use super::{Plan, closing};
 
 const EXIT_REMOVED: i32 = 4;
 const FOUNDERS: u64 = 3;
@@ -133,7 +134,7 @@ impl Kills {
     async fn prepare(&mut self, act: Act) -> Result<Option<u64>> {
         if act == Act::Join {
             if let Some(guest) = self.guest.take() {
-                members::change(&self.site.cluster, guest, Wish::Gone).await?;
+                members::change(&self.site.cluster, guest, Wanted::Gone).await?;
                 self.gone(guest).await?;
             }
             return Ok(None);
@@ -143,9 +144,9 @@ impl Kills {
             None => self.invite().await?,
         };
         let wish = match act {
-            Act::Promote => Wish::Learner,
-            Act::Demote | Act::Replace | Act::Remove => Wish::Voter,
-            Act::Join | Act::Weigh | Act::Drain => Wish::Selling,
+            Act::Promote => Wanted::Vote(false),
+            Act::Demote | Act::Replace | Act::Remove => Wanted::Vote(true),
+            Act::Join | Act::Weigh | Act::Drain => Wanted::Drained(false),
         };
         members::change(&self.site.cluster, guest, wish).await?;
         Ok(Some(guest))
@@ -156,7 +157,7 @@ impl Kills {
         let guest = cluster.add()?;
         cluster.join(guest, &[])?;
         cluster.ready(guest).await?;
-        members::done(cluster, guest, Wish::Joined).await?;
+        members::done(cluster, guest, Wanted::Joined).await?;
         self.guest = Some(guest);
         self.site.list_all_but(&[]);
         Ok(guest)
@@ -173,23 +174,23 @@ impl Kills {
     }
 
     /// Asks for the change, at a founder that does not lead. Returns whose state shows that it is complete, and the request.
-    fn begin(&mut self, act: Act, old: Option<u64>, leader: u64) -> Result<(u64, Wish, JoinHandle<Result<()>>)> {
+    fn begin(&mut self, act: Act, old: Option<u64>, leader: u64) -> Result<(u64, Wanted, JoinHandle<Result<()>>)> {
         let cluster = &mut self.site.cluster;
         if matches!(act, Act::Join | Act::Replace) {
             let node = cluster.add()?;
             let old = old.map(|old| old.to_string());
             let more: Vec<&str> = old.as_ref().map_or_else(Vec::new, |old| vec!["--replace", old]);
             cluster.join(node, &more)?;
-            return Ok((node, Wish::Joined, tokio::spawn(with_members(cluster.log(node)))));
+            return Ok((node, Wanted::Joined, tokio::spawn(with_members(cluster.log(node)))));
         }
         let node = old.context("there is no guest")?;
         let wish = match act {
-            Act::Promote => Wish::Voter,
-            Act::Demote => Wish::Learner,
-            Act::Drain => Wish::Drained,
-            Act::Remove => Wish::Gone,
+            Act::Promote => Wanted::Vote(true),
+            Act::Demote => Wanted::Vote(false),
+            Act::Drain => Wanted::Drained(true),
+            Act::Remove => Wanted::Gone,
             // Another one each time.
-            Act::Weigh | Act::Join | Act::Replace => Wish::Weight(if self.count.is_multiple_of(2) { 2 } else { 3 }),
+            Act::Weigh | Act::Join | Act::Replace => Wanted::Weight(if self.count.is_multiple_of(2) { 2 } else { 3 }),
         };
         let by = (1..=FOUNDERS).find(|id| *id != leader).context("no other founder")?;
         Ok((node, wish, tokio::spawn(members::ask(cluster.admin(by), node, wish))))

@@ -22,23 +22,17 @@ pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(500);
 
 /// Longest answer to an order, with its head.
 pub(super) const MAX_REPLY_BYTES: usize = 64 << 10;
+/// Most headers of that answer.
+pub(super) const MAX_REPLY_HEADERS: usize = 32;
 
-/// Seconds of each step of the ladder that finds the plateau, and its last step.
-pub(super) const LADDER_SECONDS: &str = "1";
-/// Connections of the last step.
-pub(super) const LADDER_CONNECTIONS: &str = "128";
-
-/// Limit for that ladder.
-pub(super) const LADDER_WITHIN: Duration = Duration::from_mins(1);
+/// The ladder that finds the plateau.
+pub(super) const LADDER: &str = "ladder --hold-ms 0 --connections 128";
 
 /// Until an accepted change is complete, with the start of a node and the death of a leader.
 pub(super) const CHANGED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Until the leader of a cluster that loses no majority has answered an operator.
 pub(super) const ASKED_WITHIN: Duration = Duration::from_secs(20);
-
-/// One look at the members.
-pub(super) const LISTED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Interval at which the leader's log is read for its next step.
 pub(super) const LOG_LOOK: Duration = Duration::from_millis(2);

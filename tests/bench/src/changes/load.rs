@@ -3,7 +3,6 @@
 //! They have a thread of their own. An order is sent until its outcome is known, with the same key, each time to another node: at once
 //! after the first answer that asks for it, and then after a short pause.
 
-use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -13,14 +12,16 @@ use anyhow::{Context, Result, anyhow};
 use tokio::sync::Semaphore;
 use tokio::task::yield_now;
 use tokio::time::{sleep, sleep_until, timeout};
-
-use super::book::{Book, Outcome, Placed};
-use super::limits::{AT_ONCE, BURST, JUDGED_EVERY};
-use super::line::Reply;
-use super::pool::Pool;
-use super::wares::{JUDGED, MANY};
-use holdfast_harness::limits::{ATTEMPT_WITHIN, ORDER_WITHIN, POLL_EVERY, RETRY_PAUSE_MS};
+use holdfast_harness::buyer::{self, Wanted};
+use holdfast_harness::http::Answer;
+use holdfast_harness::limits::{ATTEMPT_WITHIN, ORDER_WITHIN, POLL_EVERY};
+use holdfast_harness::nodes::{Node, Nodes};
 use holdfast_harness::report::{Attempt, Bought, Fate};
+
+use super::book::{Book, Placed};
+use super::limits::{AT_ONCE, BURST, CONNECT_WITHIN, JUDGED_EVERY};
+use super::pool::{Pool, exchange};
+use super::wares::{JUDGED, MANY};
 
 /// A running load. Dropping it stops its buyers.
 #[derive(Debug)]
@@ -33,6 +34,7 @@ pub(super) struct Load {
 struct Crowd {
     began: Instant,
     per_second: f64,
+    nodes: Arc<Nodes>,
     pool: Pool,
     places: Semaphore,
     is_over: AtomicBool,
@@ -43,11 +45,12 @@ struct Crowd {
 
 impl Load {
     /// Sends the first order now.
-    pub(super) fn begin(apis: &[SocketAddr], per_second: f64) -> Result<Load> {
+    pub(super) fn begin(nodes: Arc<Nodes>, per_second: f64) -> Result<Load> {
         let crowd = Arc::new(Crowd {
             began: Instant::now(),
             per_second,
-            pool: Pool::new(apis),
+            nodes,
+pool: Pool::default(),
             places: Semaphore::new(AT_ONCE),
             is_over: AtomicBool::new(false),
             settled: AtomicU64::new(0),
@@ -62,11 +65,6 @@ impl Load {
     /// Time since its start.
     pub(super) fn now(&self) -> Duration {
         self.crowd.began.elapsed()
-    }
-
-    /// From now on the buyers use these nodes.
-    pub(super) fn list(&self, apis: &[SocketAddr]) {
-        self.crowd.pool.list(apis);
     }
 
     /// Sends no new orders, and returns when every outcome is known.
@@ -107,48 +105,38 @@ impl Crowd {
     async fn buy(self: Arc<Self>, number: u64, due: Duration) {
         let _place = self.places.acquire().await;
         let is_judged = number.is_multiple_of(JUDGED_EVERY);
-        let (request, began) = (request(number, is_judged), Instant::now());
-        let (mut attempts, mut last, mut sent) = (Vec::new(), None, 0);
-        let outcome = loop {
-            let (node, mut line) = self.pool.take(last).await;
-            let from = Instant::now();
-            let answer = timeout(ATTEMPT_WITHIN, line.exchange(&request)).await;
-            (last, sent) = (Some(node), sent + 1);
-            let heard = match &answer {
-                Ok(Ok(reply)) => hear(reply),
-                Ok(Err(error)) => Heard::Again(error.kind().to_string()),
-                Err(_) => Heard::Again("no answer in time".into()),
+        let (request, mut attempts) = (request(number, is_judged), self.nodes.attempts(ORDER_WITHIN).hasty());
+        let (mut fate, mut sent, mut record) = (Fate::Unknown("no node is ready".into()), 0, Vec::new());
+        while let Some(node) = attempts.next().await {
+            let Ok(Some(mut stream)) = timeout(CONNECT_WITHIN, self.pool.take(node)).await else {
+                self.avoid(node);
+                attempts.take_back();
+                continue;
             };
-            let reply = answer.ok().and_then(Result::ok);
-            match &reply {
-                // It says so to everybody, and needs no more proof.
-                Some(_) if matches!(&heard, Heard::Again(why) if why == "draining") => self.pool.avoid(node),
-                Some(reply) if reply.closes => {}
-                Some(_) => self.pool.give_back(node, line),
-                None => self.pool.avoid(node),
+            let began = Instant::now();
+            let answer = timeout(ATTEMPT_WITHIN, exchange(&mut stream, &request)).await.unwrap_or_else(|late| Err(late.into()));
+            (fate, sent) = (answer.as_ref().map_or_else(|error| Fate::Unknown(error.kind().to_string()), |answer| hear(answer, is_judged)), sent + 1);
+            match &answer {
+                // A node that drains says so to everybody.
+                Ok(answer) if !matches!(&fate, Fate::Unknown(why) if why == "draining") => self.pool.give_back(node, stream, answer),
+                _ => self.avoid(node),
             }
-            if is_judged {
-                attempts.push(Attempt { began: from, ended: Instant::now(), node, answer: reply.map(Reply::into_answer) });
-            }
-            match heard {
-                Heard::Final(outcome) => break outcome,
-                Heard::Again(why) if began.elapsed() >= ORDER_WITHIN => break Outcome::Unknown(why.into()),
-                Heard::Again(why) => *self.book().again.entry(why).or_default() += 1,
-            }
-            if sent > 1 {
-                sleep(Duration::from_millis(rand::random_range(RETRY_PAUSE_MS))).await;
-            }
-        };
-        self.note(number, Placed { due, ended: self.began.elapsed(), sent, is_judged, outcome }, attempts);
+            record.extend(is_judged.then(|| Attempt { began, ended: Instant::now(), node: node.api, answer: answer.ok() }));
+            let Fate::Unknown(why) = &fate else { break };
+            *self.book().again.entry(why.clone()).or_default() += 1;
+        }
+        let (ended, mut book) = (self.began.elapsed(), self.book());
+        if is_judged {
+            let wanted = Wanted::one(&format!("b{number}"), &format!("k{number}"), JUDGED);
+            book.judged.orders.push(Bought { fate: fate.clone(), at: ended, attempts: record, ..Bought::new(wanted) });
+        }
+        book.placed.push(Placed { due, ended, sent, is_judged, fate });
+        self.settled.fetch_add(1, Ordering::Relaxed);
     }
 
-    fn note(&self, number: u64, placed: Placed, attempts: Vec<Attempt>) {
-        let mut book = self.book();
-        if placed.is_judged {
-            book.judged.orders.push(bought(number, &placed, attempts));
-        }
-        book.placed.push(placed);
-        self.settled.fetch_add(1, Ordering::Relaxed);
+    fn avoid(&self, node: Node) {
+        self.nodes.avoid(node.id);
+        self.pool.forget(node);
     }
 
     fn book(&self) -> MutexGuard<'_, Book> {
@@ -165,72 +153,40 @@ fn request(number: u64, is_judged: bool) -> Vec<u8> {
     format!("{head}Idempotency-Key: k{number}\r\nContent-Length: {length}\r\n\r\n{body}").into_bytes()
 }
 
-/// As the checks after a sale read it.
-fn bought(number: u64, placed: &Placed, attempts: Vec<Attempt>) -> Bought {
-    let index = || attempts.last()?.answer.as_ref()?.json().ok()?["index"].as_u64();
-    let fate = match &placed.outcome {
-        Outcome::Accepted(id) => Fate::Acknowledged { id: id.to_string(), index: index().unwrap_or_default() },
-        Outcome::Refused(problem) => Fate::Refused(problem.to_string()),
-        Outcome::Unknown(why) => Fate::Unknown(why.to_string()),
-    };
-    let (buyer, key) = (format!("b{number}"), format!("k{number}"));
-    Bought { buyer, key, sku: JUDGED.into(), quantity: 1, fate, at: placed.ended, ambiguous: false, attempts }
-}
-
-/// What to do after an answer.
-#[derive(Debug, PartialEq, Eq)]
-enum Heard {
-    Final(Outcome),
-    /// Send it again, for this reason.
-    Again(String),
-}
-
-fn hear(reply: &Reply) -> Heard {
-    if reply.status == 201 {
-        let id = reply.order_id().map(|id| Outcome::Accepted(id.into()));
-        return Heard::Final(id.unwrap_or_else(|| Outcome::Refused("201 without an id".into())));
-    }
-    let problem = reply.clone().into_answer().problem().unwrap_or_else(|| format!("status {}", reply.status));
-    if matches!(reply.status, 500 | 503) || problem == "key-in-progress" {
-        Heard::Again(problem)
-    } else {
-        Heard::Final(Outcome::Refused(problem.into()))
+/// Of an order that the oracle does not judge only the id is read: its JSON begins with it. A 500 is repeated too.
+fn hear(answer: &Answer, is_judged: bool) -> Fate {
+    let id = answer.body.strip_prefix(br#"{"id":""#).and_then(|rest| rest.split(|byte| *byte == b'"').next());
+    match (answer.status, id) {
+        (201, Some(id)) if !is_judged => Fate::Acknowledged { id: String::from_utf8_lossy(id).into_owned(), index: 0 },
+        (500, _) => Fate::Unknown("status 500".into()),
+        _ => buyer::hear(answer),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use axum::Router;
+    use axum::http::{HeaderMap, StatusCode};
+    use axum::routing::{get, post};
     use tokio::net::TcpListener;
 
     use super::*;
 
-    /// Answers each order with its key as id; the first one on every connection with a 503.
-    async fn serve(listener: TcpListener) {
-        while let Ok((mut stream, _)) = listener.accept().await {
-            tokio::spawn(async move {
-                let (mut bytes, mut is_first) = (vec![0; 4096], true);
-                while let Ok(length @ 1..) = stream.read(&mut bytes).await {
-                    let text = String::from_utf8_lossy(&bytes[..length]).into_owned();
-                    let key = text.split("Idempotency-Key: ").nth(1).and_then(|rest| rest.lines().next()).unwrap().to_owned();
-                    let (status, body) = if std::mem::take(&mut is_first) {
-                        (503, r#"{"type":"urn:holdfast:problem:refilling"}"#.to_owned())
-                    } else {
-                        (201, format!(r#"{{"id":"{key}","index":7}}"#))
-                    };
-                    let answer = format!("HTTP/1.1 {status} x\r\ncontent-length: {}\r\n\r\n{body}", body.len());
-                    stream.write_all(answer.as_bytes()).await.unwrap();
-                }
-            });
+    /// Answers every seventh call with a 503, and the other orders with their key as id.
+    async fn order(headers: HeaderMap) -> (StatusCode, String) {
+        static CALLS: AtomicU64 = AtomicU64::new(0);
+        if CALLS.fetch_add(1, Ordering::Relaxed).is_multiple_of(7) {
+            return (StatusCode::SERVICE_UNAVAILABLE, r#"{"type":"urn:holdfast:problem:refilling"}"#.into());
         }
+        (StatusCode::CREATED, format!(r#"{{"id":"{}","index":7}}"#, headers["idempotency-key"].to_str().unwrap()))
     }
 
     #[tokio::test]
     async fn buyers_come_at_their_rate_and_every_order_is_sent_until_its_outcome_is_known() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let api = listener.local_addr().unwrap();
-        let server = tokio::spawn(serve(listener));
-        let load = Load::begin(&[api], 1_000.0).unwrap();
+        let server = tokio::spawn(axum::serve(listener, Router::new().route("/readyz", get("")).route("/v1/orders", post(order))).into_future());
+        let load = Load::begin(Nodes::at(vec![api]), 1_000.0).unwrap();
         sleep(Duration::from_millis(300)).await;
         let elapsed = load.now();
         let book = load.end().await.unwrap();

@@ -9,8 +9,8 @@
 //! | `moves` | nodes join, leave and are replaced under half the plateau |
 //! | `kills`, `steps` | the leader killed at each step of each change; where its log says that it is |
 //! | `restarts` | rolling restarts |
-//! | `plateau`, `site`, `members` | what the machine takes; a cluster with its buyers; the calls of operators |
-//! | `load`, `pool`, `line` | the buyers; which node they ask; one connection |
+//! | `site`, `members` | a cluster with its buyers; the calls of operators |
+//! | `load`, `pool` | the buyers; their connections |
 //! | `wares`, `book`, `closing` | what is sold; every order; the checks at the end |
 //! | `row`, `limits` | the report; bounds and deadlines |
 
@@ -18,11 +18,9 @@ mod book;
 mod closing;
 mod kills;
 mod limits;
-mod line;
 mod load;
 mod members;
 mod moves;
-mod plateau;
 mod pool;
 mod restarts;
 mod row;
@@ -34,7 +32,6 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::ValueEnum;
-
 use holdfast_harness::turn::Turn;
 
 use crate::start::Verdict;
@@ -91,7 +88,7 @@ impl Plan {
         let (turn, mut verdict) = (Turn::take().await?, Verdict::Held);
         for part in parts {
             let table = match part {
-                Part::Changes => moves::run(&turn, self, plateau::measure(&turn, &self.program).await?).await?,
+                Part::Changes => moves::run(&turn, self).await?,
                 Part::Kills => kills::run(&turn, self).await?,
                 Part::Restarts => restarts::run(&turn, self).await?,
             };

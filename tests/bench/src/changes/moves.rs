@@ -4,20 +4,23 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use tokio::time::{Instant, sleep};
-
-use super::book::{Book, Span};
-use super::limits::{BETWEEN, CHANGED_WITHIN, GAP, P99_FACTOR, SLICES_FOLLOW_WITHIN, SPAN_AT_LEAST};
-use super::members::{self, Wish};
-use super::row::{Row, Table, tell};
-use super::site::Site;
-use super::wares::MANY;
-use super::{Plan, closing};
+use holdfast_harness::members::{Wanted, list, slices_fit};
+use holdfast_harness::nodes::Lines;
 use holdfast_harness::cluster::{Cluster, left_with};
 use holdfast_harness::limits::STOPPED_WITHIN;
 use holdfast_harness::operator::Audit;
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
 use holdfast_harness::wait;
+
+use super::book::{Book, Span};
+use super::limits::{BETWEEN, CHANGED_WITHIN, GAP, LADDER, P99_FACTOR, SLICES_FOLLOW_WITHIN, SPAN_AT_LEAST};
+use super::members;
+use super::row::{Row, Table, tell};
+use super::site::Site;
+use super::wares::MANY;
+use super::{Plan, closing};
+use crate::generator;
 
 const EXIT_REMOVED: i32 = 4;
 
@@ -37,7 +40,8 @@ struct Moves {
 }
 
 /// Adds two nodes, removes two with the leader, and replaces a dead one.
-pub(super) async fn run(turn: &Turn, plan: &Plan, plateau: f64) -> Result<Table> {
+pub(super) async fn run(turn: &Turn, plan: &Plan) -> Result<Table> {
+    let plateau = plateau(turn, &plan.program).await?;
     let rate = plateau * plan.part_of_plateau;
     let site = Site::open(turn, ClusterOptions::new(&plan.program), rate).await?;
     let from = site.load.now();
@@ -60,6 +64,14 @@ pub(super) async fn run(turn: &Turn, plan: &Plan, plateau: f64) -> Result<Table>
     closing::end(cluster, table).await
 }
 
+/// The most orders a second that three nodes take on this machine.
+async fn plateau(turn: &Turn, program: &str) -> Result<f64> {
+    let cluster = Cluster::start(turn, ClusterOptions::new(program)).await?;
+    let report = generator::run(program, &cluster.nodes().all(), LADDER, 1).await?;
+    cluster.end().await?;
+    generator::figure(&report, "/plateau/per_second")
+}
+
 impl Moves {
     async fn join(&mut self) -> Result<()> {
         let began = self.site.load.now();
@@ -67,17 +79,17 @@ impl Moves {
         self.site.cluster.join(node, &["--vote"])?;
         self.site.cluster.ready(node).await?;
         self.site.list_all_but(&[]);
-        members::done(&self.site.cluster, node, Wish::Voter).await?;
+        members::done(&self.site.cluster, node, Wanted::Vote(true)).await?;
         self.note(format!("node {node} joins and votes"), began).await
     }
 
     async fn remove(&mut self, node: u64, who: &str) -> Result<()> {
         let began = self.site.load.now();
-        members::change(&self.site.cluster, node, Wish::Drained).await?;
+        members::change(&self.site.cluster, node, Wanted::Drained(true)).await?;
         self.site.list_all_but(&[node]);
         self.note(format!("node {node}{who} is drained"), began).await?;
         let began = self.site.load.now();
-        members::change(&self.site.cluster, node, Wish::Gone).await?;
+        members::change(&self.site.cluster, node, Wanted::Gone).await?;
         left_with(self.site.cluster.left(node, STOPPED_WITHIN).await?, EXIT_REMOVED)?;
         self.note(format!("node {node}{who} is removed"), began).await
     }
@@ -91,7 +103,7 @@ impl Moves {
         self.site.cluster.join(node, &["--replace", &dead.to_string()])?;
         self.site.cluster.ready(node).await?;
         self.site.list_all_but(&[]);
-        members::done(&self.site.cluster, dead, Wish::Gone).await?;
+        members::done(&self.site.cluster, dead, Wanted::Gone).await?;
         self.note(format!("node {node} replaces node {dead}, which is dead"), began).await
     }
 
@@ -113,8 +125,8 @@ async fn slices_follow(cluster: &Cluster) -> Result<()> {
     let admin = cluster.admin(*cluster.up().first().context("no node runs")?);
     let mut newest = None;
     let fit = wait::until("slices that fit the members", CHANGED_WITHIN, async || {
-        let (list, audit) = (members::list(cluster).await?, Audit::of(admin, MANY).await.ok()?);
-        let fits = members::slices_fit(&list, &audit);
+        let (list, audit) = (list(&cluster.nodes(), &mut Lines::default()).await?, Audit::of(admin, MANY).await.ok()?);
+        let fits = slices_fit(&list, &audit.slices);
         newest = Some(audit);
         fits.then_some(())
     });

@@ -3,16 +3,17 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use holdfast_harness::cluster::Cluster;
+use holdfast_harness::options::ClusterOptions;
+use holdfast_harness::turn::Turn;
+use holdfast_harness::members;
+use holdfast_client::api::MemberSeat;
 
 use super::book::Span;
 use super::limits::{CHANGED_WITHIN, GAP, NEAR_ENTRIES, ORDERS_FOR_A_RETRY};
 use super::row::{Row, Table, tell};
 use super::site::Site;
-use super::{Plan, closing, members};
-use holdfast_harness::cluster::Cluster;
-use holdfast_harness::options::ClusterOptions;
-use holdfast_harness::turn::Turn;
-use holdfast_harness::wait;
+use super::{Plan, closing};
 
 /// What a node has by default to finish its orders.
 const DRAIN_MS: i64 = 10_000;
@@ -48,10 +49,7 @@ async fn restart(cluster: &mut Cluster, id: u64) -> Result<()> {
     ensure!(status.success(), "node {id} exited with {status} after SIGTERM");
     cluster.spawn(id)?;
     cluster.ready(id).await?;
-    wait::until(&format!("node {id} to have the log"), CHANGED_WITHIN, async || {
-        let list = members::list(cluster).await?;
-        let record = list.members.iter().find(|record| record.id == id)?;
-        record.behind.is_some_and(|behind| behind <= NEAR_ENTRIES).then_some(())
-    })
-    .await
+    let is_near = |record: &MemberSeat| record.id == id && record.behind.is_some_and(|behind| behind <= NEAR_ENTRIES);
+    members::until(&cluster.nodes(), &format!("node {id} to have the log"), CHANGED_WITHIN, |list| list.members.iter().any(is_near)).await?;
+    Ok(())
 }

@@ -1,20 +1,24 @@
 //! A cluster that sells to the load while its members change.
 
+use std::sync::Arc;
+
+use holdfast_harness::nodes::Nodes;
 use anyhow::Result;
 use tokio::time::sleep;
+use holdfast_harness::cluster::Cluster;
+use holdfast_harness::options::ClusterOptions;
+use holdfast_harness::turn::Turn;
 
 use super::limits::WARM;
 use super::load::Load;
 use super::wares;
-use holdfast_harness::cluster::Cluster;
-use holdfast_harness::options::ClusterOptions;
-use holdfast_harness::turn::Turn;
 
 /// The cluster and its buyers.
 #[derive(Debug)]
 pub(super) struct Site {
     pub(super) cluster: Cluster,
     pub(super) load: Load,
+    nodes: Arc<Nodes>,
 }
 
 impl Site {
@@ -22,14 +26,16 @@ impl Site {
     pub(super) async fn open(turn: &Turn, options: ClusterOptions, per_second: f64) -> Result<Site> {
         let cluster = Cluster::start(turn, options).await?;
         wares::open(cluster.admin(1), cluster.ids().len()).await?;
-        let load = Load::begin(&cluster.apis(), per_second)?;
+        let nodes = cluster.nodes();
+let load = Load::begin(Arc::clone(&nodes), per_second)?;
         sleep(WARM).await;
-        Ok(Site { cluster, load })
+        Ok(Site { cluster, load, nodes })
     }
 
     /// Sends the buyers to all running nodes but `without`, as an operator who writes the list of the load balancer anew.
     pub(super) fn list_all_but(&self, without: &[u64]) {
-        let nodes = self.cluster.up().into_iter().filter(|id| !without.contains(id));
-        self.load.list(&nodes.map(|id| self.cluster.api(id)).collect::<Vec<_>>());
+        let (listed, wanted): (Vec<u64>, Vec<u64>) = (self.nodes.ids(), self.cluster.up().into_iter().filter(|id| !without.contains(id)).collect());
+        wanted.iter().filter(|id| !listed.contains(id)).for_each(|id| self.nodes.add(self.cluster.node(*id)));
+        listed.iter().filter(|id| !wanted.contains(id)).for_each(|id| self.nodes.remove(*id));
     }
 }

@@ -6,12 +6,12 @@ use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
 use serde_json::json;
-
-use super::limits::{LAST_UNITS, STOCK};
 use holdfast_harness::http::{self, Call};
 use holdfast_harness::limits::AGREED_WITHIN;
 use holdfast_harness::operator::{self, Audit};
 use holdfast_harness::wait;
+
+use super::limits::{LAST_UNITS, STOCK};
 
 /// The SKU with most of the orders.
 pub(super) const MANY: &str = "many";

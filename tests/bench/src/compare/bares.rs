@@ -2,16 +2,16 @@
 
 use std::net::SocketAddr;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use tempfile::TempDir;
 use tokio::net::TcpStream;
 use tokio::process::Command;
-
-use super::cell::System;
-use super::subject::Subject;
 use holdfast_harness::limits::READY_WITHIN;
 use holdfast_harness::process::Process;
 use holdfast_harness::{ports, wait};
+
+use super::cell::System;
+use super::subject::Subject;
 
 /// How many workers each of them has.
 const WORKERS: [u32; 2] = [1, 2];
@@ -40,8 +40,8 @@ impl Bares {
     }
 
     /// The one of that many workers.
-    pub fn subject(&self, system: System) -> Option<&Subject> {
-        self.running.iter().map(|(_, subject)| subject).find(|subject| subject.system == system)
+    pub fn subject(&self, system: System) -> Result<&Subject> {
+        self.running.iter().map(|(_, subject)| subject).find(|subject| subject.system == system).context("no such handler")
     }
 
     /// Ends them.

@@ -9,17 +9,19 @@ use rustix::fs::syncfs;
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::task::spawn_blocking;
-
-use super::bare::SOLD_OUT;
-use super::cell::System;
-use super::limits::STOCK;
-use super::refusals;
-use super::subject::Subject;
+use holdfast_harness::nodes::Node;
 use holdfast_harness::dev::Dev;
 use holdfast_harness::http::{self, Call};
 use holdfast_harness::limits::LEADER_WITHIN;
 use holdfast_harness::turn::Turn;
 use holdfast_harness::{operator, ports, wait};
+
+use super::bare::SOLD_OUT;
+use super::cell::{Measured, System};
+use super::limits::{BATCHES_IN_FLIGHT, STOCK};
+use super::refusals;
+use super::subject::{Subject, watch};
+use crate::generator;
 
 /// What is sold.
 pub const SKU: &str = "bench";
@@ -67,6 +69,26 @@ impl Holdfast {
         let targets = asked.into_iter().map(|id| self.dev.api(id)).collect();
         let watched = (1..=Self::NODES).map(|id| Ok((self.role(id).to_owned(), self.dev.pid(id)?))).collect::<Result<_>>()?;
         Ok(Subject { system, targets, watched })
+    }
+
+    /// All nodes, or only the leader.
+    pub fn nodes(&self, system: System) -> Vec<Node> {
+        let ids = (1..=Self::NODES).filter(|id| system != System::Leader || *id == self.lead.node);
+        ids.map(|id| Node { id: id.into(), api: self.dev.api(id), admin: self.dev.admin(id) }).collect()
+    }
+
+    /// Orders a second in full batches to all nodes, sent by the generator of `program`.
+    pub async fn batches(&self, program: &str, seconds: u32) -> Result<Measured> {
+        let (watched, nodes) = (self.subject(System::Spread)?.watched, self.nodes(System::Spread));
+        let measured = watch(&watched, generator::batches(program, &nodes, seconds, false)).await?;
+        Ok(Measured { how: format!("{BATCHES_IN_FLIGHT} in flight at each node"), ..measured })
+    }
+
+    /// The node that leads at this moment, or one that follows it.
+    pub async fn subject_now(&self, follower: bool) -> Result<Subject> {
+        let leader = lead(&self.dev).await?.node;
+        let targets = vec![self.dev.api(if follower { leader % Self::NODES + 1 } else { leader })];
+        Ok(Subject { targets, ..self.subject(System::Leader)? })
     }
 
     /// Where operators call the leader.

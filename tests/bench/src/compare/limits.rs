@@ -5,6 +5,15 @@ use std::time::Duration;
 /// What a measured process may take beyond the time it was given.
 pub const LOAD_OVERTIME: Duration = Duration::from_secs(20);
 
+/// The same for `holdfast bench`, which also creates its SKUs, warms up and may climb a ladder.
+pub const GENERATOR_OVERTIME: Duration = Duration::from_mins(1);
+
+/// Low-priority threads of a node write the history for this long after the load has ended.
+pub const TRAILING: Duration = Duration::from_millis(200);
+
+/// Buyers whose prepared requests `wrk` sends in turn.
+pub const PREPARED_BUYERS: u32 = 20_000;
+
 /// Between two cells: what the one before left to write must not fall to the next.
 pub const SETTLES_WITHIN: Duration = Duration::from_millis(300);
 
@@ -29,6 +38,9 @@ pub const FLOOR_ROUNDS: u32 = 3;
 /// How long each of its cells is.
 pub const FLOOR_SECONDS: u32 = 2;
 
+/// Orders in a batch: the most that one call takes.
+pub const BATCH_ORDERS: u32 = 8192;
+
 /// Batches under way at each node: one is read and answered while the other is committed.
 pub const BATCHES_IN_FLIGHT: usize = 2;
 
@@ -39,7 +51,7 @@ pub const OPEN_FILES: u64 = 4096;
 pub const HOLDFAST_LADDER: [u32; 4] = [256, 512, 1024, 2048];
 
 /// How long batches fill a cluster between two looks at how much it holds.
-pub const FILL_FOR: Duration = Duration::from_secs(2);
+pub const FILL_SECONDS: u32 = 2;
 
 /// SKUs that are created side by side.
 pub const CREATED_AT_ONCE: usize = 64;
@@ -48,19 +60,13 @@ pub const CREATED_AT_ONCE: usize = 64;
 pub const HELD_PER_CENT: u64 = 20;
 
 /// How many times their plateau is offered.
-pub const OVERLOAD: f64 = 10.0;
+pub const OVERLOAD: u32 = 10;
 
 /// Connections that are tried for that plateau.
 pub const HELD_LADDER: [u32; 3] = [64, 256, 1024];
 
 /// Connections of a flood.
 pub const FLOOD_CONNECTIONS: usize = 1000;
-
-/// From its beginning until as much waits as can: what is answered before and waits at the end would count against the servers.
-pub const FLOOD_FULL_AFTER: Duration = Duration::from_secs(1);
-
-/// Bytes read from one of them at once.
-pub const READ_BYTES: usize = 8192;
 
 /// Connections of the service before Redis.
 pub const REDIS_CONNECTIONS: usize = 8;

@@ -10,24 +10,21 @@
 //! | `row`, `spread`, `results` | ratios with their targets; the middle of all rounds; the tables |
 //! | `part` | what `--only` knows |
 //! | `run`, `floor` | a whole comparison; the short one that looks for a collapse |
-//! | `wrk`, `subject`, `processor` | the generator; one system under it; processor time |
+//! | `wrk`, `subject` | the generator; one system under it |
 //! | `bare`, `bares` | the yardstick: the handler, and its processes |
-//! | `holdfast`, `batch`, `batches`, `refusals` | the product; batches of orders; refusals that are what they should be |
+//! | `holdfast`, `refusals` | the product; refusals that are what they should be |
 //! | `peer`, `etcd`, `stack`, `postgresql` | the others |
 //! | `syncs` | the disk alone |
-//! | `overload`, `held_back`, `flood` | ten times more than can be served |
+//! | `overload`, `held_back` | ten times more than can be served |
 //! | `growth`, `space` | millions of orders |
-//! | `open_files` | room for all connections |
+//! | `sides` | two builds, keys and reads, in turn |
 //! | `extra` | figures that are no ratios of cells |
 
 pub mod bare;
 pub mod bares;
-pub mod batch;
-pub mod batches;
 pub mod cell;
 pub mod etcd;
 pub mod extra;
-pub mod flood;
 pub mod floor;
 pub mod growth;
 pub mod held_back;
@@ -41,6 +38,7 @@ pub mod refusals;
 pub mod results;
 pub mod row;
 pub mod run;
+pub mod sides;
 pub mod space;
 pub mod spread;
 pub mod stack;
@@ -48,7 +46,6 @@ pub mod subject;
 pub mod syncs;
 pub mod wrk;
 
-pub use self::floor::{Floor, Verdict};
 pub use self::growth::Growth;
 pub use self::part::Part;
 pub use self::results::Results;

@@ -27,6 +27,17 @@ pub enum Part {
     Overload,
     /// Millions of orders, many SKUs, a restart. Not in a usual run.
     Growth,
+    /// Single orders ÷ those of the build of --against. Not in a usual run.
+    Builds,
+    /// The same for batches. Not in a usual run.
+    BuildsBatches,
+    /// What keys and tokens cost ÷ the build of --against, which knows none. Not in a usual run.
+    Keys,
+    /// Orders behind nginx with 1 % reads ÷ without. Not in a usual run.
+    Reads,
+    /// What --floor measures.
+    #[value(skip)]
+    Floor,
 }
 
 impl Part {

@@ -8,16 +8,16 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use tokio::process::Command;
-use tokio::time::timeout;
+use holdfast_harness::command_line::succeed;
+use holdfast_harness::limits::{READY_WITHIN, STOPPED_WITHIN};
+use holdfast_harness::process::{Process, Signal};
+use holdfast_harness::wait;
 
 use super::cell::{Measured, System};
 use super::limits::{LOAD_OVERTIME, POSTGRESQL_LADDER};
 use super::peer::Peer;
 use super::subject::watch;
 use super::wrk::{Told, bench_file};
-use holdfast_harness::limits::{READY_WITHIN, STOPPED_WITHIN};
-use holdfast_harness::process::{Process, Signal};
-use holdfast_harness::wait;
 
 /// Where Debian keeps the programs of each version.
 const VERSIONS: &str = "/usr/lib/postgresql";
@@ -54,15 +54,15 @@ impl Peer for PostgreSql {
         }
         let mut command = as_owner(&programs, "initdb", &data, owner);
         command.args(["--username", USER, "--auth", "trust", "--no-locale", "--encoding", "UTF8"]);
-        done(command, READY_WITHIN).await?;
+        succeed(&mut command, READY_WITHIN).await?;
         let mut command = as_owner(&programs, "postgres", &data, owner);
         command.args(["-c", "listen_addresses=", "-c"]).arg(format!("unix_socket_directories={}", data.display()));
         let server = Process::start(command, &dir.path().join("postgresql.log"))?;
         let started = PostgreSql { server, programs, dir };
-        wait::until("postgresql", READY_WITHIN, async || done(started.client("pg_isready"), READY_WITHIN).await.ok()).await?;
+        wait::until("postgresql", READY_WITHIN, async || succeed(&mut started.client("pg_isready"), READY_WITHIN).await.ok()).await?;
         let mut command = started.client("psql");
         command.args(["--quiet", "--set", "ON_ERROR_STOP=1", "--file"]).arg(bench_file("hot-row-schema.sql"));
-        done(command, READY_WITHIN).await?;
+        succeed(&mut command, READY_WITHIN).await?;
         Ok(started)
     }
 
@@ -72,7 +72,7 @@ impl Peer for PostgreSql {
         command.args(["--no-vacuum", "--protocol", "prepared", "--jobs", "2", "--client", &clients.to_string()]);
         command.args(["--time", &seconds.to_string(), "--file"]).arg(bench_file("hot-row.sql"));
         let limit = Duration::from_secs(seconds.into()) + LOAD_OVERTIME;
-        let load = async { read(&done(command, limit).await?).context("pgbench told nothing that can be read") };
+        let load = async { read(&succeed(&mut command, limit).await?).context("pgbench told nothing that can be read") };
         let measured = watch(&vec![("server".to_owned(), self.server.id())], load).await?;
         Ok(Measured { how: format!("{clients} clients of pgbench"), ..measured })
     }
@@ -101,14 +101,6 @@ fn as_owner(programs: &Path, program: &str, data: &Path, owner: Option<(u32, u32
         command.uid(user).gid(group);
     }
     command
-}
-
-/// Runs a program that ends by itself; what it printed.
-async fn done(mut command: Command, within: Duration) -> Result<String> {
-    command.kill_on_drop(true);
-    let output = timeout(within, command.output()).await.context("it does not end")??;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// Its programs, of the newest version.

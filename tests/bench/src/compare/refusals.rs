@@ -3,13 +3,13 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
-use serde_json::json;
+use holdfast_harness::buyer::Wanted;
+use holdfast_harness::http::{self, Call};
 
 use super::bare::SOLD_OUT;
 use super::cell::{Load, Measured, System};
 use super::holdfast::Holdfast;
 use super::wrk::Told;
-use holdfast_harness::http::{self, Call};
 
 /// Where a node counts them.
 const SERIES: &str = "holdfast_problems_total{type=\"sold-out\"}";
@@ -38,8 +38,7 @@ pub async fn refuses(node: SocketAddr) -> Result<()> {
 
 /// An order of it.
 pub fn order(key: &str) -> Call {
-    let body = json!({ "buyer": "first", "lines": [{ "sku": SOLD_OUT, "quantity": 1 }] });
-    Call::post("/v1/orders", &body).header("idempotency-key", key)
+    Wanted::one("first", key, SOLD_OUT).call()
 }
 
 async fn counted(admin: SocketAddr) -> Result<u64> {

@@ -10,6 +10,7 @@ use super::extra::Extra;
 use super::part::Part;
 use super::row::{self, Row, Target};
 use super::spread::Spread;
+use crate::start::Verdict;
 
 /// Of a whole comparison.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +38,7 @@ impl Results {
         let rows = row::all();
         let systems = rows.iter().flat_map(Row::systems).filter(|system| *system != System::Disk);
         self.not_run.extend(systems.map(|system| (system, reason.to_owned())));
-        self.parts_not_run.extend([Part::Overload, Part::Growth].map(|part| (part, reason.to_owned())));
+        self.parts_not_run.extend([Part::Overload, Part::Growth, Part::Builds, Part::BuildsBatches, Part::Keys, Part::Reads, Part::Floor].map(|part| (part, reason.to_owned())));
         self
     }
 
@@ -50,6 +51,11 @@ impl Results {
             self.remarks.push(format!("round {}: {why}: their cells of it are left out", number + 1));
             self.left_out.insert(number, out);
         }
+    }
+
+    /// The worst verdict of its bounds.
+    pub fn verdict(&self) -> Verdict {
+        self.extra.iter().map(Extra::verdict).chain(self.broken.is_some().then_some(Verdict::Violated)).max().unwrap_or_default()
     }
 
     /// The table of ratios, of these parts.
@@ -170,8 +176,10 @@ impl fmt::Display for Target {
 /// Median, spread, target, and whether it is met; none of no values.
 fn figures(values: &[f64], target: Option<Target>) -> Option<String> {
     let spread = Spread::of(values)?;
-    let met = |target: Target| format!("{target}  {}", if target.is_met(spread.median) { "met" } else { "missed" });
-    Some(format!("{:<24}{}", spread.to_string(), target.map(met).unwrap_or_default()))
+    let met = |target: Target| format!("{target}  {}", if target.is_met(spread.median) { "met" } else { "MISSED" });
+    // A bound such as 0.97 needs a third digit.
+    let digits = if matches!(target, Some(Target::AtLeast(0.95..1.0))) { 3 } else { 2 };
+    Some(format!("{:<24}{}", format!("{spread:.digits$}"), target.map(met).unwrap_or_default()))
 }
 
 /// The numbers of one cell over all rounds.
@@ -224,7 +232,7 @@ mod tests {
         let table = results().table(&[Part::Orders]);
         let words = |begin| line(&table, begin).split_whitespace().map(str::to_owned).collect::<Vec<_>>();
         assert_eq!(words("orders ÷ bare, leader, 100")[6..], ["0.62", "0.50–0.70", "≥", "0.6", "met"]);
-        assert_eq!(words("orders ÷ bare, follower, 100")[6..], ["0.40", "0.30–0.50", "≥", "0.55", "missed"]);
+        assert_eq!(words("orders ÷ bare, follower, 100")[6..], ["0.40", "0.30–0.50", "≥", "0.55", "MISSED"]);
     }
 
     #[test]

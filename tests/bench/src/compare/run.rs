@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use holdfast_harness::skip;
+use holdfast_harness::turn::Turn;
 
 use super::bares::Bares;
 use super::cell::{Cell, Load, Measured, Round, System};
@@ -18,16 +20,23 @@ use super::postgresql::PostgreSql;
 use super::results::Results;
 use super::row::{BARE, CONNECTIONS, USUAL_CONNECTIONS};
 use super::stack::Redis;
-use super::{batches, overload, refusals, syncs, wrk};
-use holdfast_harness::turn::Turn;
+use super::{floor, overload, refusals, sides, syncs, wrk};
 
 /// A comparison, as it was asked for.
 #[derive(Clone, Debug)]
 pub struct Compare {
-    /// This program: it runs the servers too, so that none of them is stale.
+    /// This program: it runs the bare handler and the service before Redis.
     pub program: String,
-    /// The program of the nodes: this one, or a `holdfast`.
+    /// The program under test.
     pub holdfast: String,
+    /// The build that it is divided by.
+    pub against: Option<String>,
+    /// Numbers of connections at which two builds are compared.
+    pub connections: Vec<u32>,
+    /// Whether they are compared at a follower.
+    pub follower: bool,
+    /// The lowest ratio of their rates.
+    pub at_least: Option<f64>,
     /// How often everything is measured.
     pub rounds: u32,
     /// How long each cell is.
@@ -58,6 +67,7 @@ impl Compare {
     pub async fn run(&self) -> Result<Results> {
         let results = Results::default();
         if let Some(reason) = wrk::why_not().await {
+            skip::not_run(&reason)?;
             return Ok(results.nothing_over_http(&reason));
         }
         let (turn, bares) = (Turn::take().await?, Bares::start(&self.program).await?);
@@ -83,23 +93,27 @@ impl Compare {
 
 impl Run<'_> {
     async fn long_ones(&mut self) -> Result<()> {
-        if self.wants(Part::Overload) {
-            self.overload().await.context("overload")?;
+        let (asked, turn) = (self.asked, &self.turn);
+        for &part in asked.parts.iter().filter(|part| !Part::USUAL.contains(part)) {
+            let rows = match part {
+                Part::Overload if let Some(reason) = HeldBack::why_not() => {
+                    self.results.parts_not_run.push((part, reason.clone()));
+                    skip::not_run(&reason).map(|()| Vec::new())
+                }
+                Part::Overload => overload::measure(turn, &asked.holdfast, asked.rounds, asked.seconds).await,
+                Part::Growth => asked.growth.measure(turn, &asked.holdfast, &self.bares).await,
+                Part::Builds => sides::builds(asked, turn).await,
+                Part::BuildsBatches => sides::batches(asked, turn).await,
+                Part::Keys => sides::keys(asked, turn).await,
+                _ => {
+                    let holdfast = Holdfast::start(turn, &asked.holdfast).await?;
+                    let rows = if part == Part::Reads { sides::reads(asked, &holdfast).await } else { floor::measure(&self.bares, &holdfast).await };
+                    self.results.remarks.extend(holdfast.moved().await?);
+                    holdfast.end().await.and(rows)
+                }
+            };
+            self.results.extra.extend(rows.with_context(|| format!("{part:?}"))?);
         }
-        if self.wants(Part::Growth) {
-            let growth = self.asked.growth.measure(&self.turn, &self.asked.holdfast, &self.bares).await.context("growth")?;
-            self.results.extra.extend(growth);
-        }
-        Ok(())
-    }
-
-    async fn overload(&mut self) -> Result<()> {
-        if let Some(reason) = HeldBack::why_not() {
-            self.results.parts_not_run.push((Part::Overload, reason));
-            return Ok(());
-        }
-        let measured = overload::measure(&self.turn, &self.asked.holdfast, self.asked.rounds, self.asked.seconds).await?;
-        self.results.extra.extend(measured);
         Ok(())
     }
 
@@ -166,7 +180,7 @@ impl Run<'_> {
     async fn beside(&mut self, holdfast: &Holdfast, load: Load, systems: &[System]) -> Result<()> {
         for system in in_turn(systems, self.number) {
             let measured = match system {
-                System::Bare(_) => self.bares.subject(system).context("no such handler")?.measure(load, 0, self.asked.seconds).await?,
+                System::Bare(_) => self.bares.subject(system)?.measure(load, 0, self.asked.seconds).await?,
                 System::Leader if load == Load::SoldOut => refusals::measure(holdfast, self.asked.seconds).await?,
                 _ => holdfast.subject(system)?.measure(load, 0, self.asked.seconds).await?,
             };
@@ -198,10 +212,9 @@ impl Run<'_> {
 
     /// Last of all on one cluster: it leaves millions of orders.
     async fn batches(&mut self, holdfast: &Holdfast) -> Result<()> {
-        let bare = self.bares.subject(BARE).context("no such handler")?.measure(Load::Batches, 0, self.asked.seconds).await?;
+        let bare = self.bares.subject(BARE)?.measure(Load::Batches, 0, self.asked.seconds).await?;
         self.keep(Load::Batches, BARE, bare);
-        let subject = holdfast.subject(System::Spread)?;
-        let measured = batches::measure(holdfast, &subject, Duration::from_secs(self.asked.batch_seconds.into())).await?;
+        let measured = holdfast.batches(&self.asked.holdfast, self.asked.batch_seconds).await?;
         self.keep(Load::Batches, System::Spread, measured);
         Ok(())
     }
@@ -211,6 +224,7 @@ impl Run<'_> {
             return Ok(());
         }
         if let Some(reason) = P::why_not().await {
+            skip::not_run(&reason)?;
             self.results.not_run.insert(P::SYSTEM, reason);
             return Ok(());
         }

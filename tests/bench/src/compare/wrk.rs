@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use tokio::process::Command;
-use tokio::time::timeout;
+use holdfast_harness::command_line::succeed;
 
 use super::limits::LOAD_OVERTIME;
 
@@ -51,9 +51,7 @@ impl Wrk {
     /// Runs it to its end. Cancel safe: it is killed.
     pub async fn run(&self) -> Result<Told> {
         let limit = Duration::from_secs(u64::from(self.seconds)) + LOAD_OVERTIME;
-        let output = timeout(limit, self.command()?.output()).await.context("wrk does not end")?.context("cannot run wrk")?;
-        let text = String::from_utf8_lossy(&output.stdout);
-        ensure!(output.status.success(), "wrk fails: {text}{}", String::from_utf8_lossy(&output.stderr));
+        let text = succeed(&mut self.command()?, limit).await?;
         read(&text).with_context(|| format!("wrk told nothing that can be read: {text}"))
     }
 
@@ -71,7 +69,6 @@ impl Wrk {
         if targets.len() > 1 {
             command.env("HOLDFAST_BENCH_TARGETS", targets.join(","));
         }
-        command.kill_on_drop(true);
         Ok(command)
     }
 }

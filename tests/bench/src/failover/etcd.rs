@@ -3,17 +3,18 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+use holdfast_harness::command_line::succeed;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::Command;
-
-use super::System;
 use holdfast_harness::http::{self, Call};
 use holdfast_harness::limits::{LEADER_WITHIN, READY_WITHIN};
 use holdfast_harness::ports;
 use holdfast_harness::process::Process;
 use holdfast_harness::wait;
+
+use super::System;
 
 const MEMBERS: usize = 3;
 
@@ -134,9 +135,7 @@ impl System for Etcd {
 }
 
 async fn version() -> Result<String> {
-    let told = Command::new("etcd").arg("--version").output().await.context("etcd is not installed (Debian: etcd-server)")?;
-    ensure!(told.status.success(), "etcd --version fails");
-    let text = String::from_utf8_lossy(&told.stdout).into_owned();
+    let text = succeed(Command::new("etcd").arg("--version"), READY_WITHIN).await.context("etcd is not installed (Debian: etcd-server)")?;
     let version = text.lines().next().and_then(|line| line.rsplit(' ').next()).context("etcd does not tell its version")?;
     Ok(format!("etcd {version}"))
 }

@@ -3,14 +3,14 @@
 use std::net::SocketAddr;
 
 use anyhow::Result;
-use serde_json::json;
-
-use super::System;
+use holdfast_harness::buyer::Wanted;
 use holdfast_harness::cluster::Cluster;
 use holdfast_harness::http::Call;
 use holdfast_harness::operator;
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
+
+use super::System;
 
 const SKU: &str = "failover";
 const STOCK: u64 = 1_000_000_000;
@@ -36,12 +36,11 @@ impl System for Holdfast {
     }
 
     fn nodes(&self) -> Vec<SocketAddr> {
-        self.cluster.ids().into_iter().map(|id| self.cluster.api(id)).collect()
+        self.cluster.apis()
     }
 
     fn write(number: u64) -> Call {
-        let body = json!({ "buyer": format!("b{number}"), "lines": [{ "sku": SKU, "quantity": 1 }] });
-        Call::post("/v1/orders", &body).header("idempotency-key", format!("k{number}"))
+        Wanted::one(&format!("b{number}"), &format!("k{number}"), SKU).call()
     }
 
     async fn leader(&self) -> Result<usize> {

@@ -8,13 +8,13 @@
 mod etcd;
 mod holdfast;
 
-use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result};
+use holdfast_harness::report::longest_gap;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -59,31 +59,6 @@ pub trait System: 'static {
     async fn end(self) -> Result<()>;
 }
 
-/// Gaps of one system, in the order of the kills.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Gaps(pub Vec<Duration>);
-
-impl Gaps {
-    /// The middle one; of an even number the upper. Zero if there is none.
-    pub fn median(&self) -> Duration {
-        let mut sorted = self.0.clone();
-        sorted.sort_unstable();
-        sorted.get(sorted.len() / 2).copied().unwrap_or_default()
-    }
-
-    /// The longest; zero if there is none.
-    pub fn longest(&self) -> Duration {
-        self.0.iter().max().copied().unwrap_or_default()
-    }
-}
-
-impl fmt::Display for Gaps {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let shortest = self.0.iter().min().copied().unwrap_or_default();
-        write!(f, "median {:.0?}, {shortest:.0?} to {:.0?}, {} kills", self.median(), self.longest(), self.0.len())
-    }
-}
-
 /// Kills the leader once; the longest time without an acknowledgement. `round` is another each time.
 pub async fn kill_leader<S: System>(system: &mut S, round: u64) -> Result<Duration> {
     let acknowledged = Arc::new(Mutex::new(Vec::new()));
@@ -100,7 +75,8 @@ pub async fn kill_leader<S: System>(system: &mut S, round: u64) -> Result<Durati
     writers.shutdown().await;
     system.restart(leader).await?;
     let times = acknowledged.lock().map(|times| times.clone()).unwrap_or_default();
-    longest_gap(times, killed)
+    let moments = times.into_iter().filter_map(|at| at.checked_duration_since(killed));
+    longest_gap(moments, Duration::ZERO, Duration::MAX).context("nothing was acknowledged after the kill")
 }
 
 /// Waits until writes are acknowledged after `from`.
@@ -125,34 +101,5 @@ async fn write<S: System>(nodes: Vec<SocketAddr>, writer: usize, round: u64, ack
         if let Ok(mut times) = acknowledged.lock() {
             times.push(Instant::now());
         }
-    }
-}
-
-fn longest_gap(mut times: Vec<Instant>, killed: Instant) -> Result<Duration> {
-    times.sort_unstable();
-    times.retain(|at| *at >= killed);
-    ensure!(!times.is_empty(), "nothing was acknowledged after the kill");
-    let before = std::iter::once(&killed).chain(&times);
-    Ok(before.zip(&times).map(|(before, at)| *at - *before).max().unwrap_or_default())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_gap_is_the_longest_silence_after_the_kill() {
-        let killed = Instant::now();
-        let at = |ms| killed + Duration::from_millis(ms);
-        assert_eq!(longest_gap(vec![at(3), at(250), at(251), at(300)], killed).unwrap(), Duration::from_millis(247));
-        assert_eq!(longest_gap(vec![at(40), at(45)], killed).unwrap(), Duration::from_millis(40));
-        assert!(longest_gap(Vec::new(), killed).is_err());
-    }
-
-    #[test]
-    fn gaps_tell_their_middle_and_their_longest() {
-        let gaps = Gaps([30, 10, 20].map(Duration::from_millis).to_vec());
-        assert_eq!((gaps.median(), gaps.longest()), (Duration::from_millis(20), Duration::from_millis(30)));
-        assert_eq!(gaps.to_string(), "median 20ms, 10ms to 30ms, 3 kills");
     }
 }

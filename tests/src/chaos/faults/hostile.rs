@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::Made;
-use crate::chaos::present::Node;
+use crate::nodes::Node;
 use crate::http::{self, Call};
 
 const LASTING: Duration = Duration::from_secs(4);

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::chaos::fault::Made;
 use crate::chaos::limits::{LOST_IS_NOTICED, STRUCK_AFTER_MS, STRUCK_FOR_MS};
-use crate::chaos::members::{self, Wanted};
+use crate::members::{self, Wanted};
 use crate::chaos::site::Site;
 use crate::cluster::left_with;
 

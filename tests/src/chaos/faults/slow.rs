@@ -17,7 +17,7 @@ use crate::chaos::closing;
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::{FaultKind, Made};
 use crate::chaos::limits::{QUIET_WITHIN, SLOW_PROBE_EVERY, SLOW_PROBED_BEYOND, SLOW_STEADY};
-use crate::chaos::present::Node;
+use crate::nodes::Node;
 use crate::chaos::recorder::Attempted;
 use crate::chaos::shop::HOT;
 use crate::chaos::site::Site;

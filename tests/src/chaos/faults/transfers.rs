@@ -15,8 +15,8 @@ use tokio::time::sleep;
 
 use crate::chaos::fault::Made;
 use crate::chaos::limits::{BETWEEN_TRANSFERS_MS, LEADERS_CHANGED, STRUCK_FOR_MS, TRANSFERS};
-use crate::chaos::members;
-use crate::chaos::present::{Lines, Present};
+use crate::members;
+use crate::nodes::{Lines, Nodes};
 use crate::chaos::site::Site;
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, CALL_WITHIN, LEADER_WITHIN, POLL_EVERY};
@@ -80,7 +80,7 @@ async fn all(under_way: &mut JoinSet<Result<bool>>) -> Result<usize> {
 }
 
 /// Asks a random node to hand the leadership to node `to`. Returns whether it says that this was done.
-async fn transfer(nodes: Arc<Present>, to: u64) -> Result<bool> {
+async fn transfer(nodes: Arc<Nodes>, to: u64) -> Result<bool> {
     let call = Call::post("/v1/cluster/leader", &json!({ "to": to }));
     // A killed node does not answer.
     let Ok(answer) = Connection::to(nodes.pick().admin).send(&call, CALL_WITHIN).await else { return Ok(false) };
@@ -90,7 +90,7 @@ async fn transfer(nodes: Arc<Present>, to: u64) -> Result<bool> {
 }
 
 /// Notes the leader of each term.
-async fn watch(nodes: &Present, leaders: &mut BTreeMap<u64, u64>) -> Infallible {
+async fn watch(nodes: &Nodes, leaders: &mut BTreeMap<u64, u64>) -> Infallible {
     let mut lines = Lines::default();
     loop {
         let answer = lines.at(nodes.pick().admin).send(&Call::get("/v1/cluster"), ATTEMPT_WITHIN).await;

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use super::Routines;
 use crate::chaos::authority::AUTHORITY_FILE;
 use crate::chaos::limits::{BETWEEN_BACKUPS_MS, INSISTED_FOR};
-use crate::chaos::present::Node;
+use crate::nodes::Node;
 use crate::chaos::site::Site;
 use crate::command_line::{self, Said};
 use crate::limits::POLL_EVERY;

@@ -13,7 +13,7 @@ use super::{Routines, admin};
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::Made;
 use crate::chaos::limits::BETWEEN_KEYS_MS;
-use crate::chaos::present::Node;
+use crate::nodes::Node;
 use crate::chaos::protection::token;
 use crate::chaos::recorder::Attempted;
 use crate::chaos::shop::HOT;

@@ -19,7 +19,7 @@ use crate::chaos::limits::{
     BETWEEN_LINES_MS, DRAWN_AFTER_MS, INSISTED_FOR, JOINED_WITHIN_MS, LINE_BUYERS, LINE_LEAVES_EVERY, LINE_RETURNS, LINE_UNITS,
     OFFERS_PER_SECOND,
 };
-use crate::chaos::present::Node;
+use crate::nodes::Node;
 use crate::chaos::protection::token;
 use crate::http::{self, Call, Connection};
 use crate::limits::POLL_EVERY;

@@ -27,7 +27,7 @@ use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
 use super::limits::INSISTED_FOR;
 use super::plan::Plan;
-use super::present::Node;
+use crate::nodes::Node;
 use super::site::Site;
 use super::tally::Tally;
 use crate::http::{self, Answer, Call};

@@ -4,7 +4,6 @@ use anyhow::{Context, Result};
 
 use super::Site;
 use crate::chaos::limits::HOSTS;
-use crate::chaos::present::Node;
 use crate::cluster::left_with;
 use crate::disk::PowerCutDisk;
 use crate::limits::{LOG_TAIL_LINES, STOPPED_WITHIN};
@@ -43,7 +42,7 @@ impl Site {
     /// Waits until a node that joined is ready, and sends it buyers.
     pub async fn welcome(&mut self, id: u64) -> Result<()> {
         self.cluster.ready(id).await?;
-        self.nodes.add(Node { id, api: self.cluster.api(id), admin: self.cluster.admin(id) });
+        self.nodes.add(self.cluster.node(id));
         Ok(())
     }
 

@@ -3,6 +3,8 @@
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 use tokio::process::Command;
+use holdfast_harness::ports;
+use holdfast_harness::process::Process;
 
 use super::replies::Reply;
 use super::resp::Resp;
@@ -12,8 +14,6 @@ use crate::compare::holdfast::SKU;
 use crate::compare::limits::{LADDER, STOCK};
 use crate::compare::peer::Peer;
 use crate::compare::subject::Subject;
-use holdfast_harness::ports;
-use holdfast_harness::process::Process;
 
 /// Redis, as Debian has it in `redis-server`, and the service before it. Dropped: killed.
 #[derive(Debug)]

@@ -5,13 +5,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_tests::cluster::Cluster;
-use holdfast_tests::http::{self, Call};
-use holdfast_tests::limits::LOG_TAIL_LINES;
-use holdfast_tests::process::{Process, tail};
-use holdfast_tests::{command_line, disk, ports, wait};
 use tempfile::TempDir;
 use tokio::process::Command;
+
+use crate::http::{self, Call};
+use crate::limits::LOG_TAIL_LINES;
+use crate::process::{Process, tail};
+use crate::{ports, skip, wait};
 
 /// From its start until nginx answers.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
@@ -30,23 +30,25 @@ http {
 ";
 
 /// A running nginx.
-pub(crate) struct Nginx {
-    pub(crate) address: SocketAddr,
+#[derive(Debug)]
+pub struct Nginx {
+    /// Where it listens.
+    pub address: SocketAddr,
     _process: Process,
     _dir: TempDir,
 }
 
 impl Nginx {
-    /// Starts it in front of `cluster`. `None`, with a printed reason, if there is no nginx.
-    pub(crate) async fn start(cluster: &Cluster) -> Result<Option<Nginx>> {
+    /// Starts it with the output of `holdfast deploy nginx`. `None`, with a printed reason, if there is no nginx.
+    pub async fn start(servers: &str) -> Result<Option<Nginx>> {
         let Some(program) = program().await else {
-            disk::not_run("no nginx is installed")?;
+            skip::not_run("no nginx is installed")?;
             return Ok(None);
         };
         let (dir, address) = (TempDir::with_prefix("holdfast-nginx-")?, ports::free(1)?[0]);
         std::fs::write(dir.path().join("nginx.conf"), MAIN)?;
         std::fs::write(dir.path().join("holdfast.conf"), configuration(address)?)?;
-        write_servers(cluster, &dir.path().join("holdfast-servers.conf")).await?;
+        std::fs::write(dir.path().join("holdfast-servers.conf"), servers)?;
         let mut command = Command::new(program);
         command.arg("-p").arg(dir.path()).args(["-c", "nginx.conf"]);
         let log = dir.path().join("nginx.log");
@@ -57,20 +59,9 @@ impl Nginx {
     }
 }
 
-/// Writes the file, and then fails to write it again: nginx must start all the same.
-async fn write_servers(cluster: &Cluster, file: &Path) -> Result<()> {
-    let write = ["deploy", "nginx", "--out", file.to_str().context("the path is no text")?];
-    let said = command_line::ask(cluster, 1, &write).await?;
-    ensure!(said.code == Some(0) && said.stdout.is_empty(), "{said:?}");
-    let wrong_listener = format!("--admin=http://{}", cluster.api(1));
-    let said = command_line::ask(cluster, 1, &[&write[..], &[&wrong_listener]].concat()).await?;
-    ensure!(said.code == Some(1), "{said:?}");
-    Ok(())
-}
-
 /// The file that users get, with the address of this test.
 fn configuration(address: SocketAddr) -> Result<String> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/nginx/holdfast.conf");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/nginx/holdfast.conf");
     let text = std::fs::read_to_string(file)?;
     ensure!(text.contains("listen 80 "), "the configuration listens elsewhere");
     Ok(text.replace("listen 80 ", &format!("listen {address} ")))

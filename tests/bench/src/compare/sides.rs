@@ -1,0 +1,145 @@
+//! The product beside itself, in turn: two builds, with keys and without, with reads and without.
+//!
+//! Both sides get the same bytes from prepared requests, so the generator does the same work for both.
+
+use anyhow::{Context, Result, ensure};
+use holdfast_harness::admission::{Admission, Admissions};
+use holdfast_harness::buyer::Wanted;
+use holdfast_harness::command_line::{against, succeed};
+use holdfast_harness::http;
+use holdfast_harness::keys::{Keys, token};
+use holdfast_harness::limits::READY_WITHIN;
+use holdfast_harness::nginx::Nginx;
+use holdfast_harness::turn::Turn;
+use tempfile::NamedTempFile;
+
+use super::cell::{GENERATOR, Measured, System};
+use super::extra::{Extra, Pairs};
+use super::holdfast::{Holdfast, SKU};
+use super::limits::{PREPARED_BUYERS, TRAILING};
+use super::row::Target;
+use super::run::Compare;
+use super::subject::Subject;
+use super::wrk::Wrk;
+use crate::start::Verdict;
+
+/// Connections of the rows for keys and reads.
+const CONNECTIONS: u32 = 100;
+
+/// One request in this many is a read.
+const READ_EVERY: u32 = 100;
+
+/// Rate and processor time of single orders ÷ those of the other build.
+pub async fn builds(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let (requests, mut rows) = (prepare(|buyer| Some(order(buyer, "")))?, Vec::new());
+    for &connections in &asked.connections {
+        let (sides, what) = (both(asked, turn).await?, format!("{connections} connections ÷ the other build"));
+        let pairs = warm(asked, async |side| send(&sides[side].subject_now(asked.follower).await?, &requests, connections, asked.seconds).await).await?;
+        rows.extend(judged(&format!("orders, {what}"), &pairs, asked.at_least));
+        rows.push(processor_time(&what, &pairs));
+        end(sides).await?;
+    }
+    Ok(rows)
+}
+
+/// The same for batches. The generator of the measured build sends those of both.
+pub async fn batches(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let (mut pairs, what) = (Vec::new(), "in batches ÷ the other build");
+    // New clusters for every two rounds: batches would soon reach the cap on remembered orders.
+    for done in (0..asked.rounds).step_by(2) {
+        let sides = both(asked, turn).await?;
+        let side = async |side: usize| sides[side].batches(&asked.holdfast, asked.batch_seconds).await;
+        pairs.extend(Pairs::measure((asked.rounds - done).min(2), side).await?.0);
+        end(sides).await?;
+    }
+    let pairs = Pairs(pairs);
+    let [rate, _] = judged(&format!("orders {what}"), &pairs, asked.at_least);
+    Ok(vec![rate, processor_time(what, &pairs)])
+}
+
+/// Orders in mode `open`, with a shop's key and with tokens ÷ a build that knows no keys, and ignores `Authorization`.
+pub async fn keys(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let mut rows = Vec::new();
+    for (what, least, has_keys, has_tokens) in [("mode open", 0.98, false, false), ("shop key", 0.95, true, false), ("tokens", 0.9, true, true)] {
+        let (sides, mut admissions, mut key) = (both(asked, turn).await?, Admissions::default(), String::new());
+        let nodes = sides[0].nodes(System::Spread);
+        if has_keys {
+            let Keys { operator, shop } = Keys::require(&asked.holdfast, sides[0].data(), sides[0].admin()).await?;
+            for node in &nodes {
+                admissions.set(node.admin, Admission { tls: None, key: Some(operator.clone()) });
+            }
+            key = shop;
+        }
+        let without_key = http::call(sides[0].nodes(System::Leader)[0].api, &Wanted::one("ann", "mode", SKU).call()).await?;
+        ensure!(without_key.status == if has_keys { 401 } else { 201 }, "the cluster is in the wrong mode: {without_key:?}");
+        let requests = prepare(|buyer| Some(order(buyer, &if has_tokens { token(&key, &format!("buyer-{buyer}"))? } else { key.clone() })))?;
+        let pairs = warm(asked, async |side| send(&sides[side].subject_now(false).await?, &requests, CONNECTIONS, asked.seconds).await).await?;
+        rows.extend(judged(&format!("orders, {what} ÷ the other build"), &pairs, Some(least)));
+        end(sides).await?;
+    }
+    Ok(rows)
+}
+
+/// Orders behind nginx when 1 % of the requests are lists, which the fast path does not serve, ÷ those without.
+pub async fn reads(asked: &Compare, holdfast: &Holdfast) -> Result<Vec<Extra>> {
+    let servers = succeed(&mut against(&asked.holdfast, &holdfast.nodes(System::Spread), &["deploy", "nginx"]), READY_WITHIN).await?;
+    let Some(nginx) = Nginx::start(&servers).await? else { return Ok(Vec::new()) };
+    let read = |buyer| format!("GET /v1/orders?buyer=buyer-{buyer}&limit=1 HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Number: \x0c\r\n\r\n\x0c");
+    let mixed = prepare(|buyer| Some(if buyer.is_multiple_of(READ_EVERY) { read(buyer) } else { order(buyer, "") }))?;
+    let requests = [mixed, prepare(|buyer| Some(order(buyer, "")))?];
+    let subject = Subject { targets: vec![nginx.address], ..holdfast.subject(System::Spread)? };
+    let mut pairs = warm(asked, async |side| send(&subject, &requests[side], CONNECTIONS, asked.seconds).await).await?;
+    pairs.0.iter_mut().for_each(|[mixed, _]| mixed.per_second *= 1.0 - 1.0 / f64::from(READ_EVERY));
+    Ok(judged("orders behind nginx, with reads ÷ alone", &pairs, Some(0.98)).into())
+}
+
+async fn both(asked: &Compare, turn: &Turn) -> Result<[Holdfast; 2]> {
+    let other = asked.against.as_deref().context("name the other build with --against")?;
+    Ok([Holdfast::start(turn, &asked.holdfast).await?, Holdfast::start(turn, other).await?])
+}
+
+async fn end([one, other]: [Holdfast; 2]) -> Result<()> {
+    one.end().await?;
+    other.end().await
+}
+
+/// Measures in turn, after one round that only warms up.
+async fn warm(asked: &Compare, side: impl AsyncFn(usize) -> Result<Measured>) -> Result<Pairs> {
+    Ok(Pairs(Pairs::measure(asked.rounds + 1, side).await?.0.split_off(1)))
+}
+
+/// The ratio of the rates, and the requests of both sides that failed.
+fn judged(name: &str, pairs: &Pairs, least: Option<f64>) -> [Extra; 2] {
+    let failed = pairs.0.iter().flatten().map(|measured| measured.unexpected as f64).sum();
+    let failed = Extra::new("… requests without 2xx", vec![failed], Some(Target::AtMost(0.0))).or(Verdict::Violated);
+    [Extra::new(name, pairs.ratios(), least.map(Target::AtLeast)).or(Verdict::Missed), failed]
+}
+
+fn processor_time(what: &str, pairs: &Pairs) -> Extra {
+    let of_nodes = |measured: &Measured| measured.processor_us.iter().filter(|(name, _)| *name != GENERATOR).map(|(_, us)| us).sum::<f64>();
+    Extra::new(format!("processor time of an order, {what}"), pairs.0.iter().map(|[one, other]| of_nodes(one) / of_nodes(other)).collect(), None)
+}
+
+async fn send(to: &Subject, requests: &NamedTempFile, connections: u32, seconds: u32) -> Result<Measured> {
+    let wrk = Wrk { script: "prepared", connections, seconds, targets: to.targets.clone(), words: vec![requests.path().display().to_string()] };
+    let load = async {
+        let told = wrk.run().await;
+        tokio::time::sleep(TRAILING).await;
+        told
+    };
+    to.watch_wrk(&wrk, load).await
+}
+
+/// A file for `prepared.lua`, with one request for each buyer.
+fn prepare(request: impl Fn(u32) -> Option<String>) -> Result<NamedTempFile> {
+    let file = NamedTempFile::with_prefix("holdfast-requests-")?;
+    std::fs::write(file.path(), (0..PREPARED_BUYERS).map(request).collect::<Option<String>>().context("cannot make a request")?)?;
+    Ok(file)
+}
+
+fn order(buyer: u32, key: &str) -> String {
+    let body = format!(r#"{{"buyer":"buyer-{buyer}","lines":[{{"sku":"{SKU}","quantity":1}}]}}"#);
+    let authorization = if key.is_empty() { String::new() } else { format!("Authorization: Bearer {key}\r\n") };
+    let head = format!("POST /v1/orders HTTP/1.1\r\nHost: 127.0.0.1\r\n{authorization}Content-Type: application/json\r\n");
+    format!("{head}Content-Length: {}\r\nIdempotency-Key: \x0c\r\n\r\n{body}\x0c", body.len())
+}
