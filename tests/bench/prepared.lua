@@ -1,4 +1,4 @@
--- Sends prepared requests in turn, each with a new Idempotency-Key. `compare` writes them, so a token costs wrk no more than an order without.
+-- Sends prepared requests in turn, each with a new Idempotency-Key. So a token costs wrk no more than an order without.
 -- Arguments: a seed, and a file with each request as two pieces that end with a form feed: before and after the key.
 dofile(debug.getinfo(1, "S").source:match("@(.*/)") .. "told.lua")
 

@@ -1,17 +1,15 @@
 //! A cluster whose callers need keys.
 
 use std::fs;
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Answer, Call};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{keys, operator, program, wait};
+use holdfast_tests::{files, keys, operator, program, wait};
 use hyper::Method;
-use holdfast_tests::buyer::Wanted;
 
 const SECRET: &str = "6f0d9a1c2b3e4f5061728394a5b6c7d8e9fa0b1c2d3e4f5061728394a5b6c7d8\n";
 
@@ -22,12 +20,11 @@ const APPLIED_WITHIN: Duration = Duration::from_secs(20);
 
 /// A cluster with an access secret, in mode `open`.
 async fn start(turn: &Turn) -> Result<Cluster> {
-    let options = ClusterOptions::new(program!()).set("access", "secret_file", "access.secret");
+    let options = crate::options().set("access", "secret_file", "access.secret");
     let mut cluster = Cluster::prepare(turn, options)?;
     fs::write(cluster.dir().join("access.secret"), SECRET)?;
     cluster.start_all().await?;
-    operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
-    operator::granted(cluster.admin(1), "tee", 3).await?;
+    operator::open_sale(cluster.admin(1), "tee", 1_000, 3).await?;
     Ok(cluster)
 }
 
@@ -52,14 +49,14 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
     let status = http::call(cluster.admin(1), &Call::get("/v1/cluster").key(&ops)).await?.expect(200)?;
     let alone = cluster.ids().into_iter().find(|id| status["leader"] != *id).context("no follower")?;
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != alone).collect();
-    cluster.pause(alone).await?;
+    cluster.pause(alone)?;
     let revoke = Call::new(Method::DELETE, "/v1/access/keys/shop-web").key(&ops);
     http::call(cluster.admin(others[0]), &revoke).await?.expect(200)?;
     for id in &others {
         ensure!(buy(&cluster, *id, &shop, "late").await?.status == 401, "node {id} accepts a revoked key");
-        cluster.pause(*id).await?;
+        cluster.pause(*id)?;
     }
-    cluster.resume(alone).await?;
+    cluster.resume(alone)?;
     let until = std::time::Instant::now() + ASKED_FOR;
     while std::time::Instant::now() < until {
         let list = http::call(cluster.api(alone), &Call::get("/v1/orders?buyer=ann").key(&shop)).await?;
@@ -68,7 +65,7 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
     }
     ensure!(http::call(cluster.api(alone), &Call::get("/v1/time")).await?.status == 200, "what needs no key goes on");
     for id in others {
-        cluster.resume(id).await?;
+        cluster.resume(id)?;
     }
 
     let log = wait::until("the acts", APPLIED_WITHIN, async || {
@@ -83,7 +80,9 @@ async fn a_revoked_key_buys_nothing_even_at_a_node_that_is_cut_off() -> Result<(
     cluster.stop_all().await?;
     for key in [&ops, &shop] {
         let proof = key.rsplit('.').next().context("no proof")?;
-        ensure!(!holds(&dir, proof.as_bytes())?, "a key is in the data or in the log of a node");
+        for file in files::below(&dir)? {
+            ensure!(memchr::memmem::find(&fs::read(&file)?, proof.as_bytes()).is_none(), "a key is in {}", file.display());
+        }
     }
     cluster.end().await
 }
@@ -109,20 +108,4 @@ async fn a_node_that_missed_the_change_to_keys_does_not_serve_everybody() -> Res
     ensure!(http::call(cluster.admin(late), &listed("")).await?.status == 401);
     ensure!(http::call(cluster.admin(late), &listed(&ops)).await?.status == 200);
     cluster.end().await
-}
-
-/// Whether a file under `dir` contains `text`.
-fn holds(dir: &Path, text: &[u8]) -> Result<bool> {
-    for entry in fs::read_dir(dir)? {
-        let entry = entry?;
-        let is_in = if entry.file_type()?.is_dir() {
-            holds(&entry.path(), text)?
-        } else {
-            memchr::memmem::find(&fs::read(entry.path())?, text).is_some()
-        };
-        if is_in {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
+use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::{Cluster, Start};
 use holdfast_tests::command_line::{self, Said};
 use holdfast_tests::http::{self, Answer, Call};
@@ -14,21 +15,18 @@ use holdfast_tests::limits::READY_WITHIN;
 use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, ledger, operator, program, wait};
+use holdfast_tests::{checks, ledger, operator, wait};
 use serde_json::{Value, json};
 
 /// Restores sync much. On a busy disk a vote may then take longer to sync than an election lasts by default.
 fn options(snapshot_every: i64) -> ClusterOptions {
-    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", snapshot_every);
+    let options = crate::options().set("raft", "snapshot_every_entries", snapshot_every);
     options.set("raft", "election_timeout_min_ms", 500).set("raft", "election_timeout_max_ms", 1_000).set("stock", "resend_after_ms", 1_000)
 }
 
 /// Runs a command in the directory of the cluster, against its node 1.
 async fn run(cluster: &Cluster, key: &str, line: &str) -> Result<Said> {
-    let mut command = command_line::holdfast(program!(), &line.split(' ').collect::<Vec<_>>());
-    command.env("HOLDFAST_API", format!("http://{}", cluster.api(1))).env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(1)));
-    command.current_dir(cluster.dir()).env("HOLDFAST_KEY", key);
-    command_line::run_within(command, READY_WITHIN).await
+    command_line::enter(cluster, 1, key, line).await
 }
 
 async fn refused(cluster: &Cluster, key: &str, line: &str, reason: &str) -> Result<()> {
@@ -64,9 +62,7 @@ async fn restore_with(cluster: &mut Cluster, flags: &str) -> Result<Value> {
 }
 
 async fn hold(cluster: &Cluster, key: &str, name: &str) -> Result<Answer> {
-    let call =
-        Call::post("/v1/orders", &json!({ "buyer": name, "lines": [{ "sku": "mug", "quantity": 1 }] })).header("idempotency-key", name);
-    let call = if key.is_empty() { call } else { call.header("authorization", format!("Bearer {key}")) };
+    let call = Wanted::one(name, name, "mug").call().key(key);
     let definite = async || http::call(cluster.api(1), &call).await.ok().filter(|answer| answer.status < 500 && answer.status != 409);
     wait::until("a definite answer", READY_WITHIN, definite).await
 }
@@ -78,8 +74,7 @@ fn text(value: &Value) -> Result<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_under_load_is_restored_and_sells_exactly_the_rest() -> Result<()> {
     const STOCK: usize = 1_000;
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, options(100).founded_at(0)).await?;
+    let mut cluster = Cluster::shared(options(100).founded_at(0)).await?;
     operator::create_sku(cluster.admin(1), "tee", STOCK as u64).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "mug", "stock": 10, "hold_ttl_ms": 600_000 })).await?;
     let kept = text(&hold(&cluster, "", "ann").await?.expect(201)?["id"])?;
@@ -125,8 +120,7 @@ async fn nothing_is_overwritten_and_spoilt_files_are_refused(cluster: &Cluster) 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_majority_is_recovered_with_every_acknowledged_order_and_takes_new_members() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, options(50).founded_at(0)).await?;
+    let mut cluster = Cluster::shared(options(50).founded_at(0)).await?;
     ensure!(run(&cluster, "", "member weight 1 2").await?.code == Some(0));
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
     // With one node down, each acknowledged order is on both other disks. The follower learns last that it is committed.
@@ -157,7 +151,7 @@ async fn a_lost_majority_is_recovered_with_every_acknowledged_order_and_takes_ne
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restore_names_the_keys_that_it_revives_and_replaces_a_lost_secret() -> Result<()> {
     let turn = Turn::share().await?;
-    let plain = ClusterOptions::new(program!()).nodes(1);
+    let plain = crate::options().nodes(1);
     let mut cluster = Cluster::prepare(&turn, plain.clone().set("access", "secret_file", "secret"))?;
     let root_key = async |cluster: &Cluster, digit: &str| {
         fs::write(cluster.dir().join("secret"), digit.repeat(64))?;
@@ -197,7 +191,7 @@ async fn a_restore_names_the_keys_that_it_revives_and_replaces_a_lost_secret() -
 async fn time_that_a_wrong_clock_has_put_a_year_ahead_is_named_and_a_restore_sets_it_back() -> Result<()> {
     const YEAR_MS: u64 = 365 * 86_400_000;
     let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).nodes(1).set("access", "secret_file", "secret"))?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(1).set("access", "secret_file", "secret"))?;
     fs::write(cluster.dir().join("secret"), "a".repeat(64))?;
     cluster.start_all().await?;
     let root = run(&cluster, "", "key root --secret-file secret").await?.stdout.trim().to_owned();

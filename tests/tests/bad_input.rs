@@ -3,10 +3,8 @@
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Answer, Call};
+use holdfast_tests::operator;
 use holdfast_tests::operator::Audit;
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program};
 use hyper::Method;
 use serde_json::{Value, json};
 
@@ -24,8 +22,7 @@ fn case(what: &'static str, call: Call, status: u16, problem: &'static str) -> C
 
 #[tokio::test(flavor = "multi_thread")]
 async fn bad_input_gets_a_clear_problem_on_every_node_and_changes_nothing() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::shared(crate::options()).await?;
     let sku = json!({ "sku": "ticket", "stock": 900, "per_buyer_limit": 3, "hold_ttl_ms": 600_000 });
     operator::create_sku_with(cluster.admin(1), &sku).await?;
     http::call(cluster.api(1), &order(&one("ticket", json!(1))).header("idempotency-key", "taken")).await?.expect(201)?;

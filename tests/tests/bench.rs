@@ -3,14 +3,10 @@
 use anyhow::{Context, Result};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::program;
-use holdfast_tests::turn::Turn;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_serial_part_is_a_part_of_the_processor_time() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(1)).await?;
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let report = ask(&cluster, 1, &["bench", "ladder", "--connections", "1", "--seconds", "2", "--json"]).await?.json()?;
     let (serial, nodes) = (&report["points"][0]["serial"], &report["points"][0]["nodes"]);
     let whole = nodes["cpu_us_per_request"].as_f64().context("no processor time")?;

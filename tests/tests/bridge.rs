@@ -7,7 +7,7 @@ use holdfast_tests::cluster::Cluster;
 use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 
 const NODES: usize = 5;
 const STOCK: usize = 1_500;
@@ -34,8 +34,7 @@ async fn sell_everything_over(kept: &Kept) -> Result<()> {
     let mut cluster = Cluster::prepare(&turn, options())?;
     let links = Links::between(&cluster).await?;
     cluster.start_all().await?;
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", NODES).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, NODES).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(500));
     sale.reached(STOCK / 5).await?;
 
@@ -51,16 +50,13 @@ async fn sell_everything_over(kept: &Kept) -> Result<()> {
 
     sold.context("not everything was sold while the links were cut")?;
     ensure!(held > 0, "the cuts delayed no message");
-    let report = sale.finish().await?;
-    println!("{report}");
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
 }
 
 /// Long election timeouts, so that a slow machine does not lose its leader by chance.
 fn options() -> ClusterOptions {
-    let mut options = ClusterOptions::new(program!());
+    let mut options = crate::options();
     options.nodes = NODES as u64;
     let times = [("raft", "election_timeout_min_ms", 600), ("raft", "election_timeout_max_ms", 1_200), ("stock", "resend_after_ms", 1_500)];
     times.into_iter().fold(options, |options, (section, key, ms)| options.set(section, key, ms))

@@ -2,16 +2,13 @@
 
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_buyer_with_a_limit_of_two_gets_two_of_three_hundred_concurrent_orders() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::shared(crate::options()).await?;
     let sku = json!({ "sku": "ticket", "stock": 3_000, "per_buyer_limit": 2, "hold_ttl_ms": 600_000 });
     operator::create_sku_with(cluster.admin(1), &sku).await?;
     operator::granted(cluster.admin(1), "ticket", 3).await?;

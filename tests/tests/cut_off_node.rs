@@ -5,17 +5,14 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{program, wait};
+use holdfast_tests::wait;
 use serde_json::Value;
 
 const WITHIN: Duration = Duration::from_secs(20);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_that_reaches_nobody_names_no_leader_and_knows_only_itself() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let alone = cluster.follower().await?;
     let seen = seen_alone(&mut cluster, alone).await?;
     for member in seen["members"].as_array().context("no members")? {
@@ -27,8 +24,7 @@ async fn a_follower_that_reaches_nobody_names_no_leader_and_knows_only_itself() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_reaches_nobody_does_not_name_itself() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let alone = cluster.leader().await?;
     let seen = seen_alone(&mut cluster, alone).await?;
     let own = seen["members"].as_array().and_then(|members| members.iter().find(|member| member["id"] == alone));
@@ -40,7 +36,7 @@ async fn a_leader_that_reaches_nobody_does_not_name_itself() -> Result<()> {
 async fn seen_alone(cluster: &mut Cluster, alone: u64) -> Result<Value> {
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != alone).collect();
     for id in &others {
-        cluster.pause(*id).await?;
+        cluster.pause(*id)?;
     }
     let admin = cluster.admin(alone);
     let seen = wait::until("no leader", WITHIN, async || {
@@ -49,7 +45,7 @@ async fn seen_alone(cluster: &mut Cluster, alone: u64) -> Result<Value> {
     })
     .await;
     for id in others {
-        cluster.resume(id).await?;
+        cluster.resume(id)?;
     }
     seen
 }

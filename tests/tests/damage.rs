@@ -1,39 +1,33 @@
 //! Damaged data directories: a start says what it drops, and `verify --data` finds what a start refuses.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_tests::cluster::{Cluster, copy_dir};
-use holdfast_tests::command_line::{self, Said, holdfast};
+use holdfast_tests::cluster::Cluster;
+use holdfast_tests::command_line;
+use holdfast_tests::files::copy_dir;
 use holdfast_tests::limits::AGREED_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{ledger, operator, program, wait};
+use holdfast_tests::{files, ledger, operator, wait};
 
 /// A stopped cluster of one that has sold `orders`, each in an entry of its own, and has purged most of its log.
 async fn sold(turn: &Turn, orders: usize) -> Result<Cluster> {
-    let options = ClusterOptions::new(program!()).nodes(1).set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 10);
+    let options = crate::options().nodes(1).set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 10);
     let mut cluster = Cluster::start(turn, options).await?;
-    run(&cluster, "level raise").await?;
+    command_line::enter(&cluster, 1, "", "level raise").await?;
     operator::create_sku(cluster.admin(1), "old", 1_000).await?;
     Sale::begin(cluster.apis(), SalePlan::new("old", orders).at_once(1)).finish().await?.ensure_exactly(orders, "")?;
     let snapshots = cluster.data(1).join("snapshots");
-    let has_snapshot = || files(&snapshots).ok()?.iter().any(|file| file.extension().is_some_and(|end| end == "snap")).then_some(());
+    let has_snapshot = || files::below(&snapshots).ok()?.iter().any(|file| file.extension().is_some_and(|end| end == "snap")).then_some(());
     wait::until("a snapshot", AGREED_WITHIN, async || has_snapshot()).await?;
     cluster.stop(1).await?;
     Ok(cluster)
 }
 
-async fn run(cluster: &Cluster, line: &str) -> Result<Said> {
-    let mut command = holdfast(program!(), &line.split(' ').collect::<Vec<_>>());
-    command.current_dir(cluster.dir()).env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(1)));
-    command_line::run(command).await
-}
-
 async fn says(cluster: &Cluster, line: &str, code: i32, parts: &[&str]) -> Result<()> {
-    let said = run(cluster, line).await?;
+    let said = command_line::enter(cluster, 1, "", line).await?;
     let has_all = parts.iter().all(|part| said.stdout.contains(part) || said.stderr.contains(part));
     ensure!(said.code == Some(code) && has_all, "`{line}` must exit with {code} and say {parts:?}: {said:?}");
     Ok(())
@@ -44,15 +38,6 @@ fn flip(file: &Path, at: usize) -> Result<Vec<u8>> {
     *bytes.get_mut(at).context("the file is too short")? ^= 1;
     fs::write(file, &bytes)?;
     Ok(bytes)
-}
-
-fn files(dir: &Path) -> Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(dir)? {
-        let path = entry?.path();
-        found.extend(if path.is_dir() { files(&path)? } else { vec![path] });
-    }
-    Ok(found)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -91,7 +76,7 @@ async fn whatever_file_is_damaged_a_directory_that_verify_passes_starts_with_all
     let mut cluster = sold(&turn, 120).await?;
     let (data, sound) = (cluster.data(1), cluster.dir().join("sound"));
     // A cluster of one has met no peer.
-    let mut all = [files(&data)?, vec![data.join("peers")]].concat();
+    let mut all = [files::below(&data)?, vec![data.join("peers")]].concat();
     all.sort();
     copy_dir(&data, &sound)?;
     let mut found = Vec::new();
@@ -100,7 +85,8 @@ async fn whatever_file_is_damaged_a_directory_that_verify_passes_starts_with_all
             Some(last) => drop(flip(&file, last / 2)?),
             None => fs::write(&file, "rubbish")?,
         }
-        let (said, name) = (run(&cluster, "verify --data node-1").await?, file.strip_prefix(&data)?.display().to_string());
+        let (said, name) =
+            (command_line::enter(&cluster, 1, "", "verify --data node-1").await?, file.strip_prefix(&data)?.display().to_string());
         if said.code == Some(0) {
             cluster.start_all().await.with_context(|| format!("`verify` passed a damaged {name}"))?;
             ensure!(ledger::read(cluster.admin(1), "old").await?.len() == 120, "`verify` passed a damaged {name}, which loses orders");

@@ -39,7 +39,7 @@ async fn dev_tells_of_a_killed_child_and_serve_brings_it_back() -> Result<()> {
     let room = tempfile::tempdir()?;
     let data = room.path().join("cluster");
     let dev = Dev::start(&turn, program!(), &data, ports::free_base(3)?).await?;
-    send(Signal::Kill, dev.pid(2)?).await?;
+    send(Signal::KILL, dev.pid(2)?)?;
     wait::until("dev to report the killed node", limits::READY_WITHIN, async || dev.printed().lines().any(tells_of_node_two).then_some(()))
         .await?;
     buy_demo(&dev, 1, "without-two").await?;
@@ -52,7 +52,7 @@ async fn dev_tells_of_a_killed_child_and_serve_brings_it_back() -> Result<()> {
     })
     .await?;
     buy_demo(&dev, 2, "at-two").await?;
-    serve.signal(Signal::Term).await?;
+    serve.signal(Signal::TERM)?;
     ensure!(serve.wait(limits::STOPPED_WITHIN).await?.success(), "`serve` must stop cleanly");
     ensure!(dev.interrupt().await? == Some(0), "Ctrl-C must end `dev` with exit code 0");
     Ok(())

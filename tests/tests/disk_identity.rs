@@ -1,14 +1,13 @@
 //! Nodes that restart with a wiped disk, with an older copy of their disk, or far behind the log.
 
 use anyhow::{Result, ensure};
-use holdfast_tests::cluster::{Cluster, copy_dir, left_with};
+use holdfast_tests::cluster::{Cluster, left_with};
+use holdfast_tests::files::copy_dir;
 use holdfast_tests::limits::{LOG_TAIL_LINES, STOPPED_WITHIN};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::process::tail;
 use holdfast_tests::report::SaleReport;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 
 const EXIT_DATA_DIRECTORY: i32 = 4;
 
@@ -17,8 +16,7 @@ const WAYS_OUT: &[&str] = &["--bootstrap", "--join"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_with_a_wiped_disk_is_refused_and_told_the_ways_out() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     let mut report = sell(&cluster, "before", 200).await?;
     let wiped = cluster.follower().await?;
@@ -35,8 +33,7 @@ async fn a_follower_with_a_wiped_disk_is_refused_and_told_the_ways_out() -> Resu
 
 #[tokio::test(flavor = "multi_thread")]
 async fn bootstrap_does_not_let_a_wiped_disk_back_into_a_cluster_that_lives() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let wiped = cluster.follower().await?;
     cluster.kill(wiped).await?;
     std::fs::remove_dir_all(cluster.data(wiped))?;
@@ -49,8 +46,7 @@ async fn bootstrap_does_not_let_a_wiped_disk_back_into_a_cluster_that_lives() ->
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_disk_is_lost_while_all_are_down_is_told_the_ways_out_and_the_others_sell() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     let mut report = sell(&cluster, "before", 200).await?;
     let wiped = cluster.leader().await?;
@@ -75,8 +71,7 @@ async fn a_leader_whose_disk_is_lost_while_all_are_down_is_told_the_ways_out_and
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_older_copy_of_a_followers_disk_is_refused() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     let mut report = sell(&cluster, "first", 200).await?;
     let follower = cluster.follower().await?;
@@ -99,9 +94,8 @@ async fn an_older_copy_of_a_followers_disk_is_refused() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_behind_a_purge_catches_up_by_snapshot() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", 200).set("raft", "log_keep_entries", 50);
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().set("raft", "snapshot_every_entries", 200).set("raft", "log_keep_entries", 50);
+    let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 10_000).await?;
     let mut report = sell(&cluster, "before", 100).await?;
     let lagging = cluster.follower().await?;
@@ -110,7 +104,7 @@ async fn a_follower_behind_a_purge_catches_up_by_snapshot() -> Result<()> {
     // Two concurrent buyers make small batches, and so many log entries, snapshots and purges.
     report
         .orders
-        .extend(Sale::begin(apis_up(&cluster), SalePlan::new("sneaker", 3_000).named("meanwhile").at_once(2)).finish().await?.orders);
+        .extend(Sale::begin(cluster.apis_up(), SalePlan::new("sneaker", 3_000).named("meanwhile").at_once(2)).finish().await?.orders);
 
     cluster.start_all().await?;
 
@@ -133,11 +127,7 @@ fn ensure_told(cluster: &Cluster, id: u64, words: &[&str]) -> Result<()> {
 }
 
 async fn sell(cluster: &Cluster, name: &str, orders: usize) -> Result<SaleReport> {
-    let report = Sale::begin(apis_up(cluster), SalePlan::new("sneaker", orders).named(name)).finish().await?;
+    let report = Sale::begin(cluster.apis_up(), SalePlan::new("sneaker", orders).named(name)).finish().await?;
     report.ensure_exactly(orders, "")?;
     Ok(report)
-}
-
-fn apis_up(cluster: &Cluster) -> Vec<std::net::SocketAddr> {
-    cluster.up().into_iter().map(|id| cluster.api(id)).collect()
 }

@@ -3,19 +3,16 @@
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::{Cluster, left_with};
 use holdfast_tests::limits::STOPPED_WITHIN;
-use holdfast_tests::options::ClusterOptions;
+use holdfast_tests::operator;
 use holdfast_tests::process::tail;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program};
 
 const EXIT_DISK: i32 = 3;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_without_room_ends_the_node_with_the_name_of_its_file() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).nodes(1).set("raft", "snapshot_every_entries", 50);
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().nodes(1).set("raft", "snapshot_every_entries", 50);
+    let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     // The file of the first snapshot links to a device that is always full.
     let part = cluster.data(1).join("snapshots/1.part");

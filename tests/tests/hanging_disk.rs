@@ -1,10 +1,10 @@
 //! Disks that hang in the middle of a sale: the node exits with 3, and the others continue.
 
 use std::net::SocketAddr;
-use std::path::Path;
 
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
+use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::{Cluster, left_with};
 use holdfast_tests::disk::{self, PowerCutDisk};
 use holdfast_tests::http::{self, Call, Connection};
@@ -13,22 +13,20 @@ use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::process::tail;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program, wait};
-use serde_json::json;
+use holdfast_tests::{checks, operator, skip, wait};
 
 const EXIT_DISK: i32 = 3;
 const STOCK: usize = 3_000;
 
 fn options() -> ClusterOptions {
-    let mut options = ClusterOptions::new(program!());
+    let mut options = crate::options();
     options.disks_can_hang = true;
     options
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_syncs_hang_leaves_and_the_others_sell_on() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, options()).await?;
+    let mut cluster = Cluster::shared(options()).await?;
     let sale = sale_under_way(&cluster).await?;
     let hung = cluster.leader().await?;
 
@@ -47,9 +45,7 @@ async fn a_leader_whose_syncs_hang_leaves_and_the_others_sell_on() -> Result<()>
     ensure!(told.starts_with("error: ") && told.contains("the disk hangs"), "the last line of the log is not the reason: {told}");
     cluster.mend_disk(hung)?;
     cluster.start_all().await?;
-    let report = sale.finish().await?;
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
 }
 
@@ -58,12 +54,11 @@ async fn a_leader_whose_syncs_hang_leaves_and_the_others_sell_on() -> Result<()>
 async fn a_node_on_a_frozen_file_system_says_why_and_is_gone_when_it_thaws() -> Result<()> {
     let turn = Turn::share().await?;
     if let Some(reason) = disk::why_not().await {
-        return disk::not_run(&format!("no file system can be frozen on this machine: {reason}"));
+        return skip::not_run(&format!("no file system can be frozen on this machine: {reason}"));
     }
     let room = tempfile::tempdir()?;
-    let disks = disks(room.path()).await?;
-    let options = on(&disks, options());
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let disks = PowerCutDisk::several(room.path(), 3).await?;
+    let mut cluster = Cluster::start(&turn, options().on_disks(&disks)).await?;
     let sale = sale_under_way(&cluster).await?;
     let hung = cluster.follower().await?;
     let frozen = &disks[usize::try_from(hung)? - 1];
@@ -81,9 +76,7 @@ async fn a_node_on_a_frozen_file_system_says_why_and_is_gone_when_it_thaws() -> 
     ensure!(told?.contains("the disk hangs"));
     left_with(cluster.left(hung, STOPPED_WITHIN).await?, EXIT_DISK)?;
     cluster.start_all().await?;
-    let report = sale.finish().await?;
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
 }
 
@@ -92,11 +85,11 @@ async fn a_node_on_a_frozen_file_system_says_why_and_is_gone_when_it_thaws() -> 
 async fn while_all_disks_stand_still_buyers_hear_so_in_time_and_then_it_sells_on() -> Result<()> {
     let turn = Turn::share().await?;
     if let Some(reason) = disk::why_not().await {
-        return disk::not_run(&format!("no file system can be frozen on this machine: {reason}"));
+        return skip::not_run(&format!("no file system can be frozen on this machine: {reason}"));
     }
     let room = tempfile::tempdir()?;
-    let disks = disks(room.path()).await?;
-    let cluster = Cluster::start(&turn, on(&disks, ClusterOptions::new(program!()))).await?;
+    let disks = PowerCutDisk::several(room.path(), 3).await?;
+    let cluster = Cluster::start(&turn, crate::options().on_disks(&disks)).await?;
     let sale = sale_under_way(&cluster).await?;
 
     for disk in &disks {
@@ -112,39 +105,21 @@ async fn while_all_disks_stand_still_buyers_hear_so_in_time_and_then_it_sells_on
     }
 
     answered?;
-    let report = sale.finish().await?;
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
-}
-
-async fn disks(room: &Path) -> Result<Vec<PowerCutDisk>> {
-    let mut disks = Vec::new();
-    for id in 1..=3 {
-        disks.push(PowerCutDisk::create(room, &format!("disk-{id}")).await?);
-    }
-    Ok(disks)
-}
-
-/// A node on each disk.
-fn on(disks: &[PowerCutDisk], mut options: ClusterOptions) -> ClusterOptions {
-    options.data_roots = disks.iter().map(|disk| disk.path().to_owned()).collect();
-    options
 }
 
 /// Fails unless the node answers an order in time, even if only with "outcome unknown", and still answers reads from memory.
 async fn answers(node: SocketAddr) -> Result<()> {
-    let order = json!({ "buyer": "ann", "lines": [{ "sku": "beside", "quantity": 1 }] });
     let mut connection = Connection::to(node);
-    connection.send(&Call::post("/v1/orders", &order).header("idempotency-key", "beside"), ATTEMPT_WITHIN).await?;
+    connection.send(&Wanted::one("ann", "beside", "beside").call(), ATTEMPT_WITHIN).await?;
     connection.send(&Call::get("/v1/skus/beside/availability"), ATTEMPT_WITHIN).await?.expect(200)?;
     Ok(())
 }
 
 async fn sale_under_way(cluster: &Cluster) -> Result<Sale> {
     operator::create_sku(cluster.admin(1), "beside", 10).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(300));
     sale.reached(STOCK / 10).await?;
     Ok(sale)

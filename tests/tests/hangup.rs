@@ -5,18 +5,15 @@ use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http;
 use holdfast_tests::limits::AGREED_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::process::{Signal, send};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{operator, wait};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_sells_on_after_a_hangup() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(1)).await?;
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 10).await?;
     if let Some(process) = cluster.process_id(1) {
-        send(Signal::Hup, process).await?;
+        send(Signal::HUP, process)?;
     }
     let log = cluster.log(1);
     let noticed = async || std::fs::read_to_string(&log).ok()?.contains("SIGHUP").then_some(());

@@ -5,10 +5,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program, wait};
+use holdfast_tests::{checks, operator, wait};
 use serde_json::json;
 
 const STOCK: usize = 900;
@@ -28,7 +27,7 @@ const SWEPT_WITHIN: Duration = Duration::from_secs(30);
 #[tokio::test(flavor = "multi_thread")]
 async fn holds_of_two_seconds_are_sellable_again_within_three_on_every_node() -> Result<()> {
     let turn = Turn::take().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::start(&turn, crate::options()).await?;
     let sku = json!({ "sku": "seat", "stock": STOCK, "hold_ttl_ms": 2_000 });
     operator::create_sku_with(cluster.admin(1), &sku).await?;
     operator::granted(cluster.admin(1), "seat", 3).await?;
@@ -63,7 +62,7 @@ async fn holds_of_two_seconds_are_sellable_again_within_three_on_every_node() ->
 async fn thousands_of_holds_that_end_at_once_lag_within_the_bound_and_the_metric_tells_it() -> Result<()> {
     let turn = Turn::take().await?;
     // Small sweeps, so that one is observed in progress.
-    let options = ClusterOptions::new(program!()).set("orders", "sweep_per_entry", 256);
+    let options = crate::options().set("orders", "sweep_per_entry", 256);
     let cluster = Cluster::start(&turn, options).await?;
     let stock = 4 * CROWD;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "seat", "stock": stock, "hold_ttl_ms": 5_000 })).await?;

@@ -1,14 +1,13 @@
 //! An idempotency key makes one order: with concurrent requests, and after a restart, a snapshot or a new leader.
 
 use anyhow::{Context, Result, ensure};
+use futures_util::stream::{self, StreamExt, TryStreamExt};
 use holdfast_tests::buyer::{Buyer, Wanted, hear};
-use holdfast_tests::keys::{self, Keys, SECRET_FILE};
+use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::enter;
 use holdfast_tests::http::Call;
-use futures_util::stream::{self, StreamExt, TryStreamExt};
-use holdfast_tests::cluster::Cluster;
+use holdfast_tests::keys::{self, Keys, SECRET_FILE};
 use holdfast_tests::limits::LEADER_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::report::Fate;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
@@ -22,8 +21,7 @@ const MEANWHILE: usize = 600;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_sent_a_hundred_times_at_once_to_three_nodes_makes_one_order() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "ticket", 1_000).await?;
     let wanted = Wanted { buyer: "ann".into(), key: "one-key".into(), sku: "ticket".into(), quantity: 1 };
 
@@ -55,12 +53,13 @@ async fn a_key_sent_a_hundred_times_at_once_to_three_nodes_makes_one_order() -> 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_order_sent_a_thousand_times_by_its_buyer_and_by_the_shop_is_one_order() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).set("access", "secret_file", SECRET_FILE))?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().set("access", "secret_file", SECRET_FILE))?;
     ensure!(enter(&cluster, 1, "", "access init").await?.code == Some(0));
     cluster.start_all().await?;
     operator::create_sku_with(cluster.admin(1), &serde_json::json!({ "sku": "ticket", "stock": 1_000 })).await?;
     let Keys { operator, shop } = Keys::require(program!(), cluster.dir(), cluster.admin(1)).await?;
-    let calls = [shop.clone(), keys::token(&shop, "ann").context("no token")?].map(|key| Wanted::one("ann", "one-key", "ticket").call().key(&key));
+    let calls =
+        [shop.clone(), keys::token(&shop, "ann").context("no token")?].map(|key| Wanted::one("ann", "one-key", "ticket").call().key(&key));
 
     let repeats = (0..1_000).zip(calls.iter().cycle()).map(|(number, call)| answered(&cluster, number % 3 + 1, call));
     let answers: Vec<http::Answer> = stream::iter(repeats).buffer_unordered(60).try_collect().await?;
@@ -79,9 +78,8 @@ async fn an_order_sent_a_thousand_times_by_its_buyer_and_by_the_shop_is_one_orde
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all_restarted() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 10);
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 10);
+    let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "ticket", 10_000).await?;
     let wanted = Wanted { buyer: "ann".into(), key: "one-key".into(), sku: "ticket".into(), quantity: 1 };
     let order = http::call(cluster.api(1), &wanted.call()).await?.expect(201)?["id"].as_str().context("no id")?.to_owned();
@@ -89,8 +87,7 @@ async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all
     let away = cluster.follower().await?;
     cluster.kill(away).await?;
     // Two concurrent buyers make small batches, and so more log entries than the others keep.
-    let up = cluster.up().into_iter().map(|id| cluster.api(id)).collect();
-    Sale::begin(up, SalePlan::new("ticket", MEANWHILE).at_once(2)).finish().await?.ensure_exactly(MEANWHILE, "")?;
+    Sale::begin(cluster.apis_up(), SalePlan::new("ticket", MEANWHILE).at_once(2)).finish().await?.ensure_exactly(MEANWHILE, "")?;
     let told_before = std::fs::metadata(cluster.log(away))?.len();
     cluster.start_all().await?;
     let told = std::fs::read(cluster.log(away))?;
@@ -115,12 +112,12 @@ async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all
 /// Fails unless every running node answers the key with its order, and refuses it with another body.
 async fn ensure_known(cluster: &Cluster, wanted: &Wanted, order: &str) -> Result<()> {
     for id in cluster.up() {
-        let replay = answered(cluster, id, &wanted.call()).await?;
+        let replay = http::definite(cluster.api(id), &wanted.call(), LEADER_WITHIN).await?;
         ensure!(
             replay.expect(201)?["id"] == order && replay.header("idempotency-replayed") == Some("true"),
             "node {id} does not return the order of the key: {replay:?}"
         );
-        let other = answered(cluster, id, &Wanted { quantity: 2, ..wanted.clone() }.call()).await?;
+        let other = http::definite(cluster.api(id), &Wanted { quantity: 2, ..wanted.clone() }.call(), LEADER_WITHIN).await?;
         ensure!(other.status == 422 && other.problem().as_deref() == Some("idempotency-key-reused"), "node {id}: {other:?}");
     }
     Ok(())
@@ -128,7 +125,7 @@ async fn ensure_known(cluster: &Cluster, wanted: &Wanted, order: &str) -> Result
 
 /// Repeats the request while there is no leader, or another request with its key is in progress.
 async fn answered(cluster: &Cluster, id: u64, call: &Call) -> Result<http::Answer> {
-    wait::until(&format!("a definite answer of node {id}"), LEADER_WITHIN, async || {
+    wait::until(&format!("a definite answer of node {id}"), holdfast_tests::limits::ORDER_WITHIN, async || {
         http::call(cluster.api(id), call).await.ok().filter(|answer| !matches!(hear(answer), Fate::Unknown(_)))
     })
     .await

@@ -6,9 +6,8 @@ use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, proc, program, wait};
+use holdfast_tests::{operator, proc, wait};
 
 /// Length of the measurement.
 const IDLE: Duration = Duration::from_secs(4);
@@ -18,10 +17,9 @@ const BUSY_AT_MOST: f64 = 0.1;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_idle_node_does_not_spin_in_a_cluster_nor_alone_after_a_restart() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    let turn = Turn::take().await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", 1_000, 3).await?;
     ensure_idle(&cluster).await.context("in a cluster")?;
     cluster.kill_all().await?;
     cluster.spawn(1)?;

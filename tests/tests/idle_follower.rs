@@ -3,16 +3,13 @@
 use anyhow::Result;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program};
+use holdfast_tests::operator;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn it_shows_what_the_leader_has_just_sold() -> Result<()> {
-    let turn = Turn::share().await?;
     // Of two nodes, the follower has received every acknowledged entry.
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(2)).await?;
+    let cluster = Cluster::shared(crate::options().nodes(2)).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "tee", "stock": 10_000 })).await?;
     operator::granted(cluster.admin(1), "tee", 2).await?;
     let (leader, follower) = (cluster.api(cluster.leader().await?), cluster.api(cluster.follower().await?));

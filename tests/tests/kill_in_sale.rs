@@ -5,11 +5,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::limits::GAP_AFTER_KILL;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::report::{SaleReport, longest_gap};
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 
 /// So much that the survivors have units until those of the dead leader are reclaimed. Otherwise the gap would be that wait.
 const STOCK: usize = 14_000;
@@ -24,9 +23,8 @@ const AWAY: Duration = Duration::from_secs(3);
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sale_outlives_the_kill_of_a_follower_and_of_the_leader() -> Result<()> {
     let turn = Turn::take().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", ORDERS).per_second(PER_SECOND));
 
     sale.reached(STOCK / 7).await?;
@@ -58,7 +56,8 @@ async fn kill_and_bring_back(cluster: &mut Cluster, sale: &Sale, id: u64) -> Res
 }
 
 fn ensure_selling_went_on(report: &SaleReport, who: &str, killed: Duration) -> Result<()> {
-    let gap = longest_gap(report.acknowledged().map(|order| order.at), killed, killed + AWAY).with_context(|| format!("nothing sold after the kill of the {who}"))?;
+    let gap = longest_gap(report.acknowledged().map(|order| order.at), killed, killed + AWAY)
+        .with_context(|| format!("nothing sold after the kill of the {who}"))?;
     println!("longest time without an acknowledgement after the kill of the {who}: {gap:.0?}");
     ensure!(gap < GAP_AFTER_KILL, "{gap:?} without an acknowledgement after the kill of the {who}");
     Ok(())

@@ -3,9 +3,8 @@
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
+use holdfast_tests::operator;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program};
 use serde_json::{Value, json};
 
 /// Most requests in a log entry, as set when the cluster was created.
@@ -17,12 +16,11 @@ const ORDERS: usize = 60;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_call_longer_than_an_entry_is_accepted_at_a_node_whose_file_allows_longer_ones() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).set("orders", "max_batch_requests", ENTRY))?;
-    let more = ClusterOptions::new(program!()).cluster_file(cluster.members());
+    let mut cluster = Cluster::prepare(&turn, crate::options().set("orders", "max_batch_requests", ENTRY))?;
+    let more = crate::options().cluster_file(cluster.members());
     std::fs::write(cluster.dir().join("cluster-3.toml"), more)?;
     cluster.start_all().await?;
-    operator::create_sku(cluster.admin(1), "ticket", 1_000).await?;
-    operator::granted(cluster.admin(1), "ticket", 3).await?;
+    operator::open_sale(cluster.admin(1), "ticket", 1_000, 3).await?;
 
     for id in cluster.ids() {
         let order = |n| {

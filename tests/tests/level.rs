@@ -7,10 +7,8 @@ use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program, wait};
+use holdfast_tests::{checks, operator, wait};
 use serde_json::json;
 
 const NEWEST: u16 = 5;
@@ -19,10 +17,8 @@ const MISSED_WITHIN: Duration = Duration::from_secs(20);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_level_rises_during_a_sale_when_no_member_is_missing_and_stays_after_restarts() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!()).founded_at(0)).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    let mut cluster = Cluster::shared(crate::options().founded_at(0)).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(500));
     sale.reached(STOCK / 10).await?;
 
@@ -48,17 +44,13 @@ async fn the_level_rises_during_a_sale_when_no_member_is_missing_and_stays_after
         let shown = ask(&cluster, id, &["level", "show", "--json"]).await?.json()?;
         ensure!(shown["level"] == NEWEST, "node {id} after a restart: {shown}");
     }
-    let report = sale.finish().await?;
-    println!("{report}");
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_cluster_has_the_newest_level_when_it_is_ready_and_needs_no_member_for_it_later() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     for id in cluster.ids() {
         let status = http::call(cluster.admin(id), &Call::get("/v1/cluster")).await?.expect(200)?;
         ensure!(status["level"] == NEWEST, "node {id} is ready: {status}");

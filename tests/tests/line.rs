@@ -7,9 +7,7 @@ use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::{self, Said};
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{ledger, operator, program, wait};
+use holdfast_tests::{ledger, operator, wait};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
@@ -21,11 +19,7 @@ const JOINING_MS: u64 = 5_000;
 
 /// Runs a command in the directory of the cluster, against a node that is up.
 async fn run(cluster: &Cluster, line: &str) -> Result<Said> {
-    let node = cluster.up().first().copied().unwrap_or(1);
-    let mut command = command_line::holdfast(program!(), &line.split(' ').collect::<Vec<_>>());
-    command.env("HOLDFAST_API", format!("http://{}", cluster.api(node))).env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(node)));
-    command.arg("--json").current_dir(cluster.dir());
-    command_line::run_within(command, READY_WITHIN).await
+    command_line::enter(cluster, cluster.up().first().copied().unwrap_or(1), "", &format!("{line} --json")).await
 }
 
 async fn board_when(cluster: &Cluster, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
@@ -67,8 +61,7 @@ fn text<'a>(value: &'a Value, field: &str) -> Result<&'a str> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn after_a_restore_and_the_kill_of_the_leader_at_the_opening_the_winners_are_those_of_the_public_draw() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "tee", "stock": UNITS, "hold_ttl_ms": 600_000 })).await?;
     run(&cluster, "line set tee --per-second 15").await?.json()?;
     let now = http::call(cluster.api(1), &Call::get("/v1/time")).await?.expect(200)?["now_ms"].as_u64().context("no time")?;

@@ -7,25 +7,20 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{operator, wait};
 
 const ORDERS: usize = 6_000;
 const WITHIN: Duration = Duration::from_mins(1);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_missed_history_lists_all_of_it_or_says_that_it_cannot() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 1);
-    let mut cluster = Cluster::start(&turn, options).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", ORDERS as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    let options = crate::options().set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 1);
+    let mut cluster = Cluster::shared(options).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", ORDERS as u64, 3).await?;
     let late = cluster.follower().await?;
     cluster.kill(late).await?;
-    let sellers = cluster.up().into_iter().map(|id| cluster.api(id)).collect();
-    let report = Sale::begin(sellers, SalePlan::new("sneaker", ORDERS).at_once(64)).finish().await?;
+    let report = Sale::begin(cluster.apis_up(), SalePlan::new("sneaker", ORDERS).at_once(64)).finish().await?;
     println!("{report}");
     let acknowledged: BTreeSet<String> = report.ids().into_iter().collect();
     ensure!(!acknowledged.is_empty(), "nothing was sold");

@@ -6,25 +6,22 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use holdfast_client::api::{Change, Event};
 use holdfast_tests::cluster::Cluster;
+use holdfast_tests::command_line;
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::{AGREED_WITHIN, POLL_EVERY};
-use holdfast_tests::options::ClusterOptions;
+use holdfast_tests::nginx::Nginx;
 use holdfast_tests::report::SaleReport;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 use http_body_util::BodyExt;
 use hyper::Method;
 use serde_json::json;
-use holdfast_tests::nginx::Nginx;
-use holdfast_tests::command_line;
 
 const STOCK: usize = 3_000;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sale_behind_nginx_sells_out_also_when_the_leader_is_killed() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
     for sku in ["crowd", "killed"] {
         operator::create_sku(cluster.admin(1), sku, STOCK as u64).await?;
@@ -58,8 +55,7 @@ async fn sold(cluster: &Cluster, sku: &str, report: &SaleReport) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_behind_nginx_follows_its_buyer_through_a_restart_of_every_node() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
     let mut page = Page::open(nginx.address, "/v1/events?buyer=ann&from=0");
@@ -82,8 +78,7 @@ async fn a_page_behind_nginx_follows_its_buyer_through_a_restart_of_every_node()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nginx_passes_requests_on_as_they_are_and_answers_for_a_stopped_cluster() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
 
@@ -182,13 +177,12 @@ async fn read(api: SocketAddr, path: &str, last: &mut Option<String>, found: &to
 
 /// Writes the list of servers, and then fails to write it again: nginx must start all the same.
 async fn in_front_of(cluster: &Cluster) -> Result<Option<Nginx>> {
-let file = cluster.dir().join("holdfast-servers.conf");
+    let file = cluster.dir().join("holdfast-servers.conf");
     let write = ["deploy", "nginx", "--out", file.to_str().context("the path is no text")?];
     let said = command_line::ask(cluster, 1, &write).await?;
     ensure!(said.code == Some(0) && said.stdout.is_empty(), "{said:?}");
     let wrong_listener = format!("--admin=http://{}", cluster.api(1));
     let said = command_line::ask(cluster, 1, &[&write[..], &[&wrong_listener]].concat()).await?;
     ensure!(said.code == Some(1), "{said:?}");
-Nginx::start(&std::fs::read_to_string(file)?).await
+    Nginx::start(&std::fs::read_to_string(file)?).await
 }
-

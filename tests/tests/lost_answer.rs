@@ -7,16 +7,13 @@ use holdfast_tests::buyer::Wanted;
 use holdfast_tests::chaos::proxy::{Direction, Proxy, Weather};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Answer};
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{ledger, operator, program};
+use holdfast_tests::{ledger, operator};
 
 const STOCK: u64 = 10_000;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_retry_after_a_cut_answer_hears_the_order_at_every_node() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "ticket", STOCK).await?;
     for id in cluster.ids() {
         let wanted = wanted(&format!("cut-{id}"));
@@ -67,12 +64,11 @@ mod crash {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_retry_after_a_crash_before_the_answer_hears_the_order() -> Result<()> {
-        let turn = Turn::share().await?;
-        let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+        let mut cluster = Cluster::shared(crate::options()).await?;
         operator::create_sku(cluster.admin(1), "ticket", STOCK).await?;
         for id in cluster.ids() {
             let lost = lost(&mut cluster, id).await?;
-            let first = answered(&cluster, &lost).await?;
+            let first = http::definite(cluster.apis_up()[0], &lost.call(), STOPPED_WITHIN).await?;
             let order = first.expect(201)?["id"].as_str().context("no id")?.to_owned();
             ensure_replayed(&first, &order)?;
             cluster.start_all().await?;
@@ -97,14 +93,5 @@ mod crash {
         ensure!(cluster.left(id, STOPPED_WITHIN).await?.is_none(), "node {id} did not crash");
         std::fs::remove_file(cluster.abort_file(id))?;
         Ok(lost)
-    }
-
-    /// Repeats the request at a running node until the answer is not a 503.
-    async fn answered(cluster: &Cluster, wanted: &Wanted) -> Result<Answer> {
-        let id = cluster.up()[0];
-        wait::until("a definite answer", STOPPED_WITHIN, async || {
-            http::call(cluster.api(id), &wanted.call()).await.ok().filter(|answer| answer.status != 503)
-        })
-        .await
     }
 }

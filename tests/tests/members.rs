@@ -2,34 +2,23 @@
 
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::{Cluster, left_with};
-use holdfast_tests::command_line::{self, Said, holdfast};
-use holdfast_tests::limits::{LEADER_WITHIN, READY_WITHIN, STOPPED_WITHIN};
-use holdfast_tests::options::ClusterOptions;
+use holdfast_tests::command_line;
+use holdfast_tests::limits::{LEADER_WITHIN, STOPPED_WITHIN};
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program, wait};
+use holdfast_tests::{checks, operator, wait};
 
 const STOCK: usize = 6_000;
 const EXIT_REMOVED: i32 = 4;
 
-/// Runs a subcommand at node `by` until it is done.
-async fn command(cluster: &Cluster, by: u64, line: &str) -> Result<Said> {
-    let args: Vec<&str> = line.split(' ').collect();
-    let mut command = holdfast(program!(), &args);
-    command.env("HOLDFAST_ADMIN", format!("http://{}", cluster.admin(by)));
-    command_line::run_within(command, READY_WITHIN).await
-}
-
 async fn done(cluster: &Cluster, by: u64, line: &str) -> Result<String> {
-    let said = command(cluster, by, line).await?;
+    let said = command_line::enter(cluster, by, "", line).await?;
     ensure!(said.code == Some(0), "{line}: {said:?}");
     Ok(said.stdout)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sale_goes_on_while_a_node_joins_and_two_are_removed_with_the_leader() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
     let new = cluster.add()?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(400));
@@ -49,24 +38,20 @@ async fn a_sale_goes_on_while_a_node_joins_and_two_are_removed_with_the_leader()
 
     let leader = cluster.leader().await?;
     let by = cluster.follower().await?;
-    let refused = command(&cluster, by, &format!("member remove {leader}")).await?;
+    let refused = command_line::enter(&cluster, by, "", &format!("member remove {leader}")).await?;
     ensure!(refused.code == Some(1) && refused.stderr.starts_with("refused, no-spare-voter: "), "{refused:?}");
     done(&cluster, by, &format!("member remove {leader} --no-spare")).await?;
     left_with(cluster.left(leader, STOPPED_WITHIN).await?, EXIT_REMOVED)?;
 
     let list = done(&cluster, by, "member list").await?;
     ensure!(list.lines().filter(|line| line.contains(" gone ")).count() == 2, "{list}");
-    let report = sale.finish().await?;
-    println!("{report}");
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_hands_over_when_asked_or_drained_and_before_it_stops_and_a_lost_disk_is_replaced() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     let next = cluster.follower().await?;
     ensure!(done(&cluster, 1, &format!("leader transfer {next}")).await? == format!("node {next} leads\n"));
     ensure!(cluster.leader().await? == next, "another node leads than the command said");

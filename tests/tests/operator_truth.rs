@@ -7,9 +7,7 @@ use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::{self, ask, holdfast};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
 use holdfast_tests::{checks, operator, ports, program};
 use serde_json::Value;
 
@@ -19,10 +17,8 @@ const STATUS_WITHIN: Duration = Duration::from_secs(3);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_command_line_tells_the_truth_during_a_sale_with_a_dead_node() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(500));
     sale.reached(STOCK / 10).await?;
     audit_is_true(&cluster).await?;
@@ -43,8 +39,7 @@ async fn the_command_line_tells_the_truth_during_a_sale_with_a_dead_node() -> Re
 
 #[tokio::test(flavor = "multi_thread")]
 async fn verify_finds_running_nodes_and_a_stopped_directory_sound() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 500).await?;
     let report = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 600)).finish().await?;
     report.ensure_exactly(500, "sold-out")?;
@@ -68,8 +63,7 @@ async fn verify_finds_running_nodes_and_a_stopped_directory_sound() -> Result<()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn status_soon_tells_what_it_knows_when_the_majority_is_down() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 500).await?;
     let left = cluster.leader().await?;
     for id in cluster.ids() {

@@ -5,11 +5,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::report::SaleReport;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 use serde_json::json;
 
 const STOCK: usize = 5_000;
@@ -37,9 +36,8 @@ async fn a_paused_leader_sells_nothing_twice_when_it_goes_on() -> Result<()> {
 }
 
 async fn started(turn: &Turn) -> Result<Cluster> {
-    let cluster = Cluster::start(turn, ClusterOptions::new(program!())).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    let cluster = Cluster::start(turn, crate::options()).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     Ok(cluster)
 }
 
@@ -47,11 +45,11 @@ async fn sell_out_around_a_pause(cluster: &mut Cluster, paused: u64) -> Result<(
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(1_000));
     sale.reached(STOCK / 5).await?;
     let began = sale.elapsed();
-    cluster.pause(paused).await?;
+    cluster.pause(paused)?;
     sale.reached(STOCK).await.context("the others did not sell the slice of the paused node")?;
     // The pause has a fixed length, however fast the sale is.
     tokio::time::sleep((began + PAUSE).saturating_sub(sale.elapsed())).await;
-    cluster.resume(paused).await?;
+    cluster.resume(paused)?;
     let mut report = sale.finish().await?;
     println!("{report}");
     report.ensure_exactly(STOCK, "sold-out")?;

@@ -8,10 +8,9 @@ use holdfast_tests::cables::Cables;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::Connection;
 use holdfast_tests::limits::LEADER_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{disk, operator, program, wait};
+use holdfast_tests::{operator, skip, wait};
 
 /// Without limits of its own, a connection would send its last bytes again 12 s and 25 s after the first time, and nothing in between.
 const OUT: Duration = Duration::from_secs(15);
@@ -31,13 +30,12 @@ async fn a_follower_sells_again_within_three_seconds_after_its_cable_is_back() -
     let turn = Turn::take().await?;
     let cables = match Cables::join(3).await {
         Ok(cables) => cables,
-        Err(reason) => return disk::not_run(&format!("this machine makes no network: {reason:#}")),
+        Err(reason) => return skip::not_run(&format!("this machine makes no network: {reason:#}")),
     };
-    let mut options = ClusterOptions::new(program!());
+    let mut options = crate::options();
     options.hosts = cables.hosts();
     let cluster = Cluster::start(&turn, options).await?;
-    operator::create_sku(cluster.admin(1), "sneaker", 1_000_000).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", 1_000_000, 3).await?;
     let follower = cluster.follower().await?;
     let others = cluster.ids().into_iter().filter(|id| *id != follower).map(|id| cluster.api(id)).collect();
     let sale = Sale::begin(others, SalePlan::new("sneaker", ORDERS).per_second(PER_SECOND));

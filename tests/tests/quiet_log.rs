@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{operator, wait};
 
 /// A node logs a warning about a peer every five seconds.
 const COMPLAINED_WITHIN: Duration = Duration::from_secs(30);
@@ -17,8 +16,8 @@ const LINES: usize = 12;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_a_majority_says_so_once_and_little_else() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let turn = Turn::take().await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
     let left = cluster.follower().await?;
     let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != left).collect();
     let log = cluster.log(left);
@@ -41,14 +40,12 @@ async fn a_node_without_a_majority_says_so_once_and_little_else() -> Result<()> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_with_a_snapshot_for_a_peer_that_is_down_does_not_tell_each_attempt() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 1);
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 1);
+    let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     let down = cluster.follower().await?;
     cluster.kill(down).await?;
-    let apis = cluster.up().into_iter().map(|id| cluster.api(id)).collect();
-    Sale::begin(apis, SalePlan::new("sneaker", 200).at_once(1)).finish().await?.ensure_exactly(200, "")?;
+    Sale::begin(cluster.apis_up(), SalePlan::new("sneaker", 200).at_once(1)).finish().await?.ensure_exactly(200, "")?;
     let log = cluster.log(cluster.leader().await?);
     let since = complaints_about(&log, lines(&log)?.len(), down, 2).await?;
     println!("{}", since.join("\n"));

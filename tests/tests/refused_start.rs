@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::{Cluster, left_with};
 use holdfast_tests::command_line::{self, Said};
 use holdfast_tests::limits::{LOG_TAIL_LINES, READY_WITHIN};
-use holdfast_tests::options::{ClusterOptions, Member};
+use holdfast_tests::options::Member;
 use holdfast_tests::process::tail;
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{operator, ports, program, wait};
@@ -19,15 +19,14 @@ const EXIT_DATA_DIRECTORY: i32 = 4;
 #[tokio::test(flavor = "multi_thread")]
 async fn an_empty_directory_is_refused_without_bootstrap() -> Result<()> {
     let turn = Turn::share().await?;
-    let cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()))?;
+    let cluster = Cluster::prepare(&turn, crate::options())?;
     let said = command_line::run(cluster.serve_without_bootstrap(1)).await?;
     ensure_refused(&said, EXIT_DATA_DIRECTORY, "--bootstrap")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_serve_on_a_data_directory_in_use_is_refused_and_the_first_goes_on() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(1)).await?;
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     // Other ports, so that only the directory can be the reason.
     let config = cluster.dir().join("other-ports.toml");
     std::fs::write(&config, cluster.options().cluster_file(&members(1)?))?;
@@ -40,7 +39,7 @@ async fn a_second_serve_on_a_data_directory_in_use_is_refused_and_the_first_goes
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_begins_with_seven_voters_at_most() -> Result<()> {
     let turn = Turn::share().await?;
-    let cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).nodes(8))?;
+    let cluster = Cluster::prepare(&turn, crate::options().nodes(8))?;
     let said = command_line::run(cluster.serve_command(1)).await?;
     ensure_refused(&said, EXIT_FAILED, "let the others join later")
 }
@@ -48,7 +47,7 @@ async fn a_cluster_begins_with_seven_voters_at_most() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_port_in_use_is_named() -> Result<()> {
     let turn = Turn::share().await?;
-    let cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).nodes(1))?;
+    let cluster = Cluster::prepare(&turn, crate::options().nodes(1))?;
     let taken = TcpListener::bind(cluster.api(1))?;
     let said = command_line::run(cluster.serve_command(1)).await?;
     ensure_refused(&said, EXIT_FAILED, &taken.local_addr()?.to_string())
@@ -57,9 +56,9 @@ async fn a_port_in_use_is_named() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_data_directory_of_another_cluster_is_refused() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut other = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(1)).await?;
+    let mut other = Cluster::start(&turn, crate::options().nodes(1)).await?;
     other.stop(1).await?;
-    let mut options = ClusterOptions::new(program!()).nodes(1);
+    let mut options = crate::options().nodes(1);
     options.name = "mine".into();
     let mine = Cluster::prepare(&turn, options)?;
     let said = command_line::run(serve(&mine.config(), 1, &other.data(1))).await?;
@@ -70,8 +69,7 @@ async fn the_data_directory_of_another_cluster_is_refused() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_data_directory_of_another_node_is_refused() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let mut cluster = Cluster::shared(crate::options()).await?;
     cluster.stop(2).await?;
     cluster.stop(3).await?;
     let said = command_line::run(serve(&cluster.config(), 3, &cluster.data(2))).await?;
@@ -97,7 +95,7 @@ async fn a_configuration_with_an_unknown_key_is_refused_with_its_name() -> Resul
 #[tokio::test(flavor = "multi_thread")]
 async fn two_members_are_warned_that_the_loss_of_either_stops_the_sale() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()).nodes(2))?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(2))?;
     cluster.spawn(1)?;
     let log = cluster.log(1);
     let warns = |line: &str| line.contains("WARN") && line.contains("majority of two is both");
@@ -109,7 +107,7 @@ async fn two_members_are_warned_that_the_loss_of_either_stops_the_sale() -> Resu
 /// Runs `serve` with a configuration that `edit` has changed.
 async fn with_config(edit: impl Fn(String) -> String) -> Result<Said> {
     let turn = Turn::share().await?;
-    let cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()))?;
+    let cluster = Cluster::prepare(&turn, crate::options())?;
     let text = edit(std::fs::read_to_string(cluster.config())?);
     std::fs::write(cluster.config(), text)?;
     command_line::run(cluster.serve_command(1)).await

@@ -15,7 +15,7 @@ use holdfast_tests::http::{self, Call, Connection};
 use holdfast_tests::ledger::Entry;
 use holdfast_tests::limits::{AGREED_WITHIN, CALL_WITHIN, LEDGER_PAGE, READY_WITHIN};
 use holdfast_tests::operator::Audit;
-use holdfast_tests::options::{ClusterOptions, Member};
+use holdfast_tests::options::Member;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{command_line, program, wait};
@@ -175,7 +175,7 @@ async fn unpack((commit, _): Release) -> Result<TempDir> {
 /// Starts the cluster with its own `cluster.toml`, changed to free ports, at the time when it was written: later its holds would be
 /// over.
 async fn start(turn: &Turn, dir: &Path) -> Result<Cluster> {
-    let mut options = ClusterOptions::new(program!());
+    let mut options = crate::options();
     options.data_roots = vec![dir.to_owned(); 3];
     let mut cluster = Cluster::prepare(turn, options)?;
     let config: Table = std::fs::read_to_string(dir.join("cluster.toml"))?.parse()?;

@@ -3,18 +3,15 @@
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program};
+use holdfast_tests::{checks, operator};
 
 const STOCK: usize = 10_000;
 const ORDERS: usize = 30_000;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn thirty_thousand_buyers_get_exactly_ten_thousand_units() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
     let before = operator::granted(cluster.admin(2), "sneaker", 3).await?;
     ensure!(before.pool > 0, "the pool is empty at the start: {before:?}");

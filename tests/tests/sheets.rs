@@ -6,10 +6,7 @@ use anyhow::Result;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::{Said, ask};
 use holdfast_tests::operator::{self, Audit};
-use holdfast_tests::options::ClusterOptions;
-use holdfast_tests::program;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
 
 async fn import(cluster: &Cluster, sheet: &str, options: &[&str]) -> Result<Said> {
     let file = tempfile::NamedTempFile::new()?;
@@ -21,8 +18,7 @@ async fn import(cluster: &Cluster, sheet: &str, options: &[&str]) -> Result<Said
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_changes_stock_only_when_asked_and_only_once() -> Result<()> {
     const UPDATE: &[&str] = &["--apply", "--update"];
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(1)).await?;
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let stock = async || Audit::of(cluster.admin(1), "tee").await.ok().map(|audit| audit.stock);
 
     assert_eq!(import(&cluster, "sku,stock\ntee,10", &[]).await?.json()?["entries"][0]["action"], "new");
@@ -69,8 +65,7 @@ async fn an_import_changes_stock_only_when_asked_and_only_once() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_export_has_every_line_of_every_page_and_no_formula() -> Result<()> {
     const ORDERS: usize = 1_100;
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!()).nodes(1)).await?;
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     operator::create_sku(cluster.admin(1), "tee", 5_000).await?;
     operator::create_sku(cluster.admin(1), "cap", 5).await?;
     let sold = Sale::begin(cluster.apis(), SalePlan::new("tee", ORDERS).at_once(64)).finish().await?.ids();

@@ -5,21 +5,16 @@ use holdfast_tests::cluster::Cluster;
 use holdfast_tests::disk::{self, PowerCutDisk};
 use holdfast_tests::http::{self, Answer, Call};
 use holdfast_tests::limits::READY_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{command_line, operator, program, wait};
+use holdfast_tests::{command_line, operator, skip, wait};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
 /// Less than a node's reserve, and enough to go on.
 const LEFT_BYTES: u64 = 50 << 20;
 
-async fn status(cluster: &Cluster, id: u64) -> Result<Value> {
-    http::call(cluster.admin(id), &Call::get("/v1/cluster")).await?.expect(200)
-}
-
 async fn fill(cluster: &Cluster, id: u64) -> Result<()> {
-    let bytes = status(cluster, id).await?["disk"]["free_bytes"].as_u64().context("no free bytes")? - LEFT_BYTES;
+    let bytes = operator::status(cluster.admin(id)).await?["disk"]["free_bytes"].as_u64().context("no free bytes")? - LEFT_BYTES;
     let filler = cluster.data(id).with_file_name("filler");
     ensure!(Command::new("fallocate").args(["--length", &bytes.to_string()]).arg(filler).status().await?.success());
     Ok(())
@@ -29,7 +24,7 @@ async fn all_know(cluster: &Cluster, short: &[u64], stopped: bool) -> Result<()>
     let is_so = |status: &Value| status["space"]["short"] == json!(short) && status["space"]["orders_stopped"] == stopped;
     for id in cluster.ids() {
         let what = format!("node {id} to know that {short:?} are short");
-        wait::until(&what, READY_WITHIN, async || status(cluster, id).await.ok().filter(is_so)).await?;
+        wait::until(&what, READY_WITHIN, async || operator::status(cluster.admin(id)).await.ok().filter(is_so)).await?;
         let metrics = http::call(cluster.admin(id), &Call::get("/metrics")).await?;
         ensure!(metrics.sample("holdfast_disk_orders_stopped") == Some(u8::from(stopped)));
     }
@@ -48,17 +43,17 @@ async fn hold(cluster: &Cluster, id: u64, key: &str) -> Result<Answer> {
 async fn new_orders_stop_while_a_majority_is_short_of_space_and_all_else_goes_on() -> Result<()> {
     let turn = Turn::share().await?;
     if let Some(reason) = disk::why_not().await {
-        return disk::not_run(&format!("nearly full disks: {reason}"));
+        return skip::not_run(&format!("nearly full disks: {reason}"));
     }
     let room = tempfile::tempdir()?;
-    let disks = [PowerCutDisk::create(room.path(), "disk-1").await?, PowerCutDisk::create(room.path(), "disk-2").await?];
+    let disks = PowerCutDisk::several(room.path(), 2).await?;
     // On a busy machine a loop device takes longer to sync a vote than an election lasts.
-    let mut options = ClusterOptions::new(program!())
-        .set("raft", "election_timeout_min_ms", 500)
-        .set("raft", "election_timeout_max_ms", 1_000)
-        .set("stock", "resend_after_ms", 1_000);
-    options.data_roots = disks.iter().map(|disk| disk.path().to_owned()).collect();
-    let cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().set("raft", "election_timeout_min_ms", 500).set("raft", "election_timeout_max_ms", 1_000).set(
+        "stock",
+        "resend_after_ms",
+        1_000,
+    );
+    let cluster = Cluster::start(&turn, options.on_disks(&disks)).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "tee", "stock": 1_000, "hold_ttl_ms": 600_000 })).await?;
 
     fill(&cluster, 1).await?;

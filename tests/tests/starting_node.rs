@@ -8,9 +8,8 @@ use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{program, wait};
+use holdfast_tests::wait;
 use serde_json::json;
 
 /// Time for the fastest of several answers. Other tests may delay some.
@@ -19,7 +18,7 @@ const AT_ONCE: Duration = Duration::from_millis(50);
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_waits_for_the_others_says_so_at_once_and_then_serves() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()))?;
+    let mut cluster = Cluster::prepare(&turn, crate::options())?;
     cluster.spawn(1)?;
     let (api, admin) = (cluster.api(1), cluster.admin(1));
     wait::until("the node to listen", READY_WITHIN, async || http::call(api, &Call::get("/livez")).await.ok()).await?.expect(200)?;

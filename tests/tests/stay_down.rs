@@ -5,17 +5,16 @@ use std::net::TcpStream;
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::{Cluster, Start, left_with};
 use holdfast_tests::limits::STOPPED_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::process::tail;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{operator, wait};
 
 const EXIT_DISK: i32 = 3;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_whose_disk_hangs_stays_without_its_ports() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut options = ClusterOptions::new(program!()).nodes(1);
+    let mut options = crate::options().nodes(1);
     options.disks_can_hang = true;
     let mut cluster = Cluster::prepare(&turn, options)?;
     cluster.spawn_as(1, &Start { more: vec!["--stay-down".into()], ..Start::default() })?;

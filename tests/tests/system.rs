@@ -47,3 +47,8 @@ mod stay_down;
 mod unread_log;
 mod verify_data;
 mod verify_live;
+
+/// Three nodes of the program under test.
+fn options() -> holdfast_tests::options::ClusterOptions {
+    holdfast_tests::options::ClusterOptions::new(holdfast_tests::program!())
+}

@@ -11,7 +11,7 @@ use holdfast_tests::limits::{READY_WITHIN, STOPPED_WITHIN};
 use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{checks, operator, program, wait};
+use holdfast_tests::{checks, operator, wait};
 use rustix::fs::OFlags;
 
 const EXIT_DISK: i32 = 3;
@@ -27,15 +27,13 @@ const UNREAD: &str = r#"mkfifo "$0" && exec 9<>"$0" && exec "$@" 2>"$0""#;
 async fn a_node_whose_log_is_not_taken_sells_on_and_leaves_when_it_must() -> Result<()> {
     let turn = Turn::share().await?;
     let room = tempfile::tempdir()?;
-    let mut options = ClusterOptions::new(program!());
+    let mut options = crate::options();
     options.disks_can_hang = true;
     let mut cluster = with_an_unread_log(&turn, options, &room.path().join("log")).await?;
 
-    operator::create_sku(cluster.admin(1), "sneaker", STOCK as u64).await?;
-    operator::granted(cluster.admin(1), "sneaker", 3).await?;
-    let report = Sale::begin(vec![cluster.api(1)], SalePlan::new("sneaker", 2 * STOCK)).finish().await?;
-    report.ensure_exactly(STOCK, "sold-out")?;
-    checks::all(&cluster, "sneaker", &report).await?;
+    operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
+    let sale = Sale::begin(vec![cluster.api(1)], SalePlan::new("sneaker", 2 * STOCK));
+    checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
 
     // Its last message cannot be written either.
     cluster.hang_disk(1)?;

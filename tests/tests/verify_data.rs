@@ -6,13 +6,12 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_tests::cluster::{Cluster, copy_dir};
+use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::{self, Said, holdfast};
+use holdfast_tests::files::copy_dir;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::turn::Turn;
-use holdfast_tests::{disk, ledger, operator, program, wait};
+use holdfast_tests::{ledger, operator, program, skip, wait};
 use serde_json::json;
 
 const EXIT_FAILED: i32 = 1;
@@ -21,9 +20,8 @@ const EXIT_DATA_DIRECTORY: i32 = 4;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_way_in_which_a_directory_is_broken_is_told() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).nodes(1).set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 50);
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().nodes(1).set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 50);
+    let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     let more = Call::post("/v1/skus/sneaker/adjustments", &json!({ "delta": 100, "reason": "delivery" }));
     http::call(cluster.admin(1), &more.header("idempotency-key", "more")).await?.expect(200)?;
@@ -74,13 +72,12 @@ async fn every_way_in_which_a_directory_is_broken_is_told() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn parts_of_two_nodes_are_sound_alone_and_not_together() -> Result<()> {
-    let turn = Turn::share().await?;
     // A log that still has its first entry is checked against the snapshot.
-    let options = || ClusterOptions::new(program!()).nodes(1).set("raft", "snapshot_every_entries", 100);
+    let options = || crate::options().nodes(1).set("raft", "snapshot_every_entries", 100);
     let mut clusters = Vec::new();
     // The second has fewer entries than the first, however many orders share one: otherwise its snapshot is ahead of the other's order log.
     for orders in [300, 180] {
-        let mut cluster = Cluster::start(&turn, options()).await?;
+        let mut cluster = Cluster::shared(options()).await?;
         operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
         Sale::begin(cluster.apis(), SalePlan::new("sneaker", orders).at_once(1)).finish().await?.ensure_exactly(orders, "")?;
         cluster.stop(1).await?;
@@ -107,9 +104,8 @@ async fn parts_of_two_nodes_are_sound_alone_and_not_together() -> Result<()> {
 /// Follows the repair that a start without a snapshot suggests, and runs `verify` after each step.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_copied_from_a_peer_is_no_damage_and_its_history_comes_after_the_start() -> Result<()> {
-    let turn = Turn::share().await?;
-    let options = ClusterOptions::new(program!()).set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 50);
-    let mut cluster = Cluster::start(&turn, options).await?;
+    let options = crate::options().set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 50);
+    let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
     let sell = async |cluster: &Cluster, ids: &[u64]| {
         let apis = ids.iter().map(|id| cluster.api(*id)).collect();
@@ -169,7 +165,7 @@ async fn too_little_room_is_no_damage(sound: &Path, dir: &Path) -> Result<()> {
     fs::create_dir(&small)?;
     let mut mount = tokio::process::Command::new("mount");
     if !mount.args(["-t", "tmpfs", "-o", "size=1m", "none"]).arg(&small).status().await?.success() {
-        return disk::not_run("a full file system needs root");
+        return skip::not_run("a full file system needs root");
     }
     let said = told(&small).await;
     tokio::process::Command::new("umount").arg(&small).status().await?;

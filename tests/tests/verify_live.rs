@@ -6,7 +6,6 @@ use holdfast_tests::command_line::{self, Said, holdfast};
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::liar::Liar;
 use holdfast_tests::operator::{self, Audit};
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{checks, ports, program};
@@ -109,8 +108,7 @@ async fn each_lie_names_the_node_the_index_and_the_thing() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_in_the_middle_of_a_sale_are_compared_at_equal_indices() -> Result<()> {
-    let turn = Turn::share().await?;
-    let cluster = Cluster::start(&turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 100_000).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 4_000).at_once(8).per_second(200));
     sale.reached(100).await?;
@@ -124,7 +122,7 @@ async fn nodes_in_the_middle_of_a_sale_are_compared_at_equal_indices() -> Result
 
 /// Starts three idle nodes with 40 confirmed orders, one held, one released and one cancelled.
 async fn sold(turn: &Turn) -> Result<Cluster> {
-    let cluster = Cluster::start(turn, ClusterOptions::new(program!())).await?;
+    let cluster = Cluster::start(turn, crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 100).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "shirt", "stock": 100 })).await?;
     Sale::begin(cluster.apis(), SalePlan::new("sneaker", 40)).finish().await?.ensure_exactly(40, "")?;

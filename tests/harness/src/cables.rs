@@ -11,11 +11,12 @@ use std::process::Stdio;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
 
+use crate::command_line::tool;
 use crate::options::Host;
 
 /// Networks for measurements between hosts (RFC 2544), which are not in use elsewhere. Each [`Cables`] takes sixteen addresses.
@@ -124,7 +125,7 @@ async fn is_reached(address: Ipv4Addr, within: Duration) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::disk::not_run;
+    use crate::skip::not_run;
 
     #[tokio::test]
     async fn a_host_is_reached_only_with_its_cable() {

@@ -18,6 +18,7 @@ use crate::limits::{AGREED_WITHIN, CALL_WITHIN, CHECKS_AT_ONCE};
 use crate::operator::{self, Audit, digest};
 use crate::options::Member;
 use crate::report::{Attempt, SaleReport};
+use crate::sale::Sale;
 use crate::wait;
 
 /// Checks all running nodes after sales of `sku`, and returns the audit that they agree on. `report` must have every order of this SKU.
@@ -48,6 +49,14 @@ pub async fn all(cluster: &Cluster, sku: &str, report: &SaleReport) -> Result<Au
         }
     }
     Ok(audit)
+}
+
+/// Waits for the end of a sale that must sell exactly `stock` units and refuse the other orders as sold out. Then checks [`all`].
+pub async fn sells_out(cluster: &Cluster, sku: &str, stock: usize, sale: Sale) -> Result<Audit> {
+    let report = sale.finish().await?;
+    println!("{report}");
+    report.ensure_exactly(stock, "sold-out")?;
+    all(cluster, sku, &report).await
 }
 
 /// The order's content as a list tells it.
@@ -232,9 +241,9 @@ mod tests {
     use hyper::HeaderMap;
 
     use super::*;
+    use crate::buyer::Wanted;
     use crate::http::Answer;
     use crate::report::Bought;
-    use crate::buyer::Wanted;
 
     const ORDER: &str = r#"{"id":"o-1","status":"confirmed","buyer":"ann","lines":[{"sku":"tee","quantity":1}],
         "created_at":"2026-01-01T00:00:00.000Z","node":1,"index":7}"#;

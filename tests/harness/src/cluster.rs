@@ -16,10 +16,10 @@ use tokio::process::Command;
 use crate::http::{self, Call};
 use crate::limits::{LEADER_WITHIN, LOG_TAIL_LINES, READY_WITHIN, STOPPED_WITHIN};
 use crate::options::{ClusterOptions, Member};
-use crate::ports;
 use crate::process::{Process, Signal, tail};
 use crate::turn::Turn;
 use crate::wait;
+use crate::{operator, ports};
 
 /// Environment variable with the path of a file. A node built with `abort-points` crashes where this file says.
 pub const ABORT_FILE: &str = "HOLDFAST_TEST_ABORT_FILE";
@@ -44,6 +44,8 @@ pub struct Cluster {
     /// How each node that is no founder starts.
     joins: BTreeMap<u64, Vec<String>>,
     ended: bool,
+    /// Behind the processes, so that it is given up after them.
+    turn: Option<Turn>,
 }
 
 impl Cluster {
@@ -54,6 +56,14 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// The same beside other tests, for a test with one cluster: the cluster has the turn.
+    pub async fn shared(options: ClusterOptions) -> Result<Cluster> {
+        let turn = Turn::share().await?;
+        let mut cluster = Cluster::start(&turn, options).await?;
+        cluster.turn = Some(turn);
+        Ok(cluster)
+    }
+
     /// Makes a directory with a `cluster.toml` and starts nothing. Takes the turn so that no test forgets it.
     pub fn prepare(_turn: &Turn, options: ClusterOptions) -> Result<Cluster> {
         let dir = TempDir::with_prefix("holdfast-test-")?;
@@ -61,7 +71,7 @@ impl Cluster {
         let members: Vec<Member> = (1..).zip(addresses.chunks_exact(3)).map(|(id, local)| starts::member(&options, id, local)).collect();
         std::fs::write(dir.path().join("cluster.toml"), options.cluster_file(&members))?;
         let running = members.iter().map(|_| None).collect();
-        Ok(Cluster { options, dir, members, running, joins: BTreeMap::new(), ended: false })
+        Ok(Cluster { options, dir, members, running, joins: BTreeMap::new(), ended: false, turn: None })
     }
 
     /// Starts every stopped node and waits until all are ready.
@@ -152,7 +162,7 @@ impl Cluster {
     /// Sends SIGKILL to every running node at once.
     pub async fn kill_all(&mut self) -> Result<()> {
         for process in self.running.iter().flatten() {
-            process.signal(Signal::Kill).await?;
+            process.signal(Signal::KILL)?;
         }
         for id in self.ids() {
             if self.running[index(id)].is_some() {
@@ -163,19 +173,19 @@ impl Cluster {
     }
 
     /// Pauses node `id` with SIGSTOP.
-    pub async fn pause(&mut self, id: u64) -> Result<()> {
-        self.process(id)?.signal(Signal::Stop).await
+    pub fn pause(&mut self, id: u64) -> Result<()> {
+        self.process(id)?.signal(Signal::STOP)
     }
 
     /// Resumes node `id` with SIGCONT.
-    pub async fn resume(&mut self, id: u64) -> Result<()> {
-        self.process(id)?.signal(Signal::Cont).await
+    pub fn resume(&mut self, id: u64) -> Result<()> {
+        self.process(id)?.signal(Signal::CONT)
     }
 
     /// Stops node `id` with SIGTERM and returns its exit status.
     pub async fn stop(&mut self, id: u64) -> Result<ExitStatus> {
         let mut process = self.running[index(id)].take().with_context(|| format!("node {id} is already stopped"))?;
-        process.signal(Signal::Term).await?;
+        process.signal(Signal::TERM)?;
         process.wait(STOPPED_WITHIN).await
     }
 
@@ -220,7 +230,7 @@ impl Cluster {
     /// Sends SIGTERM to every running node at once. Fails unless all exit with 0.
     pub async fn stop_all(&mut self) -> Result<()> {
         for process in self.running.iter().flatten() {
-            process.signal(Signal::Term).await?;
+            process.signal(Signal::TERM)?;
         }
         for id in self.ids() {
             if let Some(mut process) = self.running[index(id)].take() {
@@ -244,7 +254,7 @@ impl Cluster {
         wait::until("a leader", LEADER_WITHIN, async || {
             let mut named = Vec::new();
             for &admin in &admins {
-                named.push(http::call(admin, &Call::get("/v1/cluster")).await.ok()?.json().ok()?["leader"].as_u64()?);
+                named.push(operator::status(admin).await.ok()?["leader"].as_u64()?);
             }
             named.windows(2).all(|pair| pair[0] == pair[1]).then(|| named.first().copied()).flatten()
         })
@@ -334,21 +344,6 @@ impl Drop for Cluster {
             eprintln!("---- last lines of the log of node {id}\n{}", tail(&self.log(id), LOG_TAIL_LINES));
         }
     }
-}
-
-/// Copies a directory tree.
-pub fn copy_dir(from: &Path, to: &Path) -> Result<()> {
-    std::fs::create_dir_all(to)?;
-    for entry in std::fs::read_dir(from).with_context(|| format!("cannot read {}", from.display()))? {
-        let entry = entry?;
-        let target = to.join(entry.file_name());
-        if entry.file_type()?.is_dir() {
-            copy_dir(&entry.path(), &target)?;
-        } else {
-            std::fs::copy(entry.path(), &target)?;
-        }
-    }
-    Ok(())
 }
 
 /// Position of node `id` in a list: ids start at 1.

@@ -59,7 +59,9 @@ pub fn holdfast(program: impl AsRef<Path>, args: &[&str]) -> Command {
 /// Runs a command that must exit with 0 in time, and returns its standard output.
 pub async fn succeed(command: &mut Command, within: Duration) -> Result<String> {
     let output = tokio::time::timeout(within, command.kill_on_drop(true).output()).await;
-    let output = output.with_context(|| format!("{:?} does not exit", command.as_std()))?.with_context(|| format!("cannot run {:?}", command.as_std()))?;
+    let output = output
+        .with_context(|| format!("{:?} does not exit", command.as_std()))?
+        .with_context(|| format!("cannot run {:?}", command.as_std()))?;
     let [stdout, stderr] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     ensure!(output.status.success(), "{:?}: {}: {stdout}{}", command.as_std(), output.status, stderr.trim());
     Ok(stdout.into_owned())

@@ -111,7 +111,7 @@ impl Dev {
     /// Stops it as Ctrl-C does and returns its exit code. Fails if a node keeps running.
     pub async fn interrupt(mut self) -> Result<Option<i32>> {
         let nodes: Vec<u32> = (1..=7).filter_map(|id| self.pid(id).ok()).collect();
-        self.process.signal(Signal::Int).await?;
+        self.process.signal(Signal::INT)?;
         let status = self.process.wait(STOPPED_WITHIN).await.with_context(|| tail(&self.output, LOG_TAIL_LINES))?;
         gone(&nodes).await?;
         Ok(status.code())
@@ -121,7 +121,7 @@ impl Dev {
     pub async fn kill_nodes(self) -> Result<()> {
         let nodes = (1..=3).map(|id| self.pid(id)).collect::<Result<Vec<u32>>>()?;
         for &node in &nodes {
-            send(Signal::Kill, node).await?;
+            send(Signal::KILL, node)?;
         }
         self.process.kill().await?;
         gone(&nodes).await

@@ -10,8 +10,6 @@ use tokio::process::Command;
 
 use crate::command_line::tool;
 
-pub use crate::skip::not_run;
-
 /// Size of the file system: 512 MiB for data, and the reserve below which new orders stop.
 const DISK_BYTES: u64 = 640 << 20;
 
@@ -35,6 +33,15 @@ impl PowerCutDisk {
         tool(Command::new("mkfs.ext4").arg("-q").arg("-F").arg(&disk.image)).await?;
         disk.mount().await?;
         Ok(disk)
+    }
+
+    /// One in `dir` for each of so many nodes.
+    pub async fn several(dir: &Path, nodes: u64) -> Result<Vec<PowerCutDisk>> {
+        let mut disks = Vec::new();
+        for id in 1..=nodes {
+            disks.push(PowerCutDisk::create(dir, &format!("disk-{id}")).await?);
+        }
+        Ok(disks)
     }
 
     /// Where it is mounted.
@@ -102,6 +109,7 @@ mod tests {
     use std::io::Write;
 
     use super::*;
+    use crate::skip::not_run;
 
     #[tokio::test]
     async fn a_power_cut_loses_what_was_not_synced_and_keeps_what_was() {

@@ -242,6 +242,12 @@ pub async fn call(to: SocketAddr, call: &Call) -> Result<Answer> {
     Connection::to(to).send(call, CALL_WITHIN).await
 }
 
+/// Repeats a call until it is answered with another status than 503, as it is while there is no leader.
+pub async fn definite(to: SocketAddr, asked: &Call, within: Duration) -> Result<Answer> {
+    let what = format!("a definite answer of {to}");
+    crate::wait::until(&what, within, async || call(to, asked).await.ok().filter(|answer| answer.status != 503)).await
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

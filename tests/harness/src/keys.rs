@@ -32,7 +32,8 @@ impl Keys {
     /// Creates them with the access secret in `dir`, and changes the cluster to mode `keys`.
     pub async fn require(program: impl AsRef<Path>, dir: &Path, admin: SocketAddr) -> Result<Keys> {
         let root = root(program, dir).await?;
-        let keys = Keys { operator: create(admin, &root, "operator", "operator").await?, shop: create(admin, &root, "shop", "shop").await? };
+        let keys =
+            Keys { operator: create(admin, &root, "operator", "operator").await?, shop: create(admin, &root, "shop", "shop").await? };
         set_mode(admin, &keys.operator, "keys").await.map(|_| keys)
     }
 }

@@ -21,7 +21,7 @@
 //! | `ledger`, `checks` | lists of orders; the checks after a sale, by the oracle |
 //! | `feed` | the change feed from its beginning |
 //! | `liar` | a proxy that changes the answers of a node |
-//! | `command_line` | runs subcommands |
+//! | `command_line`, `files` | runs subcommands and tools; directory trees |
 //! | `wait` | waits for a condition |
 
 pub mod admission;
@@ -33,6 +33,7 @@ pub mod command_line;
 pub mod dev;
 pub mod disk;
 pub mod feed;
+pub mod files;
 pub mod http;
 pub mod keys;
 pub mod ledger;

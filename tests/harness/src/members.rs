@@ -9,9 +9,9 @@ use hyper::Method;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-use crate::nodes::{Lines, Nodes};
 use crate::http::{Answer, Call};
 use crate::limits::{ATTEMPT_WITHIN, CALL_WITHIN, CHANGED_WITHIN, POLL_EVERY};
+use crate::nodes::{Lines, Nodes};
 
 /// What an operator wants of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,7 +149,9 @@ fn is_settled(list: &MemberList, ids: &[u64]) -> bool {
 pub fn slices_fit(list: &MemberList, slices: &[(u64, u64)]) -> bool {
     let sells = |record: &&MemberSeat| record.standing == Standing::Member && !record.drained;
     let weights: u64 = list.members.iter().filter(sells).map(|record| u64::from(record.weight)).sum();
-    let (sliced, units) = (slices.iter().map(|(_, units)| units).sum::<u64>(), |node| slices.iter().filter(|(id, _)| *id == node).map(|(_, units)| units).sum::<u64>());
+    let (sliced, units) = (slices.iter().map(|(_, units)| units).sum::<u64>(), |node| {
+        slices.iter().filter(|(id, _)| *id == node).map(|(_, units)| units).sum::<u64>()
+    });
     list.members.iter().all(|record| {
         if sells(&record) { 2 * units(record.id) * weights >= sliced * u64::from(record.weight) } else { units(record.id) == 0 }
     })

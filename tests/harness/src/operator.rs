@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
+use holdfast_client::api::ClusterStatus;
 use serde_json::{Value, json};
 
 use crate::http::{self, Call};
@@ -11,6 +12,12 @@ use crate::wait;
 /// Creates a SKU whose orders are confirmed at once, without a hold.
 pub async fn create_sku(admin: SocketAddr, sku: &str, stock: u64) -> Result<()> {
     create_sku_with(admin, &json!({ "sku": sku, "stock": stock, "hold_ttl_ms": 0 })).await
+}
+
+/// The same, and waits until `nodes` nodes have a slice of it.
+pub async fn open_sale(admin: SocketAddr, sku: &str, stock: u64, nodes: usize) -> Result<Audit> {
+    create_sku(admin, sku, stock).await?;
+    granted(admin, sku, nodes).await
 }
 
 /// Creates a SKU from this request body.
@@ -88,9 +95,24 @@ pub async fn granted(admin: SocketAddr, sku: &str, nodes: usize) -> Result<Audit
     .await
 }
 
+/// What one node says about the cluster.
+pub async fn status(admin: SocketAddr) -> Result<Value> {
+    http::call(admin, &Call::get("/v1/cluster")).await?.expect(200)
+}
+
+/// What `find` finds in the status of the first of these nodes where it finds anything.
+pub async fn find_status<T>(admins: &[SocketAddr], find: impl Fn(ClusterStatus) -> Option<T>) -> Option<T> {
+    for &admin in admins {
+        if let Some(found) = status(admin).await.ok().and_then(|status| serde_json::from_value(status).ok()).and_then(&find) {
+            return Some(found);
+        }
+    }
+    None
+}
+
 /// Index and digest of one node.
 pub async fn digest(admin: SocketAddr) -> Result<(u64, String)> {
-    let body = http::call(admin, &Call::get("/v1/cluster")).await?.expect(200)?;
+    let body = status(admin).await?;
     let digest = &body["digest"];
     digest["index"].as_u64().zip(plain(&digest["value"])).with_context(|| format!("no digest in {body}"))
 }

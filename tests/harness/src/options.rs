@@ -5,6 +5,8 @@ use std::path::PathBuf;
 
 use toml::{Table, Value};
 
+use crate::disk::PowerCutDisk;
+
 /// Addresses of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Member {
@@ -81,6 +83,12 @@ impl ClusterOptions {
     pub fn founded_at(mut self, level: u16) -> Self {
         self.founding_level = Some(level);
         self
+    }
+
+    /// Puts the data of node *n* on the disk at n − 1.
+    #[must_use]
+    pub fn on_disks(self, disks: &[PowerCutDisk]) -> Self {
+        Self { data_roots: disks.iter().map(|disk| disk.path().to_owned()).collect(), ..self }
     }
 
     /// The weight of node `id`.

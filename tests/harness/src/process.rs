@@ -6,48 +6,17 @@ use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+pub use rustix::process::Signal;
+use rustix::process::{Pid, kill_process};
 use tokio::process::{Child, ChildStdin, Command};
 
 use crate::limits::{POLL_EVERY, STOPPED_WITHIN};
 use crate::proc::{children, is_there};
 
-/// A signal.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Signal {
-    /// `SIGTERM`: stop cleanly.
-    Term,
-    /// `SIGINT`: Ctrl-C.
-    Int,
-    /// `SIGHUP`: read the configuration again.
-    Hup,
-    /// `SIGSTOP`: pause.
-    Stop,
-    /// `SIGCONT`: resume.
-    Cont,
-    /// `SIGKILL`.
-    Kill,
-}
-
-impl Signal {
-    fn name(self) -> &'static str {
-        match self {
-            Signal::Term => "TERM",
-            Signal::Int => "INT",
-            Signal::Hup => "HUP",
-            Signal::Stop => "STOP",
-            Signal::Cont => "CONT",
-            Signal::Kill => "KILL",
-        }
-    }
-}
-
-/// Sends `signal` to the process `id` with the shell's built-in `kill`, which every machine has.
-pub async fn send(signal: Signal, id: u32) -> Result<()> {
-    let done = Command::new("sh").args(["-c", "kill -s \"$0\" \"$1\"", signal.name(), &id.to_string()]).status().await?;
-    if !done.success() {
-        bail!("cannot send SIG{} to process {id}", signal.name());
-    }
-    Ok(())
+/// Sends `signal` to the process `id`.
+pub fn send(signal: Signal, id: u32) -> Result<()> {
+    let process = Pid::from_raw(id.try_into()?).context("no process id")?;
+    kill_process(process, signal).with_context(|| format!("cannot send {signal:?} to process {id}"))
 }
 
 /// A child process whose output goes to a log file. Dropping it kills it, and waits until it and its own children are gone: the
@@ -89,8 +58,8 @@ impl Process {
     }
 
     /// Sends `signal`.
-    pub async fn signal(&self, signal: Signal) -> Result<()> {
-        send(signal, self.id).await
+    pub fn signal(&self, signal: Signal) -> Result<()> {
+        send(signal, self.id)
     }
 
     /// Waits until it exits by itself.
@@ -137,7 +106,7 @@ mod tests {
         crate::wait::until("the child to be up", Duration::from_secs(5), async || tail(&log, 1).contains("up").then_some(()))
             .await
             .unwrap();
-        child.signal(Signal::Term).await.unwrap();
+        child.signal(Signal::TERM).unwrap();
         assert_eq!(child.wait(Duration::from_secs(5)).await.unwrap().code(), Some(7));
         assert_eq!(tail(&log, 1), "bye");
     }

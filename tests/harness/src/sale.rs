@@ -10,8 +10,8 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use crate::buyer::{Buyer, Wanted};
-use crate::nodes::Nodes;
 use crate::limits::{ATTEMPTS_ARE_OVER, SALE_WITHIN};
+use crate::nodes::Nodes;
 use crate::report::{Bought, Fate, SaleReport};
 
 /// The orders of a sale, and their pace.

@@ -12,11 +12,11 @@ use tokio::time::Instant;
 
 use super::crowd::Crowd;
 use super::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, IMPATIENT_MS};
-use crate::nodes::{Lines, Node};
-use crate::keys::token;
 use super::recorder::Attempted;
 use crate::http::Call;
+use crate::keys::token;
 use crate::limits::ATTEMPT_WITHIN;
+use crate::nodes::{Lines, Node};
 
 /// An order request with its key.
 #[derive(Clone, Debug)]

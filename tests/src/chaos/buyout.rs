@@ -13,10 +13,10 @@ use tokio::time::{Instant, sleep};
 use super::crowd::Crowd;
 use super::limits::BOUGHT_OUT_WITHIN;
 use super::probe;
-use crate::nodes::Node;
 use super::recorder::Attempted;
 use super::shop::{self, SHUT};
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
+use crate::nodes::Node;
 
 /// Buys all units of the SKUs that are not restocked. Returns what could not be bought or is not reported as sold out.
 pub(super) async fn buy_out(crowd: &Arc<Crowd>) -> Result<Vec<String>> {
@@ -35,7 +35,8 @@ pub(super) async fn buy_out(crowd: &Arc<Crowd>) -> Result<Vec<String>> {
 pub(super) async fn resumed(crowd: &Arc<Crowd>) -> Vec<String> {
     let mut silent = Vec::new();
     for node in crowd.nodes.all() {
-        silent.extend(probe::serves(crowd, 0, node, (SHUT.sku, ATTEMPT_WITHIN)).await.err().map(|told| format!("I20: after a stop {told}")));
+        silent
+            .extend(probe::serves(crowd, 0, node, (SHUT.sku, ATTEMPT_WITHIN)).await.err().map(|told| format!("I20: after a stop {told}")));
     }
     silent
 }

@@ -5,11 +5,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use holdfast_client::api::{Audit, ClusterStatus, Event};
+use holdfast_client::api::{Audit, Event};
 use holdfast_client::oracle::{Closing, Counters, Ledger, SkuCounters};
 
 use super::limits::{LEDGER_WITHIN, QUIET_WITHIN};
-use crate::nodes::Lines;
 use super::recorder::Recorder;
 use super::routines::is_about_a_line;
 use super::shop::{self, BRIEF, HOT, Ware};
@@ -17,7 +16,8 @@ use super::site::Site;
 use crate::checks;
 use crate::feed;
 use crate::http::{self, Call};
-use crate::wait;
+use crate::nodes::Lines;
+use crate::{operator, wait};
 
 /// Reference of the adjustment that marks the end of the change feed.
 pub(super) const THE_END: &str = "the-end";
@@ -86,15 +86,9 @@ async fn books(admins: &[SocketAddr], ids: &[u64], recorder: &Recorder) -> Optio
 
 /// The session of each node; `None` until all have one.
 pub(super) async fn sessions(admins: &[SocketAddr], ids: &[u64]) -> Option<BTreeMap<u64, u64>> {
-    for &admin in admins {
-        let told = http::call(admin, &Call::get("/v1/cluster")).await.ok()?.json().ok()?;
-        let status: ClusterStatus = serde_json::from_value(told).ok()?;
-        if status.leader == Some(status.node) {
-            let sessions: BTreeMap<u64, u64> = status.members.iter().filter_map(|member| Some((member.id, member.session?))).collect();
-            return (sessions.len() == ids.len()).then_some(sessions);
-        }
-    }
-    None
+    let status = operator::find_status(admins, |status| (status.leader == Some(status.node)).then_some(status)).await?;
+    let sessions: BTreeMap<u64, u64> = status.members.iter().filter_map(|member| Some((member.id, member.session?))).collect();
+    (sessions.len() == ids.len()).then_some(sessions)
 }
 
 /// The metrics of a node.

@@ -12,8 +12,8 @@ use tokio::time::Instant;
 use super::buyer::{Buyer, Question};
 use super::life::{self, Memory};
 use super::limits::{BURST_BUYERS, BURST_TICK, BUYERS, PERSISTENT};
-use crate::nodes::Nodes;
 use super::recorder::Recorder;
+use crate::nodes::Nodes;
 
 /// What all buyers share.
 #[derive(Debug)]

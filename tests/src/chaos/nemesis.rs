@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep};
 use super::fault::{FaultKind, Made};
 use super::faults::{self, Surroundings, crash};
 use super::limits::{BETWEEN_FAULTS_MS, LIVE_AGAIN_WITHIN, OFTEN_EVERY, PROBE_WITHIN};
-use super::shop::HOT;
 use super::probe;
+use super::shop::HOT;
 use super::site::Site;
 use super::tally::Tally;
 

@@ -8,10 +8,10 @@ use tokio::time::Instant;
 
 use super::crowd::Crowd;
 use super::limits::{PROBE_PAUSE, PROBE_WITHIN, SERVES_WITHIN};
-use crate::nodes::Node;
 use super::recorder::Attempted;
 use super::shop::HOT;
 use crate::limits::READY_WITHIN;
+use crate::nodes::Node;
 
 /// Sends new orders to one node after another until one is accepted. Returns the time since `healed`, or `None` after
 /// [`READY_WITHIN`].

@@ -14,10 +14,10 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::limits::{ASKED_WITHIN, READ_AGAIN, REVISIT_TOLD, REVISITORS, SENT_AGAIN};
-use crate::nodes::Node;
 use super::recorder::{Attempted, Recorder};
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
+use crate::nodes::Node;
 
 /// A call and the order that its answer must have.
 struct Question {

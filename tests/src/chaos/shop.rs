@@ -10,11 +10,11 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use super::limits::{ASKED_WITHIN, BRIEF_HOLD_MS};
-use crate::nodes::{Lines, Nodes};
 use super::recorder::{Attempted, Recorder};
 use crate::cluster::Cluster;
 use crate::http::{self, Call};
 use crate::limits::ATTEMPT_WITHIN;
+use crate::nodes::{Lines, Nodes};
 use crate::operator;
 
 /// A SKU of the round.

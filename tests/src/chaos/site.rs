@@ -14,7 +14,6 @@ use super::fault::FaultKind;
 use super::limits::{HOSTS, VERIFIED_WITHIN};
 use super::links::Links;
 use super::plan::Plan;
-use crate::nodes::Nodes;
 use super::protection::Protection;
 use super::slowness::{self, Slowness};
 use crate::cables::Cables;
@@ -22,6 +21,7 @@ use crate::cluster::{Cluster, Start};
 use crate::command_line;
 use crate::disk::PowerCutDisk;
 use crate::http::{self, Call};
+use crate::nodes::Nodes;
 use crate::options::ClusterOptions;
 use crate::turn::Turn;
 
@@ -57,18 +57,9 @@ impl Site {
     pub async fn prepare(turn: &Turn, program: &str, plan: &Plan, on_disks: bool) -> Result<Site> {
         let on_cables = plan.on_cables;
         let room = TempDir::with_prefix("holdfast-chaos-")?;
-        let mut disks = Vec::new();
-        if on_disks {
-            for id in 1..=3 {
-                disks.push(PowerCutDisk::create(room.path(), &format!("disk-{id}")).await?);
-            }
-        }
-        let mut options = ClusterOptions::new(program).set("raft", "snapshot_every_entries", SNAPSHOT_EVERY).set(
-            "raft",
-            "log_keep_entries",
-            KEEP_ENTRIES,
-        );
-        options.data_roots = disks.iter().map(|disk| disk.path().to_owned()).collect();
+        let disks = PowerCutDisk::several(room.path(), if on_disks { 3 } else { 0 }).await?;
+        let options = ClusterOptions::new(program).on_disks(&disks).set("raft", "snapshot_every_entries", SNAPSHOT_EVERY);
+        let mut options = options.set("raft", "log_keep_entries", KEEP_ENTRIES);
         options.founding_level = plan.begins_at_level_0().then_some(0);
         let cables = if on_cables { Some(Cables::join(HOSTS).await?) } else { None };
         options.hosts = cables.as_ref().map(Cables::hosts).unwrap_or_default();

@@ -11,10 +11,10 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::limits::{ASKED_WITHIN, BETWEEN_STOPS_MS, OPENED_FOR_GOOD, STOPPED_FOR_MS};
-use crate::nodes::{Lines, Nodes};
 use super::shop::SHUT;
 use crate::http::Call;
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
+use crate::nodes::{Lines, Nodes};
 
 /// The sale was stopped from after log index `after` until `until`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

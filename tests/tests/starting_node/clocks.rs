@@ -7,9 +7,8 @@ use holdfast_tests::cluster::{Cluster, Start};
 use holdfast_tests::command_line::ask;
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
-use holdfast_tests::options::ClusterOptions;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{operator, wait};
 use serde_json::json;
 
 const HOUR_MS: i64 = 3_600_000;
@@ -53,7 +52,7 @@ async fn only_alarm(cluster: &Cluster, wanted: &str) -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn one_clock_that_is_a_year_ahead_sets_no_time_at_the_founding_or_after_a_stop_and_is_named() -> Result<()> {
     let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, ClusterOptions::new(program!()))?;
+    let mut cluster = Cluster::prepare(&turn, crate::options())?;
     // Node 1 is the first candidate of a new cluster.
     start(&mut cluster, &[(1, YEAR_MS), (2, 0), (3, 0)]).await?;
     operator::create_sku(cluster.admin(1), "mug", 10).await?;

@@ -118,7 +118,13 @@ fn program() -> Result<String> {
 }
 
 async fn whole(args: &Args) -> Result<Verdict> {
-    let parts = if args.floor { vec![Part::Floor] } else if args.only.is_empty() { Part::USUAL.to_vec() } else { args.only.clone() };
+    let parts = if args.floor {
+        vec![Part::Floor]
+    } else if args.only.is_empty() {
+        Part::USUAL.to_vec()
+    } else {
+        args.only.clone()
+    };
     let (rounds, seconds, batch_seconds) = (args.rounds, args.seconds, args.batch_seconds);
     let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
     let (program, holdfast, against, connections) = (program()?, args.program.find()?, args.against.clone(), args.connections.clone());

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use holdfast_bench::compare::spread::Spread;
 use clap::Parser;
+use holdfast_bench::compare::spread::Spread;
 use holdfast_bench::failover::{Etcd, Holdfast, System, kill_leader};
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::skip;

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep};
-use holdfast_harness::members::Wanted;
 use holdfast_harness::cluster::left_with;
 use holdfast_harness::limits::{POLL_EVERY, STOPPED_WITHIN};
+use holdfast_harness::members::Wanted;
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep};
 
 use super::limits::{ASKED_WITHIN, CHANGED_WITHIN};
 use super::members;

@@ -9,14 +9,14 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
-use tokio::sync::Semaphore;
-use tokio::task::yield_now;
-use tokio::time::{sleep, sleep_until, timeout};
 use holdfast_harness::buyer::{self, Wanted};
 use holdfast_harness::http::Answer;
 use holdfast_harness::limits::{ATTEMPT_WITHIN, ORDER_WITHIN, POLL_EVERY};
 use holdfast_harness::nodes::{Node, Nodes};
 use holdfast_harness::report::{Attempt, Bought, Fate};
+use tokio::sync::Semaphore;
+use tokio::task::yield_now;
+use tokio::time::{sleep, sleep_until, timeout};
 
 use super::book::{Book, Placed};
 use super::limits::{AT_ONCE, BURST, CONNECT_WITHIN, JUDGED_EVERY};
@@ -50,7 +50,7 @@ impl Load {
             began: Instant::now(),
             per_second,
             nodes,
-pool: Pool::default(),
+            pool: Pool::default(),
             places: Semaphore::new(AT_ONCE),
             is_over: AtomicBool::new(false),
             settled: AtomicU64::new(0),
@@ -115,7 +115,8 @@ impl Crowd {
             };
             let began = Instant::now();
             let answer = timeout(ATTEMPT_WITHIN, exchange(&mut stream, &request)).await.unwrap_or_else(|late| Err(late.into()));
-            (fate, sent) = (answer.as_ref().map_or_else(|error| Fate::Unknown(error.kind().to_string()), |answer| hear(answer, is_judged)), sent + 1);
+            (fate, sent) =
+                (answer.as_ref().map_or_else(|error| Fate::Unknown(error.kind().to_string()), |answer| hear(answer, is_judged)), sent + 1);
             match &answer {
                 // A node that drains says so to everybody.
                 Ok(answer) if !matches!(&fate, Fate::Unknown(why) if why == "draining") => self.pool.give_back(node, stream, answer),
@@ -185,7 +186,8 @@ mod tests {
     async fn buyers_come_at_their_rate_and_every_order_is_sent_until_its_outcome_is_known() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let api = listener.local_addr().unwrap();
-        let server = tokio::spawn(axum::serve(listener, Router::new().route("/readyz", get("")).route("/v1/orders", post(order))).into_future());
+        let server =
+            tokio::spawn(axum::serve(listener, Router::new().route("/readyz", get("")).route("/v1/orders", post(order))).into_future());
         let load = Load::begin(Nodes::at(vec![api]), 1_000.0).unwrap();
         sleep(Duration::from_millis(300)).await;
         let elapsed = load.now();

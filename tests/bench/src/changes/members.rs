@@ -3,13 +3,13 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result};
-use serde_json::json;
-use tokio::time::{Instant, sleep};
 use holdfast_harness::cluster::Cluster;
 use holdfast_harness::http::{Answer, Call, Connection};
 use holdfast_harness::limits::POLL_EVERY;
 use holdfast_harness::members::{self, Wanted};
 use holdfast_harness::wait;
+use serde_json::json;
+use tokio::time::{Instant, sleep};
 
 use super::limits::{ASKED_WITHIN, CHANGED_WITHIN};
 

@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use tokio::time::{Instant, sleep};
-use holdfast_harness::members::{Wanted, list, slices_fit};
-use holdfast_harness::nodes::Lines;
 use holdfast_harness::cluster::{Cluster, left_with};
 use holdfast_harness::limits::STOPPED_WITHIN;
+use holdfast_harness::members::{Wanted, list, slices_fit};
+use holdfast_harness::nodes::Lines;
 use holdfast_harness::operator::Audit;
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
 use holdfast_harness::wait;
+use tokio::time::{Instant, sleep};
 
 use super::book::{Book, Span};
 use super::limits::{BETWEEN, CHANGED_WITHIN, GAP, LADDER, P99_FACTOR, SLICES_FOLLOW_WITHIN, SPAN_AT_LEAST};

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use holdfast_client::api::MemberSeat;
 use holdfast_harness::cluster::Cluster;
+use holdfast_harness::members;
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
-use holdfast_harness::members;
-use holdfast_client::api::MemberSeat;
 
 use super::book::Span;
 use super::limits::{CHANGED_WITHIN, GAP, NEAR_ENTRIES, ORDERS_FOR_A_RETRY};
@@ -50,6 +50,7 @@ async fn restart(cluster: &mut Cluster, id: u64) -> Result<()> {
     cluster.spawn(id)?;
     cluster.ready(id).await?;
     let is_near = |record: &MemberSeat| record.id == id && record.behind.is_some_and(|behind| behind <= NEAR_ENTRIES);
-    members::until(&cluster.nodes(), &format!("node {id} to have the log"), CHANGED_WITHIN, |list| list.members.iter().any(is_near)).await?;
+    members::until(&cluster.nodes(), &format!("node {id} to have the log"), CHANGED_WITHIN, |list| list.members.iter().any(is_near))
+        .await?;
     Ok(())
 }

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use holdfast_harness::nodes::Nodes;
 use anyhow::Result;
-use tokio::time::sleep;
 use holdfast_harness::cluster::Cluster;
+use holdfast_harness::nodes::Nodes;
 use holdfast_harness::options::ClusterOptions;
 use holdfast_harness::turn::Turn;
+use tokio::time::sleep;
 
 use super::limits::WARM;
 use super::load::Load;
@@ -27,14 +27,15 @@ impl Site {
         let cluster = Cluster::start(turn, options).await?;
         wares::open(cluster.admin(1), cluster.ids().len()).await?;
         let nodes = cluster.nodes();
-let load = Load::begin(Arc::clone(&nodes), per_second)?;
+        let load = Load::begin(Arc::clone(&nodes), per_second)?;
         sleep(WARM).await;
         Ok(Site { cluster, load, nodes })
     }
 
     /// Sends the buyers to all running nodes but `without`, as an operator who writes the list of the load balancer anew.
     pub(super) fn list_all_but(&self, without: &[u64]) {
-        let (listed, wanted): (Vec<u64>, Vec<u64>) = (self.nodes.ids(), self.cluster.up().into_iter().filter(|id| !without.contains(id)).collect());
+        let (listed, wanted): (Vec<u64>, Vec<u64>) =
+            (self.nodes.ids(), self.cluster.up().into_iter().filter(|id| !without.contains(id)).collect());
         wanted.iter().filter(|id| !listed.contains(id)).for_each(|id| self.nodes.add(self.cluster.node(*id)));
         listed.iter().filter(|id| !wanted.contains(id)).for_each(|id| self.nodes.remove(*id));
     }

@@ -5,11 +5,11 @@
 use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
-use serde_json::json;
 use holdfast_harness::http::{self, Call};
 use holdfast_harness::limits::AGREED_WITHIN;
 use holdfast_harness::operator::{self, Audit};
 use holdfast_harness::wait;
+use serde_json::json;
 
 use super::limits::{LAST_UNITS, STOCK};
 
@@ -21,8 +21,7 @@ pub(super) const JUDGED: &str = "judged";
 /// Puts both on sale, and waits until each of `nodes` nodes has a slice of them.
 pub(super) async fn open(admin: SocketAddr, nodes: usize) -> Result<()> {
     for sku in [MANY, JUDGED] {
-        operator::create_sku(admin, sku, STOCK).await?;
-        operator::granted(admin, sku, nodes).await?;
+        operator::open_sale(admin, sku, STOCK, nodes).await?;
     }
     Ok(())
 }

@@ -3,12 +3,12 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result};
-use tempfile::TempDir;
-use tokio::net::TcpStream;
-use tokio::process::Command;
 use holdfast_harness::limits::READY_WITHIN;
 use holdfast_harness::process::Process;
 use holdfast_harness::{ports, wait};
+use tempfile::TempDir;
+use tokio::net::TcpStream;
+use tokio::process::Command;
 
 use super::cell::System;
 use super::subject::Subject;

@@ -4,26 +4,26 @@ use std::time::Instant;
 
 use anyhow::{Context, Result};
 use futures_util::stream::{self, StreamExt, TryStreamExt};
-use serde_json::json;
 use holdfast_harness::operator::{self, Audit};
 use holdfast_harness::turn::Turn;
+use serde_json::json;
 
 use super::bares::Bares;
 use super::cell::{Load, System};
 use super::extra::{Extra, Pairs};
 use super::floor::over_bare;
-use crate::generator;
 use super::holdfast::{Holdfast, SKU};
 use super::limits::{CREATED_AT_ONCE, FILL_SECONDS};
 use super::row::{Target, USUAL_CONNECTIONS};
 use super::space;
 use super::spread::Spread;
+use crate::generator;
 
 /// Stock of each of many SKUs: more than a cell sells of it.
 const UNITS_EACH: u64 = 1_000_000;
 
 /// One order of a batch, as long as the generator's.
-const ORDER: &str = 
+const ORDER: &str =
     r#"{"idempotency_key":"k00000000-1-100000","buyer":"b00000000-1-100000","lines":[{"sku":"bench-00000000-1","quantity":1}]},"#;
 
 /// How much it grows.

@@ -5,16 +5,16 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use anyhow::Result;
+use holdfast_harness::dev::Dev;
+use holdfast_harness::http::{self, Call};
+use holdfast_harness::limits::LEADER_WITHIN;
+use holdfast_harness::nodes::Node;
+use holdfast_harness::turn::Turn;
+use holdfast_harness::{operator, ports, wait};
 use rustix::fs::syncfs;
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::task::spawn_blocking;
-use holdfast_harness::nodes::Node;
-use holdfast_harness::dev::Dev;
-use holdfast_harness::http::{self, Call};
-use holdfast_harness::limits::LEADER_WITHIN;
-use holdfast_harness::turn::Turn;
-use holdfast_harness::{operator, ports, wait};
 
 use super::bare::SOLD_OUT;
 use super::cell::{Measured, System};

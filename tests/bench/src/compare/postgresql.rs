@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use tempfile::TempDir;
-use tokio::process::Command;
 use holdfast_harness::command_line::succeed;
 use holdfast_harness::limits::{READY_WITHIN, STOPPED_WITHIN};
 use holdfast_harness::process::{Process, Signal};
 use holdfast_harness::wait;
+use tempfile::TempDir;
+use tokio::process::Command;
 
 use super::cell::{Measured, System};
 use super::limits::{LOAD_OVERTIME, POSTGRESQL_LADDER};
@@ -79,7 +79,7 @@ impl Peer for PostgreSql {
 
     async fn end(mut self) -> Result<()> {
         // What it calls a fast shutdown.
-        self.server.signal(Signal::Int).await?;
+        self.server.signal(Signal::INT)?;
         self.server.wait(STOPPED_WITHIN).await.map(drop)
     }
 }

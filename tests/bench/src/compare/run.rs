@@ -107,7 +107,11 @@ impl Run<'_> {
                 Part::Keys => sides::keys(asked, turn).await,
                 _ => {
                     let holdfast = Holdfast::start(turn, &asked.holdfast).await?;
-                    let rows = if part == Part::Reads { sides::reads(asked, &holdfast).await } else { floor::measure(&self.bares, &holdfast).await };
+                    let rows = if part == Part::Reads {
+                        sides::reads(asked, &holdfast).await
+                    } else {
+                        floor::measure(&self.bares, &holdfast).await
+                    };
                     self.results.remarks.extend(holdfast.moved().await?);
                     holdfast.end().await.and(rows)
                 }

@@ -34,7 +34,9 @@ pub async fn builds(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let (requests, mut rows) = (prepare(|buyer| Some(order(buyer, "")))?, Vec::new());
     for &connections in &asked.connections {
         let (sides, what) = (both(asked, turn).await?, format!("{connections} connections ÷ the other build"));
-        let pairs = warm(asked, async |side| send(&sides[side].subject_now(asked.follower).await?, &requests, connections, asked.seconds).await).await?;
+        let pairs =
+            warm(asked, async |side| send(&sides[side].subject_now(asked.follower).await?, &requests, connections, asked.seconds).await)
+                .await?;
         rows.extend(judged(&format!("orders, {what}"), &pairs, asked.at_least));
         rows.push(processor_time(&what, &pairs));
         end(sides).await?;
@@ -60,7 +62,9 @@ pub async fn batches(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
 /// Orders in mode `open`, with a shop's key and with tokens ÷ a build that knows no keys, and ignores `Authorization`.
 pub async fn keys(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let mut rows = Vec::new();
-    for (what, least, has_keys, has_tokens) in [("mode open", 0.98, false, false), ("shop key", 0.95, true, false), ("tokens", 0.9, true, true)] {
+    for (what, least, has_keys, has_tokens) in
+        [("mode open", 0.98, false, false), ("shop key", 0.95, true, false), ("tokens", 0.9, true, true)]
+    {
         let (sides, mut admissions, mut key) = (both(asked, turn).await?, Admissions::default(), String::new());
         let nodes = sides[0].nodes(System::Spread);
         if has_keys {
@@ -72,8 +76,10 @@ pub async fn keys(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
         }
         let without_key = http::call(sides[0].nodes(System::Leader)[0].api, &Wanted::one("ann", "mode", SKU).call()).await?;
         ensure!(without_key.status == if has_keys { 401 } else { 201 }, "the cluster is in the wrong mode: {without_key:?}");
-        let requests = prepare(|buyer| Some(order(buyer, &if has_tokens { token(&key, &format!("buyer-{buyer}"))? } else { key.clone() })))?;
-        let pairs = warm(asked, async |side| send(&sides[side].subject_now(false).await?, &requests, CONNECTIONS, asked.seconds).await).await?;
+        let requests =
+            prepare(|buyer| Some(order(buyer, &if has_tokens { token(&key, &format!("buyer-{buyer}"))? } else { key.clone() })))?;
+        let pairs =
+            warm(asked, async |side| send(&sides[side].subject_now(false).await?, &requests, CONNECTIONS, asked.seconds).await).await?;
         rows.extend(judged(&format!("orders, {what} ÷ the other build"), &pairs, Some(least)));
         end(sides).await?;
     }
@@ -117,11 +123,16 @@ fn judged(name: &str, pairs: &Pairs, least: Option<f64>) -> [Extra; 2] {
 
 fn processor_time(what: &str, pairs: &Pairs) -> Extra {
     let of_nodes = |measured: &Measured| measured.processor_us.iter().filter(|(name, _)| *name != GENERATOR).map(|(_, us)| us).sum::<f64>();
-    Extra::new(format!("processor time of an order, {what}"), pairs.0.iter().map(|[one, other]| of_nodes(one) / of_nodes(other)).collect(), None)
+    Extra::new(
+        format!("processor time of an order, {what}"),
+        pairs.0.iter().map(|[one, other]| of_nodes(one) / of_nodes(other)).collect(),
+        None,
+    )
 }
 
 async fn send(to: &Subject, requests: &NamedTempFile, connections: u32, seconds: u32) -> Result<Measured> {
-    let wrk = Wrk { script: "prepared", connections, seconds, targets: to.targets.clone(), words: vec![requests.path().display().to_string()] };
+    let wrk =
+        Wrk { script: "prepared", connections, seconds, targets: to.targets.clone(), words: vec![requests.path().display().to_string()] };
     let load = async {
         let told = wrk.run().await;
         tokio::time::sleep(TRAILING).await;

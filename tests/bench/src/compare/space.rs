@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use holdfast_harness::proc;
+use holdfast_harness::{files, proc};
 
 use super::cell::System;
 use super::holdfast::Holdfast;
@@ -22,12 +22,7 @@ pub fn memory(holdfast: &Holdfast) -> Result<f64> {
 
 /// Bytes that files under `dir` take of the disk.
 pub fn disk(dir: &Path) -> Result<f64> {
-    let mut bytes = 0.0;
-    for entry in fs::read_dir(dir)? {
-        let (path, data) = entry.and_then(|entry| Ok((entry.path(), entry.metadata()?)))?;
-        bytes += if data.is_dir() { disk(&path)? } else { (data.blocks() * BLOCK_BYTES) as f64 };
-    }
-    Ok(bytes)
+    files::below(dir)?.iter().map(|file| Ok((fs::metadata(file)?.blocks() * BLOCK_BYTES) as f64)).sum()
 }
 
 #[cfg(test)]

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use tokio::process::Command;
 use holdfast_harness::command_line::succeed;
+use tokio::process::Command;
 
 use super::limits::LOAD_OVERTIME;
 

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use holdfast_harness::command_line::succeed;
-use serde_json::{Value, json};
-use tempfile::TempDir;
-use tokio::process::Command;
 use holdfast_harness::http::{self, Call};
 use holdfast_harness::limits::{LEADER_WITHIN, READY_WITHIN};
 use holdfast_harness::ports;
 use holdfast_harness::process::Process;
 use holdfast_harness::wait;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use tokio::process::Command;
 
 use super::System;
 

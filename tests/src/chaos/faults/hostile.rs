@@ -14,8 +14,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::Made;
-use crate::nodes::Node;
 use crate::http::{self, Call};
+use crate::nodes::Node;
 
 const LASTING: Duration = Duration::from_secs(4);
 

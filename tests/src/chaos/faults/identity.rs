@@ -6,7 +6,8 @@ use rand::rngs::StdRng;
 
 use crate::chaos::fault::Made;
 use crate::chaos::site::Site;
-use crate::cluster::{copy_dir, left_with};
+use crate::cluster::left_with;
+use crate::files::copy_dir;
 use crate::limits::LOG_TAIL_LINES;
 use crate::process::tail;
 

@@ -13,9 +13,9 @@ use tokio::time::sleep;
 
 use crate::chaos::fault::Made;
 use crate::chaos::limits::{LOST_IS_NOTICED, STRUCK_AFTER_MS, STRUCK_FOR_MS};
-use crate::members::{self, Wanted};
 use crate::chaos::site::Site;
 use crate::cluster::left_with;
+use crate::members::{self, Wanted};
 
 const EXIT_REMOVED: i32 = 4;
 

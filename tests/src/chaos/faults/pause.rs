@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::chaos::fault::Made;
 use crate::chaos::site::Site;
-use crate::http::{self, Call};
 use crate::limits::LEADER_WITHIN;
+use crate::operator::find_status;
 use crate::{proc, wait};
 
 /// Longer than every election timeout, in milliseconds.
@@ -36,7 +36,7 @@ pub(super) async fn leader(site: &mut Site, random: &mut StdRng) -> Result<Made>
 pub(super) async fn any(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     let id = site.any(random);
     let admins = others(site, id);
-    let Some(before) = session(&admins, id).await else {
+    let Some(before) = find_status(&admins, |status| status.members.into_iter().find(|member| member.id == id)?.session).await else {
         return Ok(Made::not_run(format!("node {id} had no session when it was its turn")));
     };
     let is_fenced = move |status: &ClusterStatus| {
@@ -54,39 +54,19 @@ pub(super) async fn any(site: &mut Site, random: &mut StdRng) -> Result<Made> {
 async fn pause(site: &mut Site, id: u64, ms: u64, happened: impl Fn(&ClusterStatus) -> bool) -> Result<(String, bool)> {
     let process = site.cluster.process_id(id).with_context(|| format!("node {id} is down"))?;
     let admins = others(site, id);
-    site.cluster.pause(id).await?;
+    site.cluster.pause(id)?;
     wait::until("the process to stand still", LEADER_WITHIN, async || (proc::state(process) == Some('T')).then_some(())).await?;
     let until = Instant::now() + Duration::from_millis(ms);
     let seen = wait::until("it to happen", Duration::from_millis(ms), async || {
-        for &admin in &admins {
-            if status(admin).await.is_some_and(|status| happened(&status)) {
-                return Some(());
-            }
-        }
-        None
+        find_status(&admins, |status| happened(&status).then_some(())).await
     });
     let seen = matches!(timeout_at(until, seen).await, Ok(Ok(())));
     sleep_until(until).await;
-    site.cluster.resume(id).await?;
+    site.cluster.resume(id)?;
     Ok((format!("node {id} stood still for {ms} ms"), seen))
 }
 
 /// Admin addresses of the other nodes.
 fn others(site: &Site, id: u64) -> Vec<SocketAddr> {
     site.cluster.up().into_iter().filter(|other| *other != id).map(|other| site.cluster.admin(other)).collect()
-}
-
-async fn status(admin: SocketAddr) -> Option<ClusterStatus> {
-    serde_json::from_value(http::call(admin, &Call::get("/v1/cluster")).await.ok()?.json().ok()?).ok()
-}
-
-/// The session of node `id`, as other nodes report it.
-async fn session(admins: &[SocketAddr], id: u64) -> Option<u64> {
-    for &admin in admins {
-        let told = status(admin).await.and_then(|status| status.members.into_iter().find(|member| member.id == id)?.session);
-        if told.is_some() {
-            return told;
-        }
-    }
-    None
 }

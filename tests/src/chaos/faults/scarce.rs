@@ -67,10 +67,10 @@ async fn of_time(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     let process = site.cluster.process_id(id).with_context(|| format!("node {id} is down"))?;
     let (until, mut kept) = (Instant::now() + LASTING, 0);
     while Instant::now() < until {
-        site.cluster.pause(id).await?;
+        site.cluster.pause(id)?;
         sleep(OTHERS).await;
         kept += u32::from(crate::proc::state(process) == Some('T'));
-        site.cluster.resume(id).await?;
+        site.cluster.resume(id)?;
         sleep(OWN).await;
     }
     if kept == 0 {

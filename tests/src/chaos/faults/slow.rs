@@ -17,7 +17,6 @@ use crate::chaos::closing;
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::{FaultKind, Made};
 use crate::chaos::limits::{QUIET_WITHIN, SLOW_PROBE_EVERY, SLOW_PROBED_BEYOND, SLOW_STEADY};
-use crate::nodes::Node;
 use crate::chaos::recorder::Attempted;
 use crate::chaos::shop::HOT;
 use crate::chaos::site::Site;
@@ -25,6 +24,7 @@ use crate::chaos::slowness::{self, Slowness};
 use crate::chaos::tally::Tally;
 use crate::http::{self, Call, Connection};
 use crate::limits::ATTEMPT_WITHIN;
+use crate::nodes::Node;
 use crate::wait;
 
 /// What stays as it is without a fault.

@@ -5,13 +5,12 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use rustix::process::{Pid, Signal, kill_process};
 
 use super::damage::files;
 use crate::chaos::fault::Made;
 use crate::chaos::site::Site;
-use crate::http::{self, Call};
-use crate::wait;
+use crate::process::{Signal, send};
+use crate::{operator, wait};
 
 /// Entries after which the log that the node needs is gone: two snapshots, and what is kept behind one.
 const MISSED: u64 = 2_500;
@@ -72,9 +71,7 @@ fn kill_when_begun(process: u32, snapshots: &Path) -> Result<bool> {
     let until = Instant::now() + BEGUN_WITHIN;
     while Instant::now() < until {
         if !files(snapshots, UNFINISHED)?.is_empty() {
-            let process = Pid::from_raw(i32::try_from(process)?).context("no process id")?;
-            kill_process(process, Signal::KILL)?;
-            return Ok(true);
+            return send(Signal::KILL, process).map(|()| true);
         }
         std::thread::sleep(LOOK_EVERY);
     }
@@ -91,7 +88,7 @@ async fn missed(admin: SocketAddr) -> Result<u64> {
 }
 
 async fn applied(admin: SocketAddr) -> Option<u64> {
-    http::call(admin, &Call::get("/v1/cluster")).await.ok()?.json().ok()?["applied"].as_u64()
+    operator::status(admin).await.ok()?["applied"].as_u64()
 }
 
 /// How often a node says that it took a snapshot.

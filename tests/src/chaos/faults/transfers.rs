@@ -15,11 +15,11 @@ use tokio::time::sleep;
 
 use crate::chaos::fault::Made;
 use crate::chaos::limits::{BETWEEN_TRANSFERS_MS, LEADERS_CHANGED, STRUCK_FOR_MS, TRANSFERS};
-use crate::members;
-use crate::nodes::{Lines, Nodes};
 use crate::chaos::site::Site;
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, CALL_WITHIN, LEADER_WITHIN, POLL_EVERY};
+use crate::members;
+use crate::nodes::{Lines, Nodes};
 use crate::wait;
 
 /// Why a transfer may fail while another is under way, or a node is down, starting or behind.

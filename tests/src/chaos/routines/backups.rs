@@ -9,10 +9,10 @@ use tokio::time::{Instant, sleep};
 use super::Routines;
 use crate::chaos::authority::AUTHORITY_FILE;
 use crate::chaos::limits::{BETWEEN_BACKUPS_MS, INSISTED_FOR};
-use crate::nodes::Node;
 use crate::chaos::site::Site;
 use crate::command_line::{self, Said};
 use crate::limits::POLL_EVERY;
+use crate::nodes::Node;
 
 /// How to call `holdfast backup` in a round.
 #[derive(Debug)]

@@ -13,12 +13,12 @@ use super::{Routines, admin};
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::Made;
 use crate::chaos::limits::BETWEEN_KEYS_MS;
-use crate::nodes::Node;
-use crate::chaos::protection::token;
 use crate::chaos::recorder::Attempted;
 use crate::chaos::shop::HOT;
 use crate::http::Call;
+use crate::keys::token;
 use crate::limits::ATTEMPT_WITHIN;
+use crate::nodes::Node;
 
 /// The start of the names and idempotency keys of the orders that try a key.
 const TRIAL: &str = "trial";

@@ -19,10 +19,10 @@ use crate::chaos::limits::{
     BETWEEN_LINES_MS, DRAWN_AFTER_MS, INSISTED_FOR, JOINED_WITHIN_MS, LINE_BUYERS, LINE_LEAVES_EVERY, LINE_RETURNS, LINE_UNITS,
     OFFERS_PER_SECOND,
 };
-use crate::nodes::Node;
-use crate::chaos::protection::token;
 use crate::http::{self, Call, Connection};
+use crate::keys::token;
 use crate::limits::POLL_EVERY;
+use crate::nodes::Node;
 
 /// The start of the names of the SKUs.
 const PREFIX: &str = "line-";

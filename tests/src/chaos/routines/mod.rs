@@ -27,11 +27,11 @@ use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
 use super::limits::INSISTED_FOR;
 use super::plan::Plan;
-use crate::nodes::Node;
 use super::site::Site;
 use super::tally::Tally;
 use crate::http::{self, Answer, Call};
 use crate::limits::POLL_EVERY;
+use crate::nodes::Node;
 use crate::turn::Turn;
 
 /// Problems below 500 after which the same request may succeed.

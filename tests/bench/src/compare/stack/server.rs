@@ -1,10 +1,10 @@
 //! The processes of the usual stack.
 
 use anyhow::{Context, Result, ensure};
-use tempfile::TempDir;
-use tokio::process::Command;
 use holdfast_harness::ports;
 use holdfast_harness::process::Process;
+use tempfile::TempDir;
+use tokio::process::Command;
 
 use super::replies::Reply;
 use super::resp::Resp;
