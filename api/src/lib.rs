@@ -25,11 +25,14 @@
 //! | `backup` | the query of a backup |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
 //! | `order_limits` | how much callers may order |
+//! | `alarms` | the alarms that `holdfast status` and the console share; not part of the contract |
 //! | `fuzz` | fuzz targets; not part of the product |
 
 mod access;
 mod acts;
 mod adjustment;
+#[doc(hidden)]
+pub mod alarms;
 mod audit;
 mod availability;
 mod backup;

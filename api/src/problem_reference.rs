@@ -65,7 +65,7 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
             "a queue is full, the node sheds requests, or the request expired before it was processed. With `pointer`: `Apply-Before` had passed when the request arrived",
             "`rule`, `pointer`, `server_time`, `retry_after_ms`",
         ),
-        ProblemType::Draining => ("the node is shutting down", "`retry_after_ms`"),
+        ProblemType::Draining => ("the node is shutting down, or an operator has drained it", "`retry_after_ms`"),
         ProblemType::Refilling => ("enough units exist and are being moved to this node", "`sku`, `retry_after_ms`"),
         ProblemType::Stale => ("the node is starting, or cannot confirm that its data is current", "`retry_after_ms`"),
         ProblemType::Capacity => {

@@ -88,7 +88,7 @@ pub enum ProblemType {
     NoLeader,
     /// A queue is full, or the request expired before it was processed.
     Overloaded,
-    /// The node is shutting down.
+    /// The node is shutting down, or an operator has drained it.
     Draining,
     /// Units are being moved to this node.
     Refilling,

@@ -8,11 +8,13 @@ use std::path::Path;
 
 pub use target::Target;
 
-use crate::access::fuzz::{access_policy, policies, signature, signatures, token, tokens};
-use crate::cli::{sheet_fuzz, webhook_fuzz};
-use crate::config::{Config, Network};
-use crate::http::fuzz::{metadata, order_batch, order_body, order_head, query, request_body};
-use crate::throttle::caller_address;
+use holdfast_node_access::fuzz::{access_policy, policies, signature, signatures, token, tokens};
+use holdfast_node_cli::sku::fuzz as sheet_fuzz;
+use holdfast_node_cli::webhook::fuzz as webhook_fuzz;
+use holdfast_node_http::fuzz::{metadata, order_batch, order_body, order_head, query, request_body};
+use holdfast_node_http::throttle::caller_address;
+use holdfast_node_server::config::REFERENCE_FILE;
+use holdfast_node_server::config::{Config, Network};
 
 /// Everything that this crate parses.
 pub const TARGETS: &[Target] = &[
@@ -22,7 +24,7 @@ pub const TARGETS: &[Target] = &[
         seeds: || vec![ORDER.to_vec(), br#"{"lines":[],"buyer":"\u0062"}"#.to_vec(), LISTED.to_vec(), with_terms("").into_bytes()],
     },
     Target { name: "order_head", check: order_head, seeds: || vec![HEAD.to_vec(), HEAD_WITH_TWO_LENGTHS.to_vec(), STEP_HEAD.to_vec()] },
-    Target { name: "cluster_file", check: cluster_file, seeds: || vec![include_bytes!("../cluster.toml").to_vec()] },
+    Target { name: "cluster_file", check: cluster_file, seeds: || vec![REFERENCE_FILE.into()] },
     Target { name: "metadata", check: metadata, seeds: metadata_texts },
     Target { name: "order_batch", check: order_batch, seeds: batches },
     Target { name: "request_body", check: request_body, seeds: || BODIES.map(Vec::from).into() },
@@ -100,8 +102,8 @@ fn forwarded_for(bytes: &[u8]) {
 
 /// A certificate is damaged, or it has the same dates whatever follows it.
 fn certificate(der: &[u8]) {
-    if let Some(dates) = crate::listen::validity(der) {
-        assert_eq!(crate::listen::validity(&[der, der].concat()), Some(dates));
+    if let Some(dates) = holdfast_node_listen::validity(der) {
+        assert_eq!(holdfast_node_listen::validity(&[der, der].concat()), Some(dates));
     }
 }
 
@@ -118,7 +120,7 @@ fn cluster_file(bytes: &[u8]) {
 mod tests {
     #[test]
     fn the_seed_of_a_certificate_has_dates() {
-        assert!(crate::listen::validity(super::CERTIFICATE).is_some());
+        assert!(holdfast_node_listen::validity(super::CERTIFICATE).is_some());
     }
 
     #[test]

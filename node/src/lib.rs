@@ -1,43 +1,28 @@
-//! The Holdfast server and the program `holdfast`.
+//! The program `holdfast`: the root of its command line, and the commands that run a node or open its files.
 //!
-//! | module | purpose |
+//! | crate | holds |
 //! |---|---|
-//! | `cli` | the command line: `dev`, `serve`, and the commands for operators and buyers |
-//! | `server` | starts and stops one node |
-//! | `config`, `wiring` | reads `cluster.toml`; passes its values to the components |
-//! | `listen`, `http` | accept connections; answer requests |
-//! | `access`, `door` | who asks; who may make which call |
-//! | `throttle` | counts how much callers order |
-//! | `runtime` | connects requests, the Desk and Raft |
-//! | `metrics`, `log` | what operators observe |
-//! | `descriptors`, `last_resort` | keep a node able to write, and able to end |
+//! | this one | `cli`, the root; `serve`, `dev`, `backup` with `restore`, `verify`; the generated help |
+//! | `node/cli` | every command that only calls a cluster |
+//! | `node/server` | one node: configuration, start, stop, runtime |
+//! | `node/http`, `node/listen`, `node/access` | the endpoints; connections; keys and tokens |
+//! | `node/process` | log, signals and exit codes |
 //!
 //! The crate is a library, so that tests can build their own program with a disk that fails.
 
-mod access;
-mod alarms;
+mod backup;
 pub mod cli;
-pub mod config;
-mod descriptors;
-mod disk_space;
-mod door;
-pub mod exit;
+mod dev;
+mod failure;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
-mod health_alarms;
-pub mod http;
-mod last_resort;
-pub mod limits;
-pub mod listen;
-pub mod log;
-mod log_lines;
-pub mod metrics;
-pub mod pid_file;
-mod planted;
-pub mod runtime;
-pub mod server;
+mod limits;
+mod serve;
+mod verify;
+
+pub use holdfast_node_http::metrics;
+pub use holdfast_node_process::exit;
+pub use holdfast_node_server as server;
+pub use holdfast_node_server::config;
 #[cfg(feature = "simulation")]
-pub mod simulated;
-mod stay_down;
-mod throttle;
-mod wiring;
+pub use holdfast_node_server::simulated;

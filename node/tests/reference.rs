@@ -28,6 +28,12 @@ fn the_page_of_problems_is_the_generated_one() {
 }
 
 #[test]
+fn the_descriptions_of_the_endpoints_are_the_generated_ones() {
+    compare("openapi.json", &holdfast_node_http::openapi_document());
+    compare("endpoints.md", &holdfast_node_http::endpoint_table());
+}
+
+#[test]
 fn the_page_of_configuration_keys_is_the_generated_one() {
     compare("config.md", &holdfast_node::config::reference());
 }

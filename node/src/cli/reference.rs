@@ -5,10 +5,10 @@
 use std::fmt::Write as _;
 
 use clap::{Arg, Args, Command, CommandFactory as _};
+use holdfast_node_cli::bench::Common;
+use holdfast_node_cli::endpoints::Endpoints;
 
 use super::Cli;
-use super::bench::Common;
-use super::endpoints::Endpoints;
 
 const HEAD: &str = "# The command line
 

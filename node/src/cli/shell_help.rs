@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory as _};
 use clap_complete::Shell;
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::output;
 
-use super::failure::Failure;
-use super::{Cli, output};
+use super::Cli;
 
 /// Print the script with which a shell completes commands and options.
 #[derive(Debug, Args)]

@@ -220,7 +220,7 @@ fn every_argument_is_explained() {
 async fn a_node_that_is_no_member_fails_with_one_sentence() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("cluster.toml");
-    std::fs::write(&file, crate::config::REFERENCE_FILE).unwrap();
+    std::fs::write(&file, holdfast_node_server::config::REFERENCE_FILE).unwrap();
     let cli = parse(&format!("holdfast serve --config {} --node 9", file.display())).unwrap();
     let failure = cli.command.run(Disk::default()).await.unwrap_err();
     assert_eq!(failure.exit(), Exit::Failed);

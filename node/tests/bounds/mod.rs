@@ -18,7 +18,7 @@ Every queue, buffer and retry has a limit too. These files list them with their 
 /// Crates in the order of the layers. The limits of `tests` concern the test harness only.
 const CRATES: [&str; 6] = ["inventory", "storage", "raft", "api", "node", "client"];
 
-/// The meaning of a limit, the crate whose `limits.rs` has it, and its name there.
+/// The meaning of a limit, the folder whose `limits.rs` has it, and its name there.
 type Limit = (&'static str, &'static str, &'static str);
 
 /// Limits that users and operators encounter, by topic.
@@ -26,53 +26,57 @@ const TOPICS: [(&str, &[Limit]); 4] = [
     (
         "Orders and SKUs",
         &[
-            ("Length of a SKU name", "api", "MAX_SKU_BYTES"),
-            ("Length of a buyer id", "api", "MAX_NAME_BYTES"),
-            ("Length of an idempotency key", "api", "MAX_KEY_BYTES"),
-            ("Length of a SKU's title, in characters", "api", "MAX_TITLE_CHARS"),
-            ("Length of an order's reference, or of the reason or reference of an adjustment, in characters", "api", "MAX_TEXT_CHARS"),
-            ("Size of an order's metadata, as JSON without spaces", "api", "MAX_METADATA_BYTES"),
-            ("Levels of objects and lists in an order's metadata", "api", "MAX_METADATA_DEPTH"),
-            ("Units of stock of one SKU", "api", "MAX_STOCK"),
-            ("Lines in one order", "api", "MAX_LINES"),
-            ("Units in one line", "api", "MAX_QUANTITY"),
-            ("Orders in one batch call", "api", "MAX_BATCH_ORDERS"),
-            ("Orders in one period of a rate limit", "api", "MAX_RATE_ORDERS"),
-            ("SKUs that ask for a standing", "api", "MAX_STANDING_SKUS"),
-            ("Places in all lines of buyers together", "api", "MAX_PLACES"),
-            ("Units that one place asks for", "api", "MAX_PLACE_QUANTITY"),
-            ("Length of a draw's beacon, or of its number", "api", "MAX_BEACON_BYTES"),
-            ("Time that one read waits for a place's turn", "api", "MAX_WAIT_MS"),
-            ("Entries on one page of a list", "api", "MAX_PAGE"),
-            ("Entries on one page of a list if the request sets no limit", "api", "DEFAULT_PAGE"),
+            ("Length of a SKU name", "api/src", "MAX_SKU_BYTES"),
+            ("Length of a buyer id", "api/src", "MAX_NAME_BYTES"),
+            ("Length of an idempotency key", "api/src", "MAX_KEY_BYTES"),
+            ("Length of a SKU's title, in characters", "api/src", "MAX_TITLE_CHARS"),
+            ("Length of an order's reference, or of the reason or reference of an adjustment, in characters", "api/src", "MAX_TEXT_CHARS"),
+            ("Size of an order's metadata, as JSON without spaces", "api/src", "MAX_METADATA_BYTES"),
+            ("Levels of objects and lists in an order's metadata", "api/src", "MAX_METADATA_DEPTH"),
+            ("Units of stock of one SKU", "api/src", "MAX_STOCK"),
+            ("Lines in one order", "api/src", "MAX_LINES"),
+            ("Units in one line", "api/src", "MAX_QUANTITY"),
+            ("Orders in one batch call", "api/src", "MAX_BATCH_ORDERS"),
+            ("Orders in one period of a rate limit", "api/src", "MAX_RATE_ORDERS"),
+            ("SKUs that ask for a standing", "api/src", "MAX_STANDING_SKUS"),
+            ("Places in all lines of buyers together", "api/src", "MAX_PLACES"),
+            ("Units that one place asks for", "api/src", "MAX_PLACE_QUANTITY"),
+            ("Length of a draw's beacon, or of its number", "api/src", "MAX_BEACON_BYTES"),
+            ("Time that one read waits for a place's turn", "api/src", "MAX_WAIT_MS"),
+            ("Entries on one page of a list", "api/src", "MAX_PAGE"),
+            ("Entries on one page of a list if the request sets no limit", "api/src", "DEFAULT_PAGE"),
         ],
     ),
     (
         "Cluster",
         &[
-            ("Members of a cluster", "node", "MAX_MEMBERS"),
-            ("Members that vote", "node", "MAX_VOTERS"),
-            ("Shortest cluster secret", "node", "MIN_SECRET_BYTES"),
-            ("File descriptors that a node reserves for itself, but at most half of all; clients get the rest", "node", "OWN_DESCRIPTORS"),
-            ("Log lines that wait to be written before further ones are dropped", "node", "LOG_LINES_WAITING"),
-            ("Snapshots that a node keeps", "storage", "SNAPSHOTS_KEPT"),
-            ("Time that a write to disk may take before the node stops", "storage", "STALL_LIMIT_MS"),
+            ("Members of a cluster", "node/server/src", "MAX_MEMBERS"),
+            ("Members that vote", "node/server/src", "MAX_VOTERS"),
+            ("Shortest cluster secret", "node/server/src", "MIN_SECRET_BYTES"),
+            (
+                "File descriptors that a node reserves for itself, but at most half of all; clients get the rest",
+                "node/server/src",
+                "OWN_DESCRIPTORS",
+            ),
+            ("Log lines that wait to be written before further ones are dropped", "node/process/src", "LOG_LINES_WAITING"),
+            ("Snapshots that a node keeps", "storage/src", "SNAPSHOTS_KEPT"),
+            ("Time that a write to disk may take before the node stops", "storage/src", "STALL_LIMIT_MS"),
         ],
     ),
     (
         "Alarms of `holdfast status`",
         &[
-            ("Log entries that a member is behind", "node", "ALARM_LAG_ENTRIES"),
-            ("Error of a member's clock", "node", "ALARM_CLOCK_OFFSET_MS"),
-            ("Free disk space, as a part of the data's size (alarm below this)", "node", "ALARM_FREE_SHARE"),
+            ("Log entries that a member is behind", "api/src/alarms", "ALARM_LAG_ENTRIES"),
+            ("Error of a member's clock", "api/src/alarms", "ALARM_CLOCK_OFFSET_MS"),
+            ("Free disk space, as a part of the data's size (alarm below this)", "api/src/alarms", "ALARM_FREE_SHARE"),
         ],
     ),
     (
         "Command line",
         &[
-            ("Orders that `order list` prints and `verify --from` compares", "node", "MAX_LISTED_ORDERS"),
-            ("Free space that `verify --data` needs in `TMPDIR` beyond the size of the data", "node", "VERIFY_SPARE_BYTES"),
-            ("Time that `verify --from` waits for a common log index", "node", "VERIFY_WITHIN"),
+            ("Orders that `order list` prints and `verify --from` compares", "node/cli/src", "MAX_LISTED_ORDERS"),
+            ("Free space that `verify --data` needs in `TMPDIR` beyond the size of the data", "node/src", "VERIFY_SPARE_BYTES"),
+            ("Time that `verify --from` waits for a common log index", "node/cli/src", "VERIFY_WITHIN"),
         ],
     ),
 ];
@@ -82,8 +86,8 @@ pub(crate) fn page(top: &Path) -> String {
     let mut page = HEAD.to_owned();
     for (heading, limits) in TOPICS {
         page.extend(["\n## ", heading, "\n\n| limit | value |\n|---|---|\n"]);
-        for (meaning, of_crate, name) in limits {
-            let file = top.join(of_crate).join("src/limits.rs");
+        for (meaning, folder, name) in limits {
+            let file = top.join(folder).join("limits.rs");
             let text = fs::read_to_string(&file).expect("a crate has a limits.rs");
             let value = value(&text, name).unwrap_or_else(|| panic!("{} has no {name}: correct TOPICS", file.display()));
             page.extend(["| ", meaning, " | ", &value, " |\n"]);
@@ -102,7 +106,7 @@ fn files(top: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for name in CRATES {
         let mut of_crate = Vec::new();
-        walk(&top.join(name).join("src"), &mut of_crate);
+        walk(&top.join(name), &mut of_crate);
         of_crate.sort();
         assert!(!of_crate.is_empty(), "{name} has no limits.rs");
         found.extend(of_crate.into_iter().map(|file| file.strip_prefix(top).expect("the file is below the top").to_owned()));

@@ -4,19 +4,43 @@ use crate::manifests::{dependencies, packages};
 use crate::repository::{Page, code, none, pages_ending};
 
 /// Folder of a package and the packages of this workspace that it may use.
-const ALLOWED: [(&str, &[&str]); 11] = [
+const ALLOWED: [(&str, &[&str]); 17] = [
     ("inventory", &[]),
     ("api", &[]),
     ("storage", &["inventory"]),
     ("raft", &["inventory", "storage"]),
     ("client", &["api"]),
-    ("node", &["inventory", "storage", "raft", "api", "client"]),
+    ("node/process", &[]),
+    ("node/access", &["inventory", "api", "node-process"]),
+    ("node/listen", &["api", "node-process"]),
+    ("node/cli", &["inventory", "api", "client", "node-process", "node-access"]),
+    ("node/http", &["inventory", "storage", "raft", "api", "node-process", "node-access", "node-listen"]),
+    ("node/server", &["inventory", "storage", "raft", "api", "node-process", "node-access", "node-listen", "node-http"]),
+    (
+        "node",
+        &[
+            "inventory",
+            "storage",
+            "raft",
+            "api",
+            "client",
+            "node-process",
+            "node-access",
+            "node-listen",
+            "node-http",
+            "node-server",
+            "node-cli",
+        ],
+    ),
     ("tests", &["inventory", "storage", "raft", "api", "client", "node", "harness", "sim"]),
     ("tests/bench", &["client", "harness"]),
     ("tests/harness", &["client"]),
     ("tests/sim", &["inventory", "client"]),
     ("tests/tidy", &[]),
 ];
+
+/// What only the tests of a package may use besides: the client and the commands call real listeners and handlers.
+const FOR_TESTS: [(&str, &[&str]); 2] = [("node/listen", &["client"]), ("node/http", &["client", "node-cli"])];
 
 /// Everything that the pure core may use of others; nothing in it does IO, waits or reads a clock.
 const CORE_MAY_USE: [&str; 8] = ["bincode", "bytes", "proptest", "serde", "sha2", "siphasher", "smallvec", "thiserror"];
@@ -39,9 +63,11 @@ fn packages_depend_along_the_layers_only() {
     assert_eq!(packages.len(), ALLOWED.len(), "a package was added: say here what it may use");
     let breaches = packages.iter().flat_map(|(path, manifest)| {
         let folder = path.trim_end_matches("/Cargo.toml");
-        let allowed = ALLOWED.iter().find(|(name, _)| *name == folder).map_or(&[][..], |(_, allowed)| allowed);
+        let is_in = move |table: &[(&str, &[&str])], name: &str| table.iter().any(|(of, names)| *of == folder && names.contains(&name));
+        let is_for_tests = |name: &str| manifest.get("dependencies").is_none_or(|own| own.get(format!("holdfast-{name}")).is_none());
         let used = dependencies(manifest).into_iter().filter_map(|(name, _)| name.strip_prefix("holdfast-").map(str::to_owned));
-        used.filter(|name| !allowed.contains(&name.as_str())).map(move |name| format!("{folder} uses {name}"))
+        let is_allowed = move |name: &String| is_in(&ALLOWED, name) || (is_in(&FOR_TESTS, name) && is_for_tests(name));
+        used.filter(move |name| !is_allowed(name)).map(move |name| format!("{folder} uses {name}"))
     });
     none(&breaches.collect::<Vec<_>>());
 }
@@ -60,7 +86,8 @@ fn each_library_stays_inside_its_package() {
 }
 
 fn is_foreign(folder: &str, library: &str) -> bool {
-    let kept_elsewhere = KEPT_INSIDE.iter().any(|(name, homes)| library.starts_with(name) && !homes.contains(&folder));
+    let is_home = |home: &&str| folder.starts_with(home);
+    let kept_elsewhere = KEPT_INSIDE.iter().any(|(name, homes)| library.starts_with(name) && !homes.iter().any(is_home));
     kept_elsewhere || (folder == "inventory" && !CORE_MAY_USE.contains(&library))
 }
 

@@ -5,11 +5,13 @@
 //! | file | holds |
 //! |---|---|
 //! | `repository` | the text files that the rules read |
-//! | `layering`, `manifests` | who may use whom; lints, versions and registries |
+//! | `layering`, `circles`, `manifests` | who may use whom, among crates and among folders; lints, versions and registries |
 //! | `links`, `paths` | links and source files that documents name exist |
 //! | `suites` | manifests find all tests that they should |
 //! | `sources`, `words` | the shape of source files; one word for one thing |
 
+#[cfg(test)]
+mod circles;
 #[cfg(test)]
 mod layering;
 #[cfg(test)]

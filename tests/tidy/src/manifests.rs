@@ -31,6 +31,14 @@ fn the_workspace_forbids_unsafe_code_and_runs_the_product() {
 }
 
 #[test]
+fn the_shipped_profile_optimizes_all_that_the_release_profile_spares() {
+    let root = table(&root());
+    let shipped = root["profile"]["shipped"]["package"].as_table().unwrap();
+    assert!(shipped.keys().eq(root["profile"]["release"]["package"].as_table().unwrap().keys()));
+    assert!(shipped.values().all(|package| package["opt-level"].as_integer() == Some(3)));
+}
+
+#[test]
 fn the_consensus_crates_are_pinned_to_one_version() {
     let root = table(&root());
     let version = |name: &str| {

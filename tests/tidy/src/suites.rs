@@ -1,24 +1,28 @@
-//! Every test file runs: `tests/Cargo.toml` finds none by itself.
+//! Every test file runs: Cargo finds none in the folder of a test executable, and none of `tests/tests`.
 
 use crate::repository::{Page, none, pages};
 
 #[test]
-fn every_file_of_the_whole_system_tests_is_run() {
+fn every_file_of_the_integration_tests_is_run() {
     none(&orphans(&pages()));
 }
 
-/// Files in `tests/tests` that are neither a target nor a module of one.
+/// Files that no manifest names as a target, and no file of the same package's tests as a module.
 fn orphans(pages: &[Page]) -> Vec<String> {
-    let files: Vec<(&str, &Page)> = pages.iter().filter_map(|page| Some((name_of(page)?, page))).collect();
-    let targets = pages.iter().find(|page| page.path == "tests/Cargo.toml").map_or("", |page| page.text.as_str());
-    let is_target = |name: &str| targets.contains(&format!("name = \"{name}\""));
-    let is_module = |name: &str| files.iter().any(|(_, page)| page.text.contains(&format!("mod {name};")));
-    let lost = files.iter().filter(|(name, _)| !is_target(name) && !is_module(name));
-    lost.map(|(_, page)| format!("{} has no `mod` line in system.rs", page.path)).collect()
+    let is_named = |folder: &str, name: &str| {
+        let is_target = |page: &Page| page.path == "tests/Cargo.toml" && page.text.contains(&format!("name = \"{name}\""));
+        pages.iter().any(|page| is_target(page) || (page.path.starts_with(folder) && page.text.contains(&format!("mod {name};"))))
+    };
+    let lost = pages.iter().filter(|page| module_of(&page.path).is_some_and(|(folder, name)| !is_named(folder, name)));
+    lost.map(|page| format!("{} has no `mod` line", page.path)).collect()
 }
 
-fn name_of(page: &Page) -> Option<&str> {
-    page.path.strip_prefix("tests/tests/")?.strip_suffix(".rs").filter(|name| !name.contains('/'))
+/// The folder of tests that a file is in, and its name as a module, unless Cargo finds the file.
+fn module_of(path: &str) -> Option<(&str, &str)> {
+    let (folder, inside) = path.split_at(path.find("/tests/")? + "/tests/".len());
+    let inside = inside.strip_suffix(".rs")?;
+    let is_found = folder != "tests/tests/" && (!inside.contains('/') || inside.ends_with("/main"));
+    (!is_found).then(|| (folder, inside.trim_end_matches("/mod").rsplit('/').next().unwrap_or(inside)))
 }
 
 #[test]
@@ -29,7 +33,10 @@ fn a_planted_orphan_is_found() {
         page("tests/tests/system.rs", "mod dev;"),
         page("tests/tests/dev.rs", ""),
         page("tests/tests/lost.rs", ""),
-        page("tests/tests/load_balancer/mod.rs", ""),
+        page("a/tests/alone.rs", ""),
+        page("a/tests/a/main.rs", "mod kept;"),
+        page("a/tests/a/kept/mod.rs", ""),
+        page("a/tests/a/dev.rs", ""),
     ];
-    assert_eq!(orphans(&pages), ["tests/tests/lost.rs has no `mod` line in system.rs"]);
+    assert_eq!(orphans(&pages), ["tests/tests/lost.rs has no `mod` line", "a/tests/a/dev.rs has no `mod` line"]);
 }

@@ -20,9 +20,9 @@ const NOT_USED: [(&str, &str); 12] = [
 
 /// Pages that must spell the headings of other programs' exports.
 const QUOTE_OTHERS: [&str; 4] = [
-    "node/src/cli/sku/import/source.rs",
-    "node/src/cli/sku/import/tests.rs",
-    "node/src/cli/sku/import/fixtures/",
+    "node/cli/src/sku/import/source.rs",
+    "node/cli/src/sku/import/tests.rs",
+    "node/cli/src/sku/import/fixtures/",
     "docs/operating/spreadsheets.md",
 ];
 

@@ -1,0 +1,128 @@
+//! What an operator should look at, as sentences. `holdfast status` and the console show the same ones.
+
+mod health;
+pub mod limits;
+pub mod wall_clocks;
+
+pub use health::{health_alarms, in_words};
+
+use crate::{ClusterStatus, Member, Role, Standing};
+
+use self::limits::{ALARM_FREE_SHARE, ALARM_LAG_ENTRIES};
+use wall_clocks::{WallClock, WallClocks};
+
+/// The alarms in one node's view of the cluster.
+pub fn cluster_alarms(cluster: &ClusterStatus) -> Vec<String> {
+    let mut alarms: Vec<String> = cluster.members.iter().flat_map(member_alarms).collect();
+    let clock = |member: &Member| WallClock { node: member.id, votes: member.role == Role::Voter, offset_ms: member.clock_offset_ms };
+    alarms.extend(WallClocks::new(cluster.members.iter().map(clock)).findings().iter().map(ToString::to_string));
+    if cluster.leader.is_none() {
+        alarms.push(format!("node {} knows no leader and cannot sell: check that a majority of the nodes is running", cluster.node));
+    }
+    if cluster.space.orders_stopped {
+        alarms.push("new orders are refused until a majority of the voters is up and has disk space; holds can still be confirmed".into());
+    }
+    alarms.extend(cluster.space.short.iter().map(|node| format!("the disk of node {node} is nearly full: make room or enlarge it")));
+    let disk = &cluster.disk;
+    if !cluster.space.short.contains(&cluster.node) && (disk.free_bytes as f64) < ALARM_FREE_SHARE * (disk.used_bytes as f64) {
+        alarms.push(format!(
+            "the disk of node {} is filling up: {} bytes are free, its data has {}",
+            cluster.node, disk.free_bytes, disk.used_bytes
+        ));
+    }
+    alarms
+}
+
+fn member_alarms(member: &Member) -> Vec<String> {
+    let mut alarms = Vec::new();
+    if member.standing == Standing::Leaving {
+        // It stops as soon as it is removed.
+        return alarms;
+    }
+    if member.alive == Some(false) {
+        alarms.push(format!("node {} does not respond: check that it is running and that the other nodes can reach it", member.id));
+    } else if member.session.is_none() && !member.drained && member.standing == Standing::Member {
+        alarms.push(format!("node {} has no session and cannot sell yet", member.id));
+    }
+    if let Some(lag) = member.lag.filter(|lag| *lag > ALARM_LAG_ENTRIES) {
+        alarms.push(format!("node {} is {lag} log entries behind the leader", member.id));
+    }
+    alarms
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Digest, Disk};
+
+    use super::*;
+
+    fn member(id: u64) -> Member {
+        let address = String::new;
+        Member {
+            id,
+            role: Role::Voter,
+            api: address(),
+            admin: address(),
+            peer: address(),
+            disk_id: None,
+            alive: Some(true),
+            lag: Some(0),
+            session: Some(7),
+            clock_offset_ms: Some(-3),
+            version: None,
+            standing: Standing::Member,
+            drained: false,
+        }
+    }
+
+    fn cluster(members: Vec<Member>) -> ClusterStatus {
+        ClusterStatus {
+            cluster_id: String::new(),
+            node: 1,
+            leader: Some(1),
+            term: 2,
+            applied: 9,
+            committed: 9,
+            members,
+            digest: Digest { index: 9, value: String::new() },
+            level: 0,
+            disk: Disk { used_bytes: 100, free_bytes: 1_000 },
+            space: crate::Space::default(),
+        }
+    }
+
+    #[test]
+    fn a_sound_cluster_raises_no_alarm() {
+        assert_eq!(cluster_alarms(&cluster(vec![member(1), member(2), member(3)])), Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_change_of_members_is_no_trouble() {
+        let quiet = |member| assert_eq!(member_alarms(&member), Vec::<String>::new());
+        quiet(Member { session: None, drained: true, ..member(2) });
+        quiet(Member { session: None, alive: None, standing: Standing::Joining, ..member(2) });
+        quiet(Member { session: None, alive: Some(false), standing: Standing::Leaving, ..member(2) });
+        assert_eq!(member_alarms(&Member { alive: Some(false), drained: true, ..member(2) }).len(), 1, "its vote is missing");
+    }
+
+    #[test]
+    fn each_trouble_is_an_alarm_that_names_its_node() {
+        type Cause = fn(&mut ClusterStatus);
+        let troubles: [(&str, Cause); 8] = [
+            ("node 2 does not respond", |cluster| cluster.members[0].alive = Some(false)),
+            ("node 2 has no session", |cluster| cluster.members[0].session = None),
+            ("node 2 is 100000 log entries behind", |cluster| cluster.members[0].lag = Some(100_000)),
+            ("the clock of node 2 is -8997 ms off", |cluster| cluster.members[0].clock_offset_ms = Some(-9_000)),
+            ("node 1 knows no leader", |cluster| cluster.leader = None),
+            ("the disk of node 1 is filling up", |cluster| cluster.disk.free_bytes = 1),
+            ("the disk of node 2 is nearly full", |cluster| cluster.space.short = vec![2]),
+            ("new orders are refused", |cluster| cluster.space.orders_stopped = true),
+        ];
+        for (wanted, cause) in troubles {
+            let mut status = cluster(vec![member(2), member(1), member(3)]);
+            cause(&mut status);
+            let alarms = cluster_alarms(&status);
+            assert!(alarms.len() == 1 && alarms[0].starts_with(wanted), "wanted {wanted:?}, got {alarms:?}");
+        }
+    }
+}

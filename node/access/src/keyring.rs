@@ -1,0 +1,208 @@
+//! Who sends a request. A keyring is made when the policy changes, and shared by all requests.
+
+use std::collections::{BTreeSet, HashMap};
+use std::fmt;
+use std::sync::Arc;
+
+use holdfast_api::{AccessSecret, Credential};
+
+use crate::key_name::ROOT;
+use crate::limits::MAX_CREDENTIAL_BYTES;
+use crate::policy::{KeyEntry, PolicyDoc};
+use crate::proof::{self, Proof, Prover};
+use crate::{BadSignature, Mode, Refused, Role, Root, Signature, token};
+
+/// Who sends a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Identity {
+    /// The request has no credential.
+    Nobody,
+    /// The holder of a key.
+    Key {
+        /// The key without its secret, such as `ops.3`; `root` for the keys of `holdfast key root`.
+        name: Arc<str>,
+        /// What the key may do.
+        role: Role,
+    },
+    /// A buyer with a token.
+    Buyer {
+        /// The key that signed the token, without its secret.
+        shop: Arc<str>,
+        /// The buyer's id.
+        buyer: String,
+        /// What the shop says of the buyer's account.
+        standing: Option<u32>,
+    },
+}
+
+/// Knows every key. Its `Debug` output has no secrets.
+pub struct Keyring {
+    mode: Mode,
+    secret: AccessSecret,
+    root: Option<Root>,
+    root_name: Arc<str>,
+    /// By name and number.
+    keys: HashMap<Arc<str>, HeldKey>,
+    refused_buyers: BTreeSet<String>,
+}
+
+pub(crate) struct HeldKey {
+    pub name: Arc<str>,
+    /// `None`: a role of a later build.
+    role: Option<Role>,
+    proof: Proof,
+    /// Checks the tokens that the key signs.
+    signer: Prover,
+    entry: KeyEntry,
+}
+
+impl Keyring {
+    /// The keys of `policy`. Without the right secret it knows none of them.
+    pub fn new(policy: &PolicyDoc, root: Option<&Root>) -> Self {
+        let secret = match (root, &policy.secret_check) {
+            (None, _) => AccessSecret::Absent,
+            (Some(root), Some(check)) if root.check_value() != *check => AccessSecret::Other,
+            _ => AccessSecret::Right,
+        };
+        let entries = policy.keys.iter().filter(|_| secret == AccessSecret::Right);
+        let keys = root.map(|root| entries.filter_map(|entry| HeldKey::new(entry, root)).map(|key| (Arc::clone(&key.name), key)).collect());
+        Self {
+            mode: policy.mode(),
+            secret,
+            root: root.cloned(),
+            root_name: ROOT.into(),
+            keys: keys.unwrap_or_default(),
+            refused_buyers: policy.refused_buyers.clone(),
+        }
+    }
+
+    /// For a policy that cannot be read: callers need a key, and only those of `holdfast key root` are known.
+    pub fn closed(root: Option<&Root>) -> Self {
+        Self { mode: Mode::Keys, ..Self::new(&PolicyDoc::default(), root) }
+    }
+
+    /// Whether callers need a key.
+    pub fn mode(&self) -> Mode {
+        self.mode
+    }
+
+    /// Whether this node has the secret from which the keys are made.
+    pub fn secret(&self) -> AccessSecret {
+        self.secret
+    }
+
+    /// Who sends a request with this `Authorization` header at `now_ms` of cluster time.
+    pub fn identify(&self, authorization: Option<&[u8]>, now_ms: u64) -> Result<Identity, Refused> {
+        let Some(header) = authorization else { return Ok(Identity::Nobody) };
+        let credential = bearer(header).ok_or(Refused::Malformed)?;
+        let (name, proof) = credential.rsplit_once('.').ok_or(Refused::Malformed)?;
+        let (holder, number) = name.split_once('.').ok_or(Refused::Malformed)?;
+        if !is_key(number) {
+            return self.buyer(name, proof, now_ms);
+        }
+        let proof = proof::decode(proof).ok_or(Refused::BadProof)?;
+        if holder == ROOT { self.root_key(name, number, &proof, now_ms) } else { self.key(name, &proof, now_ms) }
+    }
+
+    /// The credential whose last part made `signature`. [`identify`](Self::identify) says whether it is valid.
+    ///
+    /// Operators cannot sign: a signed request can be replayed for some seconds, and a replayed `open` would resume a stopped sale.
+    pub fn signer(&self, signature: &Signature) -> Result<Credential, BadSignature> {
+        let name = signature.key_id.as_str();
+        let (first, second) = name.split_once('.').ok_or(Refused::UnknownKey)?;
+        if first == ROOT {
+            return Err(BadSignature::Role);
+        }
+        let (key, secret) = if is_key(second) {
+            self.held(name).map(|key| (key, proof::encode(&key.proof)))?
+        } else {
+            let shop = token::signer(first).map_err(|_| Refused::UnknownKey)?;
+            self.held(&shop).map(|key| (key, proof::encode(&key.signer.prove(name.as_bytes()))))?
+        };
+        if !signature.is_made_with(secret.as_bytes()) {
+            return Err(BadSignature::Mismatch);
+        }
+        if key.role == Some(Role::Shop) { Ok(Credential::new(&format!("{name}.{secret}"))) } else { Err(BadSignature::Role) }
+    }
+
+    fn key(&self, name: &str, proof: &Proof, now_ms: u64) -> Result<Identity, Refused> {
+        let key = self.held(name)?;
+        if key.proof != *proof {
+            return Err(Refused::BadProof);
+        }
+        key.check_valid(now_ms)?;
+        Ok(Identity::Key { name: Arc::clone(&key.name), role: key.role.ok_or(Refused::UnknownKey)? })
+    }
+
+    /// The policy does not name this key: whoever has the secret file has it, and nobody is locked out. So it needs no right secret either.
+    fn root_key(&self, name: &str, until: &str, proof: &Proof, now_ms: u64) -> Result<Identity, Refused> {
+        let root = self.root.as_ref().ok_or(Refused::NoSecret)?;
+        if root.prove(name.as_bytes()) != *proof {
+            return Err(if self.secret == AccessSecret::Right { Refused::BadProof } else { Refused::NoSecret });
+        }
+        let until: u64 = until.parse().map_err(|_| Refused::Malformed)?;
+        if now_ms / 1_000 >= until {
+            return Err(Refused::Expired);
+        }
+        Ok(Identity::Key { name: Arc::clone(&self.root_name), role: Role::Operator })
+    }
+
+    fn buyer(&self, signed: &str, signature: &str, now_ms: u64) -> Result<Identity, Refused> {
+        let (head, claims) = signed.split_once('.').ok_or(Refused::Malformed)?;
+        let key = self.held(&token::signer(head)?)?;
+        if key.role != Some(Role::Shop) {
+            return Err(Refused::NotAShop);
+        }
+        let signature = proof::decode(signature).ok_or(Refused::BadProof)?;
+        if key.signer.prove(signed.as_bytes()) != signature {
+            return Err(Refused::BadProof);
+        }
+        key.check_valid(now_ms)?;
+        let (buyer, standing) = token::buyer(claims, now_ms)?;
+        if self.refused_buyers.contains(&buyer) {
+            return Err(Refused::Unwanted);
+        }
+        Ok(Identity::Buyer { shop: Arc::clone(&key.name), buyer, standing })
+    }
+
+    fn held(&self, name: &str) -> Result<&HeldKey, Refused> {
+        let missing = if self.secret == AccessSecret::Right { Refused::UnknownKey } else { Refused::NoSecret };
+        self.keys.get(name).ok_or(missing)
+    }
+}
+
+impl HeldKey {
+    fn new(entry: &KeyEntry, root: &Root) -> Option<Self> {
+        let name = entry.key_name().ok()?.to_string();
+        let proof = root.prove(name.as_bytes());
+        // The shop signs with the text that it has, not with the bytes behind it.
+        let signer = Prover::new(proof::encode(&proof).as_bytes());
+        Some(Self { name: name.into(), role: entry.role.known(), proof, signer, entry: entry.clone() })
+    }
+
+    fn check_valid(&self, now_ms: u64) -> Result<(), Refused> {
+        if self.entry.is_valid_at(now_ms) { Ok(()) } else { Err(Refused::Revoked) }
+    }
+}
+
+/// Between the points a key has its number, and a token its claims, which begin with a letter.
+fn is_key(between: &str) -> bool {
+    !between.is_empty() && between.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// The credential of an `Authorization` header.
+fn bearer(header: &[u8]) -> Option<&str> {
+    let text = std::str::from_utf8(header).ok().filter(|text| text.len() <= MAX_CREDENTIAL_BYTES)?;
+    let (scheme, credential) = text.trim_ascii().split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| credential.trim_ascii_start())
+}
+
+impl fmt::Debug for Keyring {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Keyring")
+            .field("mode", &self.mode)
+            .field("secret", &self.secret)
+            .field("keys", &self.keys.keys())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,146 @@
+//! `holdfast access`: who may ask.
+
+mod status;
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use holdfast_client::api::{Access, AccessMode, KeyRole, PatchAccess};
+use holdfast_node_access::Root;
+
+use crate::endpoints::{Endpoints, KEY_VARIABLE, credential};
+use crate::failure::Failure;
+use crate::output;
+
+/// Show and change who may ask.
+///
+/// At first everybody who reaches a node may make its calls. To ask for keys: make the access secret and give it to all nodes, make a key for
+/// each shop and operator, look with `observe` who still has none, and then run `keys`.
+#[derive(Debug, Args)]
+pub(crate) struct AccessArgs {
+    #[command(subcommand)]
+    command: AccessCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum AccessCommand {
+    /// Write a new access secret, from which all keys are made. Copy the file to every node.
+    Init(InitArgs),
+    /// Show the mode, and for each node how many requests it would refuse.
+    Status(Endpoints),
+    /// Let everybody who reaches a node make its calls.
+    Open(Endpoints),
+    /// Refuse nobody, but count the requests that `keys` would refuse.
+    Observe(Endpoints),
+    /// Refuse each request without a key or token that allows it.
+    Keys(Endpoints),
+    /// Refuse the tokens of a buyer.
+    Refuse(OneBuyer),
+    /// Accept the tokens of a buyer again.
+    Accept(OneBuyer),
+    /// Take the access secret of the asked node as that of the cluster. All keys and tokens end.
+    NewSecret(Endpoints),
+}
+
+#[derive(Debug, Args)]
+struct InitArgs {
+    /// The file. It must not exist yet.
+    #[arg(value_name = "FILE", default_value = "access.secret")]
+    file: PathBuf,
+}
+
+#[derive(Debug, Args)]
+struct OneBuyer {
+    /// Id of the buyer.
+    buyer: String,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl AccessArgs {
+    pub(crate) fn json(&self) -> bool {
+        match &self.command {
+            AccessCommand::Init(_) => false,
+            AccessCommand::Status(endpoints)
+            | AccessCommand::Open(endpoints)
+            | AccessCommand::Observe(endpoints)
+            | AccessCommand::Keys(endpoints)
+            | AccessCommand::NewSecret(endpoints) => endpoints.json,
+            AccessCommand::Refuse(one) | AccessCommand::Accept(one) => one.endpoints.json,
+        }
+    }
+}
+
+pub(crate) async fn run(args: AccessArgs) -> Result<(), Failure> {
+    let patch = PatchAccess::default();
+    let mode = |mode| PatchAccess { mode: Some(mode), ..PatchAccess::default() };
+    match args.command {
+        AccessCommand::Init(init) => self::init(&init),
+        AccessCommand::Status(endpoints) => status::run(&endpoints).await,
+        AccessCommand::Open(endpoints) => change(&endpoints, mode(AccessMode::Open)).await,
+        AccessCommand::Observe(endpoints) => change(&endpoints, mode(AccessMode::Observe)).await,
+        AccessCommand::Keys(_) if credential().is_none() => Err(Failure::Usage(format!(
+            "this makes the cluster refuse every caller without a key, and you have none: put that of `holdfast key root` into \
+             {KEY_VARIABLE} first. `holdfast key list` lists the keys"
+        ))),
+        AccessCommand::Keys(endpoints) => change(&endpoints, mode(AccessMode::Keys)).await,
+        AccessCommand::Refuse(one) => change(&one.endpoints, PatchAccess { refuse_buyers: vec![one.buyer], ..patch }).await,
+        AccessCommand::Accept(one) => change(&one.endpoints, PatchAccess { accept_buyers: vec![one.buyer], ..patch }).await,
+        AccessCommand::NewSecret(endpoints) => change(&endpoints, PatchAccess { new_secret: true, ..patch }).await,
+    }
+}
+
+fn init(args: &InitArgs) -> Result<(), Failure> {
+    Root::create(&args.file).map_err(|error| Failure::Failed(error.to_string()))?;
+    let file = args.file.display();
+    output::line(&format!(
+        "{file} is written. Copy it to every node, name it there in `access.secret_file`, and restart the nodes one by one."
+    ))
+}
+
+async fn change(endpoints: &Endpoints, patch: PatchAccess) -> Result<(), Failure> {
+    let access = endpoints.patient_client()?.patch_access(&patch).await.map_err(Failure::of_newer_call)?;
+    if endpoints.json { output::json(&access) } else { output::line(&said(&patch, &access)) }
+}
+
+/// What is true now, and what the operator should do next.
+fn said(patch: &PatchAccess, access: &Access) -> String {
+    if let Some(buyer) = patch.refuse_buyers.first() {
+        return format!("the tokens of {buyer} are refused; shops may still order for this buyer");
+    }
+    if let Some(buyer) = patch.accept_buyers.first() {
+        return format!("the tokens of {buyer} are accepted");
+    }
+    if patch.new_secret {
+        return format!("the cluster has the access secret of node {}: give it to the other nodes, and make new keys", access.node);
+    }
+    let has_shop = access.keys.iter().any(|key| key.role == KeyRole::Shop && !key.revoked);
+    match access.mode {
+        AccessMode::Open => "open: everybody who reaches a node may make its calls".to_owned(),
+        AccessMode::Observe => "observe: nobody is refused; `holdfast access status` counts who would be".to_owned(),
+        AccessMode::Keys if has_shop => "keys: requests without a valid key are refused".to_owned(),
+        AccessMode::Keys => {
+            "keys: requests without a valid key are refused, and no shop has one: `holdfast key create` makes it".to_owned()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_operator_who_locks_the_shops_out_is_told() {
+        let said = |mode| said(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, &Access { mode, ..Access::default() });
+        assert!(said(AccessMode::Keys).contains("no shop has one"));
+        assert!(said(AccessMode::Open).starts_with("open: "));
+    }
+
+    #[test]
+    fn a_secret_is_written_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let args = InitArgs { file: folder.path().join("access.secret") };
+        init(&args).unwrap();
+        assert!(init(&args).unwrap_err().to_string().contains("exists already"));
+    }
+}

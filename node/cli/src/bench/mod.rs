@@ -1,0 +1,341 @@
+//! `holdfast bench`: measures the throughput and latency of a cluster.
+
+mod line;
+mod progress;
+
+use std::fmt::Display;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use holdfast_client::api::limits::{MAX_BATCH_ORDERS, MAX_STOCK};
+use holdfast_client::bench::limits::{AMPLE_STOCK, LADDER_TOP, MAX_CONNECTIONS, MAX_FLASH_REQUESTS, MAX_SECONDS, MAX_SKUS, MAX_THREADS};
+use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares};
+use holdfast_node_process::stop;
+use tokio::sync::watch;
+
+use self::progress::Progress;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::list::{self, List};
+use crate::output;
+
+/// Measure the throughput and latency of a cluster.
+///
+/// A run creates its own SKUs (bench-…) and closes them at the end; their orders stay in the order history. Every run ends by itself.
+/// Ctrl-C ends it early and prints the results so far.
+#[derive(Debug, Args)]
+pub(crate) struct BenchArgs {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Find the plateau, the highest throughput: doubles the connections until two doublings gain less than 3 %.
+    Ladder(LadderArgs),
+    /// Measure latency at fixed request rates, counted from the time when each request was due.
+    Rate(RateArgs),
+    /// Measure the start of a flash sale: up to ten times the plateau, with stock for some of the requests.
+    Flash(FlashArgs),
+    /// Measure the mixed load of a shop: orders, confirms, releases, retries and reads, for one SKU or many.
+    Mix(MixArgs),
+    /// Measure batch requests with 1 to 8,192 orders.
+    Batch(BatchArgs),
+}
+
+/// The options of every mode.
+#[derive(Clone, Debug, Args)]
+pub struct Common {
+    /// Seconds per measurement.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=MAX_SECONDS))]
+    seconds: u64,
+    /// Threads of the load generator.
+    #[arg(long, default_value_t = 1, value_parser = threads)]
+    threads: usize,
+    /// How long orders are held, in milliseconds. 0 confirms them at once. Default: set by the cluster.
+    #[arg(long, value_name = "MS")]
+    hold_ms: Option<u64>,
+    /// Process ids of the nodes, to show their processor time and memory. Default: the nodes found on this machine.
+    #[arg(long, value_name = "PID", value_parser = pids)]
+    pids: Vec<List<u32>>,
+    /// Record every call and check all answers against the change feed. Slower; a violation means exit code 1.
+    #[arg(long)]
+    check: bool,
+    /// Also write a report with plots, as one HTML file.
+    #[arg(long, value_name = "FILE.html")]
+    report: Option<PathBuf>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct LadderArgs {
+    /// Most connections to try.
+    #[arg(long, default_value_t = LADDER_TOP, value_parser = connections)]
+    connections: usize,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Debug, Args)]
+struct RateArgs {
+    /// Requests per second at the plateau. Default: measured first, with a short `bench ladder`.
+    #[arg(long, value_name = "RATE", value_parser = rate)]
+    plateau: Option<f64>,
+    /// Request rates, in percent of the plateau.
+    #[arg(long, value_name = "PERCENT", default_value = "10,20,30,40,50,60,70,80,90,100,110,120", value_parser = rates)]
+    at: Vec<List<u32>>,
+    /// Connections. A request that is due while none is free waits for one.
+    #[arg(long, default_value_t = 1_024, value_parser = connections)]
+    connections: usize,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Debug, Args)]
+struct FlashArgs {
+    /// Requests per second at the plateau. Default: measured first, with a short `bench ladder`.
+    #[arg(long, value_name = "RATE", value_parser = rate)]
+    plateau: Option<f64>,
+    /// Requests per sale. Default: as many as the plateau answers in --seconds.
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MAX_FLASH_REQUESTS))]
+    requests: Option<u64>,
+    /// Stock of each sale, in percent of its requests.
+    #[arg(long, value_name = "PERCENT", default_value = "1,10,100", value_parser = percents)]
+    stock: Vec<List<f64>>,
+    /// Number of connections.
+    #[arg(long, default_value_t = 1_024, value_parser = connections)]
+    connections: usize,
+    #[command(flatten)]
+    sale: line::LineSale,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Debug, Args)]
+struct MixArgs {
+    /// Number of SKUs.
+    #[arg(long, default_value_t = 100, value_parser = skus)]
+    skus: usize,
+    /// Exponent of the Zipf distribution of orders over the SKUs. 0 spreads them evenly.
+    #[arg(long, default_value_t = 1.0, value_parser = exponent)]
+    zipf: f64,
+    /// Stock of each SKU.
+    #[arg(long, default_value_t = AMPLE_STOCK, value_parser = clap::value_parser!(u64).range(0..=MAX_STOCK))]
+    stock: u64,
+    /// Percentage of accepted orders to confirm.
+    #[arg(long, default_value_t = 60, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
+    confirm: u32,
+    /// Percentage of accepted orders to release. Orders neither confirmed nor released expire.
+    #[arg(long, default_value_t = 20, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
+    release: u32,
+    /// Percentage of requests that repeat an accepted order with the same key.
+    #[arg(long, default_value_t = 2, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
+    duplicates: u32,
+    /// Percentage of requests that read an order or the availability of a SKU.
+    #[arg(long, default_value_t = 20, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
+    reads: u32,
+    /// Number of connections.
+    #[arg(long, default_value_t = 100, value_parser = connections)]
+    connections: usize,
+    /// Requests per second. Default: each connection sends its next request after an answer.
+    #[arg(long, value_parser = rate)]
+    rate: Option<f64>,
+    #[command(flatten)]
+    common: Common,
+}
+
+#[derive(Debug, Args)]
+struct BatchArgs {
+    /// Orders per batch.
+    #[arg(long, value_name = "ORDERS", default_value = "1,4,16,64,256,1024,4096,8192", value_parser = sizes)]
+    sizes: Vec<List<u64>>,
+    /// Number of connections. Each sends one batch at a time.
+    #[arg(long, default_value_t = 4, value_parser = connections)]
+    connections: usize,
+    #[command(flatten)]
+    common: Common,
+}
+
+impl BenchArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.action.common().endpoints.json
+    }
+}
+
+/// Runs the measurement and prints the results.
+pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
+    let common = args.action.common().clone();
+    let by_line = if let Action::Flash(flash) = &args.action { flash.sale.plan(common.seconds, flash.connections) } else { None };
+    let mode = args.action.mode()?;
+    if let Some(file) = &common.report {
+        // Fail before the measurement if the report cannot be written.
+        std::fs::OpenOptions::new().create(true).append(true).open(file).map_err(|error| unwritten(file, &error))?;
+    }
+    // Each connection needs a file descriptor.
+    holdfast_node_process::raise_open_files();
+    let stop = stop::on_signal()?;
+    let (stopping, is_stopping) = watch::channel(false);
+    tokio::spawn(async move {
+        stop.cancelled().await;
+        stopping.send_replace(true);
+        // Keeps the sender: receivers fail without it.
+        std::future::pending::<()>().await;
+    });
+    let settings = common.settings();
+    let progress = Progress::new();
+    if let Some(plan) = by_line {
+        let both = bench::line::compare(&settings, plan, &progress, is_stopping).await;
+        progress.clear();
+        return line::report(&both?, common.endpoints.json);
+    }
+    let report = bench::run(&settings, &mode, &progress, is_stopping).await;
+    progress.clear();
+    let report = report?;
+    if common.endpoints.json {
+        output::json(&report)?;
+    } else {
+        show(&report)?;
+    }
+    if let Some(file) = &common.report {
+        std::fs::write(file, report.page()).map_err(|error| unwritten(file, &error))?;
+    }
+    match report.violations.first() {
+        None => Ok(()),
+        Some(first) => Err(Failure::Unsound(format!("{} violations: {first}", report.violations.len()))),
+    }
+}
+
+fn unwritten(file: &Path, error: &io::Error) -> Failure {
+    Failure::Failed(format!("cannot write the report to {}: {error}", file.display()))
+}
+
+fn show(report: &Report) -> Result<(), Failure> {
+    if let Some(plateau) = report.plateau {
+        let at = plateau.connections.map(|connections| format!(" with {connections} connections")).unwrap_or_default();
+        output::line(&format!("plateau: {:.0} orders/s{at}", plateau.per_second))?;
+    }
+    for (_, table) in report.tables() {
+        output::line(&format!("\n{table}"))?;
+    }
+    if let Some(check) = &report.check {
+        let (calls, orders) = (check.calls, check.orders);
+        output::line(&format!(
+            "\nchecked {calls} calls against {orders} orders of the change feed: {} violations",
+            report.violations.len()
+        ))?;
+    }
+    report.notes.iter().try_for_each(|note| output::line(&format!("note: {note}")))?;
+    if report.interrupted { output::line("note: the run was stopped early") } else { Ok(()) }
+}
+
+impl Action {
+    fn common(&self) -> &Common {
+        match self {
+            Self::Ladder(args) => &args.common,
+            Self::Rate(args) => &args.common,
+            Self::Flash(args) => &args.common,
+            Self::Mix(args) => &args.common,
+            Self::Batch(args) => &args.common,
+        }
+    }
+
+    fn mode(self) -> Result<Mode, Failure> {
+        Ok(match self {
+            Self::Ladder(args) => Mode::Ladder { most: args.connections },
+            Self::Rate(args) => Mode::Rate { plateau: args.plateau, percents: list::all(&args.at), connections: args.connections },
+            Self::Flash(args) => Mode::Flash {
+                plateau: args.plateau,
+                requests: args.requests,
+                percents: list::all(&args.stock),
+                connections: args.connections,
+            },
+            Self::Mix(args) => Mode::Mix(args.mix()?),
+            Self::Batch(args) => Mode::Batch { sizes: list::all(&args.sizes), connections: args.connections },
+        })
+    }
+}
+
+impl MixArgs {
+    fn mix(&self) -> Result<Mix, Failure> {
+        for (one, other, what) in
+            [(self.confirm, self.release, "--confirm and --release"), (self.duplicates, self.reads, "--duplicates and --reads")]
+        {
+            if one + other > 100 {
+                return Err(Failure::Usage(format!("{what} must not exceed 100 together; they are {one} and {other}")));
+            }
+        }
+        let shares = Shares { confirm: self.confirm, release: self.release, duplicates: self.duplicates, reads: self.reads };
+        let Self { skus, zipf, stock, connections, rate, .. } = *self;
+        Ok(Mix { skus, exponent: zipf, stock, shares, connections, rate })
+    }
+}
+
+impl Common {
+    fn settings(&self) -> Settings {
+        Settings {
+            nodes: self.endpoints.config(),
+            threads: self.threads,
+            measured: Duration::from_secs(self.seconds),
+            pids: list::all(&self.pids),
+            hold_ttl_ms: self.hold_ms,
+            check: self.check,
+        }
+    }
+}
+
+impl From<BenchError> for Failure {
+    fn from(error: BenchError) -> Self {
+        match error {
+            BenchError::Client(error) => Self::Client(error),
+            error => Self::Failed(error.to_string()),
+        }
+    }
+}
+
+fn connections(text: &str) -> Result<usize, String> {
+    within(text, MAX_CONNECTIONS)
+}
+
+fn threads(text: &str) -> Result<usize, String> {
+    within(text, MAX_THREADS)
+}
+
+fn skus(text: &str) -> Result<usize, String> {
+    within(text, MAX_SKUS)
+}
+
+fn rates(text: &str) -> Result<List<u32>, String> {
+    list::read(text, |rate| within(rate, 1_000))
+}
+
+fn sizes(text: &str) -> Result<List<u64>, String> {
+    list::read(text, |size| within(size, MAX_BATCH_ORDERS as u64))
+}
+
+fn pids(text: &str) -> Result<List<u32>, String> {
+    list::read(text, |pid| within(pid, u32::MAX))
+}
+
+fn percents(text: &str) -> Result<List<f64>, String> {
+    list::read(text, |percent| between(percent, 0.001, 1_000.0))
+}
+
+fn within<T: FromStr + PartialOrd + From<u8> + Display + Copy>(text: &str, most: T) -> Result<T, String> {
+    text.parse().ok().filter(|number| (T::from(1)..=most).contains(number)).ok_or_else(|| format!("must be 1 to {most}"))
+}
+
+fn rate(text: &str) -> Result<f64, String> {
+    between(text, 1.0, 1e9)
+}
+
+fn exponent(text: &str) -> Result<f64, String> {
+    between(text, 0.0, 10.0)
+}
+
+fn between(text: &str, least: f64, most: f64) -> Result<f64, String> {
+    text.parse().ok().filter(|number| (least..=most).contains(number)).ok_or_else(|| format!("must be a number from {least} to {most}"))
+}

@@ -1,0 +1,96 @@
+//! `holdfast buy`: places an order.
+
+use std::time::Duration;
+
+use clap::Args;
+use holdfast_client::api::{Metadata, parse_metadata};
+use holdfast_client::{IdempotencyKey, OrderDraft};
+
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::values::{read_key, read_line};
+use crate::{order, output};
+
+/// Place an order.
+#[derive(Debug, Args)]
+pub(crate) struct BuyArgs {
+    /// What to buy: one or more SKUs, each with a number of units (1 if omitted).
+    #[arg(required = true, value_name = "SKU[:UNITS]", value_parser = read_line)]
+    lines: Vec<(String, u32)>,
+    /// Id of the buyer.
+    #[arg(long)]
+    buyer: String,
+    /// Confirm the order at once instead of holding it.
+    #[arg(long)]
+    confirm: bool,
+    /// How long to hold this order, in milliseconds. 0 confirms it at once. At most the --max-hold-ttl-ms of each of its SKUs. Default: the
+    /// hold of its SKUs.
+    #[arg(long, value_name = "MS", conflicts_with = "confirm")]
+    hold_ttl_ms: Option<u64>,
+    /// Your own number of the order, up to 200 characters. `holdfast order list --reference` finds the order by it.
+    #[arg(long, value_name = "TEXT")]
+    reference: Option<String>,
+    /// What else to note on the order: a JSON object of up to 1 KiB, for example '{"channel":"web"}'.
+    #[arg(long, value_name = "JSON", value_parser = read_metadata)]
+    metadata: Option<Metadata>,
+    /// Idempotency key. Repeating the command with the same key never orders twice. Random if omitted.
+    #[arg(long, value_name = "KEY", value_parser = read_key)]
+    key: Option<IdempotencyKey>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl BuyArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.endpoints.json
+    }
+}
+
+/// Places the order and shows it.
+pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
+    let endpoints = args.endpoints.clone();
+    let placed = endpoints.client()?.place(&mut draft(args)).await?;
+    if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order) }
+}
+
+fn draft(args: BuyArgs) -> OrderDraft {
+    let mut draft = args.lines.into_iter().fold(OrderDraft::new(args.buyer), |draft, (sku, units)| draft.line(sku, units));
+    if args.confirm {
+        draft = draft.confirmed();
+    }
+    if let Some(ms) = args.hold_ttl_ms {
+        draft = draft.held_for(Duration::from_millis(ms));
+    }
+    if let Some(reference) = args.reference {
+        draft = draft.reference(reference);
+    }
+    if let Some(metadata) = args.metadata {
+        draft = draft.metadata(metadata);
+    }
+    if let Some(key) = args.key {
+        draft = draft.under(key);
+    }
+    draft
+}
+
+fn read_metadata(text: &str) -> Result<Metadata, String> {
+    let example = r#"write a JSON object in single quotes, for example '{"channel":"web"}'"#;
+    parse_metadata(text).map_err(|error| {
+        if error.is_data() { format!("it is not an object: {example}") } else { format!("it is not JSON, {error}: {example}") }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_object_is_metadata() {
+        assert_eq!(read_metadata(r#" {"channel": "web", "n": [1]} "#).unwrap().len(), 2);
+        for text in ["[1]", "null", r#""web""#] {
+            assert!(read_metadata(text).unwrap_err().starts_with("it is not an object: write"), "{text}");
+        }
+        // What a shell makes of it without single quotes.
+        assert!(read_metadata("{channel:web}").unwrap_err().starts_with("it is not JSON"));
+    }
+}

@@ -1,0 +1,138 @@
+//! `holdfast deploy`: writes configuration for the programs around a cluster.
+
+use std::fs::{self, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use holdfast_client::api::{MemberList, MemberSeat, Standing};
+
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output;
+use crate::whole_file::WholeFile;
+
+/// Permissions of a new file. It holds no secret.
+const READABLE_BY_ALL: u32 = 0o644;
+
+/// Print configuration for the programs around the cluster.
+#[derive(Debug, Args)]
+pub(crate) struct DeployArgs {
+    #[command(subcommand)]
+    command: DeployCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum DeployCommand {
+    /// Print the servers of nginx, which deploy/nginx/holdfast.conf includes. Run it again when members have changed.
+    Nginx(NginxArgs),
+}
+
+#[derive(Debug, Args)]
+struct NginxArgs {
+    /// Replace this file atomically instead of printing. After a failure the file is as it was.
+    #[arg(long, value_name = "FILE", conflicts_with = "json")]
+    out: Option<PathBuf>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl DeployArgs {
+    pub(crate) fn json(&self) -> bool {
+        let DeployCommand::Nginx(nginx) = &self.command;
+        nginx.endpoints.json
+    }
+}
+
+pub(crate) async fn run(args: DeployArgs) -> Result<(), Failure> {
+    let DeployCommand::Nginx(NginxArgs { out, endpoints }) = args.command;
+    let list = endpoints.client()?.members().await.map_err(Failure::of_newer_call)?;
+    let sellers: Vec<&MemberSeat> = list.members.iter().filter(|record| shall_sell(record)).collect();
+    if sellers.is_empty() {
+        return Err(Failure::Failed("no member sells: nginx needs at least one server".into()));
+    }
+    match out {
+        Some(file) => replace(&file, &servers(&list)).map_err(|error| Failure::Failed(format!("cannot write {}: {error}", file.display()))),
+        None if endpoints.json => output::json(&sellers),
+        None => output::line(&servers(&list)),
+    }
+}
+
+/// The new file has the permissions of the old one.
+fn replace(path: &Path, text: &str) -> io::Result<()> {
+    let mut whole = WholeFile::create(path)?;
+    let permissions = fs::metadata(path).map_or_else(|_| Permissions::from_mode(READABLE_BY_ALL), |old| old.permissions());
+    whole.file().set_permissions(permissions)?;
+    writeln!(whole.file(), "{text}")?;
+    whole.finish()
+}
+
+/// A member that is down for a while stays: nginx asks the next one.
+fn shall_sell(record: &MemberSeat) -> bool {
+    record.standing == Standing::Member && !record.drained
+}
+
+fn servers(list: &MemberList) -> String {
+    let mut lines = vec!["# Written by `holdfast deploy nginx`. holdfast.conf includes it and explains max_fails=0.".to_owned()];
+    let sellers = list.members.iter().filter(|record| shall_sell(record));
+    lines.extend(sellers.map(|record| format!("server {} weight={} max_fails=0;", record.api, record.weight)));
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn record(id: u64, standing: Standing, drained: bool) -> MemberSeat {
+        MemberSeat {
+            id,
+            standing,
+            votes: true,
+            shall_vote: true,
+            drained,
+            sells: false,
+            weight: 2,
+            replaces: None,
+            api: format!("10.0.0.{id}:7110"),
+            admin: String::new(),
+            peer: String::new(),
+            behind: None,
+            silent_ms: None,
+        }
+    }
+
+    #[test]
+    fn a_file_is_replaced_whole_and_keeps_its_permissions() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("servers.conf");
+        let mode = || fs::metadata(&path).unwrap().permissions().mode() & 0o777;
+        replace(&path, "old").unwrap();
+        assert_eq!(mode(), 0o644);
+
+        fs::set_permissions(&path, Permissions::from_mode(0o640)).unwrap();
+        let reader = fs::File::open(&path).unwrap();
+        replace(&path, "new").unwrap();
+        assert_eq!((fs::read_to_string(&path).unwrap().as_str(), mode()), ("new\n", 0o640));
+        assert_eq!(io::read_to_string(reader).unwrap(), "old\n", "the old file was written to");
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    }
+
+    /// The committed file is what a new cluster of three prints.
+    #[test]
+    fn buyers_go_to_the_members_that_shall_sell() {
+        let members = vec![
+            record(1, Standing::Member, false),
+            record(2, Standing::Member, true),
+            record(3, Standing::Leaving, false),
+            record(4, Standing::Joining, false),
+            record(5, Standing::Gone, false),
+        ];
+        let text = servers(&MemberList { leader: None, members, changes: Vec::new() });
+        assert_eq!(text.lines().skip(1).collect::<Vec<_>>(), ["server 10.0.0.1:7110 weight=2 max_fails=0;"]);
+
+        let members = [1, 2, 3].map(|id| MemberSeat { weight: 1, ..record(id, Standing::Member, false) }).into();
+        let text = servers(&MemberList { leader: None, members, changes: Vec::new() });
+        assert_eq!(text + "\n", include_str!("../../../deploy/nginx/holdfast-servers.conf"));
+    }
+}

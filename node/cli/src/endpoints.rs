@@ -1,0 +1,133 @@
+//! Options shared by all subcommands that call a cluster.
+
+use std::env;
+use std::ffi::{OsStr, OsString};
+
+use clap::Args;
+use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
+use holdfast_client::api::Credential;
+use holdfast_client::{Client, ClientConfig, ClientError};
+
+use crate::ca::Ca;
+use crate::limits::{MEMBER_ATTEMPT, MEMBER_RETRY_FOR, STATUS_ATTEMPT, STATUS_RETRY_FOR};
+use crate::list::{self, List};
+
+/// Addresses of the nodes, and the output format.
+#[derive(Clone, Debug, Args)]
+pub struct Endpoints {
+    /// API addresses of the nodes, separated by commas. The first node that answers is used.
+    #[arg(long, env = "HOLDFAST_API", value_name = "URL", default_value = DEV_API, value_parser = addresses)]
+    api: Vec<List<String>>,
+    /// Admin addresses of the nodes, separated by commas.
+    #[arg(long, env = "HOLDFAST_ADMIN", value_name = "URL", default_value = DEV_ADMIN, value_parser = addresses)]
+    admin: Vec<List<String>>,
+    #[command(flatten)]
+    ca: Ca,
+    /// Print JSON.
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// The default addresses of `holdfast dev`.
+pub const DEV_API: &str = "http://127.0.0.1:7110,http://127.0.0.1:7120,http://127.0.0.1:7130";
+const DEV_ADMIN: &str = "http://127.0.0.1:7111,http://127.0.0.1:7121,http://127.0.0.1:7131";
+
+impl Endpoints {
+    /// A client for these nodes.
+    pub fn client(&self) -> Result<Client, ClientError> {
+        Client::new(self.config())
+    }
+
+    /// A client with short timeouts, so that `status` answers soon even if nodes hang.
+    pub(crate) fn impatient_client(&self) -> Result<Client, ClientError> {
+        Client::new(ClientConfig { attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..self.config() })
+    }
+
+    /// Like [`impatient_client`](Self::impatient_client), for a call in which the node waits for every member.
+    pub(crate) fn health_client(&self) -> Result<Client, ClientError> {
+        let (attempt_timeout, retry_for) = (STATUS_ATTEMPT + HEALTH_TIMEOUT, STATUS_RETRY_FOR + 2 * HEALTH_TIMEOUT);
+        Client::new(ClientConfig { attempt_timeout, retry_for, ..self.config() })
+    }
+
+    /// A client for changes of members: a node may wait long for its leader, and a second request would not be sooner.
+    pub(crate) fn patient_client(&self) -> Result<Client, ClientError> {
+        Client::new(ClientConfig { attempt_timeout: MEMBER_ATTEMPT, retry_for: MEMBER_RETRY_FOR, ..self.config() })
+    }
+
+    /// The client configuration for these nodes.
+    pub fn config(&self) -> ClientConfig {
+        ClientConfig::with_api(list::all(&self.api))
+            .and_admin(list::all(&self.admin))
+            .and_credential(credential())
+            .and_trust(self.ca.trust())
+    }
+}
+
+/// Environment variable with the key or token that commands send. There is no option for it, because a command line is seen by others and
+/// remembered by the shell.
+pub(crate) const KEY_VARIABLE: &str = "HOLDFAST_KEY";
+
+/// The key or token from the environment.
+pub(crate) fn credential() -> Option<Credential> {
+    env::var(KEY_VARIABLE).ok().filter(|key| !key.trim().is_empty()).map(|key| Credential::new(&key))
+}
+
+/// Reads a list of addresses. The client checks each of them.
+pub fn addresses(text: &str) -> Result<List<String>, String> {
+    list::read(text, |address| Ok(address.to_owned()))
+        .map_err(|error| format!("{error}: name a node, like http://127.0.0.1:7110, or unset the environment variable"))
+}
+
+/// Joins the addresses of a list whose blanks the shell took for the ends of arguments: `--admin http://a:1 http://b:1`.
+pub fn joined(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
+    let mut joined: Vec<OsString> = Vec::new();
+    // The number of arguments before the value of an option that takes addresses.
+    let mut value = None;
+    for arg in args {
+        let in_list = value.is_some_and(|value| joined.len() > value);
+        if in_list && joined.last().is_some_and(|list| continues(list, &arg)) {
+            if let Some(list) = joined.last_mut() {
+                list.push(",");
+                list.push(arg);
+            }
+            continue;
+        }
+        if in_list {
+            value = None;
+        }
+        joined.push(arg);
+        match joined.last().and_then(|arg| arg.to_str()) {
+            Some("--api" | "--admin") => value = Some(joined.len()),
+            Some(arg) if arg.starts_with("--api=") || arg.starts_with("--admin=") => value = Some(joined.len() - 1),
+            _ => {}
+        }
+    }
+    joined
+}
+
+/// Whether `next` can only be a further address of `list`.
+fn continues(list: &OsStr, next: &OsStr) -> bool {
+    let (Some(list), Some(next)) = (list.to_str(), next.to_str()) else { return false };
+    next.starts_with("http://") || next.starts_with("https://") || (list.ends_with(',') && !next.starts_with('-'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_that_the_shell_separated_are_one_list_again() {
+        let read_again = |line: &str| joined(line.split(' ').map(OsString::from)).join(OsStr::new(" ")).into_string().unwrap();
+        for (typed, read) in [
+            ("status --admin http://a:1 http://b:1 --json", "status --admin http://a:1,http://b:1 --json"),
+            ("status --admin http://a:1, http://b:1", "status --admin http://a:1,,http://b:1"),
+            ("status --admin https://a:1 https://b:1", "status --admin https://a:1,https://b:1"),
+            ("status --admin=a:1, b:1, c:1", "status --admin=a:1,,b:1,,c:1"),
+            ("buy --api http://a:1 tee-m:2 --buyer b", "buy --api http://a:1 tee-m:2 --buyer b"),
+            ("sku show tee-m --admin http://a:1, --json", "sku show tee-m --admin http://a:1, --json"),
+            ("verify --from http://a:1 http://b:1", "verify --from http://a:1 http://b:1"),
+        ] {
+            assert_eq!(read_again(typed), read);
+        }
+    }
+}

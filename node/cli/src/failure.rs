@@ -1,0 +1,143 @@
+//! How a subcommand reports an error.
+
+use std::borrow::Cow;
+use std::io;
+
+use holdfast_client::ClientError;
+use holdfast_client::api::{Problem, ProblemType};
+use holdfast_node_process::exit::Exit;
+use thiserror::Error;
+
+use crate::endpoints::{KEY_VARIABLE, credential};
+
+/// The api listener answers the calls of operators with `not-found`.
+const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
+/// For calls that may have had an effect.
+const SEE_STATUS: &str = "`holdfast status` shows whether a majority of the nodes is up.";
+
+/// Why a subcommand failed.
+#[derive(Debug, Error)]
+pub enum Failure {
+    /// A call failed.
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    /// A file or a stream failed.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    /// Anything else.
+    #[error("{0}")]
+    Failed(String),
+    /// A check found a fault in the data.
+    #[error("{0}")]
+    Unsound(String),
+    /// The command line is wrong.
+    #[error("{0}")]
+    Usage(String),
+    /// The operator broke off the wait. The work goes on.
+    #[error("{0}")]
+    Interrupted(String),
+    /// A node or its data is at fault, in this process or in one that it started.
+    #[error("{sentence}")]
+    Node {
+        /// What happened.
+        sentence: String,
+        /// The exit code to pass on.
+        exit: Exit,
+    },
+}
+
+impl Failure {
+    /// The failure of a call that version 0.1.0 does not have.
+    pub fn of_newer_call(error: ClientError) -> Self {
+        match &error {
+            ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound) => Self::Failed(format!(
+                "the node does not know this call. {CHECK_ADMIN} If so, it runs an older build: upgrade every node first"
+            )),
+            _ => error.into(),
+        }
+    }
+
+    /// The exit code of this process.
+    pub fn exit(&self) -> Exit {
+        match self {
+            Self::Node { exit, .. } => *exit,
+            Self::Usage(_) | Self::Client(ClientError::Usage { .. }) => Exit::Usage,
+            Self::Client(_) | Self::Io(_) | Self::Failed(_) | Self::Unsound(_) | Self::Interrupted(_) => Exit::Failed,
+        }
+    }
+
+    /// The text for standard error: one sentence, or with `json` a problem. That is the node's own problem if it answered with one.
+    pub fn message(&self, json: bool) -> String {
+        match json.then(|| serde_json::to_string(self.problem().unwrap_or(&self.own_problem()))) {
+            Some(Ok(problem)) => problem,
+            _ => self.sentence(),
+        }
+    }
+
+    /// The cause only, without its consequence for the call.
+    pub fn detail(&self) -> String {
+        match self {
+            Self::Client(ClientError::Unavailable { detail, .. } | ClientError::Unknown { detail, .. }) => detail.clone(),
+            _ => self.to_string(),
+        }
+    }
+
+    fn sentence(&self) -> String {
+        match (self, self.problem()) {
+            (Self::Client(ClientError::Refused(_)), Some(problem)) => {
+                let name = problem.urn.rsplit(':').next().unwrap_or_default();
+                // Who has set no key cannot know from the node's answer how a command sends one.
+                let way_out = if problem.kind() == Some(ProblemType::Unauthorized) && credential().is_none() {
+                    format!(
+                        " Put a key into the environment variable {KEY_VARIABLE}; `holdfast key root` makes one from the access secret."
+                    )
+                } else if problem.kind() == Some(ProblemType::NotFound) {
+                    format!(" {CHECK_ADMIN}")
+                } else {
+                    String::new()
+                };
+                format!("refused, {name}: {}{way_out}", problem.detail)
+            }
+            (Self::Client(ClientError::Unknown { key: Some(key), .. }), problem) => {
+                // The client's own first attempt has the key: the cluster has not finished it.
+                let is_waiting = problem.is_some_and(|problem| problem.kind() == Some(ProblemType::KeyInProgress));
+                let cause = if is_waiting { "the cluster has not answered yet".into() } else { self.detail() };
+                let way_out = format!("run the command again with --key {key}: it takes effect only once");
+                format!("error: the outcome is unknown: {}; to find out, {way_out}. {SEE_STATUS}", cause.trim_end_matches('.'))
+            }
+            (Self::Client(ClientError::Unknown { .. }), _) => format!("error: {}. {SEE_STATUS}", self.to_string().trim_end_matches('.')),
+            (Self::Interrupted(text), _) => text.clone(),
+            (Self::Client(ClientError::Unavailable { detail, .. }), _) => format!("error: {detail}; nothing was done"),
+            _ => format!("error: {self}"),
+        }
+    }
+
+    fn problem(&self) -> Option<&Problem> {
+        match self {
+            Self::Client(error) => error.problem(),
+            _ => None,
+        }
+    }
+
+    /// A problem for an error that no node reported. Its type is `about:blank` unless a type of the contract has the same meaning.
+    fn own_problem(&self) -> Problem {
+        let sentence = self.sentence();
+        let detail = sentence.strip_prefix("error: ").unwrap_or(&sentence).to_owned();
+        match self {
+            Self::Client(ClientError::Unknown { .. }) => Problem::new(ProblemType::OutcomeUnknown, detail),
+            _ => Problem { urn: Cow::Borrowed("about:blank"), title: self.title().into(), detail: detail.into(), ..Problem::default() },
+        }
+    }
+
+    /// Scripts tell failures apart by these titles: do not change them.
+    fn title(&self) -> &'static str {
+        match self.exit() {
+            _ if matches!(self, Self::Unsound(_)) => "What was checked is not sound",
+            _ if matches!(self, Self::Interrupted(_)) => "Interrupted",
+            Exit::Usage => "The command line makes no sense",
+            Exit::Disk => "The disk or its data is at fault",
+            Exit::DataDirectory => "The data directory was refused",
+            Exit::Done | Exit::Failed => "It failed",
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! `holdfast key`: makes, lists and ends keys.
+
+mod root;
+
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use holdfast_client::api::{AccessKey, CreateKey, GivenKey, KeyRole, RotateKey};
+
+use self::root::RootArgs;
+pub use self::root::made_from;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output;
+use crate::values::{read_duration, read_word};
+
+/// Make, list and end the keys of shops and operators.
+///
+/// Commands send the key that the environment variable `HOLDFAST_KEY` has. A key is printed alone on its line, for `export HOLDFAST_KEY=$(…)`.
+#[derive(Debug, Args)]
+pub(crate) struct KeyArgs {
+    #[command(subcommand)]
+    command: KeyCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum KeyCommand {
+    /// Print an operator's key made from the access secret. Asks no node, so whoever has the file is never locked out.
+    Root(RootArgs),
+    /// Make a key and print it. Printed again if the holder has it already.
+    Create(CreateArgs),
+    /// List the keys, without their secrets.
+    List(Endpoints),
+    /// Replace a key, and print the new one. The tokens that the old one signed end with it.
+    Rotate(RotateArgs),
+    /// End all keys of a holder, or one of them. No node accepts them when the command returns.
+    Revoke(RevokeArgs),
+}
+
+#[derive(Debug, Args)]
+struct CreateArgs {
+    /// Name of the holder: small letters, digits, hyphens and underscores.
+    name: String,
+    /// What the key allows: shop (all calls about orders), viewer (all that only read) or operator (everything).
+    #[arg(long, value_parser = read_word::<KeyRole>)]
+    role: KeyRole,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct RotateArgs {
+    /// Name of the holder.
+    name: String,
+    /// How long the old key stays valid, such as 24h. Default: not at all.
+    #[arg(long, value_name = "TIME", value_parser = read_duration)]
+    grace: Option<Duration>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct RevokeArgs {
+    /// Name of the holder, such as shop-web; or of one key, such as shop-web.1.
+    name: String,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl KeyArgs {
+    pub(crate) fn json(&self) -> bool {
+        match &self.command {
+            KeyCommand::Root(_) => false,
+            KeyCommand::Create(args) => args.endpoints.json,
+            KeyCommand::List(endpoints) => endpoints.json,
+            KeyCommand::Rotate(args) => args.endpoints.json,
+            KeyCommand::Revoke(args) => args.endpoints.json,
+        }
+    }
+}
+
+pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
+    match args.command {
+        KeyCommand::Root(args) => root::run(&args),
+        KeyCommand::Create(CreateArgs { name, role, endpoints }) => {
+            let given = endpoints.patient_client()?.create_key(&CreateKey { name, role }).await.map_err(Failure::of_newer_call)?;
+            show(&given, &endpoints)
+        }
+        KeyCommand::List(endpoints) => list(&endpoints).await,
+        KeyCommand::Rotate(args) => rotate(args).await,
+        KeyCommand::Revoke(RevokeArgs { name, endpoints }) => {
+            let access = endpoints.patient_client()?.revoke_key(&name).await.map_err(Failure::of_newer_call)?;
+            if endpoints.json { output::json(&access) } else { output::line(&format!("{name} is revoked")) }
+        }
+    }
+}
+
+/// Names the key that it replaces, so that a second attempt after a lost answer makes no further key.
+async fn rotate(args: RotateArgs) -> Result<(), Failure> {
+    let client = args.endpoints.patient_client()?;
+    let access = client.access().await.map_err(Failure::of_newer_call)?;
+    let number = access.keys.iter().filter(|key| key.name == args.name && is_newest(key)).map(|key| key.number).max();
+    let grace_ms = args.grace.map(|grace| u64::try_from(grace.as_millis()).unwrap_or(u64::MAX));
+    show(&client.rotate_key(&args.name, &RotateKey { number, grace_ms }).await?, &args.endpoints)
+}
+
+async fn list(endpoints: &Endpoints) -> Result<(), Failure> {
+    let access = endpoints.client()?.access().await.map_err(Failure::of_newer_call)?;
+    if endpoints.json {
+        return output::json(&access.keys);
+    }
+    let rows: Vec<_> = access.keys.iter().map(row).collect();
+    output::table(["KEY", "ROLE", "CREATED", "GIVEN OUT", "STATE"], &rows)
+}
+
+fn show(given: &GivenKey, endpoints: &Endpoints) -> Result<(), Failure> {
+    if endpoints.json { output::json(given) } else { output::line(given.key.reveal()) }
+}
+
+fn is_newest(key: &AccessKey) -> bool {
+    !key.revoked && key.ends_at.is_none()
+}
+
+fn row(key: &AccessKey) -> [String; 5] {
+    let state = match key.ends_at {
+        _ if key.revoked => "revoked".to_owned(),
+        Some(ends) => format!("replaced, ends {ends}"),
+        None => "valid".to_owned(),
+    };
+    [format!("{}.{}", key.name, key.number), key.role.to_string(), key.created_at.to_string(), key.given_at.to_string(), state]
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_client::api::Time;
+
+    use super::*;
+
+    #[test]
+    fn a_list_says_how_each_key_stands() {
+        let key = AccessKey {
+            name: "shop-web".into(),
+            number: 1,
+            role: KeyRole::Shop,
+            created_at: Time(0),
+            given_at: Time(0),
+            ends_at: None,
+            revoked: false,
+        };
+        let state = |key: &AccessKey| row(key)[4].clone();
+        let replaced = AccessKey { ends_at: Some(Time(0)), ..key.clone() };
+        assert_eq!(state(&key), "valid");
+        assert_eq!(state(&replaced), "replaced, ends 1970-01-01T00:00:00.000Z");
+        assert_eq!(state(&AccessKey { revoked: true, ..replaced.clone() }), "revoked");
+        assert!(is_newest(&key) && !is_newest(&replaced));
+    }
+}

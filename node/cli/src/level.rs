@@ -1,0 +1,42 @@
+//! `holdfast level`: shows and raises the level of the cluster.
+
+use clap::{Args, Subcommand};
+use holdfast_client::api::ClusterLevel;
+
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output;
+
+/// Show or raise the level of the cluster, after an upgrade.
+///
+/// The level decides which formats and rules the nodes use. It stays as it is during an upgrade, so that old and new builds work together and
+/// the old build can be put back. Once it is raised, older builds are refused.
+#[derive(Debug, Args)]
+pub(crate) struct LevelArgs {
+    #[command(subcommand)]
+    command: LevelCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum LevelCommand {
+    /// Show the level.
+    Show(Endpoints),
+    /// Raise the level to the newest that all nodes know. Older builds cannot be put back afterwards.
+    Raise(Endpoints),
+}
+
+impl LevelArgs {
+    pub(crate) fn json(&self) -> bool {
+        let (LevelCommand::Show(endpoints) | LevelCommand::Raise(endpoints)) = &self.command;
+        endpoints.json
+    }
+}
+
+/// Prints the level that the cluster has afterwards.
+pub(crate) async fn run(args: LevelArgs) -> Result<(), Failure> {
+    let (endpoints, level) = match &args.command {
+        LevelCommand::Show(endpoints) => (endpoints, ClusterLevel { level: endpoints.client()?.cluster().await?.level }),
+        LevelCommand::Raise(endpoints) => (endpoints, endpoints.client()?.raise_level().await.map_err(Failure::of_newer_call)?),
+    };
+    if endpoints.json { output::json(&level) } else { output::line(&format!("level {}", level.level)) }
+}

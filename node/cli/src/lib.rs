@@ -1,0 +1,85 @@
+//! The commands of `holdfast` that only call a cluster.
+//!
+//! Each has its own file with its arguments and its work. Results go to standard output, errors to standard error. With `--json` both are
+//! JSON, in the types of the HTTP contract.
+//!
+//! The crate does not depend on the server: it uses the public calls, through the client. The commands that run a node or open its files
+//! are in `holdfast-node`, which uses the public modules here.
+
+mod access;
+mod audit;
+pub mod bench;
+mod buy;
+pub mod ca;
+mod deploy;
+pub mod endpoints;
+pub mod failure;
+mod history;
+pub mod key;
+mod leader;
+mod level;
+mod limit;
+pub mod limits;
+mod line;
+pub mod list;
+mod member;
+pub mod order;
+pub mod output;
+mod screen;
+pub mod sku;
+mod status;
+mod values;
+pub mod verify;
+pub mod webhook;
+pub mod whole_file;
+
+use clap::Subcommand;
+use futures_util::future::LocalBoxFuture;
+
+use failure::Failure;
+
+/// Defines [`Command`] from the list of commands. Each module has a type of arguments with a method `json`, and a function `run`.
+macro_rules! commands {
+    ($($variant:ident($module:ident::$args:ident)),* $(,)?) => {
+        #[derive(Debug, Subcommand)]
+        #[allow(missing_docs, private_interfaces, reason = "clap takes the help from the arguments, which only their command reads")]
+        pub enum Command {
+            $($variant($module::$args)),*
+        }
+
+        impl Command {
+            /// Whether errors are JSON.
+            pub fn json(&self) -> bool {
+                match self {
+                    $(Self::$variant(args) => args.json()),*
+                }
+            }
+
+            /// Runs the command. The box keeps its code in this crate: an `async fn` is compiled where it is polled.
+            pub fn run(self) -> LocalBoxFuture<'static, Result<(), Failure>> {
+                match self {
+                    $(Self::$variant(args) => Box::pin($module::run(args))),*
+                }
+            }
+        }
+    };
+}
+
+commands! {
+    Sku(sku::SkuArgs),
+    Buy(buy::BuyArgs),
+    Line(line::LineArgs),
+    Order(order::OrderArgs),
+    Status(status::StatusArgs),
+    Member(member::MemberArgs),
+    Leader(leader::LeaderArgs),
+    Level(level::LevelArgs),
+    Access(access::AccessArgs),
+    Key(key::KeyArgs),
+    Limit(limit::LimitArgs),
+    Audit(audit::AuditArgs),
+    History(history::HistoryArgs),
+    Webhook(webhook::WebhookArgs),
+    Deploy(deploy::DeployArgs),
+    Bench(bench::BenchArgs),
+}

@@ -1,0 +1,155 @@
+//! `holdfast line`: sells a SKU in turn.
+
+mod set;
+mod show;
+mod verify;
+
+use clap::{Args, Subcommand};
+use holdfast_client::Client;
+use holdfast_client::api::{Board, JoinLine, Place, PlaceStatus};
+use holdfast_client::limits::LONGEST_POLL;
+
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::counted;
+
+/// Sell in turn: first come first served, or by a draw that anybody can check.
+#[derive(Debug, Args)]
+pub(crate) struct LineArgs {
+    #[command(subcommand)]
+    command: LineCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum LineCommand {
+    /// Give a SKU a line, or change its line. Settings that you leave out stay as they are.
+    Set(set::SetArgs),
+    /// Show the board of a line, or one place.
+    Show(ShowArgs),
+    /// Join a line. A buyer who has a place gets that place again.
+    Join(JoinArgs),
+    /// Leave a line.
+    Leave(LeaveArgs),
+    /// Draw a line with the public number that its beacon names. This cannot be undone.
+    Draw(DrawArgs),
+    /// Recompute a draw from public data, and check who was served. Needs only --api, and no key.
+    Verify(verify::VerifyArgs),
+    /// End a line for ever: frees the memory of its places, and the SKU takes direct orders again. Orders stay; `verify` works no more.
+    End(EndArgs),
+}
+
+#[derive(Debug, Args)]
+struct ShowArgs {
+    /// Name of the SKU.
+    #[arg(required_unless_present = "place")]
+    sku: Option<String>,
+    /// Id of a place to show instead.
+    #[arg(long, value_name = "ID", conflicts_with = "sku")]
+    place: Option<String>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct JoinArgs {
+    /// Name of the SKU.
+    sku: String,
+    /// Id of the buyer.
+    #[arg(long)]
+    buyer: String,
+    /// Number of units, which are served together.
+    #[arg(long, default_value_t = 1, value_name = "UNITS")]
+    quantity: u32,
+    /// Confirm the order when the turn comes, instead of holding it.
+    #[arg(long)]
+    confirm: bool,
+    /// Return only when the place waits no more. Ctrl-C keeps the place.
+    #[arg(long)]
+    wait: bool,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct LeaveArgs {
+    /// Id of the place.
+    place: String,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct DrawArgs {
+    /// Name of the SKU.
+    sku: String,
+    /// The number, spelled exactly as the line's beacon says.
+    #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
+    beacon: String,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct EndArgs {
+    /// Name of the SKU.
+    sku: String,
+    /// End it although buyers wait. They lose their places.
+    #[arg(long)]
+    drop_waiting: bool,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl LineArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.endpoints().json
+    }
+
+    fn endpoints(&self) -> &Endpoints {
+        match &self.command {
+            LineCommand::Set(args) => &args.endpoints,
+            LineCommand::Show(args) => &args.endpoints,
+            LineCommand::Join(args) => &args.endpoints,
+            LineCommand::Leave(args) => &args.endpoints,
+            LineCommand::Draw(args) => &args.endpoints,
+            LineCommand::Verify(args) => &args.endpoints,
+            LineCommand::End(args) => &args.endpoints,
+        }
+    }
+}
+
+/// Runs the subcommand and prints the board or the place.
+pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
+    let (json, client) = (args.json(), args.endpoints().client()?);
+    match args.command {
+        LineCommand::Set(args) => show::board(&args.send().await.map_err(Failure::of_newer_call)?, json),
+        LineCommand::Show(ShowArgs { place: Some(id), .. }) => show::place(&client.line_place(&id, std::time::Duration::ZERO).await?, json),
+        LineCommand::Show(args) => show::board(&client.board(&args.sku.unwrap_or_default()).await?, json),
+        LineCommand::Join(args) => show::place(&join(&client, args).await?, json),
+        LineCommand::Leave(args) => show::place(&client.leave_line(&args.place).await?, json),
+        LineCommand::Draw(args) => show::board(&client.draw_line(&args.sku, &args.beacon).await?, json),
+        LineCommand::Verify(args) => args.run(&client).await,
+        LineCommand::End(args) => show::board(&end(&client, &args).await?, json),
+    }
+}
+
+async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
+    if !args.drop_waiting
+        && let waiting @ 1.. = client.board(&args.sku).await?.waiting
+    {
+        let buyers = counted(waiting.into(), "buyer");
+        return Err(Failure::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting ends the line")));
+    }
+    Ok(client.end_line(&args.sku).await?)
+}
+
+async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .. }: JoinArgs) -> Result<Place, Failure> {
+    let mut place = client.join_line(&sku, &JoinLine { buyer, quantity, confirm }).await?;
+    while wait && place.status == PlaceStatus::Waiting {
+        let read = client.line_place(&place.id, LONGEST_POLL).await;
+        place = read.map_err(|error| {
+            Failure::Failed(format!("place {} is kept, but cannot be read: {}", place.id, Failure::from(error).detail()))
+        })?;
+    }
+    Ok(place)
+}

@@ -1,0 +1,75 @@
+//! Prints boards and places.
+
+use holdfast_client::api::{Board, Place, SaleState};
+
+use crate::failure::Failure;
+use crate::order;
+use crate::output::{self, counted, or_dash};
+
+pub(super) fn board(board: &Board, json: bool) -> Result<(), Failure> {
+    if json {
+        return output::json(board);
+    }
+    let hold = board.offer_ttl_ms.map_or_else(|| "as the SKU says".to_owned(), |ms| format!("for {ms} ms"));
+    let pace = board.per_second.map(|places| format!(", {places} a second")).unwrap_or_default();
+    let mut fields = vec![
+        ("sku", board.sku.clone()),
+        ("order", board.order.to_string()),
+        ("now", moment(board)),
+        ("places", format!("{} waiting, {} served; {} of at most {} joined", board.waiting, board.served, board.joined, board.max_places)),
+        ("front", board.front.to_string()),
+        ("units", format!("{} available, {} held", board.available, board.held)),
+        ("offers", format!("up to {}, held {hold}{pace}", counted(board.max_quantity.into(), "unit"))),
+    ];
+    if let Some(draw) = board.draw.clone() {
+        fields.extend([("draw at", draw.draw_at.to_string()), ("commitment", draw.commitment)]);
+        let later = [
+            ("beacon", draw.beacon),
+            ("drawn", draw.drawn.map(|drawn| counted(drawn.into(), "ticket"))),
+            ("roll", draw.roll),
+            ("number", draw.number),
+            ("secret", draw.secret),
+            ("seed", draw.seed),
+            ("caveat", draw.caveat),
+        ];
+        fields.extend(later.into_iter().filter_map(|(name, value)| Some((name, printable(&value?)))));
+    }
+    output::fields(&fields)
+}
+
+/// A board may be that of a stranger's shop, and must not steer the terminal.
+pub(super) fn printable(text: &str) -> String {
+    text.replace(char::is_control, "\u{fffd}")
+}
+
+/// What the line waits for.
+fn moment(board: &Board) -> String {
+    match (board.draw.as_ref().filter(|draw| draw.seed.is_none()), board.state) {
+        _ if board.ended => "ended".into(),
+        (Some(draw), _) if draw.drawn.is_some() => {
+            format!("waits for the number: holdfast line draw {} --beacon NUMBER", output::word(&board.sku))
+        }
+        (_, SaleState::Closed) => "the sale is closed".into(),
+        (Some(_), _) => "buyers join for the draw".into(),
+        (None, SaleState::NotOpen) => format!("waits for the opening at {}", or_dash(board.opens_at)),
+        _ if board.is_final => "sold out: only cancellations or new stock can help".into(),
+        _ if board.available == 0 => "waits for held units to come back".into(),
+        _ => "serves".into(),
+    }
+}
+
+pub(super) fn place(place: &Place, json: bool) -> Result<(), Failure> {
+    if json {
+        return output::json(place);
+    }
+    output::fields(&[
+        ("place", place.id.clone()),
+        ("status", place.status.to_string()),
+        ("buyer", place.buyer.clone()),
+        ("wants", format!("{}:{}", output::word(&place.sku), place.quantity)),
+        ("ticket", place.ticket.to_string()),
+        ("receipt", place.receipt.clone()),
+        ("rank", or_dash(place.rank)),
+    ])?;
+    place.order.as_ref().map_or(Ok(()), |order| output::line("").and_then(|()| order::show(order)))
+}

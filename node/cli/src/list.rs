@@ -1,0 +1,32 @@
+//! Options that take a list, as people type and paste it: with commas, blanks or both between the items.
+
+/// A list from the command line or from an environment variable.
+#[derive(Clone, Debug, PartialEq)]
+pub struct List<T>(Vec<T>);
+
+/// Reads a list, and each of its items with `item`. A comma too many does no harm.
+pub(crate) fn read<T>(text: &str, item: impl Fn(&str) -> Result<T, String>) -> Result<List<T>, String> {
+    let pieces = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|piece| !piece.is_empty());
+    let items: Vec<T> = pieces.map(|piece| item(piece).map_err(|error| format!("{piece}: {error}"))).collect::<Result<_, _>>()?;
+    if items.is_empty() { Err("the list is empty".to_owned()) } else { Ok(List(items)) }
+}
+
+/// The items of an option that was given once or several times.
+pub fn all<T: Clone>(lists: &[List<T>]) -> Vec<T> {
+    lists.iter().flat_map(|list| &list.0).cloned().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn items_may_be_separated_by_commas_and_blanks() {
+        let read = |text: &str| read(text, |item| item.parse::<u32>().map_err(|error| error.to_string())).map(|list| list.0);
+        for text in ["1,20,3", "1 20 3", "1, 20, 3", " 1 ,20\t3,\n", ",1,,20,3"] {
+            assert_eq!(read(text).unwrap(), [1, 20, 3], "{text:?}");
+        }
+        assert!(read("1,x").unwrap_err().starts_with("x: "));
+        assert!(read(" , ").unwrap_err().contains("empty"));
+    }
+}

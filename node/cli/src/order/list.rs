@@ -1,0 +1,97 @@
+//! `holdfast order list`: finds orders.
+
+use clap::Args;
+use holdfast_client::api::{Order, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
+use holdfast_client::{Client, IdempotencyKey};
+
+use super::show::lines;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::limits::MAX_LISTED_ORDERS;
+use crate::values::read_key;
+use crate::{history, output};
+
+/// The status of an order that may have changed in an accepted gap.
+pub(super) const UNKNOWN: &str = "unknown";
+
+#[derive(Debug, Args)]
+#[allow(missing_docs, reason = "clap would show them as help")]
+pub struct ListArgs {
+    /// Only orders that contain this SKU.
+    #[arg(long)]
+    sku: Option<String>,
+    /// Only orders of this buyer.
+    #[arg(long)]
+    buyer: Option<String>,
+    /// Only orders with this reference, as `holdfast buy --reference` notes it.
+    #[arg(long, value_name = "TEXT")]
+    reference: Option<String>,
+    /// Only the order that was placed with this idempotency key. Requires --buyer, because each buyer has keys of its own.
+    #[arg(long, value_name = "KEY", value_parser = read_key, requires = "buyer", conflicts_with = "cursor")]
+    key: Option<IdempotencyKey>,
+    /// Only orders with this status: held, confirmed, released, expired or cancelled.
+    #[arg(long, value_parser = read_status)]
+    status: Option<OrderStatus>,
+    /// Most orders to list.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=i64::from(MAX_LISTED_ORDERS)))]
+    limit: u32,
+    /// Continue an earlier list: the cursor that it printed at its end.
+    #[arg(long)]
+    cursor: Option<String>,
+    #[command(flatten)]
+    pub endpoints: Endpoints,
+}
+
+/// Reads pages until `list.limit` orders are found. A page may be short although more follow.
+pub async fn collect(client: &Client, list: ListArgs) -> Result<OrderPage, Failure> {
+    let mut found = OrderPage::default();
+    found.next = list.cursor;
+    let mut left = list.limit;
+    loop {
+        let query = OrderQuery {
+            sku: list.sku.clone(),
+            buyer: list.buyer.clone(),
+            reference: list.reference.clone(),
+            key: list.key.as_ref().map(ToString::to_string),
+            status: list.status,
+            cursor: found.next.take(),
+            limit: Some(left.min(1_000)),
+        };
+        let page = client.order_page(&query).await?;
+        left = left.saturating_sub(u32::try_from(page.orders.len() + page.unknown.len()).unwrap_or(u32::MAX));
+        found.orders.extend(page.orders);
+        found.unknown.extend(page.unknown);
+        history::gather(&mut found.gaps, page.gaps);
+        found.next = page.next;
+        if left == 0 || found.next.is_none() {
+            return Ok(found);
+        }
+    }
+}
+
+/// Prints a list as a table, or as JSON.
+pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
+    if json {
+        return output::json(list);
+    }
+    let row = |order: &Order| {
+        let (id, status, buyer) = (order.id.clone(), order.status.to_string(), order.buyer.clone());
+        [id, status, buyer, lines(&order.lines), order.created_at.to_string()]
+    };
+    let unknown = |order: &UnknownOrder| {
+        [order.id.clone(), UNKNOWN.to_owned(), order.buyer.clone(), lines(&order.lines), order.created_at.to_string()]
+    };
+    let rows: Vec<_> = list.orders.iter().map(row).chain(list.unknown.iter().map(unknown)).collect();
+    output::table(["ORDER", "STATUS", "BUYER", "LINES", "CREATED"], &rows)?;
+    history::passed(&list.gaps, "orders").map_or(Ok(()), |passed| output::line(&passed))?;
+    match &list.next {
+        Some(next) => output::line(&format!("There may be more orders: continue with --cursor {next}")),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn read_status(text: &str) -> Result<OrderStatus, String> {
+    let all = [OrderStatus::Held, OrderStatus::Confirmed, OrderStatus::Released, OrderStatus::Expired, OrderStatus::Cancelled];
+    let found = all.into_iter().find(|status| status.word() == text);
+    found.ok_or_else(|| format!("must be one of {}", all.map(OrderStatus::word).join(", ")))
+}

@@ -1,0 +1,89 @@
+//! Writes results to standard output.
+
+use std::borrow::Cow;
+use std::io::{self, Write};
+
+use serde::Serialize;
+
+use crate::failure::Failure;
+
+/// Writes one line.
+pub fn line(text: &str) -> Result<(), Failure> {
+    write(|out| writeln!(out, "{text}"))
+}
+
+/// Writes a value as JSON, indented.
+pub fn json(value: &impl Serialize) -> Result<(), Failure> {
+    let text = serde_json::to_string_pretty(value).map_err(io::Error::from)?;
+    line(&text)
+}
+
+/// Writes `name: value` lines with aligned values.
+pub fn fields(fields: &[(&str, String)]) -> Result<(), Failure> {
+    lines(&field_lines(fields))
+}
+
+/// Writes several lines.
+pub fn lines(lines: &[String]) -> Result<(), Failure> {
+    lines.iter().try_for_each(|text| line(text))
+}
+
+/// The lines that [`fields`] writes.
+pub(crate) fn field_lines(fields: &[(&str, String)]) -> Vec<String> {
+    let width = fields.iter().map(|(name, _)| name.len() + 1).max().unwrap_or(0);
+    fields.iter().map(|(name, value)| format!("{:width$} {value}", format!("{name}:")).trim_end().to_owned()).collect()
+}
+
+/// Writes a table with a header row. Each column is as wide as its widest cell.
+pub fn table<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Result<(), Failure> {
+    lines(&table_lines(head, rows))
+}
+
+/// The lines that [`table`] writes.
+pub(crate) fn table_lines<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
+    let head = head.map(String::from);
+    let width = |column: usize| rows.iter().chain([&head]).map(|row| row[column].chars().count()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..N).map(width).collect();
+    let aligned = |row: &[String; N]| {
+        let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        cells.join("  ").trim_end().to_owned()
+    };
+    [&head].into_iter().chain(rows).map(aligned).collect()
+}
+
+/// A number with its noun, which gets an `s` unless the number is 1.
+pub fn counted(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// The value, or `-` if there is none.
+pub(crate) fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
+}
+
+/// A name as one word of a command line: in quotes if a shell would take it apart.
+pub fn word(name: &str) -> Cow<'_, str> {
+    let is_plain = |c: char| c.is_alphanumeric() || "-._:/@%+,=".contains(c);
+    if !name.is_empty() && name.chars().all(is_plain) { name.into() } else { format!("'{}'", name.replace('\'', "'\\''")).into() }
+}
+
+fn write(lines: impl FnOnce(&mut io::StdoutLock<'static>) -> io::Result<()>) -> Result<(), Failure> {
+    match lines(&mut io::stdout().lock()) {
+        // The reader closed the pipe early, as `head` does. That is no error.
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        written => written.map_err(Failure::from),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_printed_name_can_be_pasted_into_a_shell() {
+        for name in ["tee-m", "BLK/42", "größe:L", "100%"] {
+            assert_eq!(word(name), name);
+        }
+        assert_eq!([word("42 EU"), word("it's"), word("a&b")], ["'42 EU'", "'it'\\''s'", "'a&b'"]);
+    }
+}

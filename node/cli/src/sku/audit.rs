@@ -1,0 +1,69 @@
+//! `holdfast sku audit`: shows where all units are, and whether they add up.
+
+use clap::Args;
+use holdfast_client::Client;
+use holdfast_client::api::Audit;
+
+use super::list::all;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::{self, or_dash};
+
+#[derive(Debug, Args)]
+pub(super) struct AuditArgs {
+    /// Name of the SKU. Default: all SKUs.
+    sku: Option<String>,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+impl AuditArgs {
+    /// Prints the audits. Fails if one does not add up, so that scripts can rely on the exit code.
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let audits = match &self.sku {
+            Some(sku) => vec![client.audit(sku).await?],
+            None => audits(client).await?,
+        };
+        match &audits[..] {
+            [audit] if self.endpoints.json && self.sku.is_some() => output::json(audit)?,
+            _ if self.endpoints.json => output::json(&audits)?,
+            _ => audits.iter().try_for_each(show)?,
+        }
+        match audits.iter().find(|audit| !conserved(audit)) {
+            Some(Audit { sku, .. }) => Err(Failure::Failed(format!(
+                "the units of {sku} do not add up: close it (holdfast sku close {}), and keep the data directories of all nodes",
+                output::word(sku)
+            ))),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Audits every SKU.
+pub(crate) async fn audits(client: &Client) -> Result<Vec<Audit>, Failure> {
+    let mut audits = Vec::new();
+    for sku in all(client).await? {
+        audits.push(client.audit(&sku.sku).await?);
+    }
+    Ok(audits)
+}
+
+/// Whether the units add up. The node's own verdict is checked against its numbers.
+pub(crate) fn conserved(audit: &Audit) -> bool {
+    audit.conserved && audit.adds_up()
+}
+
+fn show(audit: &Audit) -> Result<(), Failure> {
+    let slices = audit.slices.iter().map(|slice| format!("node {} has {} (session {})", slice.node, slice.units, slice.session));
+    output::fields(&[
+        ("sku", audit.sku.clone()),
+        ("stock", audit.stock.to_string()),
+        ("pool", audit.pool.to_string()),
+        ("slices", or_dash(Some(slices.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty()))),
+        ("held", audit.held.to_string()),
+        ("confirmed", audit.confirmed.to_string()),
+        ("conserved", if conserved(audit) { "yes" } else { "NO" }.to_owned()),
+        ("index", audit.index.to_string()),
+        ("digest", audit.digest.clone()),
+    ])
+}

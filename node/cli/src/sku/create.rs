@@ -1,0 +1,60 @@
+//! `holdfast sku create`: creates a SKU.
+
+use clap::Args;
+use holdfast_client::api::{CreateSku, LateConfirm, Time};
+
+use crate::endpoints::Endpoints;
+use crate::values::read_time;
+
+#[derive(Debug, Args)]
+pub(super) struct CreateArgs {
+    /// Name of the SKU: visible text of 1 to 128 bytes, which may have spaces inside, but is not . or .. by itself. No other SKU may have it.
+    sku: String,
+    /// Number of units on sale.
+    #[arg(long)]
+    stock: u64,
+    #[command(flatten)]
+    terms: Terms,
+    /// Title for people.
+    #[arg(long)]
+    title: Option<String>,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+// The settings that an import gives to all its new SKUs alike.
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+pub(super) struct Terms {
+    /// Most units that one buyer may order. Default: no limit.
+    #[arg(long, value_name = "UNITS")]
+    per_buyer_limit: Option<u32>,
+    /// How long an order is held before it expires, in milliseconds. 0 confirms orders at once. Default: set by the cluster.
+    #[arg(long, value_name = "MS")]
+    hold_ttl_ms: Option<u64>,
+    /// Longest hold that a single order may ask for, as with `holdfast buy --hold-ttl-ms`, in milliseconds. Default: the hold of the SKU.
+    #[arg(long, value_name = "MS")]
+    max_hold_ttl_ms: Option<u64>,
+    /// Start of the sale, for example 2026-11-20T12:00:00Z. Default: now.
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    pub(super) opens_at: Option<Time>,
+    /// End of the sale. Default: none.
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    closes_at: Option<Time>,
+    /// Accept a confirm after the hold has expired, if there are still enough units.
+    #[arg(long)]
+    late_confirm: bool,
+}
+
+impl Terms {
+    pub(super) fn of(&self, sku: String, stock: u64, title: Option<String>) -> CreateSku {
+        let Self { per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm } = *self;
+        let late_confirm = late_confirm.then_some(LateConfirm::Reacquire);
+        CreateSku { sku, stock, per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm, title }
+    }
+}
+
+impl From<CreateArgs> for CreateSku {
+    fn from(args: CreateArgs) -> Self {
+        args.terms.of(args.sku, args.stock, args.title)
+    }
+}

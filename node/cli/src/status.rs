@@ -1,0 +1,204 @@
+//! `holdfast status`: shows the state of the cluster.
+
+use clap::Args;
+use holdfast_api::alarms::{cluster_alarms, health_alarms, in_words};
+use holdfast_client::api::{Access, AccessMode, Audit, ClusterHealth, ClusterStatus, Member, MemberChange, ProblemType, Standing};
+use holdfast_client::{Client, ClientError};
+use holdfast_node_process::stop;
+use serde::Serialize;
+
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::limits::STATUS_WATCH_PAUSE;
+use crate::output::{self, or_dash};
+use crate::screen::Screen;
+use crate::sku;
+
+/// Show members, leader, stock and alarms.
+#[derive(Debug, Args)]
+pub(crate) struct StatusArgs {
+    /// Show it again every second, until Ctrl-C. With --json, one line each time.
+    #[arg(long)]
+    watch: bool,
+    /// Exit with code 1 if there is an alarm.
+    #[arg(long, conflicts_with = "watch")]
+    check: bool,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl StatusArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.endpoints.json
+    }
+}
+
+/// The output of `status --json`.
+#[derive(Debug, Serialize)]
+struct Status {
+    cluster: ClusterStatus,
+    /// Empty if the stock cannot be read now; `alarms` then says why.
+    audits: Vec<Audit>,
+    alarms: Vec<String>,
+    /// The changes of members that are not complete.
+    changes: Vec<MemberChange>,
+    /// Who may ask; absent if everybody may.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    access: Option<Access>,
+    /// What the members say about themselves; absent if the node runs an older build.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    health: Option<ClusterHealth>,
+}
+
+/// Asks one node and prints its view of the cluster.
+pub(crate) async fn run(args: StatusArgs) -> Result<(), Failure> {
+    let clients = (args.endpoints.impatient_client()?, args.endpoints.health_client()?);
+    if args.watch {
+        let stop = stop::on_signal()?;
+        return stop.run_until_cancelled(Box::pin(watch(&clients, args.json()))).await.unwrap_or(Ok(()));
+    }
+    let status = read(&clients).await?;
+    if args.json() { output::json(&status) } else { output::lines(&lines(&status)) }?;
+    match status.alarms.len() {
+        alarms @ 1.. if args.check => Err(Failure::Unsound(format!("the cluster has {}", output::counted(alarms as u64, "alarm")))),
+        _ => Ok(()),
+    }
+}
+
+/// Goes on while no node answers: that is when an operator waits for one to come back.
+async fn watch(clients: &(Client, Client), json: bool) -> Result<(), Failure> {
+    let mut screen = Screen::new(json);
+    loop {
+        let shown = match (read(clients).await, json) {
+            (Ok(status), true) => vec![serde_json::to_string(&status).map_err(std::io::Error::from)?],
+            (Ok(status), false) => lines(&status),
+            (Err(failure), _) => {
+                let alarm = format!("the status could not be read: {}", failure.detail());
+                vec![if json { serde_json::json!({ "alarms": [alarm] }).to_string() } else { format!("ALARM {alarm}") }]
+            }
+        };
+        if !screen.show(shown)? {
+            return Ok(());
+        }
+        tokio::time::sleep(STATUS_WATCH_PAUSE).await;
+    }
+}
+
+async fn read((client, for_health): &(Client, Client)) -> Result<Status, Failure> {
+    let cluster = client.cluster().await?;
+    let mut alarms = cluster_alarms(&cluster);
+    let has_leader = cluster.leader.is_some();
+    // At once, because each answer takes a while when the majority is down.
+    let (health, audits, changes, access) = tokio::join!(
+        for_health.health(),
+        sku::audits(client),
+        async { if has_leader { changes(client).await } else { Ok(Vec::new()) } },
+        // A node of an older build does not know the call, and needs no keys.
+        async { if has_leader { client.access().await.ok() } else { None } },
+    );
+    let health = match health {
+        Ok(health) => Some(health),
+        // A node of an older build does not know the call.
+        Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => None,
+        Err(error) => {
+            alarms.push(format!("the health of the members could not be read: {}", Failure::from(error).detail()));
+            None
+        }
+    };
+    alarms.extend(health.iter().flat_map(|health| health_alarms(&cluster, health)));
+    // Without a quorum the stock cannot be read. The rest of the status matters most then, so this is an alarm and no error.
+    let audits = match audits {
+        Ok(audits) => match other_cluster(client, &cluster).await {
+            Some(alarm) => {
+                alarms.push(alarm);
+                Vec::new()
+            }
+            None => audits,
+        },
+        Err(failure) => {
+            alarms.push(format!("the stock could not be read: {}", failure.detail()));
+            Vec::new()
+        }
+    };
+    alarms.extend(audits.iter().filter(|audit| !sku::conserved(audit)).map(|audit| format!("the units of {} do not add up", audit.sku)));
+    let changes = changes.unwrap_or_else(|error| {
+        alarms.push(format!("the changes of members could not be read: {}", Failure::from(error).detail()));
+        Vec::new()
+    });
+    alarms.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
+    let access = access.filter(|access| access.mode != AccessMode::Open);
+    Ok(Status { cluster, audits, alarms, changes, access, health })
+}
+
+/// A node without a leader gives no stock, so the client has moved on to another node. After a restore that one may be of another cluster.
+async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String> {
+    if first.leader.is_some() || first.applied == 0 {
+        return None;
+    }
+    let ClusterStatus { node, cluster_id, .. } = client.cluster().await.ok().filter(|other| other.cluster_id != first.cluster_id)?;
+    Some(format!("node {node} belongs to another cluster, {cluster_id}: after a restore, start every node on its new data directory"))
+}
+
+/// A node of an older build does not know the call, and has no changes.
+async fn changes(client: &Client) -> Result<Vec<MemberChange>, ClientError> {
+    match client.members().await {
+        Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => Ok(Vec::new()),
+        listed => listed.map(|list| list.changes),
+    }
+}
+
+fn access_line(access: &Access) -> String {
+    match access.mode {
+        AccessMode::Observe => format!("observe; `keys` would have refused {} requests to node {}", access.would_refuse, access.node),
+        mode => mode.to_string(),
+    }
+}
+
+fn lines(status: &Status) -> Vec<String> {
+    let cluster = &status.cluster;
+    let mut fields = vec![
+        ("cluster", cluster.cluster_id.clone()),
+        ("answered by", format!("node {}", cluster.node)),
+        ("leader", cluster.leader.map_or_else(|| "none".to_owned(), |leader| format!("node {leader}"))),
+        ("term", cluster.term.to_string()),
+        ("applied", cluster.applied.to_string()),
+        ("committed", cluster.committed.to_string()),
+        ("level", cluster.level.to_string()),
+        ("digest", format!("{} at {}", cluster.digest.value, cluster.digest.index)),
+    ];
+    fields.extend(status.access.as_ref().map(|access| ("access", access_line(access))));
+    let accepted: Vec<_> = status.health.iter().flat_map(|health| &health.lost).filter(|gap| gap.accepted_at.is_some()).copied().collect();
+    fields.extend((!accepted.is_empty()).then(|| ("accepted gaps", in_words(&accepted))));
+    let rows: Vec<_> = cluster.members.iter().map(|member| member_row(member, cluster.leader)).collect();
+    let members = output::table_lines(["NODE", "ROLE", "ALIVE", "LAG", "SESSION", "CLOCK", "API", "ADMIN"], &rows);
+    let mut blocks = vec![output::field_lines(&fields), members];
+    if !status.audits.is_empty() {
+        let rows: Vec<_> = status.audits.iter().map(stock_row).collect();
+        blocks.push(output::table_lines(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED"], &rows));
+    }
+    let changes = status.changes.iter().filter(|change| !change.blocked).map(|change| change.detail.clone());
+    let alarms = status.alarms.iter().map(|alarm| format!("ALARM {alarm}"));
+    blocks.push(changes.chain(alarms).chain(status.alarms.is_empty().then(|| "no alarms".to_owned())).collect());
+    blocks.join(&String::new())
+}
+
+fn member_row(member: &Member, leader: Option<u64>) -> [String; 8] {
+    let role = if leader == Some(member.id) { "leader".to_owned() } else { format!("{:?}", member.role).to_lowercase() };
+    let role = match (member.standing, member.drained) {
+        (Standing::Member, false) => role,
+        (Standing::Member, true) => format!("{role}, drained"),
+        (standing, _) => format!("{role}, {standing}"),
+    };
+    let alive = or_dash(member.alive.map(|alive| if alive { "yes" } else { "no" }));
+    let clock = member.clock_offset_ms.map(|offset| format!("{offset:+} ms"));
+    let (lag, session) = (or_dash(member.lag), or_dash(member.session));
+    [member.id.to_string(), role, alive, lag, session, or_dash(clock), member.api.clone(), member.admin.clone()]
+}
+
+fn stock_row(audit: &Audit) -> [String; 7] {
+    let slices: Vec<_> = audit.slices.iter().map(|slice| format!("{}:{}", slice.node, slice.units)).collect();
+    let slices = or_dash(Some(slices.join(" ")).filter(|text| !text.is_empty()));
+    let conserved = if sku::conserved(audit) { "yes" } else { "NO" }.to_owned();
+    let [stock, pool, held, confirmed] = [audit.stock, audit.pool, audit.held, audit.confirmed].map(|units| units.to_string());
+    [audit.sku.clone(), stock, pool, slices, held, confirmed, conserved]
+}

@@ -1,0 +1,123 @@
+//! The report of a successful check, as text and as JSON.
+
+use std::collections::BTreeMap;
+
+use holdfast_client::api::OrderStatus;
+use serde::Serialize;
+
+use crate::failure::Failure;
+use crate::output::{self, or_dash};
+
+/// Number of orders by status, including statuses without orders.
+pub type ByStatus = BTreeMap<&'static str, u64>;
+
+/// All statuses, in the order of an order's life.
+const STATUSES: [OrderStatus; 5] =
+    [OrderStatus::Held, OrderStatus::Confirmed, OrderStatus::Released, OrderStatus::Expired, OrderStatus::Cancelled];
+
+/// The result of a check that found no fault.
+#[derive(Debug, Serialize)]
+pub struct Report {
+    /// Ids of the checked nodes.
+    pub nodes: Vec<u64>,
+    /// What was checked, in words.
+    pub checked: String,
+    /// First replayed log index; absent for running nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first: Option<u64>,
+    /// Log index of the digest: the last one replayed, or one at which the nodes were compared.
+    pub index: u64,
+    /// Number of replayed log entries.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entries: Option<u64>,
+    /// Log index of the newest snapshot in the directory.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub snapshot: Option<u64>,
+    /// The rolling digest: 32 hexadecimal digits.
+    pub digest: String,
+    /// Orders by status; `null` if they were not counted.
+    pub orders: Option<ByStatus>,
+    /// Every SKU.
+    pub skus: Vec<SkuReport>,
+    /// The result in one sentence.
+    pub result: String,
+}
+
+/// The units of one SKU. They add up.
+#[derive(Debug, Serialize)]
+pub struct SkuReport {
+    /// Name of the SKU.
+    pub sku: String,
+    /// Log index of the numbers.
+    pub index: u64,
+    /// Units added less units removed.
+    pub stock: u64,
+    /// Units sold.
+    pub confirmed: u64,
+    /// Units in held orders.
+    pub held: u64,
+    /// Units on sale: pool and slices.
+    pub available: u64,
+    /// Units in the pool.
+    pub pool: u64,
+    /// Units in slices.
+    pub sliced: u64,
+    /// Adjustments of its stock; absent if the order log was not read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub adjusted: Option<Adjusted>,
+    /// Orders that contain it, by status; absent if the order log was not read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub orders: Option<ByStatus>,
+}
+
+/// Adjustments of stock since the SKU was created.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct Adjusted {
+    /// Number of adjustments.
+    pub times: u64,
+    /// Units added less units removed.
+    pub units: i64,
+}
+
+/// Adds a zero for every status without orders.
+pub fn by_status(counts: &BTreeMap<&'static str, u64>) -> ByStatus {
+    STATUSES.map(|status| (status.word(), counts.get(status.word()).copied().unwrap_or_default())).into()
+}
+
+/// The counts as text: `5: 3 held, 2 confirmed, 0 released, 0 expired, 0 cancelled`.
+pub fn in_words(counts: &ByStatus) -> String {
+    let each = STATUSES.map(|status| format!("{} {status}", counts.get(status.word()).copied().unwrap_or_default()));
+    format!("{}: {}", counts.values().sum::<u64>(), each.join(", "))
+}
+
+impl Report {
+    /// Prints the report.
+    pub fn show(&self, json: bool) -> Result<(), Failure> {
+        if json {
+            return output::json(self);
+        }
+        output::fields(&[
+            ("nodes", self.nodes.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")),
+            ("checked", self.checked.clone()),
+            ("digest", format!("{} at index {}", self.digest, self.index)),
+            ("orders", self.orders.as_ref().map_or_else(|| "not counted".to_owned(), in_words)),
+        ])?;
+        if !self.skus.is_empty() {
+            output::line("")?;
+            let rows: Vec<_> = self.skus.iter().map(SkuReport::row).collect();
+            output::table(["SKU", "INDEX", "STOCK", "SOLD", "HELD", "AVAILABLE", "ADJUSTED", "ORDERS"], &rows)?;
+        }
+        output::line("")?;
+        output::line(&self.result)
+    }
+}
+
+impl SkuReport {
+    fn row(&self) -> [String; 8] {
+        let [index, stock, sold, held, available] =
+            [self.index, self.stock, self.confirmed, self.held, self.available].map(|number| number.to_string());
+        let adjusted = self.adjusted.map(|adjusted| format!("{:+} in {}", adjusted.units, adjusted.times));
+        let orders = self.orders.as_ref().map(|orders| orders.values().sum::<u64>());
+        [self.sku.clone(), index, stock, sold, held, available, or_dash(adjusted), or_dash(orders)]
+    }
+}

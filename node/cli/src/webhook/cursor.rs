@@ -1,0 +1,135 @@
+//! The file that says where to continue.
+
+use std::fs::{File, TryLockError};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use holdfast_api::EventId;
+use holdfast_node_process::bounded_file;
+use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
+use serde::{Deserialize, Serialize};
+
+use crate::whole_file::WholeFile;
+
+/// A cursor file that this process has for itself.
+#[derive(Debug)]
+pub(super) struct Cursor {
+    path: PathBuf,
+    saved: Saved,
+    _lock: Lock,
+}
+
+/// The content of the file.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Saved {
+    /// In another cluster the same position would skip events silently.
+    cluster: String,
+    index: u64,
+    position: u16,
+}
+
+/// A locked file.
+#[derive(Debug)]
+struct Lock(File);
+
+impl Drop for Lock {
+    /// Closing is not enough while another thread starts a child process, which shares the open file until `exec`.
+    fn drop(&mut self) {
+        drop(self.0.unlock());
+    }
+}
+
+impl Saved {
+    pub(super) fn read(bytes: &[u8]) -> io::Result<Self> {
+        serde_json::from_slice(bytes).map_err(|_| not_a_cursor())
+    }
+
+    fn check(&self, cluster: &str) -> io::Result<()> {
+        if self.cluster == cluster {
+            return Ok(());
+        }
+        let way_out = format!("Remove its file. If this cluster was restored from that one, start with --from {}", self.index);
+        Err(io::Error::other(format!("the cursor is of the cluster {}, not of {cluster}. {way_out}", self.cluster)))
+    }
+}
+
+impl Cursor {
+    /// Opens the file, or creates it at the log index `first`.
+    pub(super) fn open(path: &Path, cluster: &str, first: u64) -> io::Result<Self> {
+        // A lock on the cursor itself would be lost when that is replaced.
+        let lock = File::create(path.with_added_extension("lock"))?;
+        lock.try_lock().map_err(|error| match error {
+            TryLockError::WouldBlock => io::Error::other("another process uses this cursor: give each its own"),
+            TryLockError::Error(error) => error,
+        })?;
+        let lock = Lock(lock);
+        let saved = match bounded_file::read(path, MAX_SMALL_FILE_BYTES) {
+            Ok(bytes) => Saved::read(&bytes)?,
+            Err(error) if error.kind() == io::ErrorKind::FileTooLarge => return Err(not_a_cursor()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved { cluster: cluster.into(), index: first, position: 0 },
+            Err(error) => return Err(error),
+        };
+        saved.check(cluster)?;
+        // At once: after a crash before the first event, a new start would otherwise begin later than this one.
+        write(path, &saved)?;
+        Ok(Self { path: path.to_owned(), saved, _lock: lock })
+    }
+
+    /// Fails if it belongs to another cluster.
+    pub(super) fn check(&self, cluster: &str) -> io::Result<()> {
+        self.saved.check(cluster)
+    }
+
+    /// The first event that the receiver may lack.
+    pub(super) fn next(&self) -> EventId {
+        EventId { index: self.saved.index, position: self.saved.position }
+    }
+
+    pub(super) fn save(&mut self, next: EventId) -> io::Result<()> {
+        if next != self.next() {
+            let saved = Saved { cluster: self.saved.cluster.clone(), index: next.index, position: next.position };
+            write(&self.path, &saved).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
+            self.saved = saved;
+        }
+        Ok(())
+    }
+}
+
+fn not_a_cursor() -> io::Error {
+    io::Error::other("this is not a cursor: name a new file")
+}
+
+fn write(path: &Path, saved: &Saved) -> io::Result<()> {
+    let mut whole = WholeFile::create(path)?;
+    writeln!(whole.file(), "{}", serde_json::to_string(saved)?)?;
+    whole.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_cursor_continues_for_one_process_and_one_cluster() {
+        let dir = tempfile::tempdir().unwrap();
+        let [path, copy, foreign] = ["cursor", "copy", "foreign"].map(|name| dir.path().join(name));
+        let mut cursor = Cursor::open(&path, "ours", 5).unwrap();
+        fs::copy(&path, &foreign).unwrap();
+        cursor.save(EventId { index: 7, position: 3 }).unwrap();
+        fs::copy(&path, &copy).unwrap();
+        assert_eq!(Cursor::open(&copy, "ours", 99).unwrap().next().to_string(), "7-3");
+        assert!(Cursor::open(&path, "ours", 99).unwrap_err().to_string().contains("another process"));
+        assert!(Cursor::open(&foreign, "theirs", 99).unwrap_err().to_string().ends_with("--from 5"));
+    }
+
+    #[test]
+    fn another_file_is_not_overwritten() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("notes");
+        fs::write(&path, "notes").unwrap();
+        assert!(Cursor::open(&path, "ours", 1).unwrap_err().to_string().contains("not a cursor"));
+        assert_eq!(fs::read_to_string(&path).unwrap(), "notes");
+    }
+}

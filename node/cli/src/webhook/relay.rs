@@ -1,0 +1,114 @@
+//! The loop: reads the feed, starts deliveries, saves the cursor.
+
+use std::pin::pin;
+use std::sync::Arc;
+
+use futures_util::{StreamExt as _, stream};
+use holdfast_api::{Change, EventQuery, FeedEvent};
+use holdfast_client::{Client, ClientError, EventStream};
+use tokio::task::JoinSet;
+
+use super::courier::{Courier, Delivery};
+use super::cursor::Cursor;
+use super::limits::{CLUSTER_LOOK, FEED_PAUSE, SAVE_EVERY};
+use super::window::Window;
+use crate::failure::Failure;
+
+pub(super) struct Relay {
+    courier: Arc<Courier>,
+    cursor: Cursor,
+    /// The types of events to send; all if it is empty.
+    only: Vec<String>,
+    window: Window,
+    deliveries: JoinSet<Delivery>,
+}
+
+impl Relay {
+    pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, only: Vec<String>) -> Self {
+        Self { courier, window: Window::new(cursor.next()), cursor, only, deliveries: JoinSet::new() }
+    }
+
+    /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor.
+    pub(super) async fn run(mut self, client: &Client) -> Result<(), Failure> {
+        let outcome = self.follow(client).await;
+        self.courier.stop.cancel();
+        while let Some(delivery) = self.deliveries.join_next().await {
+            if let Ok(Delivery::Accepted(event)) = delivery {
+                self.window.accepted(&event);
+            }
+        }
+        self.cursor.save(self.window.cursor())?;
+        tracing::info!(next = %self.cursor.next(), "stopped");
+        outcome
+    }
+
+    async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
+        let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None });
+        // A stream keeps its unfinished read while another branch runs. Starting anew each time would reset the timeouts that find a
+        // silent node.
+        let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));
+        // Another cluster may take the addresses. Its feed would be silent until its log has reached the cursor.
+        let mut clusters = pin!(stream::repeat(client).then(next_cluster_id));
+        let mut save = tokio::time::interval(SAVE_EVERY);
+        loop {
+            let sendable = tokio::select! {
+                () = self.courier.stop.cancelled() => return Ok(()),
+                _ = save.tick() => {
+                    self.cursor.save(self.window.cursor())?;
+                    None
+                }
+                Some(cluster) = clusters.next() => {
+                    self.cursor.check(&cluster)?;
+                    None
+                }
+                Some(event) = feed.next(), if self.window.has_room() => self.take(event?)?,
+                Some(delivery) = self.deliveries.join_next() => match delivery.map_err(std::io::Error::from)? {
+                    Delivery::Accepted(event) => self.window.accepted(&event),
+                    Delivery::Gone => return Err(Failure::Usage("the receiver at --url answered 410 Gone: it wants no more events".into())),
+                    Delivery::Stopped => None,
+                },
+            };
+            if let Some(event) = sendable {
+                self.deliveries.spawn(Arc::clone(&self.courier).deliver(event));
+            }
+        }
+    }
+
+    fn take(&mut self, event: FeedEvent) -> Result<Option<FeedEvent>, Failure> {
+        if let FeedEvent::Gap(lost) = &event {
+            tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost", lost.gap);
+        }
+        if !self.only.is_empty() && !self.only.iter().any(|name| name == event.name()) {
+            self.window.pass(event.id());
+            return Ok(None);
+        }
+        if matches!(&event, FeedEvent::Change(event) if event.change == Change::Unknown) {
+            return Err(Failure::Failed(format!(
+                "event {} is newer than this program: upgrade it, or choose types with --only",
+                event.id()
+            )));
+        }
+        Ok(self.window.push(event))
+    }
+}
+
+/// Waits for a node that answers and has a log. Faults are reported by the feed.
+async fn next_cluster_id(client: &Client) -> String {
+    loop {
+        tokio::time::sleep(CLUSTER_LOOK).await;
+        if let Some(cluster) = client.cluster().await.ok().filter(|cluster| cluster.applied > 0) {
+            return cluster.cluster_id;
+        }
+    }
+}
+
+/// Waits for a cluster that is down. Fails if the cluster refuses the feed, as after the key was revoked.
+async fn next_event(feed: &mut EventStream) -> Result<FeedEvent, ClientError> {
+    loop {
+        match feed.next_or_gap().await {
+            Err(ClientError::Unavailable { detail, .. }) => tracing::warn!("no node serves the feed, trying again: {detail}"),
+            outcome => return outcome,
+        }
+        tokio::time::sleep(FEED_PAUSE).await;
+    }
+}

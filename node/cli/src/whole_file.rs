@@ -1,0 +1,49 @@
+//! Writes a file whole or not at all.
+
+use std::fs::File;
+use std::io;
+use std::path::Path;
+
+use tempfile::NamedTempFile;
+
+/// Begins the name of a file or directory that is being written. A killed command leaves it behind, so it is not hidden.
+pub const UNFINISHED: &str = "holdfast-unfinished-";
+
+/// A file that takes the place of `path` when it is finished, and disappears if it is dropped. Only its owner can read it.
+pub struct WholeFile<'a> {
+    path: &'a Path,
+    draft: NamedTempFile,
+}
+
+impl<'a> WholeFile<'a> {
+    /// Begins a draft beside `path`.
+    pub fn create(path: &'a Path) -> io::Result<Self> {
+        // A rename would replace the device or the link itself.
+        if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
+            return Err(io::Error::other("it is not a regular file"));
+        }
+        Ok(Self { path, draft: NamedTempFile::with_prefix_in(UNFINISHED, folder_of(path))? })
+    }
+
+    /// The draft, to write into.
+    pub fn file(&mut self) -> &mut File {
+        self.draft.as_file_mut()
+    }
+
+    /// Syncs the content, renames, and syncs the name: a power cut leaves the old file or the new one.
+    pub fn finish(self) -> io::Result<()> {
+        self.draft.as_file().sync_all()?;
+        self.draft.persist(self.path)?;
+        sync_folder(folder_of(self.path))
+    }
+}
+
+/// The directory that `path` is in.
+pub fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// Makes the names in a directory durable.
+pub fn sync_folder(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
+}

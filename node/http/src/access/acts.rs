@@ -1,0 +1,47 @@
+//! `GET /v1/access/log`: what operators did, newest first.
+
+use std::sync::Arc;
+
+use axum::response::Response;
+use holdfast_api::{Act, ActPage, ActQuery, Time};
+use holdfast_inventory::LogIndex;
+use holdfast_storage::StoredAct;
+use http::StatusCode;
+
+use crate::app::Lacks;
+use crate::gate::Caller;
+use crate::orders::{behind, blocking};
+use crate::port::Port;
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+use crate::request::paging::page_limit;
+use crate::request::params::QueryOf;
+
+/// Lists acts.
+pub(crate) async fn list_acts<P: Port>(caller: Caller<P>, query: QueryOf<ActQuery>) -> Response {
+    let page = async { page(&caller, query.get()?).await }.await;
+    caller.respond(page.map(|page| json_answer(StatusCode::OK, &page)))
+}
+
+async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, Reply> {
+    let limit = page_limit(query.limit)?;
+    if query.before.is_none() {
+        // The newest acts may be those of other nodes.
+        caller.port.linearize().await.map_err(of_unavailable)?;
+    }
+    let (app, before) = (Arc::clone(caller), query.before.map(LogIndex));
+    let lacks = Lacks::of(caller);
+    let lost = lacks.lost();
+    let found = blocking(move || app.port.orders().acts(before, limit, &lost)).await?.ok_or_else(behind)?;
+    let mut page = ActPage::default();
+    page.next = found.last().map(|last| last.index.0);
+    let (oldest, end) = ((LogIndex(page.next.unwrap_or(0)), 0), (before.unwrap_or(LogIndex(u64::MAX)), 0));
+    page.gaps = lacks.lost().iter().filter(|range| range.meets(oldest, end)).map(|range| lacks.name(range)).collect();
+    page.acts = found.into_iter().map(to_api).collect();
+    Ok(page)
+}
+
+fn to_api(StoredAct { index, stamp, act }: StoredAct) -> Act {
+    let refused = act.result.refusal().map(|refusal| refusal.to_string());
+    Act { index: index.0, at: Time(stamp.0), who: act.who.to_string(), act: act.deed.to_string(), refused }
+}

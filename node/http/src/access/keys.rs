@@ -1,0 +1,101 @@
+//! `/v1/access`: who may ask, and what operators did.
+//!
+//! A call that takes a right away answers when it holds: no node, not even one that is cut off, accepts the key any more. That takes two
+//! seconds, and a caller that gives up earlier has changed the policy nevertheless.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::{Access, CreateKey, PatchAccess, RotateKey};
+use holdfast_inventory::{Deed, MAX_DEED_BYTES};
+use http::StatusCode;
+use tokio::time::sleep;
+
+use crate::gate::{Caller, Changed};
+use crate::limits::POLICY_HOLDS_AFTER;
+use crate::port::Port;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::PathParam;
+use crate::request::{asked, body, json};
+
+/// Shows the policy, without secrets.
+pub(crate) async fn read<P: Port>(caller: Caller<P>) -> Response {
+    // So that a change at another node shows. Without a leader the node tells what it knows.
+    let _current = caller.port.linearize().await;
+    let access = caller.access();
+    caller.respond(access.map(|access| json_answer(StatusCode::OK, &access)))
+}
+
+/// Changes the mode, the refused buyers or the access secret.
+pub(crate) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let changed = async {
+        let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+        let patch: PatchAccess = json::parse(&bytes)?;
+        let Changed { access, .. } = caller.change_policy(of_patch(&patch), |now, root| Ok((now.patch(&patch, root)?, ()))).await?;
+        sleep(POLICY_HOLDS_AFTER).await;
+        Ok(json_answer(StatusCode::OK, &access))
+    };
+    let changed = changed.await;
+    caller.respond(changed)
+}
+
+/// Creates a key. The same request gives the same key.
+pub(crate) async fn create_key<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let created = async {
+        let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+        let key: CreateKey = json::parse(&bytes)?;
+        let now = caller.port.time().now.0;
+        let deed = Deed::new("key create", &key.name, &format!("role={}", key.role));
+        let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.create_key(&key, root, now)).await?;
+        // A node that has not applied it yet would answer 401, which clients take as final.
+        sleep(POLICY_HOLDS_AFTER).await;
+        Ok(json_answer(StatusCode::CREATED, &given))
+    };
+    let created = created.await;
+    caller.respond(created)
+}
+
+/// Replaces a key by a new one.
+pub(crate) async fn rotate_key<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let rotated = async {
+        let (head, content) = request.into_parts();
+        let bytes = body::read(content, caller.limits.max_body_bytes).await?;
+        let rotate = if asked::says_nothing(&bytes) {
+            RotateKey::default()
+        } else {
+            body::require_json(&head.headers)?;
+            json::parse(&bytes)?
+        };
+        let (name, now) = (name.text()?, caller.port.time().now.0);
+        let grace = rotate.grace_ms.unwrap_or_default();
+        let deed = Deed::new("key rotate", name, &format!("grace_ms={grace}"));
+        let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.rotate_key(name, &rotate, root, now)).await?;
+        sleep(POLICY_HOLDS_AFTER).await;
+        Ok(json_answer(StatusCode::OK, &given))
+    };
+    let rotated = rotated.await;
+    caller.respond(rotated)
+}
+
+/// Revokes the keys of a holder, or one of them.
+pub(crate) async fn revoke_key<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+    let revoked = revoke(&caller, &name).await;
+    caller.respond(revoked.map(|access| json_answer(StatusCode::OK, &access)))
+}
+
+async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Access, Reply> {
+    let name = name.text()?;
+    let deed = Deed::new("key revoke", name, "");
+    let Changed { access, .. } = caller.change_policy(deed, |policy, _| Ok((policy.revoke_key(name)?, ()))).await?;
+    // Also if it was revoked before: the answer to an earlier attempt may have been lost a moment ago.
+    sleep(POLICY_HOLDS_AFTER).await;
+    Ok(access)
+}
+
+/// How the log of acts calls a patch. It keeps only the start of a long one.
+fn of_patch(patch: &PatchAccess) -> Deed {
+    let mut said: Vec<String> = patch.mode.iter().map(|mode| format!("mode={mode}")).collect();
+    said.extend(patch.new_secret.then(|| "new_secret".to_owned()));
+    said.extend(patch.refuse_buyers.iter().take(MAX_DEED_BYTES).map(|buyer| format!("refuse {buyer}")));
+    said.extend(patch.accept_buyers.iter().take(MAX_DEED_BYTES).map(|buyer| format!("accept {buyer}")));
+    Deed::new("access change", "", &said.join(", "))
+}

@@ -1,0 +1,54 @@
+//! What the event streams of a node share.
+
+use std::sync::Arc;
+
+use metrics::Gauge;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use super::HttpLimits;
+use super::subscriptions::Subscriptions;
+use crate::limits::{MAX_CATCH_UPS, MAX_EVENT_READS};
+
+/// What the streams of a node share.
+pub(crate) struct Feeds {
+    /// Places for streams of the admin listener.
+    pub(crate) admin: Arc<Semaphore>,
+    /// Places for streams of the api listener.
+    pub(crate) api: Arc<Semaphore>,
+    /// Concurrent reads of operators' streams.
+    pub(crate) reads: Semaphore,
+    /// Concurrent reads of buyers' streams that start in the past.
+    pub(crate) catch_ups: Semaphore,
+    pub(crate) subscriptions: Subscriptions,
+}
+
+impl Feeds {
+    pub(crate) fn new(limits: &HttpLimits) -> Self {
+        Self {
+            admin: Arc::new(Semaphore::new(limits.max_event_streams)),
+            api: Arc::new(Semaphore::new(limits.max_buyer_streams)),
+            reads: Semaphore::new(MAX_EVENT_READS),
+            catch_ups: Semaphore::new(MAX_CATCH_UPS),
+            subscriptions: Subscriptions::default(),
+        }
+    }
+}
+
+/// An open stream: has a place and is counted until it is dropped.
+pub(crate) struct OpenStream {
+    gauge: Gauge,
+    _place: OwnedSemaphorePermit,
+}
+
+impl OpenStream {
+    pub(crate) fn new(gauge: Gauge, place: OwnedSemaphorePermit) -> Self {
+        gauge.increment(1.0);
+        Self { gauge, _place: place }
+    }
+}
+
+impl Drop for OpenStream {
+    fn drop(&mut self) {
+        self.gauge.decrement(1.0);
+    }
+}

@@ -1,0 +1,52 @@
+//! Which gaps in the history of orders a reader may pass: those that this node lacks *and* that an operator has accepted.
+
+use holdfast_api::{HistoryGap, Time};
+use holdfast_inventory::{AcceptedGaps, Gap};
+use holdfast_storage::{Missing, Place};
+
+use super::App;
+use crate::port::Port;
+
+/// The contract's struct.
+pub(crate) fn gap_to_api(gap: Gap, accepted: &AcceptedGaps) -> HistoryGap {
+    HistoryGap::new(gap.from.0, gap.through.0, accepted.since(gap).map(|since| Time(since.0)))
+}
+
+/// The history that this node lacks. Take it before a read: a page that arrives in between then still counts as missing, which is safe.
+pub(crate) struct Lacks {
+    /// All ranges, oldest first.
+    pub(crate) missing: Vec<Missing>,
+    accepted: AcceptedGaps,
+}
+
+impl Lacks {
+    pub(crate) fn of<P: Port>(app: &App<P>) -> Self {
+        let missing = app.port.orders().missing();
+        let accepted = if missing.is_empty() { AcceptedGaps::default() } else { app.port.inventory().accepted_gaps().clone() };
+        Self { missing, accepted }
+    }
+
+    /// The ranges whose loss was accepted.
+    pub(crate) fn lost(&self) -> Vec<Missing> {
+        self.missing.iter().copied().filter(|range| self.is_lost(range)).collect()
+    }
+
+    /// The ranges that may still arrive.
+    pub(crate) fn awaited(&self) -> Vec<Missing> {
+        self.missing.iter().copied().filter(|range| !self.is_lost(range)).collect()
+    }
+
+    /// The first lost range that has a place of `from..to`.
+    pub(crate) fn lost_in(&self, from: Place, to: Place) -> Option<Missing> {
+        self.missing.iter().copied().find(|range| range.meets(from, to) && self.is_lost(range))
+    }
+
+    /// A range as answers name it.
+    pub(crate) fn name(&self, range: &Missing) -> HistoryGap {
+        gap_to_api(range.entries(), &self.accepted)
+    }
+
+    fn is_lost(&self, range: &Missing) -> bool {
+        self.accepted.since(range.entries()).is_some()
+    }
+}

@@ -1,0 +1,66 @@
+//! The first request that needs a higher level of the cluster raises it.
+//!
+//! A cluster in which nobody uses what came after a release goes on writing that release's formats, so an upgrade can be undone.
+
+use holdfast_api::ProblemType;
+use holdfast_inventory::{Level, NodeId};
+use tokio::time::Instant;
+
+use super::App;
+use crate::port::{Port, RaiseError, Unavailable};
+use crate::reply::{Reply, problem};
+
+impl<P: Port> App<P> {
+    /// Makes sure that the cluster may write what a request needs. Raises the level at the first use.
+    pub(crate) async fn reach(&self, level: Level) -> Result<(), Reply> {
+        if level == Level::RELEASED || self.port.inventory().level() >= level {
+            return Ok(());
+        }
+        // Boxed, because every waiting order would have the memory for it.
+        Box::pin(self.raise_to(level)).await
+    }
+
+    async fn raise_to(&self, level: Level) -> Result<(), Reply> {
+        let asked = Instant::now();
+        // Further requests wait for the first one instead of asking the leader too, and share its failure.
+        let mut last = self.level_raise.lock().await;
+        if self.port.inventory().level() >= level {
+            return Ok(());
+        }
+        let shared = last.as_ref().filter(|last| last.at >= asked && last.to <= level).map(|last| last.error.clone());
+        let error = match shared {
+            Some(error) => error,
+            None => match self.port.raise_level(level, None).await {
+                Ok(_) => return Ok(()),
+                Err(error) => last.insert(FailedRaise { to: level, at: Instant::now(), error }).error.clone(),
+            },
+        };
+        Err(match error {
+            // Whatever became of the level, the request itself was not sent.
+            RaiseError::Unavailable(Unavailable::Unknown) => problem::of_unavailable(Unavailable::NoLeader),
+            error => refused(error, "The request uses what older builds do not know, and had no effect."),
+        })
+    }
+}
+
+/// The latest attempt to raise the level, if it failed.
+pub(super) struct FailedRaise {
+    to: Level,
+    at: Instant,
+    error: RaiseError,
+}
+
+pub(crate) fn refused(error: RaiseError, what: &str) -> Reply {
+    match error {
+        RaiseError::Unavailable(unavailable) => problem::of_unavailable(unavailable),
+        RaiseError::OlderMembers(members) => {
+            let detail = format!("{what} Upgrade or start {}, then repeat it.", named(&members));
+            Reply::new(ProblemType::OlderMember, detail)
+        }
+    }
+}
+
+fn named(members: &[NodeId]) -> String {
+    let nodes: Vec<_> = members.iter().map(|node| format!("node {node}")).collect();
+    if nodes.is_empty() { "every node".to_owned() } else { nodes.join(" and ") }
+}

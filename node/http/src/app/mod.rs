@@ -1,0 +1,226 @@
+//! State and functions that all handlers share.
+//!
+//! A handler that panics ends only its own request: the caller gets `internal`, and the log has the request id. A panic in the middle of a
+//! change of shared state still ends the process, through the poisoned lock: see [`locked`](holdfast_node_process::locks::locked).
+
+mod feeds;
+mod lacks;
+pub(crate) mod level;
+pub(crate) mod sku_names;
+pub(crate) mod subscriptions;
+
+use std::future::Future;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, OnceLock};
+
+use axum::response::Response;
+use futures_util::FutureExt;
+use holdfast_api::ProblemType;
+use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
+use tokio::sync::{Mutex, Semaphore};
+
+use self::feeds::Feeds;
+use self::level::FailedRaise;
+use self::sku_names::SkuNames;
+use crate::limits::{MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS};
+use crate::metrics::Metrics;
+use crate::planted::{self, Planted};
+use crate::port::{Port, Unavailable};
+use crate::reply::request_id::RequestIds;
+use crate::reply::{Reply, problem};
+use crate::request::deadline::Deadline;
+use crate::request::order_body::OrderBounds;
+use crate::spec::Call;
+use crate::throttle::Salt;
+
+pub(crate) use feeds::OpenStream;
+pub(crate) use lacks::{Lacks, gap_to_api};
+
+/// Configured bounds of the HTTP handlers.
+#[derive(Clone, Copy, Debug)]
+pub struct HttpLimits {
+    /// Longest body of every call except the batch, in bytes.
+    pub max_body_bytes: usize,
+    /// Longest body of a batch, in bytes.
+    pub max_batch_body_bytes: usize,
+    /// Maximum number of open event streams on the admin listener.
+    pub max_event_streams: usize,
+    /// Maximum number of open event streams on the api listener.
+    pub max_buyer_streams: usize,
+}
+
+impl Default for HttpLimits {
+    fn default() -> Self {
+        Self {
+            max_body_bytes: MAX_BODY_BYTES,
+            max_batch_body_bytes: MAX_BATCH_BODY_BYTES,
+            max_event_streams: MAX_EVENT_STREAMS,
+            max_buyer_streams: MAX_BUYER_STREAMS,
+        }
+    }
+}
+
+/// The node as the handlers see it. They get it from their `Caller`.
+pub(crate) struct App<P> {
+    pub(crate) port: P,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) limits: HttpLimits,
+    pub(crate) names: SkuNames,
+    pub(crate) feeds: Feeds,
+    /// A permit for each backup that is being sent.
+    pub(crate) backups: Arc<Semaphore>,
+    /// Room for requests that wait for a place's turn.
+    pub(crate) polls: Arc<Semaphore>,
+    /// Held by the request that raises the cluster's level.
+    level_raise: Mutex<Option<FailedRaise>>,
+    seal: OnceLock<Seal>,
+    ids: RequestIds,
+}
+
+/// Makes and reads the cluster's order ids. Does not change while the process runs.
+#[derive(Clone, Copy)]
+pub(crate) struct Seal {
+    /// Hashes of keys, buyers and request content, under the cluster's secret.
+    pub(crate) hashes: Hashes,
+    pub(crate) salt: Salt,
+    secret: Secret,
+    epoch: Epoch,
+    bounds: OrderBounds,
+}
+
+impl Seal {
+    /// The public id of an order.
+    pub(crate) fn token(&self, order: OrderRef) -> String {
+        seal(&self.secret, self.epoch, order)
+    }
+
+    /// The public id of a place. It has a hash of the buyer, because a restored cluster gives lost tickets to other buyers.
+    pub(crate) fn place_id(&self, place: PlaceRef, buyer: &str) -> String {
+        seal_place(&self.secret, place, buyer)
+    }
+
+    /// The place to look at for this id. It is the right one if [`place_id`](Self::place_id) gives the same id.
+    pub(crate) fn open_place(&self, id: &str) -> Option<PlaceRef> {
+        unseal_place(&self.secret, id)
+    }
+
+    /// The order with this public id. A valid id of another epoch is an unknown order.
+    pub(crate) fn open(&self, token: &str) -> Result<OrderRef, Reply> {
+        let malformed = || Reply::malformed_at("path", "This is not an order id of this cluster. Copy the whole id from the order.");
+        let (epoch, order) = unseal(&self.secret, token).ok_or_else(malformed)?;
+        if epoch == self.epoch { Ok(order) } else { Err(Reply::unknown_order()) }
+    }
+}
+
+/// A log position up to which this node's state is proven complete.
+#[derive(Clone, Copy)]
+pub(crate) struct ProvenFresh {
+    index: LogIndex,
+    stamp: Stamp,
+}
+
+impl ProvenFresh {
+    /// Adds the position to an `unknown-sku` problem that was found after the proof: the SKU did not exist there, or was removed in the
+    /// moment since.
+    pub(crate) fn confirm(self, reply: Reply) -> Reply {
+        if reply.kind == ProblemType::UnknownSku { reply.at(self.index, self.stamp) } else { reply }
+    }
+}
+
+impl<P: Port> App<P> {
+    /// The shared state of a node's handlers. Only the gate makes one, so that nobody else hands it out.
+    pub(crate) fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits) -> Arc<Self> {
+        Arc::new(Self {
+            port,
+            metrics,
+            limits,
+            names: SkuNames::default(),
+            feeds: Feeds::new(&limits),
+            backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
+            polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
+            level_raise: Mutex::default(),
+            seal: OnceLock::new(),
+            ids: RequestIds::new(rand::random()),
+        })
+    }
+
+    /// The seal of order ids. Fails until the cluster is bootstrapped.
+    pub(crate) fn seal(&self) -> Result<&Seal, Reply> {
+        if let Some(seal) = self.seal.get() {
+            return Ok(seal);
+        }
+        let inventory = self.port.inventory();
+        if !inventory.is_bootstrapped() {
+            return Err(problem::of_unavailable(Unavailable::NoLeader));
+        }
+        Ok(self.seal.get_or_init(|| Seal {
+            hashes: Hashes::new(*inventory.secret()),
+            salt: Salt::new(&Hashes::new(*inventory.secret())),
+            secret: *inventory.secret(),
+            epoch: inventory.epoch(),
+            bounds: inventory.params().into(),
+        }))
+    }
+
+    /// Bounds of one order. The bootstrap sets them for good.
+    pub(crate) fn order_bounds(&self) -> OrderBounds {
+        self.seal().map_or_else(|_| OrderBounds::default(), |seal| seal.bounds)
+    }
+
+    /// The deadline of a request that arrives now with this value of `Apply-Before`.
+    pub(crate) fn deadline(&self, apply_before: Option<&[u8]>) -> Result<Deadline, Reply> {
+        Deadline::read(apply_before, self.port.time().now, self.port.request_ttl())
+    }
+
+    /// Waits until this node has applied everything that was committed before the call. Required before it answers that something does not
+    /// exist.
+    pub(crate) async fn prove_fresh(&self) -> Result<ProvenFresh, Reply> {
+        if !self.port.ask_freshness().await && !planted::is(Planted::NotFoundWithoutProof) {
+            return Err(problem::of_unavailable(Unavailable::Stale));
+        }
+        let inventory = self.port.inventory();
+        Ok(ProvenFresh { index: inventory.last_index(), stamp: inventory.clock() })
+    }
+
+    /// Like [`prove_fresh`](Self::prove_fresh), but a proof of a moment ago is enough.
+    pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
+        if self.port.is_fresh() { Ok(()) } else { self.prove_fresh().await.map(drop) }
+    }
+
+    /// Runs a handler. If it panics, logs the panic and answers `internal`.
+    pub(crate) async fn guarded(&self, handler: impl Future<Output = Response>) -> Response {
+        self.caught(handler).await.unwrap_or_else(Reply::into_response)
+    }
+
+    /// Like [`guarded`](Self::guarded), for futures with another output.
+    pub(crate) async fn caught<T>(&self, handler: impl Future<Output = T>) -> Result<T, Reply> {
+        AssertUnwindSafe(handler).catch_unwind().await.map_err(|panic| {
+            let message = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
+            let reply = self.finish(Reply::internal());
+            tracing::error!(request_id = reply.problem.request_id, panic = message, "a handler panicked");
+            reply
+        })
+    }
+
+    /// The HTTP answer of a handler's result.
+    pub(crate) fn respond(&self, outcome: Result<Response, Reply>) -> Response {
+        outcome.unwrap_or_else(|reply| self.finish(reply).into_response())
+    }
+
+    /// Counts a problem, and sets its request id and retry time.
+    pub(crate) fn finish(&self, reply: Reply) -> Reply {
+        self.metrics.problems.add(reply.counted_as(), 1);
+        let id = self.ids.next();
+        if reply.kind == ProblemType::Internal {
+            tracing::error!(request_id = %id, "a request failed with an internal error");
+        }
+        reply.with_retry_after(rand::random()).with(|problem| problem.request_id = Some(id))
+    }
+
+    /// Counts a request that was refused before its handler, as the handler would.
+    pub(crate) fn count_refused(&self, call: &Call, reply: &Reply) {
+        if let Some(counter) = call.counter {
+            counter(&self.metrics).add(reply.counted_as(), 1);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Names of SKUs: their normal form, and a cache of names and numbers.
+//!
+//! With the cache an order finds its SKU without a lock of the state, which would delay the next apply. A number belongs to its SKU for good.
+//! A name does not: a SKU can be removed, and another one get its name. So only names of SKUs that this node has sold are cached. A SKU that
+//! was created by mistake is never among them, and an order for a name that was cached too long is refused once, with a request to repeat it.
+
+use std::collections::HashMap;
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+
+use holdfast_inventory::{Inventory, Line, SkuId};
+
+use crate::limits::MAX_KNOWN_NAMES;
+use crate::request::text::normal;
+
+/// The cached names and numbers.
+#[derive(Default)]
+pub(crate) struct SkuNames {
+    known: RwLock<Known>,
+}
+
+/// A read lock on the cache. Hold it for look-ups only.
+pub(crate) struct Names<'a>(RwLockReadGuard<'a, Known>);
+
+#[derive(Default)]
+struct Known {
+    /// SKUs that this node has sold.
+    by_name: HashMap<Arc<str>, SkuId>,
+    by_id: HashMap<SkuId, Entry>,
+}
+
+struct Entry {
+    name: Arc<str>,
+    /// Whether `by_name` has it too.
+    is_sold: bool,
+}
+
+impl SkuNames {
+    /// The number of a SKU, from the cache or from `inventory`.
+    pub(crate) fn id<'a>(&self, name: &str, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Option<SkuId> {
+        if let Some(id) = self.read().0.by_name.get(name) {
+            return Some(*id);
+        }
+        // This releases the lock of the cache before the state is locked.
+        inventory().sku_id(&normal(name).ok()?)
+    }
+
+    /// Locks the cache after adding the SKUs of `lines` to it.
+    pub(crate) fn covering<'a>(&self, lines: &[Line], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
+        self.with(lines, false, inventory)
+    }
+
+    /// Like [`covering`](Self::covering), for the lines of an order that this node has just accepted.
+    pub(crate) fn sold<'a>(&self, lines: &[Line], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
+        self.with(lines, true, inventory)
+    }
+
+    fn with<'a>(&self, lines: &[Line], is_sold: bool, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
+        let names = self.read();
+        if lines.iter().all(|line| names.0.by_id.get(&line.sku).is_some_and(|entry| entry.is_sold || !is_sold)) {
+            return names;
+        }
+        drop(names);
+        let found: Vec<(SkuId, Entry)> = {
+            let inventory = inventory();
+            // History also names removed SKUs.
+            let entry = |line: &Line| {
+                let name = inventory.sku_or_removed(line.sku)?.name.as_str().into();
+                Some((line.sku, Entry { name, is_sold: is_sold && inventory.sku(line.sku).is_some() }))
+            };
+            lines.iter().filter_map(entry).collect()
+        };
+        self.remember(found);
+        self.read()
+    }
+
+    /// Whether the SKU was removed and another one has its name. Forgets the name, so that the next request finds the other one.
+    pub(crate) fn is_replaced<'a>(&self, id: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> bool {
+        let (name, now) = {
+            let inventory = inventory();
+            let Some(sku) = inventory.sku_or_removed(id) else { return false };
+            (Arc::clone(&sku.name), inventory.sku_id(sku.name.as_str()))
+        };
+        let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
+        if known.by_name.get(name.as_str()) == Some(&id) {
+            known.by_name.remove(name.as_str());
+        }
+        now.is_some_and(|now| now != id)
+    }
+
+    fn read(&self) -> Names<'_> {
+        Names(self.known.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    fn remember(&self, found: Vec<(SkuId, Entry)>) {
+        let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
+        if known.by_id.len() + found.len() > MAX_KNOWN_NAMES {
+            *known = Known::default();
+        }
+        for (id, entry) in found {
+            if entry.is_sold {
+                known.by_name.insert(Arc::clone(&entry.name), id);
+            }
+            known.by_id.insert(id, entry);
+        }
+    }
+}
+
+impl Names<'_> {
+    /// A SKU's name. An unknown number, which would be a defect elsewhere, has the name `?`.
+    pub(crate) fn name(&self, id: SkuId) -> &str {
+        self.0.by_id.get(&id).map_or("?", |entry| &entry.name)
+    }
+}

@@ -1,0 +1,176 @@
+//! The streams that the shared reader serves.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use axum::response::sse::Event as Frame;
+use holdfast_storage::Place;
+use tokio::sync::Notify;
+
+use super::App;
+use crate::limits::MAX_WAITING_BYTES;
+
+/// All subscriptions, by buyer.
+#[derive(Default)]
+pub(crate) struct Subscriptions(Mutex<Taken>);
+
+#[derive(Default)]
+struct Taken {
+    /// The reader has handed out everything before this place. `None`: no reader runs.
+    reached: Option<Place>,
+    by_buyer: HashMap<Arc<str>, Vec<Arc<Mailbox>>>,
+}
+
+impl Subscriptions {
+    /// Subscribes a stream that needs the events from `from` on. `None` if the reader is past that place already.
+    ///
+    /// Calls `start` if no reader runs. It must then start one at `end`, the place behind all applied entries.
+    pub(crate) fn take(&self, buyer: &Arc<str>, from: Place, end: Place, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
+        let mut taken = self.lock();
+        if from < taken.reached.unwrap_or(end) {
+            return None;
+        }
+        if taken.reached.is_none() {
+            taken.reached = Some(end);
+            start();
+        }
+        let mailbox = Arc::new(Mailbox { from, content: Mutex::default(), changed: Notify::new() });
+        taken.by_buyer.entry(Arc::clone(buyer)).or_default().push(Arc::clone(&mailbox));
+        Some(mailbox)
+    }
+
+    fn leave(&self, buyer: &str, mailbox: &Arc<Mailbox>) {
+        let mut taken = self.lock();
+        let Some(subscriptions) = taken.by_buyer.get_mut(buyer) else { return };
+        subscriptions.retain(|subscription| !Arc::ptr_eq(subscription, mailbox));
+        if subscriptions.is_empty() {
+            taken.by_buyer.remove(buyer);
+        }
+    }
+
+    /// Moves the reader to `next`, and pairs `events`, which are before it, with the mailboxes that get them. A stream that subscribes later
+    /// does not get them: it must have read them for itself. `audience` names an event's buyer, and whether all buyers get it.
+    pub(crate) fn advance<'a, E>(
+        &self,
+        next: Place,
+        events: &'a [E],
+        audience: fn(&E) -> (Option<&str>, bool),
+    ) -> Vec<(&'a E, Arc<Mailbox>)> {
+        let mut taken = self.lock();
+        taken.reached = Some(next);
+        let mailboxes = |event: &'a E| {
+            let (buyer, is_for_all) = audience(event);
+            let own = buyer.and_then(|buyer| taken.by_buyer.get(buyer));
+            let all = is_for_all.then(|| taken.by_buyer.values()).into_iter().flatten();
+            own.into_iter().chain(all).flatten().map(move |mailbox| (event, Arc::clone(mailbox)))
+        };
+        events.iter().flat_map(mailboxes).collect()
+    }
+
+    /// Whether no stream is subscribed. The reader must end then, because the next stream starts another one.
+    pub(crate) fn are_empty(&self) -> bool {
+        let mut taken = self.lock();
+        if taken.by_buyer.is_empty() {
+            taken.reached = None;
+        }
+        taken.by_buyer.is_empty()
+    }
+
+    /// Ends all streams that have a subscription.
+    pub(crate) fn close(&self) {
+        let taken = std::mem::take(&mut *self.lock());
+        taken.by_buyer.into_values().flatten().for_each(|mailbox| mailbox.close());
+    }
+
+    /// A panic leaves no change half done here.
+    fn lock(&self) -> MutexGuard<'_, Taken> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The subscription of one stream. Dropping it ends the subscription.
+pub(crate) struct Subscription<P> {
+    pub(crate) app: Arc<App<P>>,
+    pub(crate) buyer: Arc<str>,
+    pub(crate) mailbox: Arc<Mailbox>,
+}
+
+impl<P> Drop for Subscription<P> {
+    fn drop(&mut self) {
+        self.app.feeds.subscriptions.leave(&self.buyer, &self.mailbox);
+    }
+}
+
+/// Frames that wait for their stream.
+pub(crate) struct Mailbox {
+    /// The stream has all events before this place already.
+    from: Place,
+    content: Mutex<Content>,
+    changed: Notify,
+}
+
+#[derive(Default)]
+struct Content {
+    frames: VecDeque<(Frame, usize)>,
+    bytes: usize,
+    /// Set when no more frames will come.
+    left: Option<Left>,
+}
+
+/// Why a mailbox gets no more frames.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Left {
+    /// It was full. The stream must read for itself from this place on.
+    Behind(Place),
+    /// The reader has ended.
+    Closed,
+}
+
+impl Mailbox {
+    /// Whether the stream still needs the event at `place`.
+    pub(crate) fn wants(&self, place: Place) -> bool {
+        place >= self.from && self.lock().left.is_none()
+    }
+
+    /// Adds the frame of the event at `place`. Never waits: if there is no room for it, the stream must read it for itself.
+    pub(crate) fn put(&self, place: Place, (frame, bytes): (Frame, usize)) {
+        let mut content = self.lock();
+        if content.left.is_some() {
+            return;
+        }
+        if content.bytes > 0 && content.bytes + bytes > MAX_WAITING_BYTES {
+            content.left = Some(Left::Behind(place));
+        } else {
+            content.bytes += bytes;
+            content.frames.push_back((frame, bytes));
+        }
+        drop(content);
+        self.changed.notify_one();
+    }
+
+    fn close(&self) {
+        self.lock().left.get_or_insert(Left::Closed);
+        self.changed.notify_one();
+    }
+
+    /// Waits for the next frame.
+    pub(crate) async fn next(&self) -> Result<Frame, Left> {
+        loop {
+            {
+                let mut content = self.lock();
+                if let Some((frame, bytes)) = content.frames.pop_front() {
+                    content.bytes -= bytes;
+                    return Ok(frame);
+                }
+                if let Some(left) = content.left {
+                    return Err(left);
+                }
+            }
+            self.changed.notified().await;
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Content> {
+        self.content.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,83 @@
+//! `POST /v1/backup`: streams a backup file while the node sells.
+//!
+//! The next chunk is made when the connection takes it, so a slow reader costs no memory for history. A node gives one backup at a time, because
+//! each keeps a copy of the state alive.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::response::{IntoResponse, Response};
+use futures_util::{FutureExt, Stream, TryStreamExt, stream};
+use holdfast_api::{BackupQuery, ProblemType, headers};
+use holdfast_raft::backup::BackupChunks;
+use holdfast_storage::ClusterId;
+use http::HeaderMap;
+use http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::CREATE_BACKUP;
+use crate::gate::Caller;
+use crate::port::{Port, Unavailable};
+use crate::reply::problem::of_unavailable;
+use crate::reply::{NO_STORE, Reply};
+use crate::request::params::QueryOf;
+
+const BUSY: &str = "This node is giving a backup already. Ask another node, or repeat later.";
+const HAS_GAPS: &str = "This node lacks a part of the history of orders. Ask another node, or repeat when it has fetched that part. If no node \
+                        has it, accept the gap with `holdfast history accept`, or allow a backup that may lack orders.";
+
+/// Answers with the file.
+pub(crate) async fn create<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
+    let outcome = begin(&caller, query).await.map(|(chunks, turn)| {
+        let refused = caller.clone().until_refused(&CREATE_BACKUP, head.get(AUTHORIZATION).cloned());
+        let stopping = caller.port.stopping();
+        let broken_off = async move {
+            stopping.run_until_cancelled(refused).await.map_or("the node is stopping", |()| "the caller's key is no longer accepted")
+        };
+        ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], Body::from_stream(bytes(chunks, turn, broken_off))).into_response()
+    });
+    caller.respond(outcome)
+}
+
+async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupQuery>) -> Result<(BackupChunks, OwnedSemaphorePermit), Reply> {
+    let (query, port) = (query.get()?, &caller.port);
+    if port.stopping().is_cancelled() {
+        return Err(of_unavailable(Unavailable::Draining));
+    }
+    let turn = Arc::clone(&caller.backups).try_acquire_owned().map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
+    port.linearize().await.map_err(of_unavailable)?;
+    caller.seal()?;
+    let cluster = ClusterId(port.cluster().await.cluster_id);
+    let state = port.inventory().clone();
+    let index = state.last_index();
+    // An entry reaches the order log a moment after the state.
+    if !port.await_applied(index).await {
+        return Err(of_unavailable(Unavailable::Stale));
+    }
+    let accepted = state.accepted_gaps().clone();
+    let chunks = BackupChunks::new(cluster, port.node(), state, port.orders().clone());
+    if chunks.manifest().gaps.iter().any(|gap| accepted.since(gap.entries()).is_none()) && !query.may_lack_orders {
+        return Err(Reply::new(ProblemType::Stale, HAS_GAPS));
+    }
+    let by = caller.author();
+    tracing::info!(index = index.0, by = by.as_ref().map(holdfast_inventory::Who::as_str), "giving a backup");
+    Ok((chunks, turn))
+}
+
+/// An early end is an error, which breaks the connection. Otherwise `curl` would take half a file for a whole one.
+fn bytes(
+    chunks: BackupChunks,
+    turn: OwnedSemaphorePermit,
+    broken_off: impl Future<Output = &'static str> + Send + 'static,
+) -> impl Stream<Item = io::Result<Vec<u8>>> {
+    let bytes = stream::try_unfold((chunks, turn, broken_off.boxed()), |(mut chunks, turn, mut broken_off)| async move {
+        let (chunk, chunks) = tokio::select! {
+            biased;
+            why = &mut broken_off => return Err(io::Error::other(why)),
+            made = holdfast_raft::blocking(move || (chunks.next(), chunks)) => made?,
+        };
+        Ok(chunk.transpose()?.map(|chunk| (chunk, (chunks, turn, broken_off))))
+    });
+    bytes.inspect_err(|error| tracing::warn!(%error, "a backup was broken off"))
+}

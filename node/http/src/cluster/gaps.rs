@@ -1,0 +1,64 @@
+//! Gaps in the history of orders: `POST /v1/cluster/gaps` accepts those that no member can fill.
+//!
+//! Every member must answer, because one that is down may still have the pages. Pages come only from members, so a range that all of them
+//! lack at any moment of the call is lost for good.
+
+use axum::response::Response;
+use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
+use holdfast_api::{GapList, ProblemType};
+use holdfast_inventory::{Command, Gap, MAX_GAPS, NodeId, OperatorCommand, Who};
+use holdfast_storage::Missing;
+use http::StatusCode;
+
+use crate::app::gap_to_api;
+use crate::gate::Caller;
+use crate::port::{Heard, Port};
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+
+/// Answers with all accepted gaps.
+pub(crate) async fn accept<P: Port>(caller: Caller<P>) -> Response {
+    let accepted = run(&caller).await;
+    caller.respond(accepted.map(|list| json_answer(StatusCode::OK, &list)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>) -> Result<GapList, Reply> {
+    // An old list of members could leave out one that has the pages.
+    caller.port.linearize().await.map_err(of_unavailable)?;
+    let mut lost = lost_by_all(&caller.port.health(HEALTH_TIMEOUT).await).map_err(may_have_it)?;
+    lost.truncate(MAX_GAPS);
+    let before = caller.port.inventory().accepted_gaps().clone();
+    if lost.iter().any(|gap| before.since(*gap).is_none()) {
+        // A member that has just joined has recorded no gap yet, and must not take an accepted one back.
+        let gaps = Gap::merged(lost.into_iter().chain(before.iter().map(|(gap, _)| gap)));
+        // With an author in every mode: the audit log must tell when history was given up.
+        let who = caller.author().unwrap_or_else(Who::anyone);
+        let command = Command::By { who, command: Box::new(OperatorCommand::AcceptGaps(gaps)) };
+        caller.reach(command.level()).await?;
+        caller.port.operate(command).await.map_err(of_unavailable)?;
+    }
+    let accepted = caller.port.inventory().accepted_gaps().clone();
+    Ok(GapList::new(accepted.iter().map(|(gap, _)| gap_to_api(gap, &accepted)).collect()))
+}
+
+fn may_have_it(node: NodeId) -> Reply {
+    let detail = format!(
+        "Node {node} is down or runs an older build, and may still have the missing history. Start or upgrade it. If it is lost for good, \
+         remove or replace it. Then repeat the request."
+    );
+    Reply::new(ProblemType::OlderMember, detail)
+}
+
+/// The entries that every member lacks. Fails with a member that has not said what it lacks.
+pub(crate) fn lost_by_all(heard: &[(NodeId, Heard)]) -> Result<Vec<Gap>, NodeId> {
+    let mut lost: Option<Vec<Gap>> = None;
+    for (node, heard) in heard {
+        let Heard::Said(condition) = heard else { return Err(*node) };
+        let own = condition.missing.iter().map(Missing::entries);
+        lost = Some(match lost {
+            None => Gap::merged(own),
+            Some(lost) => Gap::merged(own.flat_map(|own| lost.iter().filter_map(move |lost| lost.common(own)))),
+        });
+    }
+    Ok(lost.unwrap_or_default())
+}

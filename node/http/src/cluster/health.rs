@@ -1,0 +1,42 @@
+//! `GET /v1/cluster/health`: what each member says about itself, and which history is lost.
+
+use axum::response::Response;
+use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
+use holdfast_api::{ClusterHealth, MemberHealth};
+use holdfast_inventory::{AcceptedGaps, NodeId};
+use http::StatusCode;
+
+use super::gaps::lost_by_all;
+use crate::app::App;
+use crate::app::gap_to_api;
+use crate::gate::Caller;
+use crate::port::{Heard, Port};
+use crate::reply::json_answer;
+
+/// Answers also without a leader.
+pub(crate) async fn health<P: Port>(caller: Caller<P>) -> Response {
+    json_answer(StatusCode::OK, &read(&caller).await)
+}
+
+pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
+    let heard = app.port.health(HEALTH_TIMEOUT).await;
+    let accepted = app.port.inventory().accepted_gaps().clone();
+    let lost = lost_by_all(&heard).unwrap_or_default().into_iter().filter(|gap| accepted.since(*gap).is_none());
+    let mut health = ClusterHealth::default();
+    health.node = app.port.node().0;
+    health.lost = accepted.iter().map(|(gap, _)| gap).chain(lost).map(|gap| gap_to_api(gap, &accepted)).collect();
+    health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
+    health.members = heard.into_iter().map(|(node, heard)| member(node, heard, &accepted)).collect();
+    health
+}
+
+fn member(node: NodeId, heard: Heard, accepted: &AcceptedGaps) -> MemberHealth {
+    let mut member = MemberHealth::default();
+    (member.id, member.answered) = (node.0, heard != Heard::Nothing);
+    if let Heard::Said(condition) = heard {
+        member.ready = Some(condition.unready.is_none());
+        member.gaps = condition.missing.iter().map(|range| gap_to_api(range.entries(), accepted)).collect();
+        (member.reason, member.alarms) = (condition.unready, condition.alarms);
+    }
+    member
+}

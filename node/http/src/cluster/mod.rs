@@ -1,0 +1,64 @@
+//! The endpoints about the cluster and this node.
+
+mod backup;
+mod gaps;
+mod health;
+mod level;
+mod members;
+mod overview;
+mod probes;
+mod scrape;
+mod status;
+mod survey;
+
+use holdfast_api::{
+    BackupQuery, ClusterHealth, ClusterLevel, ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList, OverviewQuery,
+    OverviewWithHealth, PatchMember, ProblemType as P, RemovalQuery, ServerTime, TransferLeader,
+};
+
+use crate::gate::endpoints;
+use crate::spec::Guard::{AboutTheNode, Probe};
+use crate::spec::Listener::Both;
+use crate::spec::Permission::{Anyone, Read};
+use crate::spec::{Answer, Body, Schema, json, query, takes};
+
+const CHANGE_PROBLEMS: &[P] = &[P::UnknownMember, P::MemberState, P::VotesChanging, P::QuorumAtRisk, P::NoSpareVoter, P::OlderMember];
+
+endpoints! {
+    /// Reads cluster time.
+    READ_TIME = "readTime" GET TIME => probes::time { listener: Both, may: Anyone, answer: json::<ServerTime>() }
+    /// Answers 200 while the process runs.
+    LIVEZ = "livez" GET LIVEZ => probes::livez { listener: Both, may: Anyone, guard: Probe, answer: json::<Health>() }
+    /// Answers 200 if the node can accept orders now, otherwise 503.
+    READYZ = "readyz" GET READYZ => probes::readyz { listener: Both, may: Anyone, guard: Probe, answer: json::<Health>() }
+    /// Returns metrics in the Prometheus text format.
+    METRICS = "metrics" GET METRICS => scrape::metrics { may: Read, guard: AboutTheNode, answer: Answer::Text }
+    /// Shows members, counters, sales and alarms as this node sees them.
+    READ_OVERVIEW = "readOverview" GET OVERVIEW => overview::overview {
+        may: Read, guard: AboutTheNode, query: query::<OverviewQuery>(), answer: json::<OverviewWithHealth>(), problems: &[P::ForeignOrigin],
+    }
+    /// Shows the cluster as this node sees it.
+    READ_CLUSTER = "readCluster" GET CLUSTER => status::cluster { may: Read, guard: AboutTheNode, answer: json::<ClusterStatus>() }
+    /// Asks every member whether it is ready, and which history it lacks.
+    READ_HEALTH = "readHealth" GET HEALTH => health::health { may: Read, guard: AboutTheNode, answer: json::<ClusterHealth>() }
+    /// Accepts the loss of the history of orders that no member has.
+    ACCEPT_GAPS = "acceptGaps" POST GAPS => gaps::accept { answer: json::<GapList>(), problems: &[P::OlderMember] }
+    /// Raises the cluster to the newest level that the node's build knows.
+    RAISE_LEVEL = "raiseLevel" POST LEVEL => level::raise { answer: json::<ClusterLevel>(), problems: &[P::OlderMember] }
+    /// Lists the members, and what their changes wait for.
+    LIST_MEMBERS = "listMembers" GET MEMBERS => members::list { may: Read, guard: AboutTheNode, answer: json::<MemberList>() }
+    /// Drains or resumes a member, or changes its vote or its weight.
+    PATCH_MEMBER = "patchMember" PATCH MEMBER => members::patch {
+        body: takes::<PatchMember>(), answer: json::<MemberChanged>(), problems: CHANGE_PROBLEMS,
+    }
+    /// Removes a member for ever. It may be down.
+    REMOVE_MEMBER = "removeMember" DELETE MEMBER => members::remove {
+        query: query::<RemovalQuery>(), answer: json::<MemberChanged>(), problems: CHANGE_PROBLEMS,
+    }
+    /// Hands the leadership over to another voter.
+    TRANSFER_LEADER = "transferLeader" POST LEADER => members::transfer {
+        body: Body::Optional(Schema::of::<TransferLeader>()), answer: json::<Leader>(), problems: &[P::MemberState, P::NoNextLeader],
+    }
+    /// Streams a backup file with everything that was acknowledged before the call.
+    CREATE_BACKUP = "createBackup" POST BACKUP => backup::create { query: query::<BackupQuery>(), answer: Answer::Backup }
+}

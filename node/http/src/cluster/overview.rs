@@ -1,0 +1,60 @@
+//! `GET /v1/overview`: everything that the console shows.
+//!
+//! It is one short request, not a stream: a browser has six connections to a host, and a few tabs with streams would use them up. It
+//! writes nothing to the log and needs no leader, because operators look when the cluster is busiest or broken.
+
+use std::sync::Arc;
+
+use axum::response::Response;
+use holdfast_api::alarms::{cluster_alarms, health_alarms};
+use holdfast_api::limits::MAX_TEXT_CHARS;
+use holdfast_api::{MemberChange, Overview, OverviewQuery, OverviewWithHealth};
+use http::StatusCode;
+use tokio::time::timeout;
+
+use super::survey::survey;
+use super::{health as cluster_health, members, status as cluster};
+use crate::app::App;
+use crate::feed;
+use crate::gate::Caller;
+use crate::limits::OVERVIEW_CHANGES_WITHIN;
+use crate::port::Port;
+use crate::reply::{Reply, json_answer};
+use crate::request::paging::page_limit;
+use crate::request::params::QueryOf;
+
+/// Answers also without a leader.
+pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<OverviewQuery>) -> Response {
+    let outcome = async { read(&caller, query.get()?).await }.await;
+    caller.respond(outcome.map(|overview| json_answer(StatusCode::OK, &overview)))
+}
+
+async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<OverviewWithHealth, Reply> {
+    let (limit, text) = (page_limit(query.limit)?, query.q.unwrap_or_default());
+    if text.chars().count() > MAX_TEXT_CHARS {
+        return Err(Reply::malformed_at("query/q", format!("The text to find may have at most {MAX_TEXT_CHARS} characters.")));
+    }
+    // Events name buyers and orders. A node that is cut off does not know whether the caller's key was revoked.
+    let shows_events = caller.port.is_proven();
+    let (cluster, health, nodes, changes) =
+        tokio::join!(cluster::read(caller), cluster_health::read(caller), caller.port.counters(), changes(caller));
+    let app: Arc<App<P>> = Arc::clone(caller);
+    let look = move || (survey(&app, &text, limit), if shows_events { feed::latest(&app) } else { Ok(Vec::new()) });
+    let (sales, events) = holdfast_raft::blocking(look).await.map_err(|_| Reply::internal())?;
+    let mut alarms = cluster_alarms(&cluster);
+    alarms.extend(health_alarms(&cluster, &health));
+    alarms.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
+    let events = events.unwrap_or_else(|error| {
+        alarms.push(format!("node {} cannot read its order log: {error}", cluster.node));
+        Vec::new()
+    });
+    let now_ms = caller.port.time().now.0;
+    let overview =
+        Overview { now_ms, cluster, alarms, changes, nodes, skus: sales.skus, matching: sales.matching, held: sales.held, events };
+    Ok(OverviewWithHealth::new(overview, health))
+}
+
+async fn changes<P: Port>(app: &App<P>) -> Vec<MemberChange> {
+    let records = timeout(OVERVIEW_CHANGES_WITHIN, app.port.member_records()).await;
+    records.map(|records| records.pending.iter().map(members::change).collect()).unwrap_or_default()
+}

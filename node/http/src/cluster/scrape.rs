@@ -1,0 +1,119 @@
+//! `/metrics`: the node's counters, and gauges of its current state.
+
+use axum::response::{IntoResponse, Response};
+use holdfast_api::alarms::wall_clocks::{WallClock, WallClocks};
+use holdfast_inventory::{Inventory, NodeId, Sku, SkuId, Standing};
+use holdfast_storage::Missing;
+use http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use std::collections::BTreeSet;
+
+use crate::app::{App, Lacks};
+use crate::gate::Caller;
+use crate::limits::SKUS_PER_LOCK;
+use crate::line::board;
+use crate::metrics::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
+use crate::port::{ClusterView, MemberView, Port};
+use crate::reply::NO_STORE;
+
+/// Answers in the Prometheus text format.
+pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
+    let view = caller.port.cluster().await;
+    let page = caller.metrics.render(&scrape(&caller, &view));
+    ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8"), (CACHE_CONTROL, NO_STORE)], page).into_response()
+}
+
+fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
+    let silent: BTreeSet<NodeId> = view.members.iter().filter(|member| member.is_alive == Some(false)).map(|member| member.node).collect();
+    let (skus, expiry_lag, records, max_orders, gone) = {
+        let inventory = caller.port.inventory();
+        let session = inventory.session_of(caller.port.node()).filter(|session| session.open).map(|session| session.id);
+        let count = inventory.sku_numbers();
+        let first = count.saturating_sub(u32::try_from(MAX_SKU_SERIES).unwrap_or(u32::MAX));
+        let skus = (first..count).filter_map(|id| inventory.sku(SkuId(id)));
+        let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
+        let records = inventory.member_records();
+        let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
+        (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().max_orders, gone)
+    };
+    let is_leader = view.leader == Some(caller.port.node());
+    let (lacks, entries) = (Lacks::of(caller), |ranges: Vec<Missing>| ranges.iter().map(|range| range.entries().entries()).sum());
+    let clock = |member: &MemberView| WallClock { node: member.node.0, votes: member.is_voter, offset_ms: member.clock_offset_ms };
+    let clocks = WallClocks::new(view.members.iter().map(clock));
+    Scrape {
+        node: caller.port.node().0,
+        ready: caller.readiness().is_ok(),
+        skus,
+        stranded: if is_leader { stranded(caller, &silent) } else { 0 },
+        expiry_lag,
+        remembered: records.keys,
+        remembered_orders: records.keys + records.keyless_orders,
+        max_orders,
+        places: records.places,
+        time_error: caller.port.time().error,
+        clock_offsets_ms: clocks.members_ahead_ms(),
+        time_offset_ms: clocks.cluster_time_ahead_ms().unwrap_or(0),
+        clocks_disagree: clocks.disagree(),
+        is_leader,
+        has_leader: view.leader.is_some(),
+        term: view.term,
+        committed: view.committed,
+        applied: view.applied,
+        lags: view.members.iter().filter_map(|member| Some((member.node, member.lag?))).collect(),
+        members: members(view, gone),
+        history_missing: entries(lacks.awaited()),
+        history_lost: entries(lacks.lost()),
+        set_aside: view.set_aside,
+        disk_used: view.used_bytes,
+        disk_free: view.free_bytes,
+        space: view.space.clone(),
+    }
+}
+
+/// Removed members too: an alert must not wait for them.
+fn members(view: &ClusterView, gone: Vec<NodeId>) -> Vec<MemberVote> {
+    let present = view.members.iter().map(|member| MemberVote {
+        node: member.node,
+        state: match member.standing {
+            Standing::Joining => "joining",
+            Standing::Member if member.is_drained => "drained",
+            Standing::Member => "member",
+            Standing::Leaving => "leaving",
+            Standing::Gone => "gone",
+        },
+        votes: member.is_voter,
+    });
+    present.chain(gone.into_iter().map(|node| MemberVote { node, state: "gone", votes: false })).collect()
+}
+
+fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
+    SkuNumbers {
+        sku: sku.name.as_str().into(),
+        stock: sku.stock,
+        pool: sku.pool,
+        slices: sku.sliced(),
+        own_slice,
+        held: sku.held,
+        confirmed: sku.confirmed,
+        waiting: board::waiting(inventory, sku),
+        awaits_number: board::awaits_number(inventory, sku),
+    }
+}
+
+/// Counts the units in slices of members that do not report. Reads the SKUs in groups, so that no apply waits long for the lock, and none
+/// if all members report.
+fn stranded<P: Port>(app: &App<P>, silent: &BTreeSet<NodeId>) -> u64 {
+    let mut units = 0;
+    let mut first = 0_u32;
+    while !silent.is_empty() {
+        let inventory = app.port.inventory();
+        let is_silent = |session| inventory.session(session).is_some_and(|session| silent.contains(&session.node));
+        for sku in (first..first.saturating_add(SKUS_PER_LOCK)).filter_map(|id| inventory.sku(SkuId(id))) {
+            units += sku.slices.iter().filter(|slice| is_silent(slice.session)).map(|slice| slice.units).sum::<u64>();
+        }
+        first = first.saturating_add(SKUS_PER_LOCK);
+        if first >= inventory.sku_numbers() {
+            break;
+        }
+    }
+    units
+}

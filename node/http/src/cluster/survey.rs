@@ -1,0 +1,71 @@
+//! Chooses the SKUs of an overview: of too many, those in which something happens.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+use holdfast_api::{SaleState, SkuOverview, Time};
+use holdfast_inventory::{Inventory, Sku, SkuId, Stamp};
+
+use crate::app::App;
+use crate::limits::SKUS_PER_LOCK;
+use crate::line::board;
+use crate::port::Port;
+use crate::skus::audit::slices;
+use crate::skus::reply::sale_state;
+
+/// The result of a look at all SKUs.
+#[derive(Default)]
+pub(crate) struct Survey {
+    /// Newest first and closed ones last, so that rows keep their places while they sell.
+    pub(crate) skus: Vec<SkuOverview>,
+    pub(crate) matching: u64,
+    /// Of all SKUs, matching or not.
+    pub(crate) held: u64,
+}
+
+/// Finds up to `limit` SKUs with `text` in name or title. Reads them in groups, so that no apply waits long for the lock.
+pub(crate) fn survey<P: Port>(app: &App<P>, text: &str, limit: usize) -> Survey {
+    let (now, text) = (app.port.time().now, text.trim().to_lowercase());
+    let (mut survey, mut best) = (Survey::default(), BinaryHeap::new());
+    let count = app.port.inventory().sku_numbers();
+    for first in (0..count).step_by(SKUS_PER_LOCK as usize) {
+        let inventory = app.port.inventory();
+        for sku in (first..first.saturating_add(SKUS_PER_LOCK)).filter_map(|id| inventory.sku(SkuId(id))) {
+            survey.held = survey.held.saturating_add(sku.held);
+            if matches(sku, &text) {
+                survey.matching += 1;
+                best.push(Reverse((sale_state(&sku.view(None), now) != SaleState::Closed, sku.changed_at, sku.id)));
+                if best.len() > limit {
+                    best.pop();
+                }
+            }
+        }
+    }
+    let mut chosen: Vec<_> = best.into_iter().map(|Reverse((is_current, _, id))| (is_current, id)).collect();
+    chosen.sort_unstable();
+    let inventory = app.port.inventory();
+    survey.skus = chosen.iter().rev().filter_map(|(_, id)| inventory.sku(*id)).map(|sku| to_api(sku, &inventory, now)).collect();
+    survey
+}
+
+fn matches(sku: &Sku, text: &str) -> bool {
+    let has_text = |name: &str| name.to_lowercase().contains(text);
+    text.is_empty() || has_text(sku.name.as_str()) || sku.settings.title.as_deref().is_some_and(has_text)
+}
+
+fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOverview {
+    SkuOverview {
+        sku: sku.name.as_str().to_owned(),
+        title: sku.settings.title.as_deref().map(str::to_owned),
+        state: sale_state(&sku.view(None), now),
+        stopped: sku.stopped.is_some(),
+        opens_at: sku.settings.opens_at.map(|stamp| Time(stamp.0)),
+        stock: sku.stock,
+        pool: sku.pool,
+        slices: slices(sku, inventory),
+        held: sku.held,
+        confirmed: sku.confirmed,
+        waiting: board::waiting(inventory, sku),
+        awaits_number: board::awaits_number(inventory, sku),
+    }
+}

@@ -1,0 +1,319 @@
+//! The calls of the fast path: new orders, the steps of an order, and the availability of a SKU. A busy shop makes hardly any others.
+//!
+//! The fast path accepts only plain and valid HTTP/1.1 requests:
+//!
+//! * a new order needs a length, one key, and a valid body with known SKUs;
+//! * a step needs a valid order id and no body;
+//! * a look at the availability needs a known SKU and no query.
+//!
+//! The ordinary handlers [`create`], [`transition`] and [`availability`] get everything else, and answer what is wrong with it. So one place
+//! judges faulty requests. A test compares the answers of both ways.
+
+pub(crate) mod plain_head;
+
+use std::cell::RefCell;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use axum::response::Response;
+use bytes::Bytes;
+use holdfast_api::{Availability, headers as names, paths};
+use holdfast_inventory::{OrderRef, SkuId, Stamp};
+use holdfast_node_listen::limits::{FAST_PATH_BYTES, MAX_PLAIN_HEAD_BYTES};
+use holdfast_node_listen::{FastPath, Length, Parsed, put_date, put_head, put_status};
+use http::response::Parts;
+use http_body_util::BodyExt;
+
+use self::plain_head::Read;
+use crate::app::App;
+use crate::app::sku_names::Names;
+use crate::availability::{self, READ_AVAILABILITY};
+use crate::gate::{Caller, Gate, Limited};
+use crate::orders::create::{self, Accepted, Placed, Prepared};
+use crate::orders::order_json::OrderView;
+use crate::orders::transition::{self, Step, Stepped};
+use crate::orders::{CREATE_ORDER, reply};
+use crate::port::Port;
+use crate::reply::{NO_STORE, Reply, put_number};
+use crate::request::deadline::Deadline;
+use crate::spec as calls;
+
+/// First line of a new order.
+pub(crate) const REQUEST_LINE: &[u8] = b"POST /v1/orders HTTP/1.1\r\n";
+
+/// Start of a step's first line.
+pub(crate) const STEP_UNDER: &[u8] = b"POST /v1/orders/";
+
+/// Start of the first line of an availability call, and the end of its path.
+pub(crate) const AVAILABILITY_UNDER: &[u8] = b"GET /v1/skus/";
+const AVAILABILITY: &str = "availability";
+
+/// The fast path of one node.
+pub struct FastOrders<P> {
+    gate: Arc<Gate<P>>,
+}
+
+impl<P> FastOrders<P> {
+    /// A fast path through `gate`.
+    pub fn new(gate: &Arc<Gate<P>>) -> Self {
+        Self { gate: Arc::clone(gate) }
+    }
+}
+
+impl<P> Clone for FastOrders<P> {
+    fn clone(&self) -> Self {
+        Self { gate: Arc::clone(&self.gate) }
+    }
+}
+
+/// A plain and valid request that was let in.
+pub struct FastRequest<P>(Caller<P>, Call);
+
+#[allow(clippy::large_enum_variant, reason = "nearly all are orders, which would each be allocated once more")]
+enum Call {
+    Order(Prepared, Option<Box<Limited>>),
+    Step { order: OrderRef, step: Step, deadline: Deadline },
+    Availability(SkuId),
+}
+
+/// The answer to a [`FastRequest`].
+pub struct FastAnswer<P>(Caller<P>, Kind);
+
+enum Kind {
+    /// A new order and its id.
+    Accepted(Accepted, String),
+    /// An order after a step, and its id.
+    Stepped(Stepped, String),
+    /// The availability of a SKU.
+    Availability(Availability),
+    /// A problem. Once a sale is sold out, most answers are problems.
+    Refused(Reply),
+    /// Any other answer, as its handler made it.
+    Other(Box<Parts>, Bytes),
+}
+
+impl<P: Port> FastPath for FastOrders<P> {
+    type Request = FastRequest<P>;
+    type Answer = FastAnswer<P>;
+
+    fn parse(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+        // After a panic the ordinary handler gets the request: it panics as well, and answers `internal`.
+        catch_unwind(AssertUnwindSafe(|| self.read(bytes))).unwrap_or(Parsed::NotFast)
+    }
+
+    async fn answer(&self, FastRequest(caller, call): FastRequest<P>) -> FastAnswer<P> {
+        caller.note();
+        let answer = caller.caught(run(&caller, call)).await.unwrap_or_else(Kind::Refused);
+        FastAnswer(caller, answer)
+    }
+
+    fn write(&self, FastAnswer(caller, kind): FastAnswer<P>, last: bool, out: &mut Vec<u8>) {
+        let start = out.len();
+        let written = catch_unwind(AssertUnwindSafe(|| match &kind {
+            Kind::Accepted(accepted, id) => write_accepted(&caller, accepted, id, last, out),
+            Kind::Stepped(stepped, id) => write_stepped(&caller, stepped, id, last, out),
+            Kind::Availability(availability) => write_availability(availability, last, out),
+            Kind::Refused(reply) => write_refused(reply, last, out),
+            Kind::Other(head, body) => {
+                put_head(head, Length::Of(body.len()), last, out);
+                out.extend_from_slice(body);
+            }
+        }));
+        if written.is_err() {
+            // The order exists nevertheless: the caller finds it by repeating the request.
+            let reply = caller.finish(Reply::internal());
+            out.truncate(start);
+            write_refused(&reply, last, out);
+        }
+    }
+}
+
+thread_local! {
+    static BODY: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
+
+impl<P: Port> FastOrders<P> {
+    fn read(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+        match bytes.first() {
+            Some(b'G') => self.read_availability(bytes),
+            _ if bytes.starts_with(STEP_UNDER) => self.read_step(bytes),
+            _ => self.read_order(bytes),
+        }
+    }
+
+    fn read_order(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+        let head = match plain_head::read(bytes, REQUEST_LINE) {
+            Read::Incomplete => return Parsed::Incomplete,
+            Read::NotPlain => return Parsed::NotFast,
+            Read::Plain(head) => head,
+        };
+        let end = head.bytes + head.length;
+        if head.bytes > MAX_PLAIN_HEAD_BYTES || head.length > self.gate.limits().max_body_bytes || end > FAST_PATH_BYTES {
+            return Parsed::NotFast;
+        }
+        let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
+        self.let_in(&CREATE_ORDER, head.authorization, end, |app| {
+            let deadline = app.deadline(head.apply_before).ok()?;
+            let prepared = create::prepare(app, content, &head.key, deadline).ok()?;
+            Some(Call::Order(prepared, app.limited(|name| plain_head::lines(&bytes[..head.bytes], name))))
+        })
+    }
+
+    fn read_step(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+        let head = match plain_head::read_short(bytes, STEP_UNDER) {
+            Read::Incomplete => return Parsed::Incomplete,
+            Read::NotPlain => return Parsed::NotFast,
+            Read::Plain(head) => head,
+        };
+        let Some(step) = Step::named(head.action).filter(|_| head.bytes <= MAX_PLAIN_HEAD_BYTES) else { return Parsed::NotFast };
+        self.let_in(step.call(), head.authorization, head.bytes, |app| {
+            let deadline = app.deadline(head.apply_before).ok()?;
+            Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline })
+        })
+    }
+
+    fn read_availability(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+        let head = match plain_head::read_short(bytes, AVAILABILITY_UNDER) {
+            Read::Incomplete => return Parsed::Incomplete,
+            Read::NotPlain => return Parsed::NotFast,
+            Read::Plain(head) => head,
+        };
+        if head.action != AVAILABILITY || head.bytes > MAX_PLAIN_HEAD_BYTES {
+            return Parsed::NotFast;
+        }
+        // A question mark would begin the query. The ordinary handler asks the cluster about unknown SKUs.
+        let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
+        self.let_in(&READ_AVAILABILITY, head.authorization, head.bytes, |app| {
+            app.names.id(&name, || app.port.inventory()).map(Call::Availability)
+        })
+    }
+
+    /// The complete request of `end` bytes, if the gate lets it in and `read` finds nothing wrong. Otherwise the library's handler judges
+    /// it again and answers what is wrong.
+    fn let_in(
+        &self,
+        call: &'static calls::Call,
+        authorization: Option<&[u8]>,
+        end: usize,
+        read: impl FnOnce(&Caller<P>) -> Option<Call>,
+    ) -> Parsed<FastRequest<P>> {
+        let Ok(caller) = self.gate.admit(call, authorization) else { return Parsed::NotFast };
+        match read(&caller) {
+            Some(call) => Parsed::Complete(FastRequest(caller, call), end),
+            None => Parsed::NotFast,
+        }
+    }
+}
+
+async fn run<P: Port>(caller: &Caller<P>, call: Call) -> Kind {
+    let answer = match call {
+        Call::Order(prepared, limited) => place(caller, prepared, limited.as_deref()).await,
+        Call::Step { order, step, deadline } => take(caller, order, step, deadline).await,
+        Call::Availability(sku) => availability::local(caller, sku).await.map(Kind::Availability),
+    };
+    answer.unwrap_or_else(|reply| Kind::Refused(caller.finish(reply)))
+}
+
+async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<&Limited>) -> Result<Kind, Reply> {
+    let placed = create::place(caller, prepared, limited).await;
+    create::count(caller, placed.as_ref().map(Placed::origin));
+    match placed? {
+        Placed::Accepted(accepted) => accepted.id(caller).map(|id| Kind::Accepted(accepted, id)),
+        Placed::Replayed(found) => Ok(collected(reply::replayed(caller, &found)?).await),
+    }
+}
+
+async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline: Deadline) -> Result<Kind, Reply> {
+    let stepped = transition::take(caller, order, deadline, step, None).await;
+    transition::count(caller, stepped.as_ref());
+    let id = caller.seal()?.token(order);
+    Ok(Kind::Stepped(stepped?, id))
+}
+
+fn write_accepted<P: Port>(app: &App<P>, accepted: &Accepted, id: &str, last: bool, out: &mut Vec<u8>) {
+    let view = accepted.view(app, id);
+    let names = app.names.sold(view.lines, || app.port.inventory());
+    write_order(&view, &names, view.created, last, out, |out| {
+        out.extend_from_slice(b"HTTP/1.1 201 Created\r\nlocation: /v1/orders/");
+        out.extend_from_slice(id.as_bytes());
+        if let Some(allowance) = accepted.allowance {
+            allowance.write_head(out);
+        }
+    });
+}
+
+fn write_stepped<P: Port>(app: &App<P>, stepped: &Stepped, id: &str, last: bool, out: &mut Vec<u8>) {
+    let view = reply::view(id, &stepped.order, stepped.status, stepped.index);
+    let names = app.names.covering(view.lines, || app.port.inventory());
+    write_order(&view, &names, stepped.stamp, last, out, |out| out.extend_from_slice(b"HTTP/1.1 200 OK"));
+}
+
+/// Appends an answer with an order. `write_start` appends the status line and the headers specific to the answer.
+fn write_order(
+    view: &OrderView<'_>,
+    names: &Names<'_>,
+    stamp: Stamp,
+    last: bool,
+    out: &mut Vec<u8>,
+    write_start: impl FnOnce(&mut Vec<u8>),
+) {
+    BODY.with_borrow_mut(|body| {
+        body.clear();
+        view.write(body, names);
+        write_start(out);
+        write_json_head(stamp, NO_STORE, out);
+        write_end(body, last, out);
+    });
+}
+
+/// Reads the whole body of an answer that is in memory.
+async fn collected(response: Response) -> Kind {
+    let (head, content) = response.into_parts();
+    // Reading from memory cannot fail.
+    let body = content.collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+    Kind::Other(Box::new(head), body)
+}
+
+fn write_availability(availability: &Availability, last: bool, out: &mut Vec<u8>) {
+    BODY.with_borrow_mut(|body| {
+        body.clear();
+        // Writing to memory cannot fail.
+        serde_json::to_writer(&mut *body, availability).unwrap_or_default();
+        out.extend_from_slice(b"HTTP/1.1 200 OK");
+        write_json_head(Stamp(availability.as_of_ms), availability::cached_for(availability), out);
+        write_end(body, last, out);
+    });
+}
+
+fn write_json_head(stamp: Stamp, cached_for: &str, out: &mut Vec<u8>) {
+    out.extend_from_slice(b"\r\ncontent-type: ");
+    out.extend_from_slice(names::JSON.as_bytes());
+    out.extend_from_slice(b"\r\ncache-control: ");
+    out.extend_from_slice(cached_for.as_bytes());
+    out.extend_from_slice(b"\r\nholdfast-stamp: ");
+    put_number(out, stamp.0);
+}
+
+/// Appends a problem, which has its request id by now.
+fn write_refused(reply: &Reply, last: bool, out: &mut Vec<u8>) {
+    BODY.with_borrow_mut(|body| {
+        body.clear();
+        reply.write_body(body);
+        put_status(reply.status(), out);
+        reply.write_head(out);
+        write_end(body, last, out);
+    });
+}
+
+/// Appends the last headers of every answer, and the body.
+fn write_end(body: &[u8], last: bool, out: &mut Vec<u8>) {
+    out.extend_from_slice(b"\r\ncontent-length: ");
+    put_number(out, body.len() as u64);
+    if last {
+        out.extend_from_slice(b"\r\nconnection: close");
+    }
+    out.extend_from_slice(b"\r\ndate: ");
+    put_date(out);
+    out.extend_from_slice(b"\r\n\r\n");
+    out.extend_from_slice(body);
+}

@@ -1,0 +1,55 @@
+//! The stream of an operator: all events. It reads history for itself, and holds one chunk of it.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use axum::response::sse::Event as Frame;
+use holdfast_storage::Place;
+
+use super::happened;
+use super::history::{self, Rest};
+use super::news::News;
+use crate::app::{App, OpenStream};
+use crate::port::Port;
+
+/// A stream of all events.
+pub(crate) struct All<P> {
+    app: Arc<App<P>>,
+    next: Place,
+    ready: VecDeque<Frame>,
+    news: News,
+    _open: OpenStream,
+}
+
+impl<P: Port> All<P> {
+    pub(crate) fn new(app: &Arc<App<P>>, next: Place, open: OpenStream) -> Self {
+        Self { app: Arc::clone(app), next, ready: VecDeque::new(), news: News::new(app), _open: open }
+    }
+
+    /// The next frame; `None` when the stream ends.
+    pub(crate) async fn frame(&mut self) -> Option<Frame> {
+        while self.ready.is_empty() {
+            self.news.mark_seen();
+            let rest = self.read().await?;
+            if rest != Rest::More && self.ready.is_empty() {
+                self.news.wait(rest).await?;
+            }
+        }
+        self.ready.pop_front()
+    }
+
+    /// Reads the next chunk, and returns what follows it. `None` if the order log cannot be read.
+    async fn read(&mut self) -> Option<Rest> {
+        let _turn = self.app.feeds.reads.acquire().await.ok()?;
+        let (app, next) = (Arc::clone(&self.app), self.next);
+        let read = move || {
+            let chunk = history::read(&app, next)?;
+            let frames: Vec<_> = chunk.events.iter().filter_map(|event| happened::frame(&app, event)).collect();
+            Ok((frames, chunk.next, chunk.rest))
+        };
+        let (frames, next, rest) = history::blocking(read).await?;
+        self.ready.extend(frames.into_iter().map(|(frame, _)| frame));
+        self.next = next;
+        Some(rest)
+    }
+}

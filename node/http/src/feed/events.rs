@@ -1,0 +1,118 @@
+//! `GET /v1/events`: the change feed as server-sent events.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::response::sse::{Event as Frame, KeepAlive, Sse};
+use axum::response::{IntoResponse, Response};
+use futures_util::{FutureExt, Stream, StreamExt, stream};
+use holdfast_api::headers::LAST_EVENT_ID;
+use holdfast_api::{EventId, EventQuery, ProblemType};
+use holdfast_inventory::{LogIndex, check_visible};
+use holdfast_storage::Place;
+use http::header::{AUTHORIZATION, CACHE_CONTROL};
+use http::{HeaderMap, HeaderName, HeaderValue};
+use tokio::sync::Semaphore;
+
+use super::{All, FOLLOW_EVENTS, OneBuyer, after};
+use crate::app::OpenStream;
+use crate::gate::Caller;
+use crate::limits::{EVENT_KEEP_ALIVE, EVENT_RETRY_MS};
+use crate::port::{Port, Unavailable};
+use crate::reply::{Reply, problem};
+use crate::request::params::QueryOf;
+
+/// Read by nginx, and by hosting platforms that use it.
+const X_ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
+/// A proxy that compresses or caches a stream holds its events back.
+const PASSED_ON_AS_IT_IS: HeaderValue = HeaderValue::from_static("no-store, no-transform");
+
+/// Streams all events: for operators.
+pub(crate) async fn events_all<P: Port>(caller: Caller<P>, query: QueryOf<EventQuery>, headers: HeaderMap) -> Response {
+    let shown = |query: EventQuery| Ok(EventQuery { buyer: caller.shown_buyer(query.buyer)?, ..query });
+    let outcome = query.get().and_then(shown).and_then(|query| open(&caller, &caller.feeds.admin, query, &headers));
+    caller.respond(outcome)
+}
+
+/// Streams the events of one buyer's orders.
+pub(crate) async fn events_own<P: Port>(caller: Caller<P>, query: QueryOf<EventQuery>, headers: HeaderMap) -> Response {
+    let named = |query: EventQuery| match caller.shown_buyer(query.buyer)? {
+        Some(buyer) => Ok(EventQuery { buyer: Some(buyer), ..query }),
+        None => Err(Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL.")),
+    };
+    let outcome = query.get().and_then(named).and_then(|query| open(&caller, &caller.feeds.api, query, &headers));
+    caller.respond(outcome)
+}
+
+/// Opens a stream that takes one of `places`.
+fn open<P: Port>(caller: &Caller<P>, places: &Arc<Semaphore>, query: EventQuery, headers: &HeaderMap) -> Result<Response, Reply> {
+    if let Some(buyer) = &query.buyer {
+        check_visible(buyer).map_err(|error| Reply::malformed_at("query/buyer", format!("The buyer {error}.")))?;
+    }
+    if caller.port.stopping().is_cancelled() {
+        return Err(problem::of_unavailable(Unavailable::Draining));
+    }
+    caller.seal()?;
+    let now = *caller.port.applied().borrow();
+    let next = start(headers, query.from, now)?;
+    let counted = caller.count_stream()?;
+    let place = Arc::clone(places).try_acquire_owned().map_err(|_| too_many())?;
+    let open = OpenStream::new(caller.metrics.event_streams.clone(), place);
+    let refused = caller.clone().until_refused(&FOLLOW_EVENTS, headers.get(AUTHORIZATION).cloned()).map(move |()| drop(counted));
+    Ok(match query.buyer {
+        None => {
+            let frames = stream::unfold(All::new(caller, next, open), |mut feed| async move { Some((feed.frame().await?, feed)) });
+            answer(frames.take_until(refused))
+        }
+        Some(buyer) => {
+            let own = OneBuyer::new(caller, &buyer, next, open);
+            let frames = stream::unfold(own, |mut feed| async move { Some((feed.frame().await?, feed)) });
+            answer(frames.take_until(refused))
+        }
+    })
+}
+
+/// The answer that sends `frames`.
+///
+/// The first frame tells browsers how long to wait before they reconnect. The time is random, so that the pages of a stopped node do not all
+/// come to the others at the same moment. It also makes proxies pass on the head of the answer that wait for its first bytes.
+fn answer(frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
+    let retry = Frame::default().retry(Duration::from_millis(rand::random_range(EVENT_RETRY_MS)));
+    let frames = stream::iter([retry]).chain(frames).map(Ok::<_, Infallible>);
+    let mut response = Sse::new(frames).keep_alive(KeepAlive::new().interval(EVENT_KEEP_ALIVE)).into_response();
+    let headers = response.headers_mut();
+    headers.insert(X_ACCEL_BUFFERING, HeaderValue::from_static("no"));
+    headers.insert(CACHE_CONTROL, PASSED_ON_AS_IT_IS);
+    response
+}
+
+fn too_many() -> Reply {
+    Reply::new(ProblemType::Overloaded, "This node has the maximum number of event streams open. Connect to another node, or repeat later.")
+}
+
+/// The start of a stream: after `Last-Event-ID`, else at the index `from`, else after the entries applied so far.
+fn start(headers: &HeaderMap, from: Option<u64>, applied: LogIndex) -> Result<Place, Reply> {
+    if let Some(value) = headers.get(LAST_EVENT_ID) {
+        let text = value.to_str().unwrap_or_default().trim();
+        let last: EventId = text.parse().map_err(|error| Reply::malformed_at("header/last-event-id", format!("Last-Event-ID {error}.")))?;
+        return Ok(after((LogIndex(last.index), last.position)));
+    }
+    Ok((from.map_or(LogIndex(applied.0.saturating_add(1)), LogIndex), 0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stream_continues_after_the_last_event_id() {
+        let at = |text: &'static str| HeaderMap::from_iter([(HeaderName::from_static(LAST_EVENT_ID), HeaderValue::from_static(text))]);
+        let place = |index, position| (LogIndex(index), position);
+        assert_eq!(start(&at("7-3"), Some(1), LogIndex(9)).unwrap(), place(7, 4));
+        assert_eq!(start(&at("7-65535"), None, LogIndex(9)).unwrap(), place(8, 0));
+        assert_eq!(start(&HeaderMap::new(), Some(5), LogIndex(9)).unwrap(), place(5, 0));
+        assert_eq!(start(&HeaderMap::new(), None, LogIndex(9)).unwrap(), place(10, 0));
+        assert_eq!(start(&at("yesterday"), None, LogIndex(9)).unwrap_err().kind, ProblemType::Malformed);
+    }
+}

@@ -1,0 +1,88 @@
+//! Reads the order log in chunks, and finds what it reports.
+
+use std::io;
+
+use holdfast_inventory::{LogIndex, Stamp};
+use holdfast_storage::Place;
+
+use super::happened::{Happened, Reported, What, reported};
+use crate::app::{App, Lacks};
+use crate::limits::EVENT_READ_BYTES;
+use crate::port::Port;
+
+/// A chunk of history.
+pub(super) struct Chunk {
+    pub(super) events: Vec<Happened>,
+    /// Where the next chunk starts.
+    pub(super) next: Place,
+    /// Cluster time of the last event that was read. Later events are not older.
+    pub(super) stamp: Option<Stamp>,
+    pub(super) rest: Rest,
+}
+
+/// What follows a chunk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rest {
+    /// There may be more events.
+    More,
+    /// All applied entries were read.
+    End,
+    /// The next page is missing on this node and is being fetched.
+    Gap,
+}
+
+/// Reads a chunk of history from `from` on. `next` is behind the last applied entry if there is nothing more.
+pub(super) fn read<P: Port>(app: &App<P>, from: Place) -> io::Result<Chunk> {
+    // Both before the events: an entry or a page that arrives in between then still counts as absent, which is safe.
+    let end = end(app);
+    let lacks = Lacks::of(app);
+    if let Some(lost) = lacks.lost_in(from, after(from)) {
+        let gap = lacks.name(&lost);
+        let at = Stamp(gap.accepted_at.map_or(0, |at| at.0));
+        let events = vec![Happened { place: (lost.through, u16::MAX), at, what: What::Gap(gap, None) }];
+        return Ok(Chunk { events, next: lost.end(), stamp: None, rest: Rest::More });
+    }
+    let missing = &lacks.missing;
+    let mut chunk = Chunk { events: Vec::new(), next: from, stamp: None, rest: Rest::More };
+    let read = app.port.orders().events(from, EVENT_READ_BYTES)?;
+    if read.is_empty() {
+        chunk.rest = Rest::End;
+        let gap = missing.iter().find(|range| range.through >= from.0).map(|range| range.from);
+        chunk.next = gap.map_or(end, |gap| gap.min(end)).max(from);
+    }
+    for (index, at, event) in read {
+        let place = (index, event.position);
+        match reported(app, place, event.kind, &lacks)? {
+            Reported::Event(what) => chunk.events.push(Happened { place, at, what }),
+            Reported::Nothing => {}
+            Reported::ContentMissing => return Ok(Chunk { next: place, rest: Rest::Gap, ..chunk }),
+        }
+        (chunk.next, chunk.stamp) = (after(place), Some(at));
+    }
+    if missing.iter().any(|range| range.meets(chunk.next, after(chunk.next))) {
+        chunk.rest = if lacks.lost_in(chunk.next, after(chunk.next)).is_some() { Rest::More } else { Rest::Gap };
+    }
+    Ok(chunk)
+}
+
+/// The place behind all applied entries.
+pub(super) fn end<P: Port>(app: &App<P>) -> Place {
+    let applied = *app.port.applied().borrow();
+    (LogIndex(applied.0.saturating_add(1)), 0)
+}
+
+/// The place behind `place`.
+pub(crate) fn after((index, position): Place) -> Place {
+    position.checked_add(1).map_or((LogIndex(index.0.saturating_add(1)), 0), |position| (index, position))
+}
+
+/// Reads the order log on a blocking thread. `None` if that fails: the stream ends, and its client continues at another node.
+pub(super) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> io::Result<T> + Send + 'static) -> Option<T> {
+    match holdfast_raft::blocking(read).await {
+        Ok(Ok(read)) => Some(read),
+        Ok(Err(error)) | Err(error) => {
+            tracing::error!(%error, "the order log cannot be read: an event stream ends");
+            None
+        }
+    }
+}

@@ -1,0 +1,47 @@
+//! The newest few events, for the console. A browser could not follow the whole feed of a sale.
+
+use std::collections::VecDeque;
+use std::io;
+
+use holdfast_api::Event;
+use holdfast_inventory::LogIndex;
+use holdfast_storage::Missing;
+
+use super::happened::{self, Happened};
+use super::history::{self, Rest};
+use crate::app::App;
+use crate::limits::{LATEST_CHUNKS, LATEST_EVENTS, LATEST_SPANS};
+use crate::port::Port;
+
+/// Up to [`LATEST_EVENTS`] events, newest first. Looks further back only while it has too few. May access the disk.
+pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<Event>> {
+    let (mut before, _) = history::end(app);
+    let mut events = Vec::new();
+    for span in LATEST_SPANS {
+        let from = LogIndex(before.0.saturating_sub(span).max(1));
+        events.extend(last_between(app, from, before)?.iter().rev().filter_map(|event| happened::to_api(app, event)));
+        if events.len() >= LATEST_EVENTS {
+            break;
+        }
+        before = from;
+    }
+    events.truncate(LATEST_EVENTS);
+    Ok(events)
+}
+
+/// The last events of the entries `from..before`, or of their first [`LATEST_CHUNKS`] chunks.
+fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::Result<VecDeque<Happened>> {
+    // A read stops at a gap, and the newest events are behind it.
+    let behind_gap = app.port.orders().missing().iter().rfind(|range| range.from.0 < before).map(Missing::end);
+    let (mut last, mut next) = (VecDeque::new(), behind_gap.unwrap_or_default().max((from, 0)));
+    for _ in 0..LATEST_CHUNKS {
+        let chunk = history::read(app, next)?;
+        last.extend(chunk.events.into_iter().filter(|event| event.place.0 < before));
+        last.drain(..last.len().saturating_sub(LATEST_EVENTS));
+        next = chunk.next;
+        if chunk.rest != Rest::More || next.0 >= before {
+            break;
+        }
+    }
+    Ok(last)
+}

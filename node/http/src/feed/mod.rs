@@ -1,0 +1,59 @@
+//! The streams of the change feed.
+//!
+//! Operators' streams read the order log for themselves, because they send nearly all of it. There may be thousands of buyers' streams, and
+//! each sends a few events. So one task reads the order log for all of them and gives each event to the streams of its buyer. A stream that
+//! starts in the past first reads for itself up to the place that the task has reached.
+//!
+//! Promises:
+//!
+//! * A stream sends every event once and in order. Any node can continue it after its `Last-Event-ID`.
+//! * A slow client delays nobody. A stream holds at most [`MAX_WAITING_BYTES`] for its client, and then reads for itself again. The kernel
+//!   closes the connection of a client that reads nothing.
+//! * Buyers' streams take no places and no reads from those of operators.
+//! * Streams end when the node drains.
+//!
+//! A node that installed a snapshot may still lack pages of history, which it fetches from a peer. A stream waits for them and never skips
+//! them. It also waits if an event is about an order whose content, or an earlier partial return of it, is on a missing page. Once a gap is
+//! accepted, a stream sends the event `history-gap` in both cases, and goes on.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `history`, `happened` | reads the order log; what the feed reports of an event, and its frame |
+//! | `all` | the stream of an operator |
+//! | `one_buyer`, `leap` | the stream of a buyer; skips the history in which the buyer did nothing |
+//! | `events` | the handlers |
+//! | `shared_reader` | the task that reads for all buyers |
+//! | `latest` | the newest few events, for the console |
+//! | `news` | waits for new entries |
+//!
+//! [`MAX_WAITING_BYTES`]: crate::limits::MAX_WAITING_BYTES
+
+mod all;
+mod events;
+mod happened;
+mod history;
+mod latest;
+mod leap;
+mod news;
+mod one_buyer;
+mod shared_reader;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use all::All;
+pub(crate) use history::after;
+pub(crate) use latest::latest;
+pub(crate) use one_buyer::OneBuyer;
+
+use holdfast_api::{EventQuery, FeedEvent, ProblemType as P};
+
+use crate::gate::endpoints;
+use crate::spec::{Answer, Header, Listener, Permission, Schema, query};
+
+endpoints! {
+    /// Streams changes of orders and stock as server-sent events.
+    FOLLOW_EVENTS = "followEvents" GET EVENTS => events::events_all | on api events::events_own {
+        listener: Listener::Both, may: Permission::ReadOrders, query: query::<EventQuery>(), headers: &[Header::LastEventId],
+        answer: Answer::Events(Schema::of::<FeedEvent>()), problems: &[P::NoLeader, P::Overloaded, P::Draining],
+    }
+}

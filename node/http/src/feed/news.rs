@@ -1,0 +1,44 @@
+//! Waits for new entries of the log.
+
+use holdfast_inventory::LogIndex;
+use tokio::sync::watch;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use super::history::Rest;
+use crate::app::App;
+use crate::limits::{EVENT_HOLE_LOOK, EVENT_PACE};
+use crate::port::Port;
+
+/// Tells a reader of history when there may be more.
+pub(super) struct News {
+    applied: watch::Receiver<LogIndex>,
+    stopping: CancellationToken,
+}
+
+impl News {
+    pub(super) fn new<P: Port>(app: &App<P>) -> Self {
+        Self { applied: app.port.applied(), stopping: app.port.stopping() }
+    }
+
+    /// Call this before a read: entries that are applied during the read then end the next wait.
+    pub(super) fn mark_seen(&mut self) {
+        self.applied.borrow_and_update();
+    }
+
+    /// Waits until there may be more events, and then a moment longer to collect several entries: thousands are applied a second, and each
+    /// read wakes a thread. Fetched pages wake nobody, so at a gap it returns after [`EVENT_HOLE_LOOK`]. `None` when the node drains.
+    pub(super) async fn wait(&mut self, rest: Rest) -> Option<()> {
+        tokio::select! {
+            biased;
+            () = self.stopping.cancelled() => return None,
+            moved = self.applied.changed() => moved.ok()?,
+            () = sleep(EVENT_HOLE_LOOK), if rest == Rest::Gap => {}
+        }
+        tokio::select! {
+            biased;
+            () = self.stopping.cancelled() => None,
+            () = sleep(EVENT_PACE) => Some(()),
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! The stream of one buyer's orders.
+
+use std::collections::VecDeque;
+use std::io;
+use std::sync::Arc;
+
+use axum::response::sse::Event as Frame;
+use holdfast_inventory::Stamp;
+use holdfast_storage::Place;
+use tokio::time::sleep;
+
+use super::history::{self, Rest};
+use super::leap::{self, Leap};
+use super::{happened, shared_reader};
+use crate::app::subscriptions::{Left, Subscription};
+use crate::app::{App, OpenStream};
+use crate::limits::EVENT_HOLE_LOOK;
+use crate::port::Port;
+
+/// A stream of one buyer's events. The shared reader serves it, except while it is behind that reader.
+pub(crate) struct OneBuyer<P> {
+    app: Arc<App<P>>,
+    buyer: Arc<str>,
+    subscription: Option<Subscription<P>>,
+    /// Where to read without a subscription.
+    at: Position,
+    ready: VecDeque<Frame>,
+    _open: OpenStream,
+}
+
+/// A position in history.
+#[derive(Clone, Copy)]
+struct Position {
+    /// The next place to read.
+    next: Place,
+    /// A cluster time before which no event from `next` on happened.
+    since: Option<Stamp>,
+    /// No history can be skipped before an event after this time was read.
+    no_leap_before: Option<Stamp>,
+}
+
+impl Position {
+    fn new(next: Place) -> Self {
+        Self { next, since: None, no_leap_before: None }
+    }
+}
+
+impl<P: Port> OneBuyer<P> {
+    pub(crate) fn new(app: &Arc<App<P>>, buyer: &str, next: Place, open: OpenStream) -> Self {
+        let buyer = Arc::from(buyer);
+        let subscription = shared_reader::join(app, &buyer, next);
+        Self { app: Arc::clone(app), buyer, subscription, at: Position::new(next), ready: VecDeque::new(), _open: open }
+    }
+
+    /// The next frame; `None` when the stream ends.
+    pub(crate) async fn frame(&mut self) -> Option<Frame> {
+        loop {
+            if let Some(frame) = self.ready.pop_front() {
+                return Some(frame);
+            }
+            let Some(subscription) = &self.subscription else {
+                self.catch_up().await?;
+                continue;
+            };
+            match subscription.mailbox.next().await {
+                Ok(frame) => return Some(frame),
+                Err(Left::Closed) => return None,
+                Err(Left::Behind(place)) => {
+                    self.at = Position::new(place);
+                    self.subscription = None;
+                }
+            }
+        }
+    }
+
+    /// Reads a chunk, or takes a subscription if the shared reader is not ahead. `None` if the node drains or its order log cannot be read.
+    async fn catch_up(&mut self) -> Option<()> {
+        let stopping = self.app.port.stopping();
+        if stopping.is_cancelled() {
+            return None;
+        }
+        self.subscription = shared_reader::join(&self.app, &self.buyer, self.at.next);
+        if self.subscription.is_some() {
+            return Some(());
+        }
+        let rest = tokio::select! {
+            biased;
+            () = stopping.cancelled() => return None,
+            rest = self.read() => rest?,
+        };
+        if rest == Rest::Gap && self.ready.is_empty() {
+            tokio::select! {
+                biased;
+                () = stopping.cancelled() => return None,
+                () = sleep(EVENT_HOLE_LOOK) => {}
+            }
+        }
+        Some(())
+    }
+
+    async fn read(&mut self) -> Option<Rest> {
+        let _turn = self.app.feeds.catch_ups.acquire().await.ok()?;
+        let (app, buyer, at) = (Arc::clone(&self.app), Arc::clone(&self.buyer), self.at);
+        let (frames, at, rest) = history::blocking(move || step(&app, &buyer, at)).await?;
+        self.ready.extend(frames);
+        self.at = at;
+        Some(rest)
+    }
+}
+
+/// Skips history without events of the buyer, and reads a chunk from there on.
+fn step<P: Port>(app: &App<P>, buyer: &str, mut at: Position) -> io::Result<(Vec<Frame>, Position, Rest)> {
+    if at.no_leap_before.is_none_or(|time| at.since > Some(time)) {
+        match leap::over(app, buyer, at.next, at.since)? {
+            Leap::To(place) => (at.next, at.no_leap_before) = (place, None),
+            Leap::NotBefore(time) => at.no_leap_before = Some(time),
+        }
+    }
+    let chunk = history::read(app, at.next)?;
+    let own = chunk.events.iter().filter(|event| event.buyer() == Some(buyer) || event.is_for_all());
+    let frames = own.filter_map(|event| Some(happened::frame(app, event)?.0)).collect();
+    Ok((frames, Position { next: chunk.next, since: chunk.stamp.or(at.since), ..at }, chunk.rest))
+}

@@ -1,0 +1,119 @@
+//! The entry point of requests that the fast path leaves: orders go directly to their handler, all other calls through the router.
+//!
+//! The router's own work (matching, boxed futures of its layers, storing the path) is a measurable part of an order's cost.
+
+use std::convert::Infallible;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use axum::Router;
+use axum::body::Body;
+use axum::response::Response;
+use futures_util::FutureExt;
+use holdfast_api::paths;
+use http::{Method, Request};
+use tower_service::Service;
+
+use crate::gate::Gate;
+use crate::orders::{CREATE_ORDER, create};
+use crate::port::Port;
+use crate::request::origin::{self, AdminNames};
+use crate::request::{asked, head};
+use crate::router;
+use crate::spec::Listener;
+
+/// The service of one listener.
+pub struct Front<P> {
+    gate: Arc<Gate<P>>,
+    /// [`Listener::Both`] for the calls of the api listener, which both have.
+    listener: Listener,
+    names: Arc<AdminNames>,
+    router: Router,
+}
+
+impl<P> Clone for Front<P> {
+    fn clone(&self) -> Self {
+        Self { gate: Arc::clone(&self.gate), listener: self.listener, names: Arc::clone(&self.names), router: self.router.clone() }
+    }
+}
+
+impl<P: Port> Front<P> {
+    /// The calls for shops.
+    pub fn api(gate: &Arc<Gate<P>>) -> Self {
+        Self { gate: Arc::clone(gate), listener: Listener::Both, names: Arc::default(), router: router::of(Listener::Both, gate) }
+    }
+
+    /// The calls for operators.
+    pub fn admin(gate: &Arc<Gate<P>>) -> Self {
+        Self { gate: Arc::clone(gate), listener: Listener::Admin, names: Arc::default(), router: router::of(Listener::Admin, gate) }
+    }
+
+    /// Sets the names by which browsers may call.
+    #[must_use]
+    pub fn with_names(self, names: AdminNames) -> Self {
+        Self { names: Arc::new(names), ..self }
+    }
+}
+
+impl<P: Port> Service<Request<Body>> for Front<P> {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = Pin<Box<dyn Future<Output = Result<Response, Infallible>> + Send>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        // The router is always ready.
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let gate = Arc::clone(&self.gate);
+        let checked = head::check(&request).and_then(|()| origin::check(self.listener, &self.names, &request));
+        if let Err(reply) = checked {
+            return Box::pin(async move { Ok(gate.respond(Err(reply))) });
+        }
+        if gate.must_verify(&request) {
+            let mut front = self.clone();
+            return Box::pin(async move {
+                let call = router::find(front.listener, request.method(), request.uri().path());
+                match gate.verified(call, request).await {
+                    Ok(request) => front.route(gate, request).await,
+                    Err(reply) => Ok(gate.respond(Err(reply))),
+                }
+            });
+        }
+        self.route(gate, request)
+    }
+}
+
+impl<P: Port> Front<P> {
+    fn route(&mut self, gate: Arc<Gate<P>>, request: Request<Body>) -> <Self as Service<Request<Body>>>::Future {
+        if request.method() == Method::POST && request.uri().path() == paths::ORDERS && request.uri().query().is_none() {
+            return match gate.enter(&CREATE_ORDER, request.headers()) {
+                Ok(caller) => Box::pin(async move { Ok(caller.guarded(create::serve(&caller, request)).await) }),
+                Err(reply) => Box::pin(async move { Ok(gate.respond(Err(reply))) }),
+            };
+        }
+        if asked::says_more(&request) {
+            let (listener, mut router) = (self.listener, self.router.clone());
+            return Box::pin(async move {
+                let answer = async {
+                    let request = match router::find(listener, request.method(), request.uri().path()) {
+                        Some(call) => asked::understood(call, request, gate.limits().max_body_bytes)
+                            .await
+                            .inspect_err(|reply| gate.refuse(call, reply)),
+                        None => Ok(request),
+                    };
+                    match request {
+                        Ok(request) => router.call(request).map(|Ok(answer)| answer).await,
+                        Err(reply) => gate.respond(Err(reply)),
+                    }
+                };
+                Ok(gate.guarded(answer).await)
+            });
+        }
+        let answer = self.router.call(request);
+        Box::pin(async move { Ok(gate.guarded(answer.map(|Ok(answer)| answer)).await) })
+    }
+}

@@ -1,0 +1,209 @@
+//! The gate: lets requests in or refuses them.
+
+use std::future::Future;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use axum::response::Response;
+use holdfast_api::AccessSecret;
+use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, Root};
+use http::HeaderMap;
+use http::header::AUTHORIZATION;
+use http::request::Parts;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use super::caller::{Caller, Who};
+use super::known_policy::KnownPolicy;
+use super::lasting::Streams;
+use super::refusal::Refusal;
+use crate::app::{App, HttpLimits};
+use crate::limits::PROOF_LOOK;
+use crate::metrics::Metrics;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::spec::Guard;
+use crate::spec::{Call, Permission};
+use crate::throttle::Network;
+
+/// The gate of a node. Both listeners share it.
+pub struct Gate<P> {
+    /// The node. Handlers get it from their [`Caller`].
+    pub(super) app: Arc<App<P>>,
+    pub(super) policy: KnownPolicy,
+    pub(super) proxies: OnceLock<Vec<Network>>,
+    pub(super) streams: Streams,
+    /// Requests that mode `keys` would have refused.
+    would_refuse: AtomicU64,
+    last_refused: Mutex<Option<(&'static Call, Refusal)>>,
+}
+
+impl<P: Port> Gate<P> {
+    /// The gate of the node behind `port`. `root` is its access secret.
+    pub fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Option<Root>) -> Arc<Self> {
+        let (app, policy) = (App::new(port, metrics, limits), KnownPolicy::new(root));
+        let (proxies, streams) = (OnceLock::new(), Streams::default());
+        let gate = Arc::new(Self { app, policy, proxies, streams, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
+        // Weak, because the gate owns the port.
+        let asked = Arc::downgrade(&gate);
+        let readiness = move || asked.upgrade().map_or_else(|| Err("the node is shutting down".to_owned()), |gate| gate.readiness());
+        gate.app.port.report_readiness(Box::new(readiness));
+        gate
+    }
+
+    /// Names the proxies whose `X-Forwarded-For` is believed. Only the first call has an effect.
+    pub fn trust(&self, proxies: &[Network]) {
+        self.proxies.get_or_init(|| proxies.to_vec());
+    }
+
+    /// Lets a request in, or refuses and counts it.
+    pub(crate) fn enter(self: &Arc<Self>, call: &'static Call, headers: &HeaderMap) -> Result<Caller<P>, Reply> {
+        match self.admit(call, authorization(headers)) {
+            Ok(caller) => {
+                caller.note();
+                Ok(caller)
+            }
+            Err(refusal) => {
+                self.app.metrics.access_refusals.add(refusal.label(), 1);
+                let reply = refusal.reply();
+                self.app.count_refused(call, &reply);
+                Err(reply)
+            }
+        }
+    }
+
+    /// Like [`enter`](Self::enter), for a request that the router has matched.
+    pub(super) fn enter_route(self: &Arc<Self>, parts: &Parts) -> Result<Caller<P>, Reply> {
+        if self.policy.is_open(&self.app.port) {
+            return Ok(Caller::new(self, Who::Open));
+        }
+        let call = parts.extensions.get::<&Call>().ok_or_else(Reply::internal)?;
+        self.enter(call, &parts.headers)
+    }
+
+    /// Judges a request without side effects, for a parser that may look at it several times. [`Caller::note`] must follow once if the
+    /// request is served.
+    pub(crate) fn admit(self: &Arc<Self>, call: &'static Call, authorization: Option<&[u8]>) -> Result<Caller<P>, Refusal> {
+        if self.policy.is_open(&self.app.port) {
+            return Ok(Caller::new(self, Who::Open));
+        }
+        let version = self.app.port.policy_version();
+        let keyring = self.policy.keyring(&self.app.port);
+        let mode = keyring.mode();
+        // In every mode: elsewhere the cluster may ask for keys by now.
+        if call.needs_proof() && !self.app.port.is_proven() {
+            return Err(Refusal::Unproven);
+        }
+        if self.app.port.policy_version() != version {
+            // The proof may be newer than the keys: the machine may have slept in between.
+            return self.admit(call, authorization);
+        }
+        let is_enforced = mode == Mode::Keys || call.guard == Guard::GivesKey;
+        if mode == Mode::Open && !is_enforced {
+            let author = if call.guard == Guard::ChangesPolicy { self.judge(&keyring, call, authorization).ok() } else { None };
+            return Ok(Caller::new(self, author.map_or(Who::Open, |author| Who::known(call, author))));
+        }
+        if call.may == Permission::Anyone {
+            return Ok(Caller::new(self, Who::Anyone));
+        }
+        let judged = self.judge(&keyring, call, authorization);
+        let who = if is_enforced { Who::known(call, judged?) } else { Who::observed(call, judged) };
+        Ok(Caller::new(self, who))
+    }
+
+    fn judge(&self, keyring: &Keyring, call: &Call, authorization: Option<&[u8]>) -> Result<Identity, Refusal> {
+        let now = self.app.port.time().now.0;
+        let identity = keyring.identify(authorization, now).map_err(Refusal::Credential)?;
+        if call.may.allows(&identity) { Ok(identity) } else { Err(Refusal::of(&identity, call.may)) }
+    }
+
+    /// Counts a request that mode `keys` would have refused.
+    pub(super) fn observe(&self, call: &'static Call, refusal: Refusal) {
+        self.app.metrics.access_refusals.add(refusal.label(), 1);
+        self.would_refuse.fetch_add(1, Ordering::Relaxed);
+        // One example is enough, so nobody waits for the lock.
+        if let Ok(mut last) = self.last_refused.try_lock() {
+            *last = Some((call, refusal));
+        }
+    }
+
+    /// How many requests to this node mode `keys` would have refused since its start.
+    pub(super) fn would_refuse(&self) -> u64 {
+        self.would_refuse.load(Ordering::Relaxed)
+    }
+
+    /// Whether this node has the access secret that `document` names.
+    pub(super) fn secret(&self, document: &PolicyDoc) -> AccessSecret {
+        Keyring::new(document, self.policy.root.as_ref()).secret()
+    }
+
+    /// The newest request that mode `keys` would have refused, for people.
+    pub(super) fn last_refused(&self) -> Option<String> {
+        let last = *self.last_refused.lock().unwrap_or_else(PoisonError::into_inner);
+        last.map(|(call, refusal)| format!("{} {}: {}", call.method, call.path, refusal.reason()))
+    }
+
+    /// Whether this node can serve now; otherwise the reason.
+    pub(super) fn readiness(&self) -> Result<(), String> {
+        self.app.port.readiness()?;
+        self.policy.flaw(&self.app.port).map_or(Ok(()), |flaw| Err(flaw.to_owned()))
+    }
+
+    /// Says in the log that everybody who reaches `addresses` may make every call, once a majority has confirmed that this is so.
+    pub async fn warn_if_open(self: Arc<Self>, addresses: Vec<SocketAddr>, stop: CancellationToken) {
+        let proof = async {
+            while !self.app.port.is_proven() {
+                sleep(PROOF_LOOK).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = stop.cancelled() => return,
+            () = proof => {}
+        }
+        if !addresses.is_empty() && self.policy.keyring(&self.app.port).mode() == Mode::Open {
+            let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
+            tracing::warn!(
+                "whoever reaches {} may make every call without a key: `holdfast access --help` changes that",
+                addresses.join(" or ")
+            );
+        }
+    }
+}
+
+/// What needs no caller: answers without anything of the node.
+impl<P: Port> Gate<P> {
+    /// See [`App::respond`].
+    pub(crate) fn respond(&self, outcome: Result<Response, Reply>) -> Response {
+        self.app.respond(outcome)
+    }
+
+    /// See [`App::guarded`].
+    pub(crate) async fn guarded(&self, handler: impl Future<Output = Response>) -> Response {
+        self.app.guarded(handler).await
+    }
+
+    /// Configured bounds of the handlers.
+    pub(crate) fn limits(&self) -> &HttpLimits {
+        &self.app.limits
+    }
+
+    /// Refuses what a call would ignore, and counts it as the call's handler would.
+    pub(crate) fn refuse(&self, call: &Call, reply: &Reply) {
+        self.app.count_refused(call, reply);
+    }
+
+    /// The node itself, for tests of what lies behind the gate.
+    #[cfg(test)]
+    pub(crate) fn app(&self) -> &Arc<App<P>> {
+        &self.app
+    }
+}
+
+/// The value of `Authorization`. A request with several has none that is valid.
+fn authorization(headers: &HeaderMap) -> Option<&[u8]> {
+    let mut values = headers.get_all(AUTHORIZATION).iter();
+    let first = values.next()?;
+    Some(if values.next().is_none() { first.as_bytes() } else { b"" })
+}

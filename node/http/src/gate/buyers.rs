@@ -1,0 +1,70 @@
+//! What a buyer's token allows: to place, read, release and extend the buyer's own orders.
+//!
+//! In mode `observe` a breach is counted, and the request goes on.
+
+use holdfast_node_access::Identity;
+
+use super::Caller;
+use super::caller::Who;
+use super::refusal::Refusal;
+use crate::port::Port;
+use crate::reply::Reply;
+
+impl<P: Port> Caller<P> {
+    /// Checks an order before it is placed. `is_confirmed` and `has_hold_ttl`: what it asks for.
+    pub(crate) fn may_place(&self, buyer: &str, is_confirmed: bool, has_hold_ttl: bool) -> Result<(), Reply> {
+        let Some(own) = self.token_of() else { return Ok(()) };
+        if buyer != own {
+            return self.breach(Refusal::OtherBuyer);
+        }
+        if is_confirmed {
+            return self.breach(Refusal::ShopsOnly("An order that is confirmed at once"));
+        }
+        if has_hold_ttl { self.breach(Refusal::ShopsOnly("An order with a hold time of its own")) } else { Ok(()) }
+    }
+
+    /// Checks that the caller may see and change an order of `buyer`. The refusal is that of an order that does not exist.
+    pub(crate) fn may_see(&self, buyer: &str) -> Result<(), Reply> {
+        match self.token_of() {
+            Some(own) if own != buyer => self.breach(Refusal::OthersOrder),
+            _ => Ok(()),
+        }
+    }
+
+    /// The buyer whose orders a list or a stream shows, if `asked` is in the request. A token shows only those of its buyer.
+    pub(crate) fn shown_buyer(&self, asked: Option<String>) -> Result<Option<String>, Reply> {
+        let Some(own) = self.token_of() else { return Ok(asked) };
+        match asked {
+            None if self.is_enforced() => Ok(Some(own.to_owned())),
+            Some(other) if other != own => self.breach(Refusal::OtherBuyer).map(|()| Some(other)),
+            asked => Ok(asked),
+        }
+    }
+
+    /// The buyer of the caller's token, if it is one.
+    pub(super) fn token_of(&self) -> Option<&str> {
+        match &self.who {
+            Who::Known(known) => match &known.identity {
+                Identity::Buyer { buyer, .. } => Some(buyer),
+                Identity::Nobody | Identity::Key { .. } => None,
+            },
+            Who::Open | Who::Anyone => None,
+        }
+    }
+
+    pub(super) fn is_enforced(&self) -> bool {
+        matches!(&self.who, Who::Known(known) if known.is_enforced)
+    }
+
+    #[cold]
+    pub(super) fn breach(&self, refusal: Refusal) -> Result<(), Reply> {
+        if let Who::Known(known) = &self.who
+            && !known.is_enforced
+        {
+            self.gate.observe(known.call, refusal);
+            return Ok(());
+        }
+        self.metrics.access_refusals.add(refusal.label(), 1);
+        Err(refusal.reply())
+    }
+}

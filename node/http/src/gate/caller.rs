@@ -1,0 +1,111 @@
+//! Who asks, and the only way to the node.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::response::Response;
+use holdfast_inventory as core;
+use holdfast_node_access::Identity;
+use http::request::Parts;
+
+use super::admission::Gate;
+use super::refusal::Refusal;
+use crate::app::App;
+use crate::port::Port;
+use crate::spec::Call;
+
+/// A request that was let in. Handlers take it as an argument, and it is their only way to the [`App`].
+pub(crate) struct Caller<P> {
+    pub(super) gate: Arc<Gate<P>>,
+    pub(super) who: Who,
+}
+
+/// Who made a request.
+#[derive(Clone)]
+pub(super) enum Who {
+    /// Anybody, in mode `open`.
+    Open,
+    /// Anybody, with a call that needs no key.
+    Anyone,
+    /// The holder of a key or a token.
+    Known(Arc<Known>),
+}
+
+/// What a key or a token says.
+pub(super) struct Known {
+    pub(super) identity: Identity,
+    pub(super) call: &'static Call,
+    /// Whether the caller is kept to what the identity allows. In mode `observe` breaches are only counted.
+    pub(super) is_enforced: bool,
+    /// Why mode `keys` would have refused the request.
+    would_refuse: Option<Refusal>,
+}
+
+impl Who {
+    pub(super) fn known(call: &'static Call, identity: Identity) -> Self {
+        Self::Known(Arc::new(Known { identity, call, is_enforced: true, would_refuse: None }))
+    }
+
+    /// In mode `observe`, whatever the judgement is.
+    pub(super) fn observed(call: &'static Call, judged: Result<Identity, Refusal>) -> Self {
+        let (identity, would_refuse) = match judged {
+            Ok(identity) => (identity, None),
+            Err(refusal) => (Identity::Nobody, Some(refusal)),
+        };
+        Self::Known(Arc::new(Known { identity, call, is_enforced: false, would_refuse }))
+    }
+}
+
+impl<P: Port> Caller<P> {
+    pub(super) fn new(gate: &Arc<Gate<P>>, who: Who) -> Self {
+        Self { gate: Arc::clone(gate), who }
+    }
+
+    /// Counts the request if mode `keys` would have refused it.
+    pub(crate) fn note(&self) {
+        if let Who::Known(known) = &self.who
+            && let Some(refusal) = known.would_refuse
+        {
+            self.gate.observe(known.call, refusal);
+        }
+    }
+
+    /// The author of a command, for the log of acts. `None` in mode `open`, which logs only changes of the policy.
+    pub(crate) fn author(&self) -> Option<core::Who> {
+        match &self.who {
+            Who::Open | Who::Anyone => None,
+            Who::Known(known) => Some(match &known.identity {
+                Identity::Key { name, .. } => core::Who::new(name),
+                Identity::Nobody | Identity::Buyer { .. } => core::Who::anyone(),
+            }),
+        }
+    }
+
+    /// Whether this node can serve now; otherwise the reason.
+    pub(crate) fn readiness(&self) -> Result<(), String> {
+        self.gate.readiness()
+    }
+}
+
+impl<P> Clone for Caller<P> {
+    fn clone(&self) -> Self {
+        Self { gate: Arc::clone(&self.gate), who: self.who.clone() }
+    }
+}
+
+impl<P> Deref for Caller<P> {
+    type Target = Arc<App<P>>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.gate.app
+    }
+}
+
+impl<P: Port> FromRequestParts<Arc<Gate<P>>> for Caller<P> {
+    type Rejection = Response;
+
+    async fn from_request_parts(parts: &mut Parts, gate: &Arc<Gate<P>>) -> Result<Self, Response> {
+        gate.enter_route(parts).map_err(|reply| gate.respond(Err(reply)))
+    }
+}

@@ -1,0 +1,58 @@
+//! The endpoints of one folder: a row for each, from which its route, its permissions and its documents are made.
+
+use std::sync::Arc;
+
+use axum::routing::MethodRouter;
+use axum::{Extension, Router};
+
+use super::Gate;
+use crate::port::Port;
+use crate::spec::{Call, Listener};
+
+/// Declares endpoints. A row has its summary as one line of documentation, its constant, its id, its method, the name of its path in
+/// `holdfast_api::paths`, its handler, and the fields of [`Call`] that differ from [`Call::new`]. After `| on api` it may name another
+/// handler for the api listener.
+///
+/// The macro also defines `CALLS`, the list of the rows, and `routes`, which adds them to a router.
+macro_rules! endpoints {
+    ($(
+        #[doc = $summary:literal]
+        $name:ident = $id:literal $method:ident $path:ident => $($handler:ident)::+ $(| on api $($own:ident)::+)?
+        { $($field:ident: $value:expr),* $(,)? }
+    )*) => {
+        $(
+            #[doc = $summary]
+            pub(crate) const $name: $crate::spec::Call = $crate::spec::Call {
+                $($field: $value,)*
+                ..$crate::spec::Call::new($id, stringify!($method), holdfast_api::paths::$path, $summary.trim_ascii())
+            };
+        )*
+
+        pub(crate) const CALLS: &[&$crate::spec::Call] = &[$(&$name),*];
+
+        pub(crate) fn routes<P: $crate::port::Port>(
+            mut router: axum::Router<std::sync::Arc<$crate::gate::Gate<P>>>,
+            listener: $crate::spec::Listener,
+        ) -> axum::Router<std::sync::Arc<$crate::gate::Gate<P>>> {
+            use axum::routing::{MethodFilter, on};
+            $(
+                let handler = $(if listener == $crate::spec::Listener::Both { on(MethodFilter::$method, $($own)::+::<P>) } else)? {
+                    on(MethodFilter::$method, $($handler)::+::<P>)
+                };
+                router = $crate::gate::route(router, listener, &$name, handler);
+            )*
+            router
+        }
+    };
+}
+pub(crate) use endpoints;
+
+/// Adds a call to the router of `listener`, if that serves it. Each request carries the row to the gate.
+pub(crate) fn route<P: Port>(
+    router: Router<Arc<Gate<P>>>,
+    listener: Listener,
+    call: &'static Call,
+    handler: MethodRouter<Arc<Gate<P>>>,
+) -> Router<Arc<Gate<P>>> {
+    if call.is_served_by(listener) { router.route(call.path, handler.route_layer(Extension(call))) } else { router }
+}

@@ -1,0 +1,121 @@
+//! The policy that this node has applied, ready for look-ups.
+//!
+//! The replicated document is read once after each change, by the first request that comes then. So no request is judged by an older policy
+//! than the one that the node has applied.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
+
+use holdfast_api::{AccessSecret, Limits};
+use holdfast_node_access::{Keyring, Mode, PolicyDoc, Root};
+
+use crate::port::Port;
+
+/// No policy has this version.
+const NEVER: u64 = u64::MAX;
+
+const OTHER_SECRET: &str = "this node cannot check keys, because it has another access secret than the cluster: copy the file from another \
+                            node, or, if no node has it, run `holdfast access new-secret`";
+const NO_SECRET: &str = "this node cannot check keys, because it has no access secret: copy the file from another node and name it in \
+                         access.secret_file";
+const UNREADABLE: &str = "this node cannot read the access policy: it needs a newer build";
+
+/// The applied policy.
+pub(super) struct KnownPolicy {
+    pub(super) root: Option<Root>,
+    /// The version at which mode `open` was found. Always [`NEVER`] on a node with an access secret, which must not believe in `open` without a
+    /// proof.
+    open_at: AtomicU64,
+    /// The version at which all limits on orders were found to be off.
+    unlimited_at: AtomicU64,
+    now: RwLock<Known>,
+}
+
+struct Known {
+    version: u64,
+    keyring: Arc<Keyring>,
+    limits: Option<Arc<Limits>>,
+    /// Why this node cannot enforce the policy.
+    flaw: Option<&'static str>,
+}
+
+impl KnownPolicy {
+    pub(super) fn new(root: Option<Root>) -> Self {
+        let keyring = Arc::new(Keyring::new(&PolicyDoc::default(), root.as_ref()));
+        let open_at = AtomicU64::new(if root.is_some() { NEVER } else { 0 });
+        Self { root, open_at, unlimited_at: AtomicU64::new(0), now: RwLock::new(Known { version: 0, keyring, limits: None, flaw: None }) }
+    }
+
+    /// Whether nobody needs a key, and this node need not prove that this is still so.
+    pub(super) fn is_open(&self, port: &impl Port) -> bool {
+        self.open_at.load(Ordering::Acquire) == port.policy_version()
+    }
+
+    /// The keys of the policy.
+    pub(super) fn keyring(&self, port: &impl Port) -> Arc<Keyring> {
+        self.look(port, |known| Arc::clone(&known.keyring))
+    }
+
+    /// The limits on orders, unless all are off.
+    pub(super) fn limits(&self, port: &impl Port) -> Option<Arc<Limits>> {
+        if self.unlimited_at.load(Ordering::Acquire) == port.policy_version() {
+            return None;
+        }
+        self.look(port, |known| known.limits.clone())
+    }
+
+    /// Why this node cannot enforce the policy, if it cannot.
+    pub(super) fn flaw(&self, port: &impl Port) -> Option<&'static str> {
+        self.look(port, |known| known.flaw)
+    }
+
+    fn look<T>(&self, port: &impl Port, see: impl Fn(&Known) -> T) -> T {
+        let version = port.policy_version();
+        {
+            let now = self.now.read().unwrap_or_else(PoisonError::into_inner);
+            if now.version >= version {
+                return see(&now);
+            }
+        }
+        let mut now = self.now.write().unwrap_or_else(PoisonError::into_inner);
+        if now.version < version {
+            *now = self.read(port);
+            let is_open = now.keyring.mode() == Mode::Open && self.root.is_none();
+            self.open_at.store(if is_open { now.version } else { NEVER }, Ordering::Release);
+            self.unlimited_at.store(if now.limits.is_none() { now.version } else { NEVER }, Ordering::Release);
+        }
+        see(&now)
+    }
+
+    fn read(&self, port: &impl Port) -> Known {
+        let policy = port.inventory().policy().clone();
+        let (version, root) = (policy.version, self.root.as_ref());
+        let (keyring, limits, flaw) = match PolicyDoc::read(&policy.bytes) {
+            Ok(document) => {
+                let keyring = Keyring::new(&document, root);
+                let flaw = lacks_secret(&keyring);
+                (keyring, document.limits(), flaw)
+            }
+            Err(error) => {
+                tracing::error!(version, %error, "the access policy cannot be read");
+                (Keyring::closed(root), Limits::default(), Some(UNREADABLE))
+            }
+        };
+        tracing::info!(version, mode = %keyring.mode(), "this node follows a new access policy");
+        if let Some(flaw) = flaw {
+            tracing::warn!("alarm: {flaw}");
+        }
+        // In mode `observe` the node serves everybody, so it stays ready.
+        let flaw = flaw.filter(|_| keyring.mode() == Mode::Keys);
+        Known { version, keyring: Arc::new(keyring), limits: (limits != Limits::default()).then(|| Arc::new(limits)), flaw }
+    }
+}
+
+fn lacks_secret(keyring: &Keyring) -> Option<&'static str> {
+    match keyring.secret() {
+        _ if keyring.mode() == Mode::Open => None,
+        AccessSecret::Right => None,
+        AccessSecret::Other => Some(OTHER_SECRET),
+        AccessSecret::Absent => Some(NO_SECRET),
+    }
+}

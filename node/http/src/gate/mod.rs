@@ -1,0 +1,38 @@
+//! The gate of both listeners: who may make which call.
+//!
+//! Promises:
+//!
+//! * Handlers reach the node only through a [`Caller`], and only the [`Gate`] makes one. The state of the routers is the gate, which keeps
+//!   the node to itself, so a handler that uses the node without a `Caller` does not compile.
+//! * In mode `open` every request is served as before there were keys. A look at the mode costs two atomic reads.
+//! * Every node refuses a revoked key after [`POLICY_HOLDS_AFTER`](crate::limits::POLICY_HOLDS_AFTER), also one that is cut off:
+//!   without a majority's proof that its policy is current, it answers only what needs no key, and its own status.
+//! * No key and no token gets into a log, a metric or a refusal.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `endpoints` | the rows of a folder, and its routes |
+//! | `admission`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
+//! | `caller`, `buyers` | who asks; what buyers may do with orders |
+//! | `signed` | verifies signed requests |
+//! | `ordering` | limits and shedding: whether a new order goes to the Desk |
+//! | `lasting` | ends event streams whose caller may not read them any more, and bounds those of a buyer |
+//! | `refusal` | why a request is refused |
+//! | `policy_change` | changes the policy |
+
+mod admission;
+mod buyers;
+mod caller;
+mod endpoints;
+mod known_policy;
+mod lasting;
+mod ordering;
+mod policy_change;
+mod refusal;
+mod signed;
+
+pub use admission::Gate;
+pub(crate) use caller::Caller;
+pub(crate) use endpoints::{endpoints, route};
+pub(crate) use ordering::{Admitted, Limited};
+pub(crate) use policy_change::Changed;

@@ -1,0 +1,177 @@
+//! Decides whether a valid new order goes to the Desk. The fast path, the ordinary handler and batches all ask here.
+//!
+//! The checks have a fixed order: delay, standing, an earlier attempt in flight, buckets, another order of the buyer in flight. None of them
+//! refuses a key that has an order, so a caller can always find out what became of a lost answer. No refusal has a stamp: it says nothing
+//! about earlier attempts.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use holdfast_api::{Limits, ProblemType, headers};
+use holdfast_inventory::{self as core, Answer, Ask, BuyerHash, KeyHash, Line};
+use holdfast_node_access::Identity;
+use holdfast_node_listen::peer;
+use http::{HeaderMap, HeaderValue};
+
+use super::Caller;
+use super::caller::Who;
+use super::refusal::Refusal;
+use crate::port::{Port, Work};
+use crate::reply::Reply;
+use crate::reply::problem::of_answer;
+use crate::throttle::{Allowance, Bucket, Counted, Pass, Salt, Stop, caller_address, puzzle};
+
+/// The limits on the orders of one request, and what they need of its head.
+pub(crate) struct Limited {
+    limits: Arc<Limits>,
+    address: Option<IpAddr>,
+    puzzle_bits: Option<u32>,
+    solution: Option<u64>,
+}
+
+/// The way of an order that is not refused.
+pub(crate) enum Admitted<'a> {
+    /// It goes to the Desk. Settle the pass with the answer.
+    ToDesk(Option<Box<Pass<'a>>>),
+    /// A check stopped it, but its key has an order. At the Desk it would claim units and a place in the log, whatever it asks for.
+    Answered(Box<Answer>),
+}
+
+/// A refusal, and the rule that it rests on.
+type Ruled = (Option<&'static str>, Reply);
+
+impl Limited {
+    /// For a batch: a solution belongs to one order.
+    pub(crate) fn without_puzzle(self) -> Self {
+        Self { puzzle_bits: None, ..self }
+    }
+}
+
+impl<P: Port> Caller<P> {
+    /// The limits on this request; `None`, after two atomic reads, while all are off. `lines` returns the lines of a header.
+    pub(crate) fn limited<'a, L: DoubleEndedIterator<Item = &'a [u8]>>(&self, lines: impl Fn(&'static str) -> L) -> Option<Box<Limited>> {
+        let limits = self.gate.policy.limits(&self.port)?;
+        let trusted = self.gate.proxies.get().map_or(&[][..], Vec::as_slice);
+        let address = limits.address.and_then(|_| peer()).map(|peer| caller_address(trusted, peer, lines(headers::FORWARDED_FOR)));
+        let puzzle_bits = limits.puzzle_bits;
+        let solution = puzzle_bits.and_then(|_| std::str::from_utf8(lines(headers::HOLDFAST_SOLUTION).next()?).ok()?.parse().ok());
+        Some(Box::new(Limited { limits, address, puzzle_bits, solution }))
+    }
+
+    /// [`limited`](Self::limited) for the ordinary handlers.
+    pub(crate) fn limited_by(&self, headers: &HeaderMap) -> Option<Box<Limited>> {
+        self.limited(|name| headers.get_all(name).into_iter().map(HeaderValue::as_bytes))
+    }
+
+    /// Admits an order or refuses it.
+    pub(crate) fn admit_order(&self, limited: Option<&Limited>, ask: &Ask, lines: &[Line]) -> Result<Admitted<'_>, Reply> {
+        let judged = match limited {
+            _ if self.port.sheds(Work::Order) => Err(shed()),
+            None => return Ok(Admitted::ToDesk(None)),
+            Some(limited) => self.check_standing(&limited.limits, lines).and_then(|()| self.charge(limited, ask.buyer.zip(ask.key))),
+        };
+        match judged {
+            // Boxed, because every waiting order would have the memory for it.
+            Ok(pass) => Ok(Admitted::ToDesk(Some(Box::new(pass)))),
+            Err(ruled) => self.recorded(ask).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(ruled)),
+        }
+    }
+
+    /// Admits a request to join a line as if it were an order. A refusal is not [counted](Self::counted) yet: the buyer may have a place.
+    pub(crate) fn admit_join(&self, limited: Option<&Limited>, buyer: &str, wanted: Line) -> Result<Option<Pass<'_>>, Ruled> {
+        if self.port.sheds(Work::Order) {
+            return Err(shed());
+        }
+        let Some(limited) = limited else { return Ok(None) };
+        self.check_standing(&limited.limits, &[wanted])?;
+        let order = self.seal().ok().map(|seal| (seal.hashes.buyer(buyer), seal.hashes.key("join", buyer, &wanted.sku.0.to_string())));
+        self.charge(limited, order).map(Some)
+    }
+
+    /// The answer to a request whose key has an order.
+    fn recorded(&self, ask: &Ask) -> Option<Answer> {
+        let state = self.port.inventory();
+        let record = state.find_key(ask.key?)?;
+        if Some(record.fingerprint) == ask.fingerprint {
+            return Some(Answer::Replayed { order: record.order });
+        }
+        Some(Answer::Refused { refusal: core::Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })
+    }
+
+    /// Refuses a list of orders if the node is too far behind.
+    pub(crate) fn admit_list(&self) -> Result<(), Reply> {
+        if self.port.sheds(Work::List) { Err(self.counted(shed())) } else { Ok(()) }
+    }
+
+    /// Counts a refusal, and names its rule.
+    pub(crate) fn counted(&self, (rule, reply): Ruled) -> Reply {
+        let Some(rule) = rule else { return reply };
+        self.metrics.limit_refusals.add(rule, 1);
+        reply.with(|problem| problem.rule = Some(rule.to_owned()))
+    }
+
+    fn identity(&self) -> Option<&Identity> {
+        match &self.who {
+            Who::Known(known) => Some(&known.identity),
+            Who::Open | Who::Anyone => None,
+        }
+    }
+
+    /// Only tokens have a standing. A shop that orders with its key has judged the buyer itself.
+    fn check_standing(&self, limits: &Limits, lines: &[Line]) -> Result<(), Ruled> {
+        let Some(Identity::Buyer { standing, .. }) = self.identity().filter(|_| !limits.standing.is_empty()) else { return Ok(()) };
+        let names = self.names.covering(lines, || self.port.inventory());
+        let mut asked = lines.iter().filter_map(|line| limits.standing.get_key_value(names.name(line.sku)));
+        let Some((sku, least)) = asked.find(|(_, least)| standing.unwrap_or(0) < **least) else { return Ok(()) };
+        self.breach(Refusal::Standing).map_err(|reply| {
+            (Some("standing"), reply.with(|problem| (problem.sku, problem.limit) = (Some(sku.clone()), Some((*least).into()))))
+        })
+    }
+
+    fn charge(&self, limited: &Limited, order: Option<(BuyerHash, KeyHash)>) -> Result<Pass<'_>, Ruled> {
+        let (Ok(seal), Some((buyer, key))) = (self.seal(), order) else { return Err((None, Reply::internal())) };
+        let (limits, salt, now) = (&limited.limits, seal.salt, self.port.time().now.0);
+        let is_solved =
+            limited.puzzle_bits.zip(limited.solution).is_some_and(|(bits, found)| puzzle::is_solved(salt, key, bits, now, found));
+        let bucket = |counted, rate: Option<_>, whose: &[u8]| {
+            rate.filter(|_| counted == Counted::Key || !is_solved).map(|rate| Bucket::new(salt, counted, rate, whose))
+        };
+        let sender = match (self.identity(), limited.address) {
+            // A shop's server speaks for many buyers from one address. Its keys before and after a rotation share a bucket.
+            (Some(Identity::Key { name, .. }), _) => {
+                bucket(Counted::Key, limits.key, name.split('.').next().unwrap_or_default().as_bytes())
+            }
+            (_, Some(IpAddr::V4(address))) => bucket(Counted::Address, limits.address, &address.octets()),
+            (_, Some(IpAddr::V6(address))) => bucket(Counted::Address, limits.address, &address.octets()),
+            (_, None) => None,
+        };
+        let buckets = [bucket(Counted::Buyer, limits.buyer, &buyer.0.to_le_bytes()), sender];
+        self.port.meter().admit(now, (buyer, key), limits.one_at_a_time, buckets).map_err(|stop| match stop {
+            Stop::SameOrder => (None, of_answer(&Answer::KeyInProgress).unwrap_or_else(Reply::internal)),
+            Stop::OtherOrder => {
+                let detail = "Another order of this buyer has no answer yet. Repeat this one afterwards with the same key.";
+                (Some("one-at-a-time"), Reply::new(ProblemType::OneAtATime, detail))
+            }
+            Stop::Empty(empty) => (Some(empty.counted.rule()), rate_limited(limited, empty, salt, key, now)),
+        })
+    }
+}
+
+fn shed() -> Ruled {
+    (Some("delay"), Reply::new(ProblemType::Overloaded, "The node is too far behind to take this request. It had no effect. Repeat it."))
+}
+
+fn rate_limited(limited: &Limited, empty: Allowance, salt: Salt, key: KeyHash, now_ms: u64) -> Reply {
+    // The address shows an operator at once if it is that of a proxy which is not trusted.
+    let who = match limited.address {
+        Some(address) if empty.counted == Counted::Address => format!("The address {address}"),
+        _ => format!("This {}", empty.counted.rule()),
+    };
+    let unsolved = if limited.solution.is_some() && empty.counted != Counted::Key { " The solution is wrong or too old." } else { "" };
+    let detail =
+        format!("{who} has reached its limit on orders, {}.{unsolved} Wait, and repeat with the same Idempotency-Key.", empty.rate);
+    Reply { allowance: Some(empty), ..Reply::new(ProblemType::RateLimited, detail) }.with(|problem| {
+        problem.retry_after_ms = Some(empty.more_in_ms.into());
+        problem.puzzle = limited.puzzle_bits.filter(|_| empty.counted != Counted::Key).map(|bits| puzzle::pose(salt, key, bits, now_ms));
+    })
+}

@@ -1,0 +1,93 @@
+//! Changes the replicated policy: each change is a step from the newest document to the next one.
+
+use holdfast_api::{Access, Limits, ProblemType};
+use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
+use holdfast_node_access::{PolicyDoc, PolicyRefusal, Root};
+
+use super::Caller;
+use crate::limits::MAX_POLICY_TRIES;
+use crate::port::{Port, Unavailable};
+use crate::reply::Reply;
+use crate::reply::problem::of_unavailable;
+
+/// The policy after a change.
+pub(crate) struct Changed<T> {
+    pub(crate) access: Access,
+    /// What the step gives besides the document.
+    pub(crate) given: T,
+}
+
+impl<P: Port> Caller<P> {
+    /// The policy that this node has applied, without secrets.
+    pub(crate) fn access(&self) -> Result<Access, Reply> {
+        let (version, document) = self.document()?;
+        Ok(self.described(version, &document))
+    }
+
+    /// The limits on orders that this node has applied.
+    pub(crate) fn order_limits(&self) -> Result<Limits, Reply> {
+        Ok(self.document()?.1.limits())
+    }
+
+    /// Takes `step` from the newest policy, and again from a newer one if another change was faster. The log of acts calls it `deed`.
+    pub(crate) async fn change_policy<T>(
+        &self,
+        deed: Deed,
+        step: impl Fn(&PolicyDoc, Option<&Root>) -> Result<(PolicyDoc, T), PolicyRefusal>,
+    ) -> Result<Changed<T>, Reply> {
+        // A node that is behind would refuse a key that was made elsewhere a moment ago, or find that there is nothing to change.
+        self.port.linearize().await.map_err(of_unavailable)?;
+        for _ in 0..MAX_POLICY_TRIES {
+            let (version, document) = self.document()?;
+            let (next, given) = step(&document, self.gate.policy.root.as_ref()).map_err(|refusal| refused(&refusal))?;
+            if next == document {
+                return Ok(Changed { access: self.described(version, &document), given });
+            }
+            if let Some(version) = self.set_policy(version, &next, &deed).await? {
+                return Ok(Changed { access: self.described(version, &next), given });
+            }
+        }
+        Err(of_unavailable(Unavailable::Overloaded))
+    }
+
+    /// Replaces the policy if it still has this version, and returns the next version. `None` if it has another one.
+    async fn set_policy(&self, if_version: u64, next: &PolicyDoc, deed: &Deed) -> Result<Option<u64>, Reply> {
+        let bytes = next.write().map_err(|error| Reply::new(ProblemType::Capacity, error.to_string()))?;
+        let set = SetPolicy { if_version, bytes, deed: deed.clone() };
+        let command = set.by(self.author().unwrap_or_else(core::Who::anyone));
+        self.reach(command.level()).await?;
+        let (_, _, outcome) = self.port.operate(command).await.map_err(of_unavailable)?;
+        match outcome {
+            CommandOutcome::Policy(Ok(set)) => Ok(Some(set.version)),
+            CommandOutcome::Policy(Err(core::PolicyRefusal::VersionStale { .. })) => Ok(None),
+            other => {
+                tracing::error!(outcome = ?other, "the outcome does not fit a change of the policy");
+                Err(Reply::internal())
+            }
+        }
+    }
+
+    fn document(&self) -> Result<(u64, PolicyDoc), Reply> {
+        let policy = self.port.inventory().policy().clone();
+        let document = PolicyDoc::read(&policy.bytes).map_err(|error| {
+            tracing::error!(version = policy.version, %error, "the access policy cannot be read");
+            Reply::internal()
+        })?;
+        Ok((policy.version, document))
+    }
+
+    fn described(&self, version: u64, document: &PolicyDoc) -> Access {
+        Access {
+            node: self.port.node().0,
+            secret: self.gate.secret(document),
+            would_refuse: self.gate.would_refuse(),
+            last_refused: self.gate.last_refused(),
+            ..document.describe(version)
+        }
+    }
+}
+
+fn refused(refusal: &PolicyRefusal) -> Reply {
+    let reply = Reply::new(refusal.kind(), refusal.to_string());
+    reply.with(|problem| problem.pointer = refusal.pointer().map(str::to_owned))
+}

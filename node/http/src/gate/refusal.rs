@@ -1,0 +1,100 @@
+//! Why the gate refuses a request. No reason has the credential, or a part of it.
+
+use holdfast_api::ProblemType;
+use holdfast_node_access::{BadSignature, Identity, Refused, Role};
+
+use crate::port::Unavailable;
+use crate::reply::Reply;
+use crate::reply::problem::of_unavailable;
+use crate::spec::Permission;
+
+/// Why a request is refused.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Refusal {
+    /// The call needs a key.
+    NoKey(Permission),
+    /// The key or token is not valid.
+    Credential(Refused),
+    /// The signature is not valid.
+    Signature(BadSignature),
+    /// A SKU asks for a higher standing than the token has.
+    Standing,
+    /// The role may not make the call.
+    Role(Permission, &'static str),
+    /// What only a shop's server may ask for.
+    ShopsOnly(&'static str),
+    /// A buyer asks for the orders of another one, or orders for another one.
+    OtherBuyer,
+    /// A buyer asks for an order of another one. The answer is that of an order that does not exist.
+    OthersOrder,
+    /// No majority has confirmed lately that this node's policy is current.
+    Unproven,
+}
+
+impl Refusal {
+    /// The refusal of a role.
+    pub(super) fn of(identity: &Identity, may: Permission) -> Self {
+        match identity {
+            Identity::Nobody => Self::NoKey(may),
+            Identity::Buyer { .. } => Self::Role(may, "a buyer's token"),
+            Identity::Key { role: Role::Shop, .. } => Self::Role(may, "a shop's key"),
+            Identity::Key { role: Role::Viewer, .. } => Self::Role(may, "a viewer's key"),
+            Identity::Key { role: Role::Operator, .. } => Self::Role(may, "an operator's key"),
+        }
+    }
+
+    /// The value of the metric's label.
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::NoKey(_) => "no-key",
+            Self::Credential(_) => "invalid-key",
+            Self::Role(..) | Self::ShopsOnly(_) => "role",
+            Self::OtherBuyer | Self::OthersOrder => "other-buyer",
+            Self::Signature(_) => "signature",
+            Self::Standing => "standing",
+            Self::Unproven => "stale",
+        }
+    }
+
+    /// What happened, for the operator who looks at mode `observe`.
+    pub(super) fn reason(self) -> String {
+        match self {
+            Self::NoKey(_) => "no key".to_owned(),
+            Self::Credential(refused) => refused.to_string(),
+            Self::Signature(bad) => bad.to_string(),
+            Self::Standing => "a SKU asks for a higher standing".to_owned(),
+            Self::Role(_, has) => format!("{has} does not allow it"),
+            Self::ShopsOnly(what) => format!("{what} needs a shop's key"),
+            Self::OtherBuyer | Self::OthersOrder => "a buyer's token, and the order of another buyer".to_owned(),
+            Self::Unproven => "no proof that the policy is current".to_owned(),
+        }
+    }
+
+    /// The answer.
+    pub(crate) fn reply(self) -> Reply {
+        match self {
+            Self::NoKey(may) => {
+                let detail =
+                    format!("This call is for {}. Send the key or token in the header Authorization, after \"Bearer \".", may.callers());
+                Reply::new(ProblemType::Unauthorized, detail)
+            }
+            Self::Credential(refused) if refused.is_nodes_fault() => Reply::new(ProblemType::Stale, refused.to_string()),
+            Self::Credential(refused) => Reply::new(ProblemType::Unauthorized, refused.to_string()),
+            Self::Signature(bad) => Reply::new(ProblemType::SignatureInvalid, bad.to_string()),
+            Self::Standing => {
+                Reply::new(ProblemType::Forbidden, "A SKU of the order asks for a higher standing than the buyer's token has.")
+            }
+            Self::Role(may, has) => {
+                Reply::new(ProblemType::Forbidden, format!("This call is for {}. The request has {has}.", may.callers()))
+            }
+            Self::ShopsOnly(what) => {
+                Reply::new(ProblemType::Forbidden, format!("{what} needs a shop's key. Let the shop's server send this request."))
+            }
+            Self::OtherBuyer => {
+                Reply::new(ProblemType::Forbidden, "The token is that of another buyer. A buyer places and sees only orders of their own.")
+            }
+            Self::OthersOrder => Reply::unknown_order(),
+            Self::Unproven => of_unavailable(Unavailable::Stale),
+        }
+    }
+}

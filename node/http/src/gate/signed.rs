@@ -1,0 +1,87 @@
+//! Signed requests: the caller proves that it has a credential without sending it.
+//!
+//! The node can compute every credential from its name. If the signature is right, the request goes on with that credential as its bearer,
+//! so roles, revocation and limits are judged in one place. The head is verified before a byte of the body is read.
+
+use axum::body::Body;
+use holdfast_api::paths;
+use holdfast_node_access::{BadSignature, Identity, Keyring, Mode, Signature, check_digest};
+use http::header::AUTHORIZATION;
+use http::request::Parts;
+use http::{HeaderValue, Request};
+
+use super::Gate;
+use super::refusal::Refusal;
+use crate::limits::PARSE_INLINE_BYTES;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::body::read_as_sent;
+use crate::spec::{Call, Permission};
+
+impl<P: Port> Gate<P> {
+    /// Whether a request must go through [`verified`](Self::verified). Mode `open` looks at no credentials.
+    pub(crate) fn must_verify(&self, request: &Request<Body>) -> bool {
+        Signature::is_in(request.headers()) && self.policy.keyring(&self.app.port).mode() != Mode::Open
+    }
+
+    /// The request with the credential of its signer. In mode `observe`, one with a bad signature goes on as it is.
+    pub(crate) async fn verified(&self, call: Option<&'static Call>, request: Request<Body>) -> Result<Request<Body>, Reply> {
+        if call.is_some_and(|call| call.may == Permission::Anyone) {
+            return Ok(request);
+        }
+        let keyring = self.policy.keyring(&self.app.port);
+        let refuse = |request, bad| {
+            if keyring.mode() == Mode::Keys {
+                return Err(self.refuse_signature(call, bad));
+            }
+            // The gate counts the others as requests without a key.
+            if let Some(call) = call.filter(|_| bad == BadSignature::WithBearer) {
+                self.observe(call, Refusal::Signature(bad));
+            }
+            Ok(request)
+        };
+        let (head, body) = request.into_parts();
+        let (bearer, identity) = match signer(&keyring, &head, self.app.port.time().now.0) {
+            Ok(signer) => signer,
+            Err(bad) => return refuse(Request::from_parts(head, body), bad),
+        };
+        let is_batch = head.uri.path() == paths::ORDERS_BATCH && Permission::Sell.allows(&identity);
+        let bytes = read_as_sent(body, if is_batch { self.limits().max_batch_body_bytes } else { self.limits().max_body_bytes }).await?;
+        let is_small = bytes.len() <= PARSE_INLINE_BYTES;
+        let check = move || (check_digest(&head.headers, &bytes), Request::from_parts(head, Body::from(bytes)));
+        let (checked, mut request) =
+            if is_small { check() } else { holdfast_raft::blocking(check).await.map_err(|_| Reply::internal())? };
+        if let Err(bad) = checked {
+            return refuse(request, bad);
+        }
+        request.headers_mut().insert(AUTHORIZATION, bearer);
+        Ok(request)
+    }
+
+    fn refuse_signature(&self, call: Option<&Call>, bad: BadSignature) -> Reply {
+        let refusal = match bad {
+            // The key may be newer than this node's policy, and its clock may be off.
+            _ if !self.app.port.is_proven() => Refusal::Unproven,
+            BadSignature::Credential(refused) => Refusal::Credential(refused),
+            bad => Refusal::Signature(bad),
+        };
+        self.app.metrics.access_refusals.add(refusal.label(), 1);
+        let reply = refusal.reply();
+        if let Some(call) = call {
+            self.refuse(call, &reply);
+        }
+        reply
+    }
+}
+
+/// The `Authorization` header and the identity of the caller who signed `head`.
+fn signer(keyring: &Keyring, head: &Parts, now_ms: u64) -> Result<(HeaderValue, Identity), BadSignature> {
+    if head.headers.contains_key(AUTHORIZATION) {
+        return Err(BadSignature::WithBearer);
+    }
+    let credential = keyring.signer(&Signature::read(head, now_ms)?)?;
+    let mut bearer = HeaderValue::try_from(format!("Bearer {}", credential.reveal())).map_err(|_| BadSignature::Malformed)?;
+    bearer.set_sensitive(true);
+    let identity = keyring.identify(Some(bearer.as_bytes()), now_ms)?;
+    Ok((bearer, identity))
+}

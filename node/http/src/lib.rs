@@ -1,0 +1,59 @@
+//! The HTTP handlers of both listeners.
+//!
+//! Promises:
+//!
+//! * Every answer that is not a success is a problem of the contract.
+//! * The checks of a request have one fixed order.
+//! * A malformed request is refused before it reaches the Desk or the log.
+//! * What a request says is done or refused, never passed over.
+//!
+//! *Architecture invariant:* no handler decides about stock, holds a lock across an await, or spawns a task that outlives its request. One
+//! exception: all buyers' event streams share a task. Handlers reach the node only through [`Port`](port::Port), and that only through a
+//! `Caller`, which says who asks.
+//!
+//! A module uses only those in its own row and below, and never one that uses it.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
+//! | `orders`, `skus`, `availability`, `line`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
+//! | `pages` | the console and the shop page |
+//! | `gate` | who may make which call |
+//! | `app` | what the handlers share |
+//! | `request`, `spec`, `reply` | reading requests; the row of an endpoint and the documents made from it; answers |
+//! | `port`, `throttle`, `metrics` | the interface to the node; rate limits; what operators observe |
+
+mod access;
+mod app;
+mod availability;
+mod cluster;
+mod fast;
+mod feed;
+mod front;
+#[cfg(any(test, feature = "fuzzing"))]
+pub mod fuzz;
+mod gate;
+pub mod limits;
+mod line;
+pub mod metrics;
+mod orders;
+mod pages;
+mod planted;
+pub mod port;
+mod reply;
+mod request;
+mod router;
+mod skus;
+mod spec;
+mod starting;
+#[cfg(test)]
+mod tests;
+pub mod throttle;
+
+pub use app::HttpLimits;
+pub use fast::FastOrders;
+pub use front::Front;
+pub use gate::Gate;
+pub use request::origin::AdminNames;
+pub use router::{endpoint_table, openapi_document};
+pub use starting::Entrance;

@@ -1,0 +1,95 @@
+//! Bounds of the HTTP handlers.
+
+use std::time::Duration;
+
+use holdfast_api::limits::{MAX_BATCH_ORDER_BYTES, MAX_BATCH_ORDERS};
+use holdfast_inventory::Millis;
+
+const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_ORDER_BYTES <= MAX_BATCH_BODY_BYTES);
+
+/// A node whose last freshness proof is older does not reach a quorum: it is not ready, and reports no leader.
+pub const READY_PROOF_AGE: Millis = Millis(2_000);
+/// Longest body of every call except the batch, in bytes, unless configured.
+pub const MAX_BODY_BYTES: usize = 64 << 10;
+/// Longest body of a batch of orders, in bytes, unless configured. The largest batch that the contract allows fits.
+pub const MAX_BATCH_BODY_BYTES: usize = 16 << 20;
+/// Longer bodies are parsed on a blocking thread, because milliseconds of parsing would delay the other requests of a worker.
+pub const PARSE_INLINE_BYTES: usize = 64 << 10;
+/// Longest text in a body outside of metadata, in bytes as it is written. The longest valid one fits with every character escaped.
+pub const MAX_BODY_TEXT_BYTES: usize = 8 << 10;
+/// Most entries of all lists and objects in a body outside of metadata, or in one order of a batch.
+pub const MAX_BODY_ENTRIES: usize = 16_384;
+/// Most tags in `If-Match`. No more fit into a head of the default length.
+pub const MAX_ENTITY_TAGS: usize = 8_192;
+/// Most bytes of a field's name that a pointer repeats.
+pub const MAX_POINTED_BYTES: usize = 128;
+/// Of a longer message of the parser, a problem repeats this many bytes from the start and as many from the end.
+pub const REASON_END_BYTES: usize = 200;
+/// Refused orders of a batch whose problems are kept. Those of further ones are postponed until the client reads them.
+pub const MAX_KEPT_REFUSALS: usize = 64;
+/// Longest order whose problem is postponed. A longer one takes more memory than its problem.
+pub const MAX_POSTPONED_BYTES: usize = 4 << 10;
+/// Bytes in one chunk of an answer with postponed problems.
+pub const BATCH_CHUNK_BYTES: usize = 16 << 10;
+/// Maximum number of open event streams on the admin listener, unless configured.
+pub const MAX_EVENT_STREAMS: usize = 1_024;
+/// Maximum number of open event streams on the api listener, unless configured.
+pub const MAX_BUYER_STREAMS: usize = 10_000;
+/// Maximum number of event streams that the tokens of one buyer have open at a node.
+pub const MAX_STREAMS_OF_BUYER: usize = 16;
+/// Maximum number of requests that wait for a place's turn.
+pub const MAX_PLACE_POLLS: usize = 4_096;
+/// Such a request pauses this long for each open one between two looks at its place.
+pub const POLL_PAUSE_EACH: Duration = Duration::from_micros(100);
+/// Time that a starting node asks clients to wait, in milliseconds. Short, because they go to another node.
+pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
+/// Attempts to change settings whose version changes meanwhile, if the caller allows any version.
+pub const MAX_PATCH_TRIES: u32 = 5;
+/// Attempts to read an order log that is behind a partial return.
+pub const MAX_LOG_READS: u32 = 3;
+/// Attempts to take a step on an order of which units are returned meanwhile.
+pub const MAX_STEP_TRIES: u32 = 5;
+/// Bytes of history that an event stream reads in one step.
+pub const EVENT_READ_BYTES: usize = 64 << 10;
+/// Maximum number of concurrent history reads of operators' event streams.
+pub const MAX_EVENT_READS: usize = 4;
+/// Maximum number of concurrent history reads of buyers' event streams that start in the past. Few, because orders need the processor.
+pub const MAX_CATCH_UPS: usize = 2;
+/// Bytes of events that wait for the client of a buyer's event stream. For more, the stream reads history again when its client is ready.
+pub const MAX_WAITING_BYTES: usize = 4 << 10;
+/// A buyer's event stream that starts in the past looks up this many of the buyer's orders to skip history without events for it.
+pub const MAX_LEAP_ORDERS: usize = 64;
+/// Time that a browser waits before it opens an ended event stream again. Each stream gets a random one.
+pub const EVENT_RETRY_MS: std::ops::Range<u64> = 1_000..4_000;
+/// An idle event stream sends a comment at this interval, so that clients and proxies keep the connection.
+pub const EVENT_KEEP_ALIVE: Duration = Duration::from_secs(15);
+/// Maximum number of SKU names in a node's cache, which starts anew beyond it. A cached name needs no lock of the state.
+pub const MAX_KNOWN_NAMES: usize = 1_000_000;
+/// An event stream collects new entries for this time before it reads them.
+pub const EVENT_PACE: Duration = Duration::from_millis(20);
+/// An event stream that waits for missing pages of history checks for them at this interval.
+pub const EVENT_HOLE_LOOK: Duration = Duration::from_millis(200);
+/// An open event stream checks at this interval whether its caller may still read it. A change of the access policy is checked at once.
+pub const STREAM_CHECK: Duration = Duration::from_mins(1);
+/// Most events of an overview.
+pub const LATEST_EVENTS: usize = 8;
+/// Numbers of log entries by which an overview looks further and further back for events.
+pub const LATEST_SPANS: [u64; 4] = [2, 8, 32, 256];
+/// Most chunks of history that an overview reads in each of these steps.
+pub const LATEST_CHUNKS: usize = 4;
+/// An overview leaves out the changes of members if the leader does not list them within this time.
+pub const OVERVIEW_CHANGES_WITHIN: Duration = Duration::from_millis(500);
+/// The list of members waits this long for a member to say whether it is ready: two slow round trips, and well within an attempt of
+/// `status`, also that of release 0.2.0.
+pub const MEMBERS_HEALTH_WITHIN: Duration = Duration::from_millis(400);
+/// Attempts to change the access policy while others change it too.
+pub const MAX_POLICY_TRIES: u32 = 5;
+/// Time from a change of the access policy until no node acts by the earlier one: the age at which a node without a majority no longer
+/// trusts its own, and a little for clocks that run at different speeds.
+pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_PROOF_AGE.0 + 50);
+/// A node that has just started looks at this interval whether a majority has confirmed its access policy, to say so in its log.
+pub const PROOF_LOOK: Duration = Duration::from_secs(1);
+/// SKUs that a scrape or an overview reads under one lock of the state.
+pub const SKUS_PER_LOCK: u32 = 1_000;
+/// Most backups that a node sends at a time.
+pub const MAX_BACKUPS: usize = 1;

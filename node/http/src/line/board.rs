@@ -1,0 +1,137 @@
+//! `GET /v1/skus/{sku}/line` and `/line/roll`: what everybody may know of a line.
+//!
+//! Both need fresh state. The board of a node that is cut off would stand still, and its readers would miss their offers.
+
+use axum::response::Response;
+use holdfast_api::limits::MAX_PAGE;
+use holdfast_api::{Board, Draw, LineOrder, Roll, RollQuery, Time, hex};
+use holdfast_inventory::{self as core, Inventory, PlaceRef, Sku, SkuId, Stamp, Ticket};
+use http::header::CACHE_CONTROL;
+use http::{HeaderValue, StatusCode};
+
+use crate::app::App;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::line_problems::no_line_in;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::{PathParam, QueryOf};
+use crate::skus::{known_sku, sale_state};
+
+/// `public`: also for a request with a token.
+const CACHED_FOR: HeaderValue = HeaderValue::from_static("public, max-age=1");
+
+const NO_BEACON: &str = "This draw uses no public number: anyone who can read a node's disk or a backup could steer it.";
+
+/// Reads the board.
+pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+    let board = async {
+        caller.require_fresh().await?;
+        read(&caller, with_line(&caller, name.text()?).await?)
+    };
+    caller.respond(board.await.map(|board| cacheable(answer(&board))))
+}
+
+/// Reads a page of the roll.
+pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<RollQuery>) -> Response {
+    let roll = async {
+        let from = query.get()?.from.unwrap_or(0);
+        caller.admit_list()?;
+        caller.require_fresh().await?;
+        page(&caller, with_line(&caller, name.text()?).await?, from)
+    };
+    caller.respond(roll.await.map(|roll| cacheable(json_answer(StatusCode::OK, &roll))))
+}
+
+/// The SKU called `name`, if it has or had a line. Every call but the one that sets a line begins here, so no other raises the level.
+pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
+    let sku = known_sku(app, name, "path").await?;
+    let find = || {
+        let inventory = app.port.inventory();
+        inventory.sku(sku).and_then(|sku| sku.waiting).map(|_| sku).ok_or_else(|| no_line_in(&inventory, sku))
+    };
+    if find().is_ok() {
+        return Ok(sku);
+    }
+    app.prove_fresh().await?;
+    find()
+}
+
+/// Places that wait for a SKU; `None` unless it has a line that takes buyers.
+pub(crate) fn waiting(inventory: &Inventory, sku: &Sku) -> Option<u32> {
+    sku.waiting.filter(|waiting| *waiting > 0 || inventory.board(sku.id).is_some_and(|board| !board.ended))
+}
+
+/// Whether a line stands still until an operator enters its number.
+pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
+    inventory.board(sku.id).is_some_and(|board| board.frozen.is_some() && board.drawn.is_none() && !board.ended)
+}
+
+pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<Board, Reply> {
+    // The proof is read before the state: a later one would not cover it.
+    let (now, proven) = (app.port.time().now, app.port.fresh_as_of());
+    let inventory = app.port.inventory();
+    let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;
+    let draw = draw(&board);
+    Ok(Board {
+        sku: sku.name.as_str().to_owned(),
+        order: if draw.is_some() { LineOrder::Draw } else { LineOrder::Arrival },
+        state: sale_state(&sku.view(None), now),
+        opens_at: sku.settings.opens_at.map(|stamp| Time(stamp.0)),
+        joined: board.joined,
+        waiting: board.waiting,
+        served: board.served,
+        front: board.front.0,
+        aside: board.aside,
+        available: board.available,
+        held: board.held,
+        is_final: board.is_final,
+        ended: board.ended,
+        offer_ttl_ms: board.terms.offer_ttl.map(|ttl| ttl.0),
+        per_second: board.terms.per_second,
+        max_quantity: board.terms.max_quantity,
+        max_places: board.terms.max_places,
+        draw,
+        index: inventory.last_index().0,
+        as_of_ms: proven.unwrap_or_default().max(inventory.clock()).0,
+    })
+}
+
+fn draw(board: &core::Board) -> Option<Draw> {
+    let core::LineOrder::Draw { at, beacon } = &board.terms.order else { return None };
+    let drawn = board.drawn.as_ref();
+    Some(Draw {
+        draw_at: Time(at.0),
+        beacon: beacon.as_deref().map(str::to_owned),
+        commitment: hex::encode(&board.commitment?),
+        drawn: board.frozen,
+        roll: board.frozen.map(|_| hex::encode(&board.roll)),
+        number: drawn.and_then(|drawn| drawn.number.as_deref()).map(str::to_owned),
+        secret: drawn.map(|drawn| hex::encode(&drawn.secret)),
+        seed: drawn.map(|drawn| hex::encode(&drawn.seed)),
+        caveat: beacon.is_none().then(|| NO_BEACON.to_owned()),
+    })
+}
+
+fn page<P: Port>(app: &App<P>, sku: SkuId, from: u32) -> Result<Roll, Reply> {
+    let inventory = app.port.inventory();
+    let board = inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?;
+    let end = from.saturating_add(MAX_PAGE).min(board.joined);
+    let places: Vec<_> = (from..end).filter_map(|ticket| inventory.place(PlaceRef { sku, ticket: Ticket(ticket) })).collect();
+    drop(inventory);
+    Ok(Roll {
+        from,
+        receipts: places.iter().map(|place| hex::encode(&place.receipt.0)).collect(),
+        served: places.iter().filter(|place| place.status == core::PlaceStatus::Served).map(|place| place.at.ticket.0).collect(),
+        front: board.front.0,
+        next: (end < board.joined).then_some(end),
+    })
+}
+
+pub(super) fn answer(board: &Board) -> Response {
+    super::place::stamped(json_answer(StatusCode::OK, board), Stamp(board.as_of_ms))
+}
+
+fn cacheable(mut response: Response) -> Response {
+    response.headers_mut().insert(CACHE_CONTROL, CACHED_FOR);
+    response
+}

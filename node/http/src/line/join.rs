@@ -1,0 +1,107 @@
+//! `POST /v1/skus/{sku}/line` and `DELETE /v1/places/{place}`: joins and leaves a line.
+//!
+//! Both go through the Desk and the log like an order, and are as durable. Both may be repeated, so they have no key.
+
+use axum::extract::Request as HttpRequest;
+use axum::response::Response;
+use holdfast_api::JoinLine;
+use holdfast_api::limits::MAX_PLACE_QUANTITY;
+use holdfast_inventory::{Answer, Ask, Join, Line, PlaceRef, Refusal, Request, SkuId, check_visible};
+use http::{HeaderMap, StatusCode};
+
+use super::board::with_line;
+use super::place::Seen;
+use crate::app::App;
+use crate::gate::Caller;
+use crate::orders::create;
+use crate::port::Port;
+use crate::reply::{Reply, line_problems as problems};
+use crate::request::params::PathParam;
+use crate::request::{body, json};
+
+/// Joins a line.
+pub(crate) async fn join<P: Port>(caller: Caller<P>, name: PathParam, request: HttpRequest) -> Response {
+    let outcome = try_join(&caller, &name, request).await;
+    let counted_as = outcome.as_ref().map_or_else(Reply::counted_as, |(_, is_new)| if *is_new { "joined" } else { "repeated" });
+    caller.metrics.joins.add(counted_as, 1);
+    caller.respond(outcome.map(|(response, _)| response).map_err(problems::without_key))
+}
+
+/// Also returns whether the request changed the line.
+async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRequest) -> Result<(Response, bool), Reply> {
+    let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let deadline = caller.deadline(body::apply_before(&headers))?;
+    let (asked, limited) = (checked(&bytes)?, caller.limited_by(&headers));
+    // Frees the request's memory while it waits for the log.
+    drop((headers, bytes));
+    let sku = with_line(caller, name.text()?).await?;
+    let JoinLine { ref buyer, quantity, confirm } = asked;
+    caller.may_place(buyer, confirm, false)?;
+    let pass = match caller.admit_join(limited.as_deref(), buyer, Line { sku, units: quantity }) {
+        Ok(pass) => pass,
+        Err(refused) => {
+            let place = Box::pin(earlier(caller, sku, &asked)).await.ok_or_else(|| caller.counted(refused))?;
+            return Ok((Seen::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));
+        }
+    };
+    let join = Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before };
+    let answer = caller.port.submit(Ask::new(Request::Join(join), &caller.seal()?.hashes)).await;
+    let allowance = pass.and_then(|pass| pass.settle(&answer));
+    let placed = match answer {
+        Answer::Placed { place, changed, .. } => Some((place, changed)),
+        // With full disks the Desk refuses every join, without a look at the line.
+        Answer::Refused { refusal: Refusal::Capacity { .. }, .. } => Box::pin(earlier(caller, sku, &asked)).await.zip(Some(false)),
+        _ => None,
+    };
+    let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, sku, buyer)))?;
+    // From here on no problem may say that the request had no effect.
+    let unknown = |_| refused(caller, &Answer::OutcomeUnknown, sku, buyer);
+    let mut response = Seen::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;
+    if let Some(allowance) = allowance {
+        allowance.set_headers(response.headers_mut());
+    }
+    Ok((response, changed))
+}
+
+fn checked(body: &[u8]) -> Result<JoinLine, Reply> {
+    let asked: JoinLine = json::parse(body)?;
+    check_visible(&asked.buyer).map_err(|error| Reply::malformed_at("/buyer", format!("The buyer {error}.")))?;
+    if (1..=MAX_PLACE_QUANTITY).contains(&asked.quantity) { Ok(asked) } else { Err(problems::too_many_units(MAX_PLACE_QUANTITY)) }
+}
+
+/// The place that the same request got before. No limit hides it from a buyer who lost the answer, and finding it writes nothing.
+async fn earlier<P: Port>(app: &App<P>, sku: SkuId, asked: &JoinLine) -> Option<PlaceRef> {
+    let find = || {
+        let inventory = app.port.inventory();
+        let place = inventory.place(inventory.place_of(sku, &asked.buyer)?)?;
+        let has_units = place.order.and_then(|order| inventory.order(order)).is_some_and(|order| order.status.status.is_live());
+        let is_same = (place.quantity, place.confirm) == (asked.quantity, asked.confirm);
+        (is_same && (place.status.is_waiting() || has_units)).then_some(place.at)
+    };
+    find()?;
+    // The buyer may just have left at another node.
+    app.prove_fresh().await.ok()?;
+    find()
+}
+
+/// Leaves a line.
+pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
+    let outcome = async {
+        let deadline = caller.deadline(body::apply_before(&headers))?;
+        let place = Seen::named(&caller, id.text()?).await?.place;
+        let leave = Request::Leave { place: place.at, apply_before: deadline.apply_before };
+        match caller.port.submit(Ask::new(leave, &caller.seal()?.hashes)).await {
+            Answer::Placed { place, .. } => Seen::read(&caller, place)?.answer(&caller, StatusCode::OK).await,
+            answer => Err(deadline.explain(refused(&caller, &answer, place.at.sku, &place.buyer))),
+        }
+    };
+    caller.respond(outcome.await.map_err(problems::without_key))
+}
+
+fn refused<P: Port>(app: &App<P>, answer: &Answer, sku: SkuId, buyer: &str) -> Reply {
+    create::refused(app, answer, &[Line { sku, units: 1 }]).with(|problem| {
+        if let Answer::Refused { refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place }, .. } = *answer {
+            problem.place = app.seal().ok().map(|seal| seal.place_id(place, buyer));
+        }
+    })
+}

@@ -1,0 +1,58 @@
+//! The calls for lines.
+//!
+//! A node holds a few thousand connections, and a line may have millions of places. So waiting buyers read the board, which is the same for
+//! all and which caches may serve. Only joining and fetching an offer need a node.
+
+pub(crate) mod board;
+mod join;
+mod operate;
+mod place;
+
+use holdfast_api::{Board, DrawLine, JoinLine, Place, PlaceQuery, ProblemType as P, Roll, RollQuery, SetLine};
+
+use crate::gate::endpoints;
+use crate::spec::Listener::Both;
+use crate::spec::response_headers::{LOCATION, RATE_LIMIT, RATE_POLICY, STAMP};
+use crate::spec::{Header, Permission, json, query, takes};
+
+endpoints! {
+    /// Gives a SKU a line, or replaces the settings of its line.
+    SET_LINE = "setLine" PUT LINE => operate::set {
+        body: takes::<SetLine>(), answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::LineFixed, P::OlderMember],
+    }
+    /// Draws a line with the public number that its beacon names.
+    DRAW_LINE = "drawLine" POST DRAW => operate::draw {
+        body: takes::<DrawLine>(), answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::LineFixed],
+    }
+    /// Ends a line for ever and forgets its places. Orders stay.
+    END_LINE = "endLine" DELETE LINE => operate::end { answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine] }
+    /// Reads the public board of a line. Caches may keep it for a second.
+    READ_BOARD = "readBoard" GET LINE => board::board {
+        listener: Both, may: Permission::Anyone, answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
+    }
+    /// Lists the receipts of a line by ticket.
+    READ_ROLL = "readRoll" GET ROLL => board::roll {
+        listener: Both, may: Permission::Anyone, query: query::<RollQuery>(), answer: json::<Roll>(),
+        problems: &[P::UnknownSku, P::NoLine, P::Overloaded],
+    }
+    /// Joins a line. A buyer who has a place gets that place again.
+    JOIN_LINE = "joinLine" POST LINE => join::join {
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore, Header::Solution], body: takes::<JoinLine>(),
+        status: 202, answer: json::<Place>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
+        problems: &[
+            P::UnknownSku, P::NoLine, P::LineFull, P::PlaceState, P::Closed, P::BuyerLimit, P::KeyInProgress, P::RateLimited, P::OneAtATime,
+            P::Capacity,
+        ],
+        counter: Some(|metrics| &metrics.joins),
+    }
+    /// Reads a place, at once or when it waits no more.
+    READ_PLACE = "readPlace" GET PLACE => place::read {
+        listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<Place>(), sends: &[STAMP],
+        problems: &[P::UnknownPlace, P::NoLeader, P::Overloaded, P::Draining],
+    }
+    /// Leaves a line.
+    LEAVE_LINE = "leaveLine" DELETE PLACE => join::leave {
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<Place>(), sends: &[STAMP],
+        problems: &[P::UnknownPlace, P::PlaceState],
+    }
+}

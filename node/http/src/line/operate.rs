@@ -1,0 +1,114 @@
+//! `PUT` and `DELETE /v1/skus/{sku}/line`, and `POST /line/draw`: what operators do with a line.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::limits::{DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_PLACE_QUANTITY, MAX_PLACES, RECEIPT_BYTES};
+use holdfast_api::{DrawLine, LineOrder, SetLine};
+use holdfast_inventory::{self as core, Command, LineCommand, LineTerms, Millis, Params, SkuId, Stamp};
+use holdfast_node_access::Mode;
+
+use super::board::{self, with_line};
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::params::PathParam;
+use crate::request::{body, json};
+use crate::skus::{known_sku, run_on_sku};
+
+const _: () = assert!(MAX_PLACES == core::MAX_PLACES && MAX_PLACE_QUANTITY == core::MAX_PLACE_UNITS);
+const _: () = assert!(MAX_BEACON_BYTES == core::MAX_BEACON_BYTES && RECEIPT_BYTES == size_of::<core::Receipt>());
+
+/// Creates a line or replaces its settings.
+pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = async {
+        let asked: SetLine = json::parse(&body::receive(request, caller.limits.max_body_bytes).await?.1)?;
+        let sku = known_sku(&caller, name.text()?, "path").await?;
+        let terms = terms(&asked, caller.port.inventory().params())?;
+        if let Some(at) = asked.draw_at {
+            caller.prove_fresh().await?;
+            check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
+        }
+        run(&caller, &name, LineCommand::Set { sku, terms, secret: holdfast_raft::draw_secret() }).await
+    };
+    caller.respond(outcome.await)
+}
+
+/// Draws a line.
+pub(crate) async fn draw<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = async {
+        let asked: DrawLine = json::parse(&body::receive(request, caller.limits.max_body_bytes).await?.1)?;
+        let number = number(&asked.beacon)?;
+        run(&caller, &name, LineCommand::Draw { sku: with_line(&caller, name.text()?).await?, number }).await
+    };
+    caller.respond(outcome.await)
+}
+
+/// Ends a line.
+pub(crate) async fn end<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+    let outcome = async { run(&caller, &name, LineCommand::End { sku: with_line(&caller, name.text()?).await? }).await };
+    caller.respond(outcome.await)
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, command: LineCommand) -> Result<Response, Reply> {
+    let done = run_on_sku(caller, name.text()?, Command::Line(command)).await?;
+    Ok(board::answer(&board::read(caller, done.sku)?))
+}
+
+/// The log judges time and bounds again. A refusal here names the field and does not raise the level.
+fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: bool) -> Result<(), Reply> {
+    if caller.port.inventory().board(sku).is_some_and(|board| board.commitment.is_some()) {
+        return Ok(());
+    }
+    if at <= caller.port.time().now {
+        return Err(crate::reply::line_problems::draw_past());
+    }
+    if any_name || caller.access()?.mode == Mode::Keys {
+        return Ok(());
+    }
+    let detail =
+        "Outside mode keys, one person can join a draw under many names. Change the mode, or accept that with any_name (--any-name).";
+    Err(Reply::malformed_at("/any_name", detail))
+}
+
+fn terms(asked: &SetLine, params: &Params) -> Result<LineTerms, Reply> {
+    let order = match (asked.order, asked.draw_at, asked.beacon.as_deref()) {
+        (LineOrder::Arrival, None, None) => core::LineOrder::Arrival,
+        (LineOrder::Arrival, ..) => {
+            return Err(Reply::malformed_at("/order", "Only a draw has draw_at and a beacon, and it needs draw_at."));
+        }
+        (LineOrder::Draw, None, _) => return Err(Reply::malformed_at("/draw_at", "A draw needs draw_at: until when buyers can join it.")),
+        (LineOrder::Draw, Some(at), text) => core::LineOrder::Draw { at: Stamp(at.0), beacon: text.map(beacon).transpose()? },
+    };
+    Ok(LineTerms {
+        order,
+        offer_ttl: within("offer_ttl_ms", asked.offer_ttl_ms, params.max_hold_ttl.0)?.map(Millis),
+        per_second: within("per_second", asked.per_second, core::MAX_PER_SECOND)?,
+        max_quantity: within("max_quantity", asked.max_quantity, MAX_PLACE_QUANTITY.min(params.max_line_units))?.unwrap_or(1),
+        max_places: within("max_places", asked.max_places, MAX_PLACES)?.unwrap_or(DEFAULT_PLACES),
+    })
+}
+
+fn within<T: Copy + Into<u64>>(field: &str, value: Option<T>, most: T) -> Result<Option<T>, Reply> {
+    let most: u64 = most.into();
+    if value.is_none_or(|value| (1..=most).contains(&value.into())) {
+        return Ok(value);
+    }
+    Err(Reply::malformed_at(format!("/{field}"), format!("{field} must be from 1 to {most}.")).with(|problem| problem.limit = Some(most)))
+}
+
+/// The text is hashed as it is, so it is refused rather than tidied.
+fn beacon(text: &str) -> Result<Box<str>, Reply> {
+    if (1..=MAX_BEACON_BYTES).contains(&text.len()) && text == text.trim() && !text.contains(char::is_control) {
+        return Ok(text.into());
+    }
+    let detail = format!("The beacon must have 1 to {MAX_BEACON_BYTES} bytes, without control characters and without spaces at its ends.");
+    Err(Reply::malformed_at("/beacon", detail))
+}
+
+/// Invisible characters would give an operator many seeds for what looks like one number.
+fn number(text: &str) -> Result<Box<str>, Reply> {
+    if text.is_ascii() && !text.contains("  ") {
+        return beacon(text);
+    }
+    Err(Reply::malformed_at("/beacon", "The number may have only visible ASCII characters, with single spaces between them."))
+}

@@ -1,0 +1,139 @@
+//! `GET /v1/places/{place}`: reads a place, or waits for its turn. Also the answer of every call that has a place.
+
+use std::time::Duration;
+
+use axum::response::Response;
+use holdfast_api::headers::HOLDFAST_STAMP;
+use holdfast_api::limits::MAX_WAIT_MS;
+use holdfast_api::{Place, PlaceQuery, PlaceStatus, ProblemType, hex, paths};
+use holdfast_inventory::{self as core, LogIndex, PlaceRef, Shuffle, Stamp};
+use http::header::{AUTHORIZATION, LOCATION};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use tokio::time::sleep;
+
+use super::READ_PLACE;
+use crate::app::{App, OpenStream};
+use crate::gate::Caller;
+use crate::limits::{EVENT_PACE, MAX_PLACE_POLLS, POLL_PAUSE_EACH};
+use crate::orders;
+use crate::port::{Port, Unavailable};
+use crate::reply::line_problems::unknown_place;
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::{PathParam, QueryOf};
+
+/// A place, as it was at `index`.
+pub(super) struct Seen {
+    pub(super) place: core::Place,
+    sku: String,
+    /// Shuffling takes long, so it is done without the lock.
+    turns: Option<Shuffle>,
+    is_late: bool,
+    index: LogIndex,
+    stamp: Stamp,
+}
+
+/// Reads a place.
+pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: QueryOf<PlaceQuery>, headers: HeaderMap) -> Response {
+    let outcome = async {
+        let wait_ms = query.get()?.wait_ms.unwrap_or(0);
+        if wait_ms > MAX_WAIT_MS {
+            return Err(Reply::malformed_at("query/wait_ms", format!("wait_ms may be at most {MAX_WAIT_MS}. Ask again after that time.")));
+        }
+        let place = Seen::named(&caller, id.text()?).await?.place;
+        if wait_ms > 0 && place.status.is_waiting() {
+            Box::pin(poll(&caller, place.at, Duration::from_millis(wait_ms), headers.get(AUTHORIZATION).cloned())).await?;
+        }
+        caller.require_fresh().await?;
+        Seen::read(&caller, place.at)?.answer(&caller, StatusCode::OK).await
+    };
+    caller.respond(outcome.await)
+}
+
+/// Returns when the place waits no more, or after `wait`.
+async fn poll<P: Port>(caller: &Caller<P>, place: PlaceRef, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
+    let full =
+        |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");
+    let _open = OpenStream::new(caller.metrics.place_polls.clone(), caller.polls.clone().try_acquire_owned().map_err(full)?);
+    let (stopping, mut applied) = (caller.port.stopping(), caller.port.applied());
+    let is_waiting = || caller.port.inventory().place(place).is_some_and(|place| place.status.is_waiting());
+    let served = async {
+        while is_waiting() && applied.changed().await.is_ok() {
+            // The more polls there are, the less often each looks: together they take the lock at a bounded rate.
+            let open = u32::try_from(MAX_PLACE_POLLS - caller.polls.available_permits()).unwrap_or(u32::MAX);
+            sleep(EVENT_PACE.max(POLL_PAUSE_EACH * open)).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = stopping.cancelled() => Err(of_unavailable(Unavailable::Draining)),
+        // The repeated request learns why.
+        () = caller.clone().until_refused(&READ_PLACE, authorization) => Err(of_unavailable(Unavailable::Stale)),
+        () = served => Ok(()),
+        () = sleep(wait) => Ok(()),
+    }
+}
+
+impl Seen {
+    /// The place with this id. One that the caller may not see does not exist.
+    pub(super) async fn named<P: Port>(caller: &Caller<P>, id: &str) -> Result<Self, Reply> {
+        let seal = caller.seal()?;
+        let at =
+            seal.open_place(id).ok_or_else(|| Reply::malformed_at("path", "This is not a place of this cluster. Copy its whole id."))?;
+        let seen = if let Ok(seen) = Self::read(caller, at) {
+            seen
+        } else {
+            caller.prove_fresh().await?;
+            Self::read(caller, at)?
+        };
+        let is_shown = seal.place_id(at, &seen.place.buyer) == id && caller.may_see(&seen.place.buyer).is_ok();
+        if is_shown { Ok(seen) } else { Err(unknown_place().at(seen.index, seen.stamp)) }
+    }
+
+    pub(super) fn read<P: Port>(app: &App<P>, at: PlaceRef) -> Result<Self, Reply> {
+        let inventory = app.port.inventory();
+        let (index, stamp) = (inventory.last_index(), inventory.clock());
+        let (place, sku) = inventory.place(at).zip(inventory.sku(at.sku)).ok_or_else(|| unknown_place().at(index, stamp))?;
+        let is_late = inventory.board(at.sku).and_then(|board| board.frozen).is_some_and(|drawn| at.ticket.0 >= drawn);
+        Ok(Self { place, sku: sku.name.as_str().to_owned(), turns: inventory.turns(at.sku), is_late, index, stamp })
+    }
+
+    pub(super) async fn answer<P: Port>(self, caller: &Caller<P>, status: StatusCode) -> Result<Response, Reply> {
+        let (place, mut order) = (self.place, None);
+        if let Some(at) = place.order {
+            let found = Box::pin(orders::find_order(caller, at)).await?;
+            order = Some(orders::to_api(caller, &found.order, found.status, found.index)?);
+        }
+        let ticket = place.at.ticket;
+        let body = Place {
+            id: caller.seal()?.place_id(place.at, &place.buyer),
+            status: match place.status {
+                core::PlaceStatus::Waiting | core::PlaceStatus::Aside => PlaceStatus::Waiting,
+                core::PlaceStatus::Served => PlaceStatus::Served,
+                core::PlaceStatus::Left | core::PlaceStatus::Gone => PlaceStatus::Left,
+                core::PlaceStatus::OverLimit => PlaceStatus::OverLimit,
+            },
+            sku: self.sku,
+            buyer: place.buyer.into(),
+            quantity: place.quantity,
+            confirm: place.confirm,
+            ticket: ticket.0,
+            receipt: hex::encode(&place.receipt.0),
+            rank: self.turns.map(|turns| turns.rank(ticket).0).or(self.is_late.then_some(ticket.0)),
+            order,
+            index: self.index.0,
+        };
+        let mut response = stamped(json_answer(status, &body), self.stamp);
+        if status == StatusCode::ACCEPTED
+            && let Ok(location) = HeaderValue::try_from(paths::fill(paths::PLACE, &body.id))
+        {
+            response.headers_mut().insert(LOCATION, location);
+        }
+        Ok(response)
+    }
+}
+
+pub(super) fn stamped(mut response: Response, stamp: Stamp) -> Response {
+    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+    response
+}

@@ -1,0 +1,50 @@
+//! The metrics of the listeners. These start before the node and its recorder, so they keep their own numbers, and a scrape copies them.
+
+use std::sync::{Arc, OnceLock};
+
+use holdfast_node_listen::{ListenConfig, RequestMemory, Tls};
+use metrics::{Counter, Gauge};
+
+use super::catalogue as c;
+use super::catalogue::Metric;
+
+/// The metrics of both listeners.
+pub struct ListenerMetrics {
+    sources: OnceLock<(RequestMemory, Option<Arc<Tls>>)>,
+    memory: Gauge,
+    memory_refusals: Counter,
+    expiry: Gauge,
+    unusable: Gauge,
+    plain: Counter,
+    failed: Counter,
+}
+
+impl ListenerMetrics {
+    pub(super) fn new(counter: impl Fn(&Metric) -> Counter, gauge: impl Fn(&Metric) -> Gauge) -> Self {
+        Self {
+            sources: OnceLock::new(),
+            memory: gauge(&c::REQUEST_MEMORY),
+            memory_refusals: counter(&c::REQUEST_MEMORY_REFUSALS),
+            expiry: gauge(&c::TLS_EXPIRY),
+            unusable: gauge(&c::TLS_UNUSABLE),
+            plain: counter(&c::TLS_PLAIN),
+            failed: counter(&c::TLS_FAILED),
+        }
+    }
+
+    /// Shows the memory and the certificate of `config` from now on. Only the first call has an effect.
+    pub fn follow(&self, config: &ListenConfig) {
+        self.sources.get_or_init(|| (config.memory.clone(), config.tls.clone()));
+    }
+
+    pub(super) fn refresh(&self) {
+        let Some((memory, tls)) = self.sources.get() else { return };
+        self.memory.set(memory.used_bytes() as f64);
+        self.memory_refusals.absolute(memory.refusals());
+        let Some(tls) = tls.as_deref().map(Tls::status) else { return };
+        self.expiry.set((tls.expires.0 / 1_000) as f64);
+        self.unusable.set(u8::from(tls.has_unusable_files));
+        self.plain.absolute(tls.plain_connections);
+        self.failed.absolute(tls.failed_handshakes);
+    }
+}

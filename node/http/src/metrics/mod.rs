@@ -1,0 +1,155 @@
+//! The metrics of a node. All handles are created once, so that the hot path only increments atomics.
+//!
+//! Each node has its own recorder instead of the process-wide one: several nodes in one process keep separate numbers. Counters and
+//! histograms live in the recorder. Gauges that mirror the state are read from it at each scrape ([`Scrape`]), so they are never stale.
+
+pub mod catalogue;
+mod counted;
+mod labelled;
+mod listeners;
+pub mod processor;
+mod scrape;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use metrics::{Counter, Gauge, Histogram};
+use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle, PrometheusRecorder};
+use tokio_util::sync::CancellationToken;
+
+pub use counted::Counted;
+pub use labelled::Labelled;
+pub use listeners::ListenerMetrics;
+pub use scrape::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
+
+use catalogue as c;
+
+/// How often histograms fold their observations into buckets; until then they keep each one.
+const UPKEEP_EVERY: Duration = Duration::from_secs(5);
+
+/// The values of [`c::PROBLEMS`] that alerts select.
+const ALERTED_PROBLEMS: &[&str] = &["internal", "overloaded", "outcome-unknown", "apply-before-passed"];
+
+const BATCH_BUCKETS: &[f64] = &[1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 2048.0, 4096.0, 8192.0];
+const GROUP_BUCKETS: &[f64] = &[1.0, 2.0, 3.0, 4.0, 5.0, 8.0, 16.0];
+const SECONDS_BUCKETS: &[f64] = &[0.0005, 0.001, 0.002, 0.004, 0.008, 0.015, 0.03, 0.06, 0.125, 0.25, 0.5, 1.0, 2.0, 5.0];
+
+/// The metric handles of one node.
+pub struct Metrics {
+    /// [`c::ORDERS`].
+    pub orders: Labelled,
+    /// The outcome `accepted` of [`c::ORDERS`], without a look-up on the hot path.
+    pub orders_accepted: Counter,
+    /// [`c::TRANSITIONS`].
+    pub transitions: Labelled,
+    /// [`c::JOINS`].
+    pub joins: Labelled,
+    /// [`c::PLACE_POLLS`].
+    pub place_polls: Gauge,
+    /// [`c::PROBLEMS`].
+    pub problems: Labelled,
+    /// [`c::ACCESS_REFUSALS`].
+    pub access_refusals: Labelled,
+    /// [`c::LIMIT_REFUSALS`].
+    pub limit_refusals: Labelled,
+    /// [`c::DELAY_SECONDS`].
+    pub delay_seconds: Gauge,
+    /// [`c::EVENT_STREAMS`].
+    pub event_streams: Gauge,
+    /// Request memory and TLS.
+    pub listeners: ListenerMetrics,
+    /// [`c::BATCH_REQUESTS`].
+    pub batch_requests: Histogram,
+    /// [`c::COMMIT_SECONDS`].
+    pub commit_seconds: Histogram,
+    /// [`c::GROUP_BATCHES`].
+    pub group_batches: Histogram,
+    /// [`c::WAITING_REQUESTS`].
+    pub waiting_requests: Gauge,
+    /// [`c::REPROPOSALS`].
+    pub reproposals: Counter,
+    /// [`c::REFILLS`].
+    pub refills: Counter,
+    /// [`c::PROBES`].
+    pub probes: Counter,
+    /// [`c::SESSIONS`].
+    pub sessions: Counter,
+    handle: PrometheusHandle,
+}
+
+impl Metrics {
+    /// All metrics at zero.
+    pub fn new() -> Arc<Self> {
+        let recorder = Arc::new(recorder());
+        let handle = recorder.handle();
+        let labelled = |metric: &'static c::Metric| Labelled::new(Arc::clone(&recorder), metric);
+        let (orders, transitions) = (labelled(&c::ORDERS), labelled(&c::TRANSITIONS));
+        let problems = labelled(&c::PROBLEMS).starting_with(ALERTED_PROBLEMS);
+        let counter = |metric: &c::Metric| metrics::with_local_recorder(&*recorder, || metrics::counter!(metric.name));
+        let gauge = |metric: &c::Metric| metrics::with_local_recorder(&*recorder, || metrics::gauge!(metric.name));
+        let histogram = |metric: &c::Metric| metrics::with_local_recorder(&*recorder, || metrics::histogram!(metric.name));
+        Arc::new(Self {
+            orders_accepted: orders.register("accepted"),
+            orders,
+            transitions,
+            joins: labelled(&c::JOINS),
+            place_polls: gauge(&c::PLACE_POLLS),
+            problems,
+            access_refusals: labelled(&c::ACCESS_REFUSALS),
+            limit_refusals: labelled(&c::LIMIT_REFUSALS),
+            delay_seconds: gauge(&c::DELAY_SECONDS),
+            event_streams: gauge(&c::EVENT_STREAMS),
+            listeners: ListenerMetrics::new(counter, gauge),
+            batch_requests: histogram(&c::BATCH_REQUESTS),
+            commit_seconds: histogram(&c::COMMIT_SECONDS),
+            group_batches: histogram(&c::GROUP_BATCHES),
+            waiting_requests: gauge(&c::WAITING_REQUESTS),
+            reproposals: counter(&c::REPROPOSALS),
+            refills: counter(&c::REFILLS),
+            probes: counter(&c::PROBES),
+            sessions: counter(&c::SESSIONS),
+            handle,
+        })
+    }
+
+    /// The page of `/metrics`: the recorder's metrics, then the gauges of `scrape`.
+    pub fn render(&self, scrape: &Scrape) -> String {
+        self.listeners.refresh();
+        let mut page = self.handle.render();
+        scrape.render_into(&mut page);
+        page
+    }
+
+    /// Folds the histograms regularly until `stop`. Without it they grow with every observation.
+    pub async fn run_upkeep(self: Arc<Self>, stop: CancellationToken) {
+        let mut tick = tokio::time::interval(UPKEEP_EVERY);
+        loop {
+            tokio::select! {
+                biased;
+                () = stop.cancelled() => return,
+                _ = tick.tick() => self.handle.run_upkeep(),
+            }
+        }
+    }
+}
+
+fn recorder() -> PrometheusRecorder {
+    let buckets = |builder: PrometheusBuilder, metric: &c::Metric, values: &[f64]| {
+        // Fails only for an empty list of buckets; the exporter then shows a summary.
+        let fallback = PrometheusBuilder::new();
+        builder.set_buckets_for_metric(Matcher::Full(metric.name.to_owned()), values).unwrap_or(fallback)
+    };
+    let builder = buckets(PrometheusBuilder::new(), &c::BATCH_REQUESTS, BATCH_BUCKETS);
+    let builder = buckets(builder, &c::GROUP_BATCHES, GROUP_BUCKETS);
+    let recorder = buckets(builder, &c::COMMIT_SECONDS, SECONDS_BUCKETS).build_recorder();
+    metrics::with_local_recorder(&recorder, || {
+        for metric in c::CATALOGUE {
+            match metric.kind {
+                c::Kind::Counter => metrics::describe_counter!(metric.name, metric.help),
+                c::Kind::Gauge => metrics::describe_gauge!(metric.name, metric.help),
+                c::Kind::Histogram => metrics::describe_histogram!(metric.name, metric.help),
+            }
+        }
+    });
+    recorder
+}

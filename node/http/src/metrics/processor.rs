@@ -1,0 +1,25 @@
+//! Processor time of this process, and of its serial parts: those that more cores do not make faster.
+
+use std::time::Duration;
+
+use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME};
+use holdfast_storage::{CpuTime, LOG_TIME};
+use rustix::time::{ClockId, clock_gettime};
+
+/// Single admissions under the Desk's lock. Counted apart, because a sample of these many short calls would miss the few long ones.
+pub static ADMIT_TIME: CpuTime = CpuTime::zero();
+/// Admissions of batch calls.
+pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();
+/// Everything else under the Desk's lock.
+pub static DESK_TIME: CpuTime = CpuTime::zero();
+
+/// Each serial part, by its label.
+pub(super) fn serial() -> [(&'static str, Duration); 4] {
+    let desk = ADMIT_TIME.total() + ADMIT_MANY_TIME.total() + DESK_TIME.total();
+    [("desk", desk), ("consensus", CONSENSUS_TIME.total()), ("log", LOG_TIME.total()), ("apply", APPLY_TIME.total())]
+}
+
+/// All threads together.
+pub(super) fn total() -> Duration {
+    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+}

@@ -1,0 +1,259 @@
+//! Gauges that mirror the state, and processor times, rendered at each scrape.
+//!
+//! They bypass the recorder, which would keep the series of a removed SKU or member for ever.
+
+use std::borrow::Cow;
+use std::fmt::Display;
+
+use holdfast_inventory::{LogIndex, Millis, NodeId};
+
+use super::catalogue::{Kind, Metric};
+use super::{catalogue as c, processor};
+
+/// Most SKUs in one scrape, the newest ones: a cluster may have a million.
+pub const MAX_SKU_SERIES: usize = 200;
+
+/// A node's state at one scrape.
+#[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a metric of its own")]
+pub struct Scrape {
+    /// See [`c::NODE_ID`].
+    pub node: u64,
+    /// See [`c::READY`].
+    pub ready: bool,
+    /// At most [`MAX_SKU_SERIES`].
+    pub skus: Vec<SkuNumbers>,
+    /// See [`c::STRANDED`].
+    pub stranded: u64,
+    /// See [`c::EXPIRY_LAG`].
+    pub expiry_lag: Millis,
+    /// See [`c::REMEMBERED`].
+    pub remembered: u64,
+    /// See [`c::REMEMBERED_ORDERS`].
+    pub remembered_orders: u64,
+    /// See [`c::MAX_ORDERS`].
+    pub max_orders: u64,
+    /// See [`c::PLACES`].
+    pub places: u64,
+    /// See [`c::TIME_ERROR`].
+    pub time_error: Millis,
+    /// See [`c::CLOCK_OFFSET`].
+    pub clock_offsets_ms: Vec<(u64, i64)>,
+    /// See [`c::TIME_OFFSET`].
+    pub time_offset_ms: i64,
+    /// See [`c::CLOCKS_DISAGREE`].
+    pub clocks_disagree: bool,
+    /// See [`c::IS_LEADER`].
+    pub is_leader: bool,
+    /// See [`c::HAS_LEADER`].
+    pub has_leader: bool,
+    /// See [`c::TERM`].
+    pub term: u64,
+    /// See [`c::COMMITTED`].
+    pub committed: LogIndex,
+    /// See [`c::APPLIED`].
+    pub applied: LogIndex,
+    /// See [`c::MEMBER_LAG`].
+    pub lags: Vec<(NodeId, u64)>,
+    /// See [`c::MEMBER_VOTES`].
+    pub members: Vec<MemberVote>,
+    /// See [`c::HISTORY_MISSING`].
+    pub history_missing: u64,
+    /// See [`c::HISTORY_LOST`].
+    pub history_lost: u64,
+    /// See [`c::SET_ASIDE`].
+    pub set_aside: usize,
+    /// See [`c::DISK_USED`].
+    pub disk_used: u64,
+    /// See [`c::DISK_FREE`].
+    pub disk_free: u64,
+    /// Whether the members have room for more orders.
+    pub space: holdfast_api::Space,
+}
+
+/// Whether a member votes.
+#[derive(Clone, Copy, Debug)]
+pub struct MemberVote {
+    /// The member.
+    pub node: NodeId,
+    /// Where it stands.
+    pub state: &'static str,
+    /// Whether it votes.
+    pub votes: bool,
+}
+
+/// The units of one SKU.
+#[derive(Clone, Debug)]
+pub struct SkuNumbers {
+    /// SKU name.
+    pub sku: Box<str>,
+    /// See [`c::STOCK`].
+    pub stock: u64,
+    /// See [`c::POOL`].
+    pub pool: u64,
+    /// See [`c::SLICES`].
+    pub slices: u64,
+    /// See [`c::OWN_SLICE`].
+    pub own_slice: u64,
+    /// See [`c::HELD`].
+    pub held: u64,
+    /// See [`c::CONFIRMED`].
+    pub confirmed: u64,
+    /// See [`c::LINE_WAITING`]; `None` without a line.
+    pub waiting: Option<u32>,
+    /// See [`c::LINE_AWAITS_NUMBER`].
+    pub awaits_number: bool,
+}
+
+impl Scrape {
+    /// Appends Prometheus text to `page`.
+    pub fn render_into(&self, page: &mut String) {
+        let flag = u64::from;
+        single(page, &c::NODE_ID, self.node);
+        single(page, &c::READY, flag(self.ready));
+        per_sku(page, &c::STOCK, &self.skus, |sku| sku.stock);
+        per_sku(page, &c::POOL, &self.skus, |sku| sku.pool);
+        per_sku(page, &c::SLICES, &self.skus, |sku| sku.slices);
+        per_sku(page, &c::OWN_SLICE, &self.skus, |sku| sku.own_slice);
+        per_sku(page, &c::HELD, &self.skus, |sku| sku.held);
+        per_sku(page, &c::CONFIRMED, &self.skus, |sku| sku.confirmed);
+        let lines: Vec<_> = self.skus.iter().filter(|sku| sku.waiting.is_some()).cloned().collect();
+        per_sku(page, &c::LINE_WAITING, &lines, |sku| sku.waiting.unwrap_or(0).into());
+        per_sku(page, &c::LINE_AWAITS_NUMBER, &lines, |sku| flag(sku.awaits_number));
+        single(page, &c::PLACES, self.places);
+        single(page, &c::STRANDED, self.stranded);
+        single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
+        single(page, &c::REMEMBERED, self.remembered);
+        single(page, &c::REMEMBERED_ORDERS, self.remembered_orders);
+        single(page, &c::MAX_ORDERS, self.max_orders);
+        single(page, &c::TIME_ERROR, seconds(self.time_error));
+        head(page, &c::CLOCK_OFFSET);
+        for (member, offset_ms) in &self.clock_offsets_ms {
+            line(page, format_args!("{}{{member=\"{member}\"}} {}", c::CLOCK_OFFSET.name, *offset_ms as f64 / 1000.0));
+        }
+        single(page, &c::TIME_OFFSET, self.time_offset_ms as f64 / 1000.0);
+        single(page, &c::CLOCKS_DISAGREE, flag(self.clocks_disagree));
+        single(page, &c::IS_LEADER, flag(self.is_leader));
+        single(page, &c::HAS_LEADER, flag(self.has_leader));
+        single(page, &c::TERM, self.term);
+        single(page, &c::COMMITTED, self.committed);
+        single(page, &c::APPLIED, self.applied);
+        head(page, &c::MEMBER_LAG);
+        for (node, lag) in &self.lags {
+            line(page, format_args!("{}{{node=\"{node}\"}} {lag}", c::MEMBER_LAG.name));
+        }
+        head(page, &c::MEMBER_VOTES);
+        for MemberVote { node, state, votes } in &self.members {
+            line(page, format_args!("{}{{member=\"{node}\",state=\"{state}\"}} {}", c::MEMBER_VOTES.name, flag(*votes)));
+        }
+        single(page, &c::HISTORY_MISSING, self.history_missing);
+        single(page, &c::HISTORY_LOST, self.history_lost);
+        single(page, &c::SET_ASIDE, self.set_aside);
+        single(page, &c::DISK_USED, self.disk_used);
+        single(page, &c::DISK_FREE, self.disk_free);
+        single(page, &c::DISK_RESERVE, self.space.reserve_bytes);
+        single(page, &c::DISK_ORDERS_STOPPED, u64::from(self.space.orders_stopped));
+        single(page, &c::CPU, processor::total().as_secs_f64());
+        head(page, &c::SERIAL);
+        for (part, time) in processor::serial() {
+            line(page, format_args!("{}{{part=\"{part}\"}} {}", c::SERIAL.name, time.as_secs_f64()));
+        }
+    }
+}
+
+fn seconds(millis: Millis) -> f64 {
+    millis.0 as f64 / 1000.0
+}
+
+fn head(page: &mut String, metric: &Metric) {
+    line(page, format_args!("# HELP {} {}", metric.name, metric.help));
+    line(page, format_args!("# TYPE {} {}", metric.name, if metric.kind == Kind::Counter { "counter" } else { "gauge" }));
+}
+
+fn single(page: &mut String, metric: &Metric, value: impl Display) {
+    head(page, metric);
+    line(page, format_args!("{} {value}", metric.name));
+}
+
+fn per_sku(page: &mut String, metric: &Metric, skus: &[SkuNumbers], value: impl Fn(&SkuNumbers) -> u64) {
+    head(page, metric);
+    for sku in skus {
+        line(page, format_args!("{}{{sku=\"{}\"}} {}", metric.name, escaped(&sku.sku), value(sku)));
+    }
+}
+
+/// A label's value as Prometheus text has it. SKU names have no line breaks.
+fn escaped(label: &str) -> Cow<'_, str> {
+    if label.contains(['\\', '"']) { label.replace('\\', "\\\\").replace('"', "\\\"").into() } else { label.into() }
+}
+
+fn line(page: &mut String, text: std::fmt::Arguments<'_>) {
+    page.push_str(&text.to_string());
+    page.push('\n');
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::metrics::Metrics;
+    use crate::metrics::catalogue::CATALOGUE;
+
+    fn shown() -> String {
+        let metrics = Metrics::new();
+        metrics.orders.add("accepted", 3);
+        metrics.transitions.add("changed", 1);
+        metrics.joins.add("joined", 1);
+        metrics.problems.add("sold-out", 2);
+        metrics.access_refusals.add("no-key", 4);
+        metrics.limit_refusals.add("buyer", 5);
+        metrics.batch_requests.record(17.0);
+        metrics.group_batches.record(2.0);
+        metrics.commit_seconds.record(0.003);
+        for counter in [&metrics.reproposals, &metrics.refills, &metrics.probes, &metrics.sessions] {
+            counter.increment(1);
+        }
+        let sku = SkuNumbers {
+            sku: "tee-m".into(),
+            stock: 10,
+            pool: 4,
+            slices: 3,
+            own_slice: 1,
+            held: 2,
+            confirmed: 1,
+            waiting: Some(7),
+            awaits_number: false,
+        };
+        let odd = SkuNumbers { sku: r#"5" \ größer"#.into(), ..sku.clone() };
+        let members = vec![MemberVote { node: NodeId(3), state: "gone", votes: false }];
+        let skus = vec![sku, odd];
+        let scrape = Scrape { skus, members, lags: vec![(NodeId(2), 5)], expiry_lag: Millis(1_500), disk_free: 9, ..Scrape::default() };
+        metrics.render(&Scrape { clock_offsets_ms: vec![(2, -1_500)], ..scrape })
+    }
+
+    #[test]
+    fn a_node_shows_exactly_what_the_catalogue_lists() {
+        let page = shown();
+        let shown: BTreeSet<&str> = page.lines().filter_map(|l| l.strip_prefix("# TYPE ")).filter_map(|l| l.split(' ').next()).collect();
+        let listed: BTreeSet<&str> = CATALOGUE.iter().map(|metric| metric.name).collect();
+        assert_eq!(shown, listed);
+    }
+
+    #[test]
+    fn numbers_carry_their_labels_and_units() {
+        let page = shown();
+        for expected in [
+            "holdfast_orders_total{outcome=\"accepted\"} 3",
+            "holdfast_problems_total{type=\"sold-out\"} 2",
+            "holdfast_pool_units{sku=\"tee-m\"} 4",
+            r#"holdfast_pool_units{sku="5\" \\ größer"} 4"#,
+            "holdfast_raft_member_lag_entries{node=\"2\"} 5",
+            "holdfast_member_votes{member=\"3\",state=\"gone\"} 0",
+            "holdfast_expiry_lag_seconds 1.5",
+            "holdfast_batch_requests_bucket{le=\"32\"} 1",
+        ] {
+            assert!(page.lines().any(|line| line == expected), "{expected} not in\n{page}");
+        }
+    }
+}

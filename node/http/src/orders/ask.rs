@@ -1,0 +1,26 @@
+//! Builds the Desk's request for a new order.
+
+use std::borrow::Cow;
+
+use holdfast_inventory::{Ask, Lines, OrderRequest, Stamp};
+
+use super::terms::Terms;
+use crate::app::App;
+use crate::port::Port;
+use crate::reply::Reply;
+
+/// Caller id of unsigned requests. Keys are scoped by caller.
+pub(super) const ANONYMOUS: &str = "";
+
+/// The request, with the hashes under which the Desk and the state find it.
+pub(super) fn order<P: Port>(app: &App<P>, key: &str, buyer: &str, lines: Lines, terms: &Terms, apply_before: Stamp) -> Result<Ask, Reply> {
+    let order = OrderRequest {
+        caller: Cow::Borrowed(ANONYMOUS),
+        key: Cow::Owned(key.to_owned()),
+        buyer: Cow::Owned(buyer.to_owned()),
+        lines,
+        confirm: terms.confirm,
+        apply_before,
+    };
+    Ok(Ask::new(terms.request(order), &app.seal()?.hashes))
+}

@@ -1,0 +1,258 @@
+//! `POST /v1/orders/batch`: many independent orders in one request.
+//!
+//! The whole batch is refused only if the body itself is malformed. A faulty order gets a problem in its place, and the others proceed.
+
+use axum::extract::Request;
+use axum::response::Response;
+use bytes::{BufMut, BytesMut};
+use holdfast_inventory::{Answer, Ask, Level, Line, Refusal, Stamp};
+use http::{HeaderValue, StatusCode};
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use super::batch_body::{self, Draft, Drafts};
+use super::find::{Found, find_whole};
+use super::order_json::OrderView;
+use super::postponed::Postponed;
+use super::{create, reply};
+use crate::app::App;
+use crate::gate::{Admitted, Caller, Limited};
+use crate::port::Port;
+use crate::reply::{Reply, json_bytes};
+use crate::request::body;
+use crate::request::deadline::Deadline;
+use crate::throttle::Allowance;
+
+/// Creates many independent orders.
+pub(crate) async fn create_many<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = run(&caller, request).await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, Reply> {
+    let (headers, bytes) = body::receive(request, caller.limits.max_batch_body_bytes).await?;
+    let deadline = caller.deadline(body::apply_before(&headers))?;
+    let (mut drafts, postponed) = batch_body::read(caller, bytes, deadline.apply_before).await?;
+    reach(caller, &mut drafts).await;
+    let limited = caller.limited_by(&headers).map(|limited| limited.without_puzzle());
+    let admitted = admit(caller, limited.as_ref(), &mut drafts);
+    let (asks, drafts) = split(drafts);
+    let (answers, charged) = submit(caller, asks, admitted).await;
+    let allowance = Allowance::tightest(charged.into_iter().chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
+    let replays = replayed(caller, &drafts, &answers).await;
+    let mut response = render(caller, drafts, postponed, &answers, replays, deadline);
+    if let Some(allowance) = allowance {
+        allowance.set_headers(response.headers_mut());
+    }
+    Ok(response)
+}
+
+/// Refuses the orders that are shed or over a limit. Returns one entry for each order that remains.
+fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: &mut Drafts) -> Vec<Admitted<'a>> {
+    let mut admitted = Vec::with_capacity(drafts.len());
+    for place in drafts {
+        let Ok((draft, ask)) = place else { continue };
+        match caller.admit_order(limited, ask, &draft.lines) {
+            Ok(way) => admitted.push(way),
+            Err(reply) => *place = Err(reply),
+        }
+    }
+    admitted
+}
+
+/// The answers to the admitted orders, and what the limits leave after each that was charged.
+async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitted<'_>>) -> (Vec<Answer>, Vec<Allowance>) {
+    let mut ways = admitted.iter();
+    asks.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
+    let (mut of_desk, mut charged) = (app.port.submit_many(asks).await.into_iter(), Vec::new());
+    let answers = admitted.into_iter().map(|way| match way {
+        Admitted::Answered(answer) => *answer,
+        Admitted::ToDesk(pass) => {
+            let answer = of_desk.next().unwrap_or(Answer::OutcomeUnknown);
+            charged.extend(pass.and_then(|pass| pass.settle(&answer)));
+            answer
+        }
+    });
+    (answers.collect(), charged)
+}
+
+/// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.
+async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
+    let level = |draft: &Result<(Draft, Ask), Reply>| draft.as_ref().map_or(Level::RELEASED, |(_, ask)| ask.request.level());
+    if let Err(reply) = app.reach(drafts.iter().map(level).max().unwrap_or_default()).await {
+        drafts.iter_mut().filter(|draft| level(draft) > Level::RELEASED).for_each(|draft| *draft = Err(reply.clone()));
+    }
+}
+
+fn split(drafts: Drafts) -> (Vec<Ask>, Vec<Result<Draft, Reply>>) {
+    let mut asks = Vec::with_capacity(drafts.len());
+    let kept = drafts.into_iter().map(|draft| draft.map(|(draft, ask)| (asks.push(ask), draft).1)).collect();
+    (asks, kept)
+}
+
+/// The orders that earlier requests with the same keys made, by position in `answers`.
+async fn replayed<P: Port>(
+    caller: &Caller<P>,
+    drafts: &[Result<Draft, Reply>],
+    answers: &[Answer],
+) -> HashMap<usize, Result<Found, Reply>> {
+    let mut replays = HashMap::new();
+    for (place, (draft, answer)) in drafts.iter().flatten().zip(answers).enumerate() {
+        let found = match answer {
+            Answer::Replayed { order } => find_whole(caller, *order).await.map(Some),
+            Answer::Refused { refusal: Refusal::KeyReused, .. } => draft.purchase.find(caller, draft.buyer(), &draft.lines).await,
+            _ => continue,
+        };
+        if let Some(found) = found.transpose() {
+            replays.insert(place, found);
+        }
+    }
+    replays
+}
+
+fn render<P: Port>(
+    app: &Arc<App<P>>,
+    drafts: Vec<Result<Draft, Reply>>,
+    postponed: Postponed,
+    answers: &[Answer],
+    mut replays: HashMap<usize, Result<Found, Reply>>,
+    deadline: Deadline,
+) -> Response {
+    let mut page = Page::new(drafts.len(), deadline);
+    let (mut drafts, mut outlines, mut answers) = (drafts.into_iter(), postponed.outlines().peekable(), answers.iter().enumerate());
+    for number in 0.. {
+        if let Some((_, outline)) = outlines.next_if(|(place, _)| *place == number) {
+            page.hole(app, &outline);
+            continue;
+        }
+        match drafts.next() {
+            None => break,
+            Some(Err(reply)) => page.problem(app, reply),
+            Some(Ok(draft)) => match answers.next() {
+                Some((place, answer)) => match replays.remove(&place) {
+                    Some(found) => page.replay(app, found),
+                    None => page.answer(app, number, &draft, answer),
+                },
+                None => page.problem(app, Reply::internal()),
+            },
+        }
+    }
+    drop(outlines);
+    page.finish(app, postponed)
+}
+
+/// Appends the result of a refused order.
+pub(super) fn put_problem<P: Port>(app: &App<P>, reply: Reply, out: &mut BytesMut) {
+    let mut reply = app.finish(reply);
+    reply.problem.stamp_ms = reply.stamp.map(|stamp| stamp.0);
+    out.put_slice(b"{\"problem\":");
+    // Serializing text and numbers into memory cannot fail.
+    out.put_slice(&serde_json::to_vec(&reply.problem).unwrap_or_default());
+    out.put_u8(b'}');
+}
+
+/// Builds the answer.
+struct Page {
+    body: BytesMut,
+    /// Where the postponed problems belong in `body`.
+    holes: Vec<usize>,
+    /// The lowest stamp of all definite answers.
+    stamp: Option<Stamp>,
+    deadline: Deadline,
+}
+
+impl Page {
+    fn new(orders: usize, deadline: Deadline) -> Self {
+        let mut body = BytesMut::with_capacity(32 + orders * OrderView::USUAL_BYTES);
+        body.put_slice(b"{\"results\":[");
+        Self { body, holes: Vec::new(), stamp: None, deadline }
+    }
+
+    fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer) {
+        let Answer::Accepted { order, status, index, stamp } = *answer else {
+            let reply = self.deadline.explain(create::refused(app, answer, &draft.lines));
+            return self.problem(app, reply.within(&format!("/orders/{number}")));
+        };
+        match app.seal() {
+            Err(reply) => self.problem(app, reply),
+            Ok(seal) => {
+                let (id, buyer) = (seal.token(order), draft.buyer());
+                let view = OrderView {
+                    id: &id,
+                    status,
+                    buyer,
+                    lines: &draft.lines,
+                    created: stamp,
+                    node: app.port.node(),
+                    index,
+                    note: draft.purchase.terms.note(),
+                };
+                app.metrics.orders_accepted.increment(1);
+                drop(app.names.sold(&draft.lines, || app.port.inventory()));
+                self.order(app, &view, stamp);
+            }
+        }
+    }
+
+    fn replay<P: Port>(&mut self, app: &App<P>, found: Result<Found, Reply>) {
+        let token = |found: Found| app.seal().map(|seal| (seal.token(found.order.at), found));
+        match found.and_then(token) {
+            Err(reply) => self.problem(app, reply),
+            Ok((id, found)) => {
+                app.metrics.orders.add("replayed", 1);
+                self.order(app, &reply::view_whole(&id, &found, found.order.at.index), found.stamp);
+            }
+        }
+    }
+
+    fn order<P: Port>(&mut self, app: &App<P>, view: &OrderView<'_>, stamp: Stamp) {
+        self.separate();
+        self.lower_stamp(stamp);
+        self.body.put_slice(b"{\"order\":");
+        let lines: &[Line] = view.lines;
+        view.write(&mut self.body, &app.names.covering(lines, || app.port.inventory()));
+        self.body.put_u8(b'}');
+    }
+
+    fn problem<P: Port>(&mut self, app: &App<P>, reply: Reply) {
+        self.begin_problem(app, &reply);
+        put_problem(app, reply, &mut self.body);
+    }
+
+    /// Leaves room for a postponed problem. It is never the first result.
+    fn hole<P: Port>(&mut self, app: &App<P>, outline: &Reply) {
+        self.begin_problem(app, outline);
+        self.holes.push(self.body.len());
+    }
+
+    fn begin_problem<P: Port>(&mut self, app: &App<P>, reply: &Reply) {
+        self.separate();
+        app.metrics.orders.add(reply.counted_as(), 1);
+        if let Some(stamp) = reply.stamp {
+            self.lower_stamp(stamp);
+        }
+    }
+
+    fn separate(&mut self) {
+        if self.body.last() != Some(&b'[') {
+            self.body.put_u8(b',');
+        }
+    }
+
+    fn lower_stamp(&mut self, stamp: Stamp) {
+        self.stamp = Some(self.stamp.map_or(stamp, |lowest| lowest.min(stamp)));
+    }
+
+    fn finish<P: Port>(mut self, app: &Arc<App<P>>, postponed: Postponed) -> Response {
+        self.body.put_slice(b"]}");
+        let body = self.body.freeze();
+        let mut response = json_bytes(StatusCode::OK, body.clone());
+        if !self.holes.is_empty() {
+            *response.body_mut() = postponed.fill(Arc::clone(app), body, self.holes);
+        }
+        if let Some(stamp) = self.stamp {
+            response.headers_mut().insert(holdfast_api::headers::HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+        }
+        response
+    }
+}

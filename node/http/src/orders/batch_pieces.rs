@@ -1,0 +1,102 @@
+//! Cuts the body of a batch into its orders, and checks one of them. Pure.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use holdfast_api::check_key;
+use holdfast_api::limits::MAX_BATCH_ORDERS;
+use holdfast_inventory::{Lines, SkuId};
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+
+use super::received::ReceivedKeyed;
+use super::terms::Terms;
+use crate::reply::Reply;
+use crate::request::json;
+use crate::request::order_body::{self, OrderBounds, Unchecked};
+
+/// An order that has passed the checks of its form.
+pub(super) struct Checked<'a> {
+    pub(super) key: Cow<'a, str>,
+    pub(super) buyer: Cow<'a, str>,
+    pub(super) lines: Lines,
+    pub(super) terms: Terms,
+}
+
+/// The unparsed orders of a body, as slices of it. Fails if the body itself is malformed.
+pub(super) fn cut(body: &[u8]) -> Result<Vec<&[u8]>, Reply> {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Batch<'a> {
+        #[serde(borrow)]
+        orders: Pieces<'a>,
+    }
+    let Pieces { kept, count } = match plain_list(body).and_then(|list| serde_json::from_slice(list).ok()) {
+        Some(pieces) => pieces,
+        None => json::parse::<Batch<'_>>(body)?.orders,
+    };
+    if (1..=MAX_BATCH_ORDERS).contains(&count) {
+        return Ok(kept);
+    }
+    Err(Reply::malformed_at("/orders", format!("A batch must have 1 to {MAX_BATCH_ORDERS} orders, and this one has {count}.")))
+}
+
+/// The list in `{"orders":[…]}`. Parsing it alone saves the passes of [`json::parse`] over the body.
+fn plain_list(body: &[u8]) -> Option<&[u8]> {
+    let start = [&b"{"[..], b"\"orders\"", b":"];
+    let list = start.into_iter().try_fold(body, |rest, token| without_spaces(rest).strip_prefix(token))?;
+    Some(without_spaces(without_spaces(list).strip_suffix(b"}")?)).filter(|list| list.starts_with(b"["))
+}
+
+fn without_spaces(mut text: &[u8]) -> &[u8] {
+    while let [b' ' | b'\t' | b'\r' | b'\n', rest @ ..] | [rest @ .., b' ' | b'\t' | b'\r' | b'\n'] = text {
+        text = rest;
+    }
+    text
+}
+
+/// Parses and checks the order at `place`. The result depends only on the arguments, and on what `find` returns for each SKU.
+pub(super) fn check(
+    place: usize,
+    piece: &[u8],
+    bounds: OrderBounds,
+    find: impl FnMut(&str) -> Option<SkuId>,
+) -> Result<Checked<'_>, Reply> {
+    let at = &format!("/orders/{place}");
+    let (key, order) = json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split();
+    check_key(&key).map_err(|error| Reply::malformed_at(format!("{at}/idempotency_key"), format!("The idempotency key {error}.")))?;
+    let lines = order_body::check(&Unchecked { at, buyer: &order.buyer, lines: &order.lines }, bounds, find)?;
+    let terms = Terms::of(at, &order)?;
+    Ok(Checked { key, buyer: order.buyer, lines, terms })
+}
+
+/// The items of a list. Those beyond the largest batch are only counted.
+struct Pieces<'a> {
+    kept: Vec<&'a [u8]>,
+    count: usize,
+}
+
+impl<'de: 'a, 'a> Deserialize<'de> for Pieces<'a> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_seq(Self { kept: Vec::new(), count: 0 })
+    }
+}
+
+impl<'de: 'a, 'a> Visitor<'de> for Pieces<'a> {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a sequence")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> Result<Self, A::Error> {
+        while let Some(piece) = list.next_element::<&'de RawValue>()? {
+            self.count += 1;
+            if self.count <= MAX_BATCH_ORDERS {
+                self.kept.push(piece.get().as_bytes());
+            }
+        }
+        Ok(self)
+    }
+}

@@ -1,0 +1,200 @@
+//! `POST /v1/orders`: the hot path.
+//!
+//! The parse borrows from the body, no lock is held across an await, and `order_json.rs` writes the answer by hand. Other calls use serde
+//! for both. Tests check both ways against the same contract.
+//!
+//! The checks have a fixed order, and the first that fails answers: declared as JSON, length, key, `Apply-Before`, valid JSON, form, known
+//! SKU, what the caller may do, shedding and limits, then those of the Desk and of the log.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::ProblemType;
+use holdfast_inventory::{Answer, Ask, Line, Lines, LogIndex, OrderRef, Refusal, Stamp, Status};
+
+use super::order_json::OrderView;
+use super::purchase::Purchase;
+use super::received::ReceivedOrder;
+use super::terms::Terms;
+use super::{ask, find, reply};
+use crate::app::App;
+use crate::gate::{Admitted, Caller, Limited};
+use crate::planted::{self, Planted};
+use crate::port::Port;
+use crate::reply::{Reply, problem};
+use crate::request::deadline::Deadline;
+use crate::request::{body, json, order_body};
+use crate::throttle::Allowance;
+
+/// Creates an order.
+pub(crate) async fn create<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    serve(&caller, request).await
+}
+
+/// Creates an order, without the router's extractors.
+pub(crate) async fn serve<P: Port>(caller: &Caller<P>, request: Request) -> Response {
+    let outcome = run(caller, request).await;
+    count(caller, outcome.as_ref().map(|(_, origin)| *origin));
+    caller.respond(outcome.map(|(response, _)| response))
+}
+
+/// Whether the request created the order, or an earlier one did.
+#[derive(Clone, Copy)]
+pub(crate) enum Origin {
+    New,
+    Replayed,
+}
+
+/// Counts the outcome in the metrics.
+pub(crate) fn count<P: Port>(app: &App<P>, outcome: Result<Origin, &Reply>) {
+    match outcome {
+        Ok(Origin::New) => app.metrics.orders_accepted.increment(1),
+        Err(_) if planted::is(Planted::RefusalCountedAsAccepted) => app.metrics.orders_accepted.increment(1),
+        Ok(Origin::Replayed) => app.metrics.orders.add("replayed", 1),
+        Err(reply) => app.metrics.orders.add(reply.counted_as(), 1),
+    }
+}
+
+async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response, Origin), Reply> {
+    let (head, content) = request.into_parts();
+    body::require_json(&head.headers)?;
+    let bytes = body::read(content, caller.limits.max_body_bytes).await?;
+    let key = body::require_key(&head.headers)?;
+    let deadline = caller.deadline(body::apply_before(&head.headers))?;
+    let prepared = match prepare(caller, &bytes, &key, deadline) {
+        Err(reply) if reply.kind == ProblemType::UnknownSku => {
+            let proven = caller.prove_fresh().await?;
+            prepare(caller, &bytes, &key, deadline).map_err(|reply| proven.confirm(reply))?
+        }
+        prepared => prepared?,
+    };
+    let limited = caller.limited_by(&head.headers);
+    // Frees the request's memory while the order waits for the log.
+    drop((bytes, key));
+    drop(head);
+    match place(caller, prepared, limited.as_deref()).await? {
+        Placed::Accepted(accepted) => Ok((accepted.into_response(caller)?, Origin::New)),
+        Placed::Replayed(found) => Ok((reply::replayed(caller, &found)?, Origin::Replayed)),
+    }
+}
+
+/// A checked request, and the content that its answer repeats.
+pub(crate) struct Prepared {
+    pub(crate) ask: Ask,
+    pub(crate) content: Content,
+}
+
+/// The content of an order, and what else its answer may need.
+pub(crate) struct Content {
+    buyer: String,
+    lines: Lines,
+    purchase: Purchase,
+    deadline: Deadline,
+}
+
+/// Parses and checks a request's body. Has no side effects.
+pub(crate) fn prepare<P: Port>(app: &App<P>, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
+    let order: ReceivedOrder<'_> = json::parse(body)?;
+    let find = |name: &str| app.names.id(name, || app.port.inventory());
+    let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
+    let terms = Terms::of("", &order)?;
+    let ask = ask::order(app, key, &order.buyer, lines.clone(), &terms, deadline.apply_before)?;
+    let purchase = Purchase { key: ask.key, terms };
+    Ok(Prepared { ask, content: Content { buyer: order.buyer.into_owned(), lines, purchase, deadline } })
+}
+
+/// The order of a successful request.
+pub(crate) enum Placed {
+    Accepted(Accepted),
+    Replayed(find::Found),
+}
+
+impl Placed {
+    pub(crate) fn origin(&self) -> Origin {
+        match self {
+            Self::Accepted(_) => Origin::New,
+            Self::Replayed(_) => Origin::Replayed,
+        }
+    }
+}
+
+/// A new order.
+pub(crate) struct Accepted {
+    at: OrderRef,
+    status: Status,
+    index: LogIndex,
+    stamp: Stamp,
+    content: Content,
+    /// What the limits leave the caller.
+    pub(crate) allowance: Option<Allowance>,
+}
+
+/// Submits a checked request if the caller may place it, and returns its order.
+pub(crate) async fn place<P: Port>(
+    caller: &Caller<P>,
+    Prepared { ask, content }: Prepared,
+    limited: Option<&Limited>,
+) -> Result<Placed, Reply> {
+    let terms = &content.purchase.terms;
+    caller.may_place(&content.buyer, terms.confirm, terms.hold_ttl().is_some())?;
+    caller.reach(ask.request.level()).await?;
+    let admitted = caller.admit_order(limited, &ask, &content.lines)?;
+    let (answer, pass) = match admitted {
+        Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
+        Admitted::Answered(answer) => (*answer, None),
+    };
+    let allowance = pass.and_then(|pass| pass.settle(&answer));
+    let found = match answer {
+        Answer::Accepted { order: at, status, index, stamp } => {
+            return Ok(Placed::Accepted(Accepted { at, status, index, stamp, content, allowance }));
+        }
+        Answer::Replayed { order } => Some(find::find_whole(caller, order).await?),
+        // Boxed, because every waiting order would have the memory for it.
+        Answer::Refused { refusal: Refusal::KeyReused, .. } => {
+            Box::pin(content.purchase.find(caller, &content.buyer, &content.lines)).await?
+        }
+        _ => None,
+    };
+    found.map(Placed::Replayed).ok_or_else(|| content.deadline.explain(refused(caller, &answer, &content.lines)))
+}
+
+impl Accepted {
+    /// The order's public id.
+    pub(crate) fn id<P: Port>(&self, app: &App<P>) -> Result<String, Reply> {
+        Ok(app.seal()?.token(self.at))
+    }
+
+    /// The order as the answer shows it.
+    pub(crate) fn view<'a, P: Port>(&'a self, app: &App<P>, id: &'a str) -> OrderView<'a> {
+        let Content { buyer, lines, purchase, .. } = &self.content;
+        let note = purchase.terms.note();
+        OrderView { id, status: self.status, buyer, lines, created: self.stamp, node: app.port.node(), index: self.index, note }
+    }
+
+    fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {
+        let id = self.id(app)?;
+        drop(app.names.sold(&self.content.lines, || app.port.inventory()));
+        let mut response = reply::created(&id, reply::json(app, &self.view(app, &id)), self.stamp);
+        if let Some(allowance) = self.allowance {
+            allowance.set_headers(response.headers_mut());
+        }
+        Ok(response)
+    }
+}
+
+/// The problem for an answer without an order. `lines` has the SKUs that the problem may name.
+pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer, lines: &[Line]) -> Reply {
+    if let Answer::Refused { refusal, index, stamp } = *answer {
+        if let Refusal::UnknownSku { sku } = refusal
+            && app.names.is_replaced(sku, || app.port.inventory())
+        {
+            return Reply::new(ProblemType::Stale, "A SKU of the order was replaced by a new one a moment ago. Repeat the request.");
+        }
+        let names = app.names.covering(lines, || app.port.inventory());
+        let opens_at = |sku| app.port.inventory().sku(sku)?.settings.opens_at;
+        return problem::of_refusal(refusal, index, stamp, |sku| names.name(sku).to_owned(), opens_at);
+    }
+    problem::of_answer(answer).unwrap_or_else(|| {
+        tracing::error!(?answer, "the Desk gave an answer that does not fit the request");
+        Reply::internal()
+    })
+}

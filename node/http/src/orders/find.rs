@@ -1,0 +1,183 @@
+//! Finds an order: in the replicated state if that still has its content, otherwise in the order log.
+
+use std::sync::Arc;
+
+use holdfast_api::ProblemType;
+use holdfast_inventory::{Inventory, Level, Line, Lines, LogIndex, Millis, Note, Order, OrderRef, Stamp, Status};
+use holdfast_storage::{Missing, Place, StoredOrder};
+
+use crate::app::{App, Lacks};
+use crate::gate::Caller;
+use crate::limits::MAX_LOG_READS;
+use crate::planted::{self, Planted};
+use crate::port::Port;
+use crate::reply::Reply;
+
+/// An order, as it was at `index`.
+pub(crate) struct Found {
+    pub(crate) order: Arc<Order>,
+    pub(crate) status: Status,
+    pub(crate) index: LogIndex,
+    pub(crate) stamp: Stamp,
+    /// What only the order log has. [`find`] reads it only if it needs the log anyway.
+    history: Option<Box<History>>,
+}
+
+struct History {
+    accepted_lines: Lines,
+    accepted_hold: Millis,
+    note: Note<'static>,
+}
+
+impl Found {
+    /// The lines before any unit was returned.
+    pub(crate) fn accepted_lines(&self) -> &[Line] {
+        self.history.as_ref().map_or(&self.order.lines, |history| &history.accepted_lines)
+    }
+
+    /// How long the order was to be held when it was accepted. Zero: it was confirmed at once.
+    pub(crate) fn accepted_hold(&self) -> Option<Millis> {
+        self.history.as_ref().map(|history| history.accepted_hold)
+    }
+
+    /// What the shop noted on the order.
+    pub(crate) fn note(&self) -> Option<&Note<'static>> {
+        self.history.as_ref().map(|history| &history.note)
+    }
+
+    fn of(stored: StoredOrder, status: Status, index: LogIndex, stamp: Stamp) -> Self {
+        let accepted_hold = match stored.accepted_status {
+            Status::Held { until, .. } => Millis(until.0.saturating_sub(stored.order.created.0)),
+            _ => Millis(0),
+        };
+        let history = Some(Box::new(History { accepted_lines: stored.accepted_lines, accepted_hold, note: stored.note }));
+        Self { order: Arc::new(stored.order), status, index, stamp, history }
+    }
+}
+
+/// What the replicated state knows of an order.
+struct Known {
+    /// `None` if the state has dropped the order: its status is then final, and the order log has it.
+    status: Option<Status>,
+    content: Option<Arc<Order>>,
+    index: LogIndex,
+    stamp: Stamp,
+}
+
+/// Finds an order, after this node has applied the entry that accepted it. An order that the caller may not see does not exist.
+///
+/// All calls about one order find it here.
+pub(crate) async fn find<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
+    let found = any(caller, order).await?;
+    caller.may_see(&found.order.buyer).map_err(|unknown| unknown.at(found.index, found.stamp))?;
+    Ok(found)
+}
+
+async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
+    if !caller.port.await_applied(order.index).await && !planted::is(Planted::ReadBeforeApply) {
+        return Err(behind());
+    }
+    let known = known(&caller.port.inventory(), order);
+    match (known.status, known.content) {
+        (Some(status), Some(content)) => Ok(Found { order: content, status, index: known.index, stamp: known.stamp, history: None }),
+        (status, _) => in_log(caller, order, status).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
+    }
+}
+
+/// Finds an order with its note and the lines that were accepted.
+pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
+    let found = find(caller, order).await?;
+    // Below this level there are no notes, and no units were returned by themselves.
+    if found.history.is_some() || caller.port.inventory().level() < Level::SHOPS {
+        return Ok(found);
+    }
+    in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)
+}
+
+/// Reads the order log, and again if that was still behind a partial return that the state has applied. The state is asked afterwards, so
+/// that status and lines are of one moment.
+async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, status: Option<Status>) -> Result<Option<Found>, Reply> {
+    for _ in 0..MAX_LOG_READS {
+        let Some(stored) = stored(caller, order, status).await? else { return Ok(None) };
+        let (is_current, known) = {
+            let inventory = caller.port.inventory();
+            (inventory.is_current(&stored.order), known(&inventory, order))
+        };
+        if is_current != Some(false) {
+            // The state is newer than the order log if it still knows the order.
+            let status = known.status.unwrap_or(stored.status.status);
+            return Ok(Some(Found::of(stored, status, known.index, known.stamp)));
+        }
+        if !caller.port.await_applied(known.index).await {
+            break;
+        }
+    }
+    Err(incomplete(caller, order, None))
+}
+
+fn known(inventory: &Inventory, order: OrderRef) -> Known {
+    let now = inventory.order(order);
+    Known {
+        status: now.as_ref().map(|now| now.status.status),
+        content: now.as_ref().and_then(|now| now.content.cloned()),
+        index: inventory.last_index(),
+        stamp: inventory.clock(),
+    }
+}
+
+/// Reads the order log on a blocking thread. `None` only if no page is missing there: an order may be on a page that is still being
+/// fetched.
+async fn stored<P: Port>(caller: &Caller<P>, order: OrderRef, known: Option<Status>) -> Result<Option<StoredOrder>, Reply> {
+    let reader = Arc::clone(caller);
+    let skip_check = planted::is(Planted::ToldOverMissingPages);
+    let read = move || {
+        let log = reader.port.orders();
+        // Checked before the read: a page that arrives in between then still counts as missing, which is safe.
+        let is_complete = skip_check || is_complete(&log.missing(), order, known);
+        Ok::<_, std::io::Error>(if is_complete { Ok(log.order(order)?) } else { Err(incomplete(&reader, order, known)) })
+    };
+    blocking(read).await?
+}
+
+/// Whether the order log has everything about an order. That needs the order's own page and, if the state no longer knows the status, every
+/// later page, because any of them may have changed it.
+pub(super) fn is_complete(missing: &[Missing], order: OrderRef, known: Option<Status>) -> bool {
+    let (place, end) = needed(order, known);
+    !missing.iter().any(|range| range.meets(place, end))
+}
+
+fn needed(order: OrderRef, known: Option<Status>) -> (Place, Place) {
+    let end = if known.is_some() { (LogIndex(order.index.0.saturating_add(1)), 0) } else { (LogIndex(u64::MAX), u16::MAX) };
+    ((order.index, order.position), end)
+}
+
+/// The answer for an order of which the order log does not have everything. Accepting a gap changes the words and not the type: the
+/// order is neither known nor absent.
+fn incomplete<P: Port>(app: &App<P>, order: OrderRef, known: Option<Status>) -> Reply {
+    let (lacks, (place, end)) = (Lacks::of(app), needed(order, known));
+    lacks.lost_in(place, end).map_or_else(behind, |range| {
+        let lost = lacks.name(&range);
+        Reply::new(ProblemType::Stale, format!("The status or content of this order is unknown: the history of {lost} is lost for good."))
+    })
+}
+
+/// Reads the order log on a blocking thread. If the disk fails, the node stops, and the caller is sent to another node. Each read occupies
+/// one of tokio's 512 blocking threads until the disk responds.
+pub(crate) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> std::io::Result<T> + Send + 'static) -> Result<T, Reply> {
+    match holdfast_raft::blocking(read).await {
+        Ok(Ok(read)) => Ok(read),
+        Ok(Err(error)) => {
+            tracing::error!(%error, "the order log cannot be read");
+            Err(Reply::new(
+                ProblemType::Draining,
+                "This node cannot read its disk and is shutting down. Repeat the request at another node.",
+            ))
+        }
+        Err(_) => Err(Reply::internal()),
+    }
+}
+
+/// This node has not applied or fetched enough to answer.
+pub(crate) fn behind() -> Reply {
+    Reply::new(ProblemType::Stale, "This node is still catching up with the cluster. Repeat the request, or ask another node.")
+}

@@ -1,0 +1,71 @@
+//! Fuzz targets for the bodies of orders. They compare the node's parsers with the contract's structs.
+
+use holdfast_api::limits::{MAX_BATCH_ORDERS, MAX_METADATA_BYTES, MAX_METADATA_DEPTH};
+use holdfast_api::{CreateOrder, CreateOrders, KeyedOrder, Metadata, ProblemType, parse_metadata};
+use holdfast_inventory::SkuId;
+use serde_json::Value;
+
+use super::batch_pieces;
+use super::metadata::MetadataText;
+use super::received::{ReceivedKeyed, ReceivedOrder};
+use crate::request::json;
+use crate::request::order_body::OrderBounds;
+
+/// Metadata is kept exactly if its tree is within the bounds, and then as the text of that tree.
+pub fn metadata(bytes: &[u8]) {
+    let Ok(text) = str::from_utf8(bytes) else { return };
+    let read = serde_json::from_str::<MetadataText>(text);
+    match parse_metadata(text) {
+        Ok(tree) => assert_eq!(read.expect("an object").0.ok(), kept(&tree)),
+        // What is skipped is checked less: for example its depth, and the range of its numbers.
+        Err(_) => assert!(read.ok().and_then(|read| read.0.ok()).is_none_or(|text| parse_metadata(&text).is_ok())),
+    }
+}
+
+/// The node reads a body that the contract's struct reads, with the same content.
+pub(crate) fn same_order(body: &[u8], contract: &CreateOrder<'_>) {
+    assert_same(&json::parse(body).expect("an order of the contract"), contract);
+}
+
+/// A batch is cut into the orders that the contract's struct has. Checking an order again gives the same result, and a short problem.
+pub fn order_batch(body: &[u8]) {
+    let contract = serde_json::from_slice::<CreateOrders<'_>>(body).ok().map(|batch| batch.orders);
+    let Ok(pieces) = batch_pieces::cut(body) else {
+        let is_list = body.trim_ascii_start().starts_with(b"[");
+        return assert!(is_list || contract.is_none_or(|orders| !(1..=MAX_BATCH_ORDERS).contains(&orders.len())));
+    };
+    assert!(contract.is_none_or(|orders| orders.len() == pieces.len()));
+    for (place, piece) in pieces.into_iter().enumerate() {
+        if let Ok(KeyedOrder { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata }) = json::parse(piece) {
+            let (key, order) = json::parse::<ReceivedKeyed<'_>>(piece).expect("an order of the contract").split();
+            assert_eq!(key, idempotency_key);
+            assert_same(&order, &CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata });
+        }
+        let check = |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(place, piece, OrderBounds::default(), find).err();
+        let mut skus = Vec::new();
+        let Some(first) = check(&mut |name| name.starts_with('t').then_some(SkuId(0)).inspect(|sku| skus.push(*sku))) else { continue };
+        assert!(matches!(first.kind, ProblemType::Malformed | ProblemType::UnknownSku) && first.problem.detail.len() < 2 << 10);
+        let mut skus = skus.into_iter();
+        assert_eq!(check(&mut |_| skus.next()).map(|again| again.problem), Some(first.problem));
+    }
+}
+
+fn assert_same(order: &ReceivedOrder<'_>, contract: &CreateOrder<'_>) {
+    let CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata } = contract;
+    assert_eq!((&order.buyer, &order.lines, &order.confirm, &order.hold_ttl_ms), (buyer, lines, confirm, hold_ttl_ms));
+    assert_eq!(order.reference.as_deref(), reference.as_deref());
+    assert_eq!(order.metadata.as_ref().map(|text| text.0.clone().ok()), metadata.as_ref().map(kept));
+}
+
+fn kept(tree: &Metadata) -> Option<String> {
+    let value = Value::Object(tree.clone());
+    Some(value.to_string()).filter(|text| text.len() <= MAX_METADATA_BYTES && depth(&value) <= MAX_METADATA_DEPTH)
+}
+
+fn depth(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
+        Value::Object(fields) => 1 + fields.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
+}

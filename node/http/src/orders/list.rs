@@ -1,0 +1,248 @@
+//! `GET /v1/orders`: lists orders, newest first.
+//!
+//! A page of the list is complete as of the state at the request, or the answer is `stale`. So the order log must have caught up with that
+//! state, and no page of history that could change the answer may be missing on this node. The exception is an accepted gap:
+//! the page names it, and lists the orders whose status it may have changed apart from the others.
+
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::response::Response;
+use bytes::{BufMut, BytesMut};
+use holdfast_api::headers::HOLDFAST_STAMP;
+use holdfast_api::{HistoryGap, OrderQuery, OrderStatus, ProblemType, check_key, paths};
+use holdfast_inventory::{LogIndex, Note, Order, OrderRef, Stamp, Status, check_visible};
+use holdfast_storage::{BuyerChain, ListPage, Query};
+use http::header::LINK;
+use http::{HeaderValue, StatusCode};
+
+use super::ask::ANONYMOUS;
+use super::listed_metadata::Listed;
+use super::order_json::OrderView;
+use super::terms::read_reference;
+use super::{find, reply};
+use crate::app::{App, Lacks};
+use crate::gate::Caller;
+use crate::limits::MAX_LOG_READS;
+use crate::port::Port;
+use crate::reply::{Reply, json_bytes};
+use crate::request::paging::{bad_cursor, page_limit};
+use crate::request::params::QueryOf;
+use crate::skus::known_sku;
+
+const NEEDS_GAP: &str = "This list needs history that this node lacks. Repeat the request, or ask another node. If no node has that history, \
+                         an operator must accept the gap.";
+
+/// Lists the orders of all buyers: for operators.
+pub(crate) async fn list_all<P: Port>(caller: Caller<P>, query: QueryOf<OrderQuery>, request: Request) -> Response {
+    let listed = Listed::asked_by(request.headers());
+    let outcome = async {
+        let query = query.get()?;
+        run(&caller, OrderQuery { buyer: caller.shown_buyer(query.buyer)?, ..query }, listed).await
+    };
+    let outcome = outcome.await;
+    caller.respond(outcome)
+}
+
+/// Lists one buyer's orders.
+pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderQuery>, request: Request) -> Response {
+    let listed = Listed::asked_by(request.headers());
+    let outcome = async {
+        let query = query.get()?;
+        let query = OrderQuery { buyer: caller.shown_buyer(query.buyer)?, ..query };
+        if query.buyer.is_none() {
+            return Err(Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL."));
+        }
+        run(&caller, query, listed).await
+    };
+    let outcome = outcome.await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed) -> Result<Response, Reply> {
+    if let Some(reference) = &mut asked.reference {
+        *reference = read_reference("query/reference", reference)?;
+    }
+    if let Some(key) = &asked.key {
+        return by_key(caller, &asked, key, listed).await;
+    }
+    caller.admit_list()?;
+    caller.port.await_notice().await;
+    let query = query(caller, &asked).await?;
+    // The list of a buyer's orders starts at a reference in this state, so the order log must be as new as the state.
+    let (query, index, stamp) = with_head(caller, query, asked.buyer.as_deref());
+    if !caller.port.await_applied(index).await {
+        return Err(find::behind());
+    }
+    let (reader, wanted) = (Arc::clone(caller), asked.status.map(OrderStatus::word));
+    let read = Arc::new(move |is_last| {
+        let lacks = Lacks::of(&reader);
+        let page = reader.port.orders().list(&Query { lost: lacks.lost(), ..query.clone() })?;
+        Ok(page.and_then(|page| with_current_status(&reader, page, &lacks, wanted, is_last)))
+    });
+    let mut page = None;
+    for attempt in 1..=MAX_LOG_READS {
+        let read = Arc::clone(&read);
+        let current =
+            find::blocking(move || read(attempt == MAX_LOG_READS)).await?.ok_or_else(|| Reply::new(ProblemType::Stale, NEEDS_GAP))?;
+        if !current.is_old {
+            page = Some(current);
+            break;
+        }
+        caller.port.await_applied(current.index).await;
+    }
+    let page = page.ok_or_else(find::behind)?;
+    let mut response = answer(caller, &asked, &page, listed)?;
+    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+    Ok(response)
+}
+
+/// The order that a key owns, as a list of one. A key that owns none was not used, or is forgotten.
+async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, listed: Listed) -> Result<Response, Reply> {
+    let Some(buyer) = &asked.buyer else {
+        return Err(Reply::malformed_at("query/buyer", "The buyer is missing: each buyer has keys of its own. Add &buyer=… to the URL."));
+    };
+    check_key(key).map_err(|error| Reply::malformed_at("query/key", format!("The key {error}.")))?;
+    if asked.cursor.is_some() {
+        return Err(Reply::malformed_at("query/cursor", "A key has one order at most, so there is no next page. Leave out the cursor."));
+    }
+    let filter = query(caller, asked).await?;
+    let hash = caller.seal()?.hashes.key(ANONYMOUS, buyer, key);
+    let find = || caller.port.inventory().order_of_key(hash);
+    let mut owned = find();
+    if owned.is_none() {
+        caller.prove_fresh().await?;
+        owned = find();
+    }
+    let mut page = CurrentPage { index: caller.port.inventory().last_index(), ..CurrentPage::default() };
+    let mut stamp = caller.port.inventory().clock();
+    if let Some(order) = owned {
+        let found = find::find_whole(caller, order).await?;
+        let is_asked = asked.status.is_none_or(|status| status.word() == found.status.word())
+            && filter.sku.is_none_or(|sku| found.accepted_lines().iter().any(|line| line.sku == sku))
+            && asked
+                .reference
+                .as_deref()
+                .is_none_or(|reference| found.note().is_some_and(|note| note.reference.as_deref() == Some(reference)));
+        (page.index, stamp) = (found.index, found.stamp);
+        if is_asked {
+            let note = found.note().cloned().unwrap_or_default();
+            page.orders.push((Order::clone(&found.order), note, found.status));
+        }
+    }
+    let mut response = answer(caller, asked, &page, listed)?;
+    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+    Ok(response)
+}
+
+/// A page of orders with their notes and current statuses.
+#[derive(Default)]
+struct CurrentPage {
+    orders: Vec<(Order, Note<'static>, Status)>,
+    /// Orders that may have changed in one of `gaps`, with the last status that the order log has.
+    unknown: Vec<(Order, Note<'static>, Status)>,
+    gaps: Vec<HistoryGap>,
+    next: Option<OrderRef>,
+    /// Log index of the statuses.
+    index: LogIndex,
+    /// Whether the order log was still behind a partial return that the state has applied.
+    is_old: bool,
+}
+
+/// Replaces the statuses of the order log with those of the state, which is newer and knows of expired holds first. `None` if the status of
+/// an order may be on a page that can still arrive. If the lines of an order differ from the state's even at the last read, a lost page
+/// had a partial return of it.
+fn with_current_status<P: Port>(app: &App<P>, page: ListPage, lacks: &Lacks, wanted: Option<&str>, is_last: bool) -> Option<CurrentPage> {
+    let inventory = app.port.inventory();
+    let (awaited, gaps) = (lacks.awaited(), page.lost.iter().map(|range| lacks.name(range)).collect());
+    let mut current = CurrentPage { gaps, next: page.next, index: inventory.last_index(), ..CurrentPage::default() };
+    for stored in page.orders {
+        let known = inventory.order(stored.order.at).map(|order| order.status.status);
+        if !find::is_complete(&awaited, stored.order.at, known) {
+            return None;
+        }
+        let is_old = inventory.is_current(&stored.order) == Some(false);
+        if !find::is_complete(&page.lost, stored.order.at, known.filter(|_| !(is_old && is_last))) {
+            current.unknown.push((stored.order, stored.note, stored.status.status));
+            continue;
+        }
+        current.is_old |= is_old;
+        let status = known.unwrap_or(stored.status.status);
+        if wanted.is_none_or(|word| word == status.word()) {
+            current.orders.push((stored.order, stored.note, status));
+        }
+    }
+    Some(current)
+}
+
+async fn query<P: Port>(app: &App<P>, asked: &OrderQuery) -> Result<Query, Reply> {
+    if let Some(buyer) = &asked.buyer {
+        check_visible(buyer).map_err(|error| Reply::malformed_at("query/buyer", format!("The buyer {error}.")))?;
+    }
+    let before = asked.cursor.as_deref().map(|cursor| app.seal()?.open(cursor).map_err(|_| bad_cursor())).transpose()?;
+    let limit = page_limit(asked.limit)?;
+    let sku = match &asked.sku {
+        Some(name) => Some(known_sku(app, name, "query/sku").await?),
+        None => None,
+    };
+    let statuses = match asked.status {
+        None => Vec::new(),
+        // The order log has an expired hold as `held` until the sweep.
+        Some(OrderStatus::Expired) => vec![OrderStatus::Expired.word(), OrderStatus::Held.word()],
+        Some(status) => vec![status.word()],
+    };
+    Ok(Query { sku, buyer: None, reference: asked.reference.clone(), statuses, before, limit, lost: Vec::new() })
+}
+
+/// Adds the newest order of the buyer to the query. Returns the log position of the state that it was read from.
+fn with_head<P: Port>(app: &App<P>, query: Query, buyer: Option<&str>) -> (Query, LogIndex, Stamp) {
+    let inventory = app.port.inventory();
+    let chain = |name: &str| BuyerChain { hash: inventory.buyer_hash(name), name: name.to_owned(), head: inventory.buyer_latest(name) };
+    (Query { buyer: buyer.map(chain), ..query }, inventory.last_index(), inventory.clock())
+}
+
+/// Writes an [`OrderPage`](holdfast_api::OrderPage) by hand, because metadata is written as it is stored.
+fn answer<P: Port>(app: &App<P>, asked: &OrderQuery, page: &CurrentPage, listed: Listed) -> Result<Response, Reply> {
+    let seal = app.seal()?;
+    let mut body = BytesMut::with_capacity(page.orders.len() * OrderView::USUAL_BYTES);
+    body.put_slice(b"{\"orders\":[");
+    for (place, (order, note, status)) in page.orders.iter().enumerate() {
+        body.put_slice(if place == 0 { b"" } else { b"," });
+        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
+        let is_left_out = note.metadata.as_deref().is_some_and(|metadata| !listed.shows(metadata));
+        let shorter = is_left_out.then(|| Note { reference: note.reference.clone(), metadata: None });
+        OrderView { note: shorter.as_ref().or(Some(note)), ..reply::view(&id, order, *status, page.index) }.write(&mut body, &names);
+    }
+    for (place, (order, note, status)) in page.unknown.iter().enumerate() {
+        body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
+        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
+        OrderView { note: Some(note), ..reply::view(&id, order, *status, page.index) }.write_unknown(&mut body, &names);
+    }
+    body.put_u8(b']');
+    if !page.gaps.is_empty() {
+        body.put_slice(b",\"gaps\":");
+        body.put_slice(&serde_json::to_vec(&page.gaps).map_err(|_| Reply::internal())?);
+    }
+    let next = page.next.map(|before| seal.token(before));
+    body.put_slice(next.as_ref().map_or_else(|| "}".to_owned(), |cursor| format!(r#","next":"{cursor}"}}"#)).as_bytes());
+    let link = next.as_deref().map(|cursor| next_link(asked, cursor));
+    let mut response = json_bytes(StatusCode::OK, body);
+    if let Some(link) = link.and_then(|link| HeaderValue::try_from(link).ok()) {
+        response.headers_mut().insert(LINK, link);
+    }
+    Ok(response)
+}
+
+/// The `Link` header of the next page: the same query with the next cursor.
+fn next_link(asked: &OrderQuery, cursor: &str) -> String {
+    let named = [
+        ("sku", asked.sku.clone()),
+        ("buyer", asked.buyer.clone()),
+        ("reference", asked.reference.clone()),
+        ("status", asked.status.map(|status| status.word().to_owned())),
+        ("limit", asked.limit.map(|limit| limit.to_string())),
+        ("cursor", Some(cursor.to_owned())),
+    ];
+    let pairs = named.iter().filter_map(|(name, value)| Some(format!("{name}={}", paths::encode(value.as_deref()?))));
+    format!("<{}?{}>; rel=\"next\"", paths::ORDERS, pairs.collect::<Vec<_>>().join("&"))
+}

@@ -1,0 +1,93 @@
+//! The calls for orders.
+
+mod ask;
+pub(crate) mod batch;
+mod batch_body;
+mod batch_pieces;
+pub(crate) mod create;
+mod find;
+#[cfg(any(test, feature = "fuzzing"))]
+pub(crate) mod fuzz;
+mod list;
+mod listed_metadata;
+mod metadata;
+pub(crate) mod order_json;
+mod part;
+mod postponed;
+mod purchase;
+mod read;
+mod received;
+pub(crate) mod reply;
+mod terms;
+pub(crate) mod transition;
+
+pub(crate) use find::{behind, blocking, find as find_order};
+pub(crate) use reply::to_api;
+
+use holdfast_api::{BatchAnswer, CreateOrder, CreateOrders, Order, OrderPage, OrderQuery, ProblemType as P, ReturnUnits};
+
+use crate::gate::endpoints;
+use crate::spec::Listener::Both;
+use crate::spec::response_headers::{LINK, LOCATION, RATE_LIMIT, RATE_POLICY, REPLAYED, STAMP};
+use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
+
+endpoints! {
+    /// Creates an order that holds units or buys them, at most once per key.
+    CREATE_ORDER = "createOrder" POST ORDERS => create::create {
+        listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<CreateOrder<'_>>(),
+        status: 201, answer: json::<Order>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
+        problems: &[
+            P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
+            P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale, P::OlderMember,
+        ],
+        counter: Some(|metrics| &metrics.orders),
+    }
+    /// Creates many orders. Each is accepted or refused by itself.
+    CREATE_ORDERS = "createOrders" POST ORDERS_BATCH => batch::create_many {
+        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<CreateOrders<'_>>(),
+        answer: json::<BatchAnswer>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY],
+    }
+    /// Lists orders, newest first.
+    LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
+        listener: Both, may: Permission::ReadOrders, query: query::<OrderQuery>(), headers: &[Header::Metadata],
+        answer: json::<OrderPage>(), sends: &[STAMP, LINK], problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
+    }
+    /// Reads an order.
+    READ_ORDER = "readOrder" GET ORDER => read::read {
+        listener: Both, may: Permission::ReadOrders, answer: json::<Order>(), sends: &[STAMP],
+        problems: &[P::UnknownOrder, P::NoLeader, P::Draining, P::Stale],
+    }
+    /// Confirms a held order: its units are sold.
+    CONFIRM_ORDER = "confirmOrder" POST CONFIRM => transition::confirm {
+        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], answer: json::<Order>(), sends: &[STAMP],
+        problems: STEP_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+    }
+    /// Releases a held order, or some of its units: they go back to stock.
+    RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {
+        listener: Both, may: Permission::Order, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
+        answer: json::<Order>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+    }
+    /// Cancels a confirmed order, or some of its units: they go back to stock.
+    CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
+        listener: Both, may: Permission::Sell, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
+        answer: json::<Order>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+    }
+    /// Extends the hold of an order, once.
+    EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<Order>(), sends: &[STAMP],
+        problems: STEP_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+    }
+}
+
+const PART: Body = Body::Optional(Schema::of::<ReturnUnits<'_>>());
+
+#[rustfmt::skip]
+const PART_PROBLEMS: &[P] = &[
+    P::UnknownOrder, P::OrderState, P::UnknownSku, P::MoreThanLeft, P::IdempotencyKeyRequired, P::IdempotencyKeyReused, P::KeyInProgress,
+    P::Capacity, P::Stale, P::OlderMember,
+];
+
+#[rustfmt::skip]
+const STEP_PROBLEMS: &[P] = &[
+    P::UnknownOrder, P::OrderState, P::HoldExpired, P::UnknownSku, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Refilling, P::Stale,
+];

@@ -1,0 +1,166 @@
+//! Writes an order as JSON by hand, because it is the answer of the hot path: serde would need a copy of every field first. All other JSON
+//! goes through serde. A test compares the output with the contract's struct.
+
+use bytes::BufMut;
+use holdfast_api::{Order, Time, UnknownOrder};
+use holdfast_inventory::{Line, LogIndex, NodeId, Note, Stamp, Status};
+
+use crate::app::sku_names::Names;
+use crate::reply::put_number;
+use crate::reply::status_word;
+
+/// The fields of an order in an answer.
+#[derive(Clone, Copy)]
+pub(crate) struct OrderView<'a> {
+    pub(crate) id: &'a str,
+    pub(crate) status: Status,
+    pub(crate) buyer: &'a str,
+    pub(crate) lines: &'a [Line],
+    pub(crate) created: Stamp,
+    pub(crate) node: NodeId,
+    pub(crate) index: LogIndex,
+    pub(crate) note: Option<&'a Note<'static>>,
+}
+
+impl OrderView<'_> {
+    /// Most orders fit in this many bytes.
+    pub(crate) const USUAL_BYTES: usize = 320;
+
+    /// Appends the order as JSON.
+    pub(crate) fn write(&self, out: &mut impl BufMut, names: &Names<'_>) {
+        out.put_slice(b"{\"id\":\"");
+        out.put_slice(self.id.as_bytes());
+        out.put_slice(b"\",\"status\":\"");
+        out.put_slice(self.status.word().as_bytes());
+        out.put_slice(b"\",\"buyer\":\"");
+        put_escaped(out, self.buyer);
+        out.put_slice(b"\",\"lines\":[");
+        for (place, line) in self.lines.iter().enumerate() {
+            out.put_slice(if place == 0 { b"{\"sku\":\"" } else { b",{\"sku\":\"" });
+            put_escaped(out, names.name(line.sku));
+            out.put_slice(b"\",\"quantity\":");
+            put_number(out, line.units.into());
+            out.put_u8(b'}');
+        }
+        out.put_slice(b"],\"created_at\":\"");
+        out.put_slice(&Time(self.created.0).to_ascii());
+        if let Status::Held { until, .. } = self.status {
+            out.put_slice(b"\",\"expires_at\":\"");
+            out.put_slice(&Time(until.0).to_ascii());
+        }
+        out.put_slice(b"\",\"node\":");
+        put_number(out, self.node.0);
+        out.put_slice(b",\"index\":");
+        put_number(out, self.index.0);
+        if let Some(note) = self.note {
+            put_note(out, note);
+        }
+        out.put_u8(b'}');
+    }
+
+    /// Appends the order as an [`UnknownOrder`]: without its status.
+    pub(crate) fn write_unknown(&self, out: &mut impl BufMut, names: &Names<'_>) {
+        // Serializing the contract's structs into memory does not fail.
+        let object = serde_json::to_vec(&UnknownOrder::from(self.to_api(names))).unwrap_or_default();
+        out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
+        if let Some(note) = self.note {
+            put_note(out, note);
+        }
+        out.put_u8(b'}');
+    }
+
+    /// The contract's struct, for answers without the note: its metadata is written as it is stored, and never parsed.
+    pub(crate) fn to_api(self, names: &Names<'_>) -> Order {
+        let line = |line: &Line| holdfast_api::Line { sku: names.name(line.sku).to_owned(), quantity: line.units };
+        Order {
+            id: self.id.to_owned(),
+            status: status_word(self.status),
+            buyer: self.buyer.to_owned(),
+            lines: self.lines.iter().map(line).collect(),
+            created_at: Time(self.created.0),
+            expires_at: match self.status {
+                Status::Held { until, .. } => Some(Time(until.0)),
+                _ => None,
+            },
+            node: self.node.0,
+            index: self.index.0,
+            reference: None,
+            metadata: None,
+        }
+    }
+}
+
+fn put_note(out: &mut impl BufMut, note: &Note<'_>) {
+    if let Some(reference) = &note.reference {
+        out.put_slice(b",\"reference\":\"");
+        put_escaped(out, reference);
+        out.put_u8(b'"');
+    }
+    if let Some(metadata) = &note.metadata {
+        out.put_slice(b",\"metadata\":");
+        // It is JSON already.
+        out.put_slice(metadata.as_bytes());
+    }
+}
+
+/// Writes text without control characters: of the characters that JSON escapes, it can have only quotation marks and backslashes.
+fn put_escaped(out: &mut impl BufMut, text: &str) {
+    if !text.bytes().any(|b| matches!(b, b'"' | b'\\')) {
+        return out.put_slice(text.as_bytes());
+    }
+    for byte in text.bytes() {
+        if matches!(byte, b'"' | b'\\') {
+            out.put_u8(b'\\');
+        }
+        out.put_u8(byte);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_inventory::{Inventory, SkuId};
+    use proptest::prelude::*;
+    use std::sync::RwLock;
+
+    use super::*;
+    use crate::app::sku_names::SkuNames;
+
+    fn status() -> impl Strategy<Value = Status> {
+        prop_oneof![
+            (any::<u64>(), any::<bool>()).prop_map(|(until, extended)| Status::Held { until: Stamp(until), extended }),
+            Just(Status::Confirmed),
+            Just(Status::Released),
+            Just(Status::Expired),
+            Just(Status::Cancelled),
+        ]
+    }
+
+    proptest! {
+        #[test]
+        fn the_json_equals_that_of_serde(
+            buyer in "[!-~]{1,64}",
+            status in status(),
+            lines in proptest::collection::vec((0_u32..9, 1_u32..=1_000), 1..=16),
+            (created, node, index) in any::<(u64, u64, u64)>(),
+            reference in proptest::option::of("[^\\x00-\\x1f\\x7f-\\x9f]{1,20}"),
+            has_metadata in any::<bool>(),
+        ) {
+            let lines: Vec<Line> = lines.into_iter().map(|(sku, units)| Line { sku: SkuId(sku), units }).collect();
+            let empty = RwLock::new(Inventory::new());
+            let names = SkuNames::default();
+            let names = names.covering(&lines, || empty.read().unwrap());
+            let id = "0000000000000000000000000a";
+            let metadata = has_metadata.then(|| r#"{"a":[1.5,null],"b":"\\n\""}"#.into());
+            let note = Note { reference: reference.map(Into::into), metadata };
+            let view = OrderView {
+                note: Some(&note), id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
+            };
+            let mut out = Vec::new();
+            view.write(&mut out, &names);
+            let metadata = note.metadata.as_deref().map(|text| holdfast_api::parse_metadata(text).unwrap());
+            let reference = note.reference.as_deref().map(str::to_owned);
+            let serde = serde_json::to_string(&Order { reference, metadata, ..view.to_api(&names) }).unwrap();
+            prop_assert_eq!(std::str::from_utf8(&out).unwrap(), serde);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Refused orders of a batch whose problems are written only when the client reads them.
+//!
+//! A problem takes a hundred times the bytes of an order such as `0`. So beyond the first few, a batch keeps only where each refused order
+//! is in its body. The answer is then a stream, which checks these orders again and finds the same problems.
+
+use std::convert::Infallible;
+use std::ops::Range;
+use std::sync::Arc;
+
+use axum::body::Body;
+use bytes::{Buf, Bytes, BytesMut};
+use holdfast_api::ProblemType;
+use holdfast_inventory::SkuId;
+
+use super::batch::put_problem;
+use super::batch_pieces;
+use crate::app::{App, ProvenFresh};
+use crate::limits::BATCH_CHUNK_BYTES;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::order_body::OrderBounds;
+
+/// The postponed refusals of one batch, in the order of its body.
+pub(super) struct Postponed {
+    body: Bytes,
+    bounds: OrderBounds,
+    refusals: Vec<Refusal>,
+    /// The freshness proof that `unknown-sku` requires, or why there is none.
+    pub(super) proof: Option<Result<ProvenFresh, Reply>>,
+}
+
+struct Refusal {
+    place: usize,
+    /// The order in the body.
+    piece: Range<usize>,
+    kind: ProblemType,
+    /// What the first check found for the order's names. The state may have changed by the second.
+    skus: Box<[SkuId]>,
+}
+
+impl Postponed {
+    /// No refusal yet.
+    pub(super) fn new(body: Bytes, bounds: OrderBounds) -> Self {
+        Self { body, bounds, refusals: Vec::new(), proof: None }
+    }
+
+    /// Adds the order at `place`. `piece` is a slice of the body.
+    pub(super) fn push(&mut self, place: usize, piece: &[u8], kind: ProblemType, skus: &[SkuId]) {
+        let start = piece.as_ptr().addr() - self.body.as_ptr().addr();
+        self.refusals.push(Refusal { place, piece: start..start + piece.len(), kind, skus: skus.into() });
+    }
+
+    /// Whether an order names a SKU that this node does not know.
+    pub(super) fn has_unknown_sku(&self) -> bool {
+        self.refusals.iter().any(|refusal| refusal.kind == ProblemType::UnknownSku)
+    }
+
+    /// The place of each refusal, and a problem with its type and its stamp.
+    pub(super) fn outlines(&self) -> impl Iterator<Item = (usize, Reply)> {
+        self.refusals.iter().map(|refusal| (refusal.place, self.proven(Reply::new(refusal.kind, ""))))
+    }
+
+    /// A problem as the freshness proof leaves it.
+    pub(super) fn proven(&self, reply: Reply) -> Reply {
+        match &self.proof {
+            Some(Ok(proven)) => proven.confirm(reply),
+            Some(Err(stale)) if reply.kind == ProblemType::UnknownSku => stale.clone(),
+            _ => reply,
+        }
+    }
+
+    /// The answer: `page`, with the problem of each refusal at its offset in `holes`.
+    pub(super) fn fill<P: Port>(self, app: Arc<App<P>>, mut page: Bytes, holes: Vec<usize>) -> Body {
+        let (whole, mut next) = (page.len(), 0);
+        let chunks = std::iter::from_fn(move || {
+            let mut chunk = BytesMut::new();
+            while chunk.len() < BATCH_CHUNK_BYTES && !page.is_empty() {
+                let before_hole = holes.get(next).map_or(page.len(), |hole| hole + page.len() - whole);
+                if before_hole == 0 {
+                    put_problem(&app, self.problem(&self.refusals[next]), &mut chunk);
+                    next += 1;
+                } else {
+                    let bytes = before_hole.min(BATCH_CHUNK_BYTES);
+                    chunk.extend_from_slice(&page[..bytes]);
+                    page.advance(bytes);
+                }
+            }
+            (!chunk.is_empty()).then(|| Ok::<_, Infallible>(chunk.freeze()))
+        });
+        Body::from_stream(futures_util::stream::iter(chunks))
+    }
+
+    fn problem(&self, refusal: &Refusal) -> Reply {
+        let mut skus = refusal.skus.iter().copied();
+        let checked = batch_pieces::check(refusal.place, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
+        self.proven(checked.err().unwrap_or_else(Reply::internal))
+    }
+}

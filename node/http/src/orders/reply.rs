@@ -1,0 +1,88 @@
+//! Answers with one order.
+
+use axum::response::Response;
+use bytes::BytesMut;
+use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
+use holdfast_inventory::{LogIndex, Order, OrderRef, Stamp, Status};
+use http::header::LOCATION;
+use http::{HeaderName, HeaderValue, StatusCode};
+
+use super::find::Found;
+use super::order_json::OrderView;
+use crate::app::App;
+use crate::port::Port;
+use crate::reply::{Reply, json_bytes};
+
+const STAMP: HeaderName = HeaderName::from_static(HOLDFAST_STAMP);
+const REPLAYED: HeaderName = HeaderName::from_static(IDEMPOTENCY_REPLAYED);
+const TRUE: HeaderValue = HeaderValue::from_static("true");
+
+/// 200 with the order and its note.
+pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
+    let id = app.seal()?.token(found.order.at);
+    let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(&id, found, found.index)));
+    response.headers_mut().insert(STAMP, HeaderValue::from(found.stamp.0));
+    Ok(response)
+}
+
+/// 200 with the order and its status at `index`.
+pub(crate) fn with_status<P: Port>(app: &App<P>, order: &Order, status: Status, index: LogIndex, stamp: Stamp) -> Result<Response, Reply> {
+    let id = app.seal()?.token(order.at);
+    let mut response = json_bytes(StatusCode::OK, json(app, &view(&id, order, status, index)));
+    response.headers_mut().insert(STAMP, HeaderValue::from(stamp.0));
+    Ok(response)
+}
+
+/// 201 for a replay: the order with its current status, and the index at which it was accepted.
+pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
+    let id = app.seal()?.token(found.order.at);
+    let body = json(app, &view_whole(&id, found, found.order.at.index));
+    Ok(marked_replayed(created(&id, body, found.stamp)))
+}
+
+/// The answer with the header that an earlier request with the same key did what this one asks for.
+pub(crate) fn marked_replayed(mut response: Response) -> Response {
+    response.headers_mut().insert(REPLAYED, TRUE);
+    response
+}
+
+/// 201 with `Location`.
+pub(crate) fn created(id: &str, body: BytesMut, stamp: Stamp) -> Response {
+    let mut response = json_bytes(StatusCode::CREATED, body);
+    let headers = response.headers_mut();
+    if let Ok(location) = HeaderValue::from_maybe_shared(bytes::Bytes::from(["/v1/orders/", id].concat())) {
+        headers.insert(LOCATION, location);
+    }
+    headers.insert(STAMP, HeaderValue::from(stamp.0));
+    response
+}
+
+/// One order as JSON.
+pub(crate) fn json<P: Port>(app: &App<P>, order: &OrderView<'_>) -> BytesMut {
+    let names = app.names.covering(order.lines, || app.port.inventory());
+    let mut body = BytesMut::with_capacity(OrderView::USUAL_BYTES);
+    order.write(&mut body, &names);
+    body
+}
+
+/// An order and its status as an answer shows them.
+pub(crate) fn view<'a>(id: &'a str, order: &'a Order, status: Status, index: LogIndex) -> OrderView<'a> {
+    OrderView { id, status, buyer: &order.buyer, lines: &order.lines, created: order.created, node: order.node, index, note: None }
+}
+
+/// An order with its note, as an answer shows them.
+pub(crate) fn view_whole<'a>(id: &'a str, found: &'a Found, index: LogIndex) -> OrderView<'a> {
+    OrderView { note: found.note(), ..view(id, &found.order, found.status, index) }
+}
+
+/// The contract's struct of an order.
+pub(crate) fn to_api<P: Port>(app: &App<P>, order: &Order, status: Status, index: LogIndex) -> Result<holdfast_api::Order, Reply> {
+    let id = app.seal()?.token(order.at);
+    let names = app.names.covering(&order.lines, || app.port.inventory());
+    Ok(view(&id, order, status, index).to_api(&names))
+}
+
+/// The order that a path names.
+pub(crate) fn named<P: Port>(app: &App<P>, id: &str) -> Result<OrderRef, Reply> {
+    app.seal()?.open(id)
+}

@@ -1,0 +1,209 @@
+//! `POST /v1/orders/{id}/confirm`, `/release`, `/cancel` and `/extend`: the steps of an order.
+//!
+//! Apply never reads the disk. The request therefore carries the order's content, in case the state no longer has it.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::Request as HttpRequest;
+use axum::response::Response;
+use holdfast_inventory::{Answer, Ask, Content, Lines, LogIndex, Order, OrderRef, Refusal, Request, Stamp, Status, Transition};
+use http::HeaderMap;
+
+use super::find::{self, Found};
+use super::part::{Returned, rest};
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, create, reply};
+use crate::app::App;
+use crate::gate::Caller;
+use crate::limits::MAX_STEP_TRIES;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::body;
+use crate::request::deadline::Deadline;
+use crate::request::params::PathParam;
+use crate::spec::Call;
+
+/// Confirms a held order.
+pub(crate) async fn confirm<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
+    respond(&caller, &id, &headers, Body::empty(), Step::Confirm).await
+}
+
+/// Releases a held order, or some of its units.
+pub(crate) async fn release<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let (head, content) = request.into_parts();
+    respond(&caller, &id, &head.headers, content, Step::Release).await
+}
+
+/// Cancels a confirmed order, or some of its units.
+pub(crate) async fn cancel<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let (head, content) = request.into_parts();
+    respond(&caller, &id, &head.headers, content, Step::Cancel).await
+}
+
+/// Extends the hold of an order, once.
+pub(crate) async fn extend<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
+    respond(&caller, &id, &headers, Body::empty(), Step::Extend).await
+}
+
+/// A step in the life of an order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    Confirm,
+    Release,
+    Cancel,
+    Extend,
+}
+
+impl Step {
+    /// The step with this name in the path.
+    pub(crate) fn named(step: &str) -> Option<Self> {
+        match step {
+            "confirm" => Some(Self::Confirm),
+            "release" => Some(Self::Release),
+            "cancel" => Some(Self::Cancel),
+            "extend" => Some(Self::Extend),
+            _ => None,
+        }
+    }
+
+    /// The row of the call that takes the step.
+    pub(crate) fn call(self) -> &'static Call {
+        match self {
+            Self::Confirm => &CONFIRM_ORDER,
+            Self::Release => &RELEASE_ORDER,
+            Self::Cancel => &CANCEL_ORDER,
+            Self::Extend => &EXTEND_ORDER,
+        }
+    }
+
+    /// The Desk's request for the step.
+    fn request(self, transition: Transition<'static>) -> Request<'static> {
+        match self {
+            Self::Confirm => Request::Confirm(transition),
+            Self::Release => Request::Release(transition),
+            Self::Cancel => Request::Cancel(transition),
+            Self::Extend => Request::Extend(transition),
+        }
+    }
+
+    /// What the step does to an order that the state has forgotten, by its last status in the order log: nothing, or the refusal that the
+    /// state would have given before. Nothing can change such an order any more.
+    fn on_forgotten(self, status: Status) -> Result<(), Refusal> {
+        match (self, status) {
+            (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),
+            (Self::Confirm, Status::Expired) => Err(Refusal::HoldExpired { refund_required: true }),
+            (Self::Extend, Status::Expired) => Err(Refusal::HoldExpired { refund_required: false }),
+            // Too old to cancel. A held order is never forgotten.
+            (Self::Cancel, Status::Confirmed) | (_, Status::Held { .. }) => Err(Refusal::UnknownOrder),
+            _ => Err(Refusal::OrderState { status }),
+        }
+    }
+}
+
+/// An order after a step.
+pub(crate) struct Stepped {
+    pub(crate) order: Arc<Order>,
+    pub(crate) status: Status,
+    /// Whether the step changed anything.
+    pub(crate) changed: bool,
+    /// Whether an earlier request with the same key returned these units.
+    replayed: bool,
+    pub(crate) index: LogIndex,
+    pub(crate) stamp: Stamp,
+}
+
+/// Counts the outcome in the metrics.
+pub(crate) fn count<P: Port>(app: &App<P>, outcome: Result<&Stepped, &Reply>) {
+    let outcome = match outcome {
+        Ok(stepped) if stepped.changed => "changed",
+        Ok(_) => "unchanged",
+        Err(reply) => reply.counted_as(),
+    };
+    app.metrics.transitions.add(outcome, 1);
+}
+
+async fn respond<P: Port>(caller: &Caller<P>, id: &PathParam, headers: &HeaderMap, content: Body, step: Step) -> Response {
+    let outcome = read_and_take(caller, id, headers, content, step).await;
+    count(caller, outcome.as_ref());
+    let response = outcome.and_then(|Stepped { order, status, index, stamp, replayed, .. }| {
+        let response = reply::with_status(caller, &order, status, index, stamp)?;
+        Ok(if replayed { reply::marked_replayed(response) } else { response })
+    });
+    caller.respond(response)
+}
+
+async fn read_and_take<P: Port>(
+    caller: &Caller<P>,
+    id: &PathParam,
+    headers: &HeaderMap,
+    content: Body,
+    step: Step,
+) -> Result<Stepped, Reply> {
+    let part = Returned::read(caller, headers, content).await?;
+    let deadline = caller.deadline(body::apply_before(headers))?;
+    let order = reply::named(caller, id.text()?)?;
+    take(caller, order, deadline, step, part.as_ref()).await
+}
+
+/// Carries out a step on an order, or on a part of it.
+pub(crate) async fn take<P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    deadline: Deadline,
+    step: Step,
+    part: Option<&Returned>,
+) -> Result<Stepped, Reply> {
+    for _ in 0..MAX_STEP_TRIES {
+        let found = if part.is_some() { find::find_whole(caller, order).await? } else { find::find(caller, order).await? };
+        let transition = Transition { order, content: Some(content(&found.order)), apply_before: deadline.apply_before };
+        let returned = part.map(|part| part.lines_of(caller, &found)).transpose()?;
+        let request = match part.zip(returned.clone()) {
+            None => step.request(transition),
+            Some((part, lines)) => part.request(step, transition, lines),
+        };
+        let ask = Ask::new(request, &caller.seal()?.hashes);
+        caller.reach(ask.request.level()).await?;
+        match caller.port.submit(ask).await {
+            // Units were returned after this node had read the order.
+            Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
+            answer => return settled(caller, found, answer, deadline, step, returned).await,
+        }
+    }
+    Err(find::behind())
+}
+
+async fn settled<P: Port>(
+    caller: &Caller<P>,
+    found: Found,
+    answer: Answer,
+    deadline: Deadline,
+    step: Step,
+    returned: Option<Lines>,
+) -> Result<Stepped, Reply> {
+    let answer = match answer {
+        Answer::Transitioned { step: done, index, stamp } => {
+            let returned = returned.filter(|_| done.status.is_live());
+            let order = returned.map_or(Arc::clone(&found.order), |returned| Arc::new(rest(&found.order, &returned)));
+            return Ok(Stepped { order, status: done.status, changed: done.changed, replayed: false, index, stamp });
+        }
+        Answer::Replayed { order } => {
+            let Found { order, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
+            return Ok(Stepped { order, status, changed: false, replayed: true, index, stamp });
+        }
+        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } => match step.on_forgotten(found.status) {
+            Ok(()) if returned.is_none() => {
+                return Ok(Stepped { order: found.order, status: found.status, changed: false, replayed: false, index, stamp });
+            }
+            Ok(()) => Answer::Refused { refusal: Refusal::OrderState { status: found.status }, index, stamp },
+            Err(refusal) => Answer::Refused { refusal, index, stamp },
+        },
+        other => other,
+    };
+    Err(deadline.explain(create::refused(caller, &answer, &found.order.lines)))
+}
+
+/// Sent even if the state still has it: the state may drop it before the request is applied.
+fn content(order: &Order) -> Content<'static> {
+    Content { buyer: Cow::Owned(order.buyer.to_string()), lines: order.lines.clone(), created: order.created, node: order.node }
+}

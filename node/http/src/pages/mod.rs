@@ -1,0 +1,72 @@
+//! The pages for browsers: the console, the shop page, and a signpost at `/`. They are plain files, compiled in, without a build step.
+//!
+//! Pages are not calls. They contain nothing of the cluster, so they need no key, and they ignore the parameters that newsletters add to
+//! links. The scripts in `tests/pages` try them in a browser.
+
+use axum::response::{IntoResponse, Redirect, Response};
+use holdfast_api::paths;
+use http::Method;
+use http::header::{ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
+use http::request::Parts;
+
+use crate::spec::Listener;
+
+const HTML: &str = "text/html; charset=utf-8";
+const SCRIPT: &str = "text/javascript; charset=utf-8";
+
+/// Path behind `/console`, media type and content.
+const CONSOLE: &[(&str, &str, &str)] = &[
+    ("", HTML, include_str!("console/index.html")),
+    ("/console.css", "text/css; charset=utf-8", include_str!("console/console.css")),
+    ("/icon.svg", "image/svg+xml", include_str!("console/icon.svg")),
+    ("/acts.js", SCRIPT, include_str!("console/acts.js")),
+    ("/api.js", SCRIPT, include_str!("console/api.js")),
+    ("/chart.js", SCRIPT, include_str!("console/chart.js")),
+    ("/dom.js", SCRIPT, include_str!("console/dom.js")),
+    ("/feed.js", SCRIPT, include_str!("console/feed.js")),
+    ("/main.js", SCRIPT, include_str!("console/main.js")),
+    ("/nodes.js", SCRIPT, include_str!("console/nodes.js")),
+    ("/rates.js", SCRIPT, include_str!("console/rates.js")),
+    ("/sales.js", SCRIPT, include_str!("console/sales.js")),
+    ("/summary.js", SCRIPT, include_str!("console/summary.js")),
+];
+
+/// The console has an operator's key: it runs only its own files, and no page may frame it.
+const CONSOLE_POLICY: &str = "default-src 'self'; base-uri 'none'; frame-ancestors 'none'";
+/// For pages that are one file with their script and styles.
+const ONE_FILE_POLICY: &str = "default-src 'self' 'unsafe-inline'; img-src 'self' data:; base-uri 'none'; frame-ancestors 'self'";
+
+/// The page that a request asks for, if any.
+pub(crate) fn find(listener: Listener, head: &Parts) -> Option<Response> {
+    if head.method != Method::GET && head.method != Method::HEAD {
+        return None;
+    }
+    let path = head.uri.path();
+    if path.strip_prefix("/shop/").is_some_and(|sku| !sku.is_empty() && !sku.contains('/')) {
+        return Some(file(HTML, include_str!("shop.html"), ONE_FILE_POLICY, "max-age=300"));
+    }
+    // No SKU's page has a second segment.
+    if path == "/shop/page/line.js" {
+        return Some(file(SCRIPT, include_str!("line.js"), ONE_FILE_POLICY, "max-age=300"));
+    }
+    let of_console = path.strip_prefix(paths::CONSOLE).filter(|_| listener == Listener::Admin);
+    if let Some((_, kind, content)) = CONSOLE.iter().find(|(name, ..)| Some(*name) == of_console) {
+        // Never cached, so that an upgrade does not mix the files of two builds.
+        return Some(file(kind, content, CONSOLE_POLICY, "no-store"));
+    }
+    let is_lost = ["", "/shop", paths::CONSOLE].contains(&path.trim_end_matches('/')) && is_browser(head);
+    is_lost.then(|| match listener {
+        Listener::Admin => Redirect::temporary(paths::CONSOLE).into_response(),
+        Listener::Both => file(HTML, include_str!("signpost.html"), ONE_FILE_POLICY, "no-store"),
+    })
+}
+
+/// Other clients get `not-found`: a health check of `/` must not pass.
+fn is_browser(head: &Parts) -> bool {
+    head.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).is_some_and(|accept| accept.contains("text/html"))
+}
+
+fn file(kind: &'static str, content: &'static str, policy: &'static str, cached: &'static str) -> Response {
+    let headers = [(CONTENT_TYPE, kind), (CONTENT_SECURITY_POLICY, policy), (CACHE_CONTROL, cached), (X_CONTENT_TYPE_OPTIONS, "nosniff")];
+    (headers, content).into_response()
+}

@@ -1,0 +1,19 @@
+//! Bugs that tests switch on, one at a time, to show that the other tests catch them.
+//!
+//! As in [`holdfast_inventory::planted`], a bug is active on the current thread, where a test and its handlers run. Without the feature
+//! `planted-bugs` the checks compile to nothing.
+
+/// A bug, named for what it does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Planted {
+    /// The node answers "not found" without a proof that its state is current.
+    NotFoundWithoutProof,
+    /// The node answers a read of an order before it has applied the order's entry.
+    ReadBeforeApply,
+    /// The node answers an order's status although pages are missing that may change it.
+    ToldOverMissingPages,
+    /// The metrics count a refused order as accepted.
+    RefusalCountedAsAccepted,
+}
+
+holdfast_inventory::planted_switch!(pub(crate), thread, all(test, feature = "planted-bugs"));

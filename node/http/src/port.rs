@@ -1,0 +1,246 @@
+//! The interface between the HTTP handlers and the node.
+//!
+//! The runtime implements [`Port`]; tests use a fake. Handlers only translate between HTTP and this trait.
+//!
+//! *Contract for every async call:* it ends within a bounded time, also without a leader. Dropping its future, because the client
+//! disconnected, does not cancel what was submitted.
+
+use std::future::Future;
+use std::sync::RwLockReadGuard;
+
+use holdfast_api::NodeCounters;
+use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
+use holdfast_inventory::{
+    Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, SessionId, Stamp, Standing, Who,
+};
+use holdfast_raft::{MemberError, RecordList};
+use holdfast_storage::{Missing, OrderLog};
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::throttle::Meter;
+
+/// The node as the handlers see it.
+pub trait Port: Send + Sync + 'static {
+    /// Submits one request to the Desk and waits for its answer.
+    fn submit(&self, ask: Ask) -> impl Future<Output = Answer> + Send;
+
+    /// Submits many requests under one lock. Returns one answer for each, in the order of `asks`.
+    fn submit_many(&self, asks: Vec<Ask>) -> impl Future<Output = Vec<Answer>> + Send;
+
+    /// Sends an operator's command to the leader. When this returns, this node has applied it.
+    fn operate(&self, command: Command<'static>) -> impl Future<Output = Result<(LogIndex, Stamp, CommandOutcome), Unavailable>> + Send;
+
+    /// Waits until this node has applied everything that any node acknowledged before the call.
+    fn linearize(&self) -> impl Future<Output = Result<LogIndex, Unavailable>> + Send;
+
+    /// Waits for a bounded time until this node has applied `index`. Returns whether it has.
+    fn await_applied(&self, index: LogIndex) -> impl Future<Output = bool> + Send;
+
+    /// Before a plain read: waits briefly for the notice of a commit that the leader may be holding back. Otherwise a caller who has just
+    /// written at another node would regularly read the earlier state. Promises nothing.
+    fn await_notice(&self) -> impl Future<Output = ()> + Send;
+
+    /// Waits for a bounded time for a proof that this node's state is fresh. Returns whether one came.
+    fn ask_freshness(&self) -> impl Future<Output = bool> + Send;
+
+    /// Locks the replicated state for reading. Hold the lock for a few look-ups only, and never across an await.
+    fn inventory(&self) -> RwLockReadGuard<'_, Inventory>;
+
+    /// The order log. Reads may access the disk, so handlers call them on a blocking thread.
+    fn orders(&self) -> &OrderLog;
+
+    /// This node's estimate of cluster time.
+    fn time(&self) -> ClusterTime;
+
+    /// This node's id.
+    fn node(&self) -> NodeId;
+
+    /// Whether the node may answer "sold out": it has a freshness proof that is not older than `stock.fresh_for_ms`.
+    fn is_fresh(&self) -> bool;
+
+    /// The node's state includes everything acknowledged up to this cluster time. `None` before the first freshness proof.
+    fn fresh_as_of(&self) -> Option<Stamp>;
+
+    /// Whether a majority has confirmed this node's state within [`READY_PROOF_AGE`](crate::limits::READY_PROOF_AGE).
+    fn is_proven(&self) -> bool;
+
+    /// Version of the access policy that this node has applied. Never behind the state of a freshness proof.
+    fn policy_version(&self) -> u64;
+
+    /// Watches that version.
+    fn policy_changes(&self) -> watch::Receiver<u64>;
+
+    /// The counts of the rate limits.
+    fn meter(&self) -> &Meter;
+
+    /// Whether the node is too far behind to take this work now.
+    fn sheds(&self, work: Work) -> bool;
+
+    /// Whether this node can accept orders now; otherwise the reason.
+    fn readiness(&self) -> Result<(), String>;
+
+    /// Gives the node the function behind `/readyz`, which knows more reasons than [`readiness`](Self::readiness). It answers other
+    /// members with that.
+    fn report_readiness(&self, readiness: Readiness);
+
+    /// What each member says about itself, ordered by id. Waits at most `within` for each. Needs no leader.
+    fn health(&self, within: std::time::Duration) -> impl Future<Output = Vec<(NodeId, Heard)>> + Send;
+
+    /// The cluster as this node sees it.
+    fn cluster(&self) -> impl Future<Output = ClusterView> + Send;
+
+    /// Raises the cluster to `level` if it is lower, and returns its level. `by`, here and below: the operator, for the log of acts.
+    fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send;
+
+    /// The counters of the members that answer in time.
+    fn counters(&self) -> impl Future<Output = Vec<NodeCounters>> + Send;
+
+    /// The members, and what their changes wait for. Without a leader, as this node has applied them.
+    fn member_records(&self) -> impl Future<Output = RecordList> + Send;
+
+    /// Changes what is wanted of a member. Going below three voters needs `no_spare`.
+    fn set_member(
+        &self,
+        node: NodeId,
+        change: RecordChange,
+        no_spare: bool,
+        by: Option<Who>,
+    ) -> impl Future<Output = Result<MemberDone, MemberError>> + Send;
+
+    /// Removes a member for ever. Going below three voters needs `no_spare`.
+    fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> impl Future<Output = Result<MemberDone, MemberError>> + Send;
+
+    /// Hands the leadership to this voter or to the best one, and returns the next leader.
+    fn transfer_leader(&self, to: Option<NodeId>) -> impl Future<Output = Result<NodeId, MemberError>> + Send;
+
+    /// Time from the admission of a request to its deadline.
+    fn request_ttl(&self) -> Millis;
+
+    /// Watches the applied index: wakes the event streams.
+    fn applied(&self) -> watch::Receiver<LogIndex>;
+
+    /// Cancelled when the node drains: event streams end, and new ones are refused.
+    fn stopping(&self) -> CancellationToken;
+}
+
+/// Tells whether a node can serve now; otherwise the reason.
+pub type Readiness = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
+
+/// The answer of a member that was asked about itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Heard {
+    /// It did not answer in time.
+    Nothing,
+    /// Its build does not know the question.
+    OlderBuild,
+    /// It has answered.
+    Said(Condition),
+}
+
+/// What a member says about itself. Sent between nodes as it is: never add a field.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Condition {
+    /// Why it is not ready.
+    pub unready: Option<String>,
+    /// The history that it lacks, oldest first.
+    pub missing: Vec<Missing>,
+    /// What else an operator should look at.
+    pub alarms: Vec<String>,
+}
+
+/// What an overloaded node may shed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Work {
+    /// A new order.
+    Order,
+    /// A list of orders.
+    List,
+}
+
+/// Why a call to the cluster got no answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unavailable {
+    /// There is no leader, or no quorum answers. The call had no effect.
+    NoLeader,
+    /// The call was sent, but no answer came in time. It may still take effect.
+    Unknown,
+    /// A queue is full. The call had no effect.
+    Overloaded,
+    /// The node is shutting down. The call had no effect.
+    Draining,
+    /// This node's state is not known to be fresh.
+    Stale,
+}
+
+/// Why the level of the cluster was not raised.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RaiseError {
+    /// The cluster gave no answer.
+    Unavailable(Unavailable),
+    /// These members are down, or run an older build.
+    OlderMembers(Vec<NodeId>),
+}
+
+impl From<Unavailable> for RaiseError {
+    fn from(unavailable: Unavailable) -> Self {
+        Self::Unavailable(unavailable)
+    }
+}
+
+/// The cluster as one node sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterView {
+    /// Hash of the first members: identifies the cluster.
+    pub cluster_id: u128,
+    /// The leader, if it answered just now and a majority has confirmed this node's state lately.
+    pub leader: Option<NodeId>,
+    /// The Raft term.
+    pub term: u64,
+    /// Highest index known to be committed.
+    pub committed: LogIndex,
+    /// Highest index that this node has applied.
+    pub applied: LogIndex,
+    /// Every member, ordered by id.
+    pub members: Vec<MemberView>,
+    /// Bytes that the data directory uses.
+    pub used_bytes: u64,
+    /// Bytes free on its file system.
+    pub free_bytes: u64,
+    /// Number of damaged order logs and snapshots that are set aside in it.
+    pub set_aside: usize,
+    /// Whether the members have room for more orders.
+    pub space: holdfast_api::Space,
+}
+
+/// One member as one node sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemberView {
+    /// The member's id.
+    pub node: NodeId,
+    /// Whether the member votes.
+    pub is_voter: bool,
+    /// Address of its api listener.
+    pub api: String,
+    /// Address of its admin listener.
+    pub admin: String,
+    /// Address of its peer listener.
+    pub peer: String,
+    /// Id of its data directory; `None` until it has connected once.
+    pub disk: Option<u128>,
+    /// Whether it reported to the leader lately; `None` if unknown.
+    pub is_alive: Option<bool>,
+    /// Committed entries that it has not applied yet; `None` if unknown.
+    pub lag: Option<u64>,
+    /// Its open session.
+    pub session: Option<SessionId>,
+    /// Its wall clock minus cluster time; `None` until measured.
+    pub clock_offset_ms: Option<i64>,
+    /// Version of its program; `None` if unknown.
+    pub version: Option<String>,
+    /// Whether it is joining or leaving.
+    pub standing: Standing,
+    /// Whether an operator drained it.
+    pub is_drained: bool,
+}

@@ -1,0 +1,67 @@
+//! Answers: JSON for a success, a problem for everything else.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `problem_reply`, `request_id` | a problem as an HTTP answer |
+//! | `problem`, `line_problems` | the problem for each refusal of the state machine |
+
+pub(crate) mod line_problems;
+pub(crate) mod problem;
+mod problem_reply;
+pub(crate) mod request_id;
+
+use axum::response::{IntoResponse, Response};
+use bytes::{BufMut, Bytes};
+use holdfast_api::OrderStatus;
+use holdfast_inventory::Status;
+use http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use http::{HeaderValue, StatusCode};
+use serde::Serialize;
+
+pub(crate) use problem_reply::{APPLY_BEFORE_POINTER, Reply};
+
+const JSON: HeaderValue = HeaderValue::from_static(holdfast_api::headers::JSON);
+
+/// An answer with a JSON body.
+pub(crate) fn json_answer(status: StatusCode, body: &impl Serialize) -> Response {
+    // Serializing the contract's structs into memory does not fail.
+    json_bytes(status, serde_json::to_vec(body).unwrap_or_default())
+}
+
+/// What all answers say to caches, except those of `router.rs` and `availability.rs`: they change with every order.
+pub(crate) const NO_STORE: &str = "no-store";
+
+/// An answer with a body that is already JSON. No cache may store it.
+pub(crate) fn json_bytes(status: StatusCode, body: impl Into<Bytes>) -> Response {
+    let mut response = body.into().into_response();
+    *response.status_mut() = status;
+    response.headers_mut().insert(CONTENT_TYPE, JSON);
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(NO_STORE));
+    response
+}
+
+/// Appends a number in decimal digits.
+pub(crate) fn put_number(out: &mut impl BufMut, mut number: u64) {
+    let mut digits = [0_u8; 20];
+    let mut at = digits.len();
+    loop {
+        at -= 1;
+        digits[at] = b"0123456789"[(number % 10) as usize];
+        number /= 10;
+        if number == 0 {
+            break;
+        }
+    }
+    out.put_slice(&digits[at..]);
+}
+
+/// The contract's status of an order.
+pub(crate) fn status_word(status: Status) -> OrderStatus {
+    match status {
+        Status::Held { .. } => OrderStatus::Held,
+        Status::Confirmed => OrderStatus::Confirmed,
+        Status::Released => OrderStatus::Released,
+        Status::Expired => OrderStatus::Expired,
+        Status::Cancelled => OrderStatus::Cancelled,
+    }
+}

@@ -1,0 +1,199 @@
+//! A problem as an HTTP answer.
+
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use holdfast_api::{Problem, ProblemType, headers};
+use holdfast_inventory::{LogIndex, Stamp};
+use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use http::{HeaderName, HeaderValue, StatusCode};
+
+use super::{NO_STORE, put_number};
+use crate::throttle::Allowance;
+
+const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
+const STAMP: HeaderName = HeaderName::from_static(headers::HOLDFAST_STAMP);
+const PROBLEM_JSON: HeaderValue = HeaderValue::from_static(headers::PROBLEM_JSON);
+
+/// The header `Apply-Before` as a problem's pointer.
+pub(crate) const APPLY_BEFORE_POINTER: &str = "header/apply-before";
+
+/// How to send a key (RFC 6750).
+const BEARER: &str = "Bearer";
+
+/// Most problems fit in this many bytes.
+const USUAL_BYTES: usize = 384;
+
+/// A problem as an HTTP answer.
+#[derive(Clone, Debug)]
+pub(crate) struct Reply {
+    /// The problem's type.
+    pub(crate) kind: ProblemType,
+    /// The body.
+    pub(crate) problem: Box<Problem>,
+    /// Cluster time at which a definite answer was true.
+    pub(crate) stamp: Option<Stamp>,
+    /// The empty bucket of `rate-limited`.
+    pub(crate) allowance: Option<Allowance>,
+}
+
+impl Reply {
+    /// A problem without extensions. `detail` says what happened and what the caller can do.
+    pub(crate) fn new(kind: ProblemType, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
+        Self { kind, problem: Box::new(Problem::new(kind, detail)), stamp: None, allowance: None }
+    }
+
+    /// A malformed request; `pointer` is the faulty part: see [`Problem::pointer`].
+    pub(crate) fn malformed_at(pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+        Self::new(ProblemType::Malformed, detail.into()).with(|problem| problem.pointer = Some(pointer.into()))
+    }
+
+    /// No SKU has this name.
+    pub(crate) fn unknown_sku(name: &str) -> Self {
+        Self::new(ProblemType::UnknownSku, no_such_sku(name)).with(|problem| problem.sku = Some(name.to_owned()))
+    }
+
+    /// No order has this id.
+    pub(crate) fn unknown_order() -> Self {
+        Self::new(ProblemType::UnknownOrder, "This order does not exist. Check the id.")
+    }
+
+    /// A defect of the node, logged with the request id.
+    pub(crate) fn internal() -> Self {
+        Self::new(
+            ProblemType::Internal,
+            "The node failed to answer. Repeat the request with the same key, and report the request id to the operator.",
+        )
+    }
+
+    /// The name under which the metrics count the problem: its type, or `apply-before-passed` if a wrong clock of the caller looks like
+    /// overload.
+    pub(crate) fn counted_as(&self) -> &'static str {
+        let is_late = self.kind == ProblemType::Overloaded && self.problem.pointer.as_deref() == Some(APPLY_BEFORE_POINTER);
+        if is_late { "apply-before-passed" } else { self.kind.name() }
+    }
+
+    /// Sets extensions.
+    #[must_use]
+    pub(crate) fn with(mut self, set: impl FnOnce(&mut Problem)) -> Self {
+        set(&mut self.problem);
+        self
+    }
+
+    /// Moves a pointer into the body to the part of it that is at `at`.
+    #[must_use]
+    pub(crate) fn within(self, at: &str) -> Self {
+        self.with(|problem| {
+            if let Some(pointer) = problem.pointer.as_mut().filter(|pointer| pointer.starts_with('/')) {
+                pointer.insert_str(0, at);
+            }
+        })
+    }
+
+    /// Sets the log position at which the problem was true.
+    #[must_use]
+    pub(crate) fn at(mut self, index: LogIndex, stamp: Stamp) -> Self {
+        self.problem.index = Some(index.0);
+        self.stamp = Some(stamp);
+        self
+    }
+
+    /// Sets the retry time if a retry may help, unless a bucket has set the exact one. `jitter` is a random number below 2^16.
+    #[must_use]
+    pub(crate) fn with_retry_after(mut self, jitter: u16) -> Self {
+        if let Some(least) = least_wait_ms(self.kind).filter(|_| self.allowance.is_none()) {
+            self.problem.retry_after_ms = Some(least + least * u64::from(jitter) / u64::from(u16::MAX));
+        }
+        self
+    }
+
+    /// The status of the HTTP answer.
+    pub(crate) fn status(&self) -> StatusCode {
+        StatusCode::from_u16(self.kind.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+    }
+
+    /// Appends the body as JSON.
+    pub(crate) fn write_body(&self, out: &mut Vec<u8>) {
+        // Serializing text and numbers into memory cannot fail.
+        if serde_json::to_writer(&mut *out, &self.problem).is_err() {
+            out.clear();
+        }
+    }
+
+    /// Appends the same headers as [`into_response`](Self::into_response), each with a line break before it.
+    pub(crate) fn write_head(&self, out: &mut Vec<u8>) {
+        let mut field = |name: &HeaderName, write: &dyn Fn(&mut Vec<u8>)| {
+            out.extend_from_slice(b"\r\n");
+            out.extend_from_slice(name.as_str().as_bytes());
+            out.extend_from_slice(b": ");
+            write(out);
+        };
+        field(&CONTENT_TYPE, &|out| out.extend_from_slice(headers::PROBLEM_JSON.as_bytes()));
+        field(&CACHE_CONTROL, &|out| out.extend_from_slice(NO_STORE.as_bytes()));
+        if let Some(wait) = self.retry_after_seconds() {
+            field(&RETRY_AFTER, &|out| put_number(out, wait));
+        }
+        if let Some(stamp) = self.stamp {
+            field(&STAMP, &|out| put_number(out, stamp.0));
+        }
+        if let Some(id) = &self.problem.request_id {
+            field(&REQUEST_ID, &|out| out.extend_from_slice(id.as_bytes()));
+        }
+        if self.status() == StatusCode::UNAUTHORIZED {
+            field(&WWW_AUTHENTICATE, &|out| out.extend_from_slice(BEARER.as_bytes()));
+        }
+        if let Some(allowance) = self.allowance {
+            allowance.write_head(out);
+        }
+    }
+
+    fn retry_after_seconds(&self) -> Option<u64> {
+        self.problem.retry_after_ms.map(|wait| wait.div_ceil(1000))
+    }
+
+    /// The HTTP answer.
+    pub(crate) fn into_response(self) -> Response {
+        let mut body = Vec::with_capacity(USUAL_BYTES);
+        self.write_body(&mut body);
+        let mut response = Bytes::from(body).into_response();
+        *response.status_mut() = self.status();
+        let headers = response.headers_mut();
+        headers.insert(CONTENT_TYPE, PROBLEM_JSON);
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static(NO_STORE));
+        if let Some(wait) = self.retry_after_seconds() {
+            headers.insert(RETRY_AFTER, HeaderValue::from(wait));
+        }
+        if let Some(stamp) = self.stamp {
+            headers.insert(STAMP, HeaderValue::from(stamp.0));
+        }
+        if let Some(id) = self.problem.request_id.as_deref().and_then(|id| HeaderValue::from_str(id).ok()) {
+            headers.insert(REQUEST_ID, id);
+        }
+        if self.status() == StatusCode::UNAUTHORIZED {
+            headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static(BEARER));
+        }
+        if let Some(allowance) = self.allowance {
+            allowance.set_headers(headers);
+        }
+        response
+    }
+}
+
+/// The detail of `unknown-sku`.
+pub(crate) fn no_such_sku(name: &str) -> String {
+    // What stays encoded after the URL was decoded once was encoded twice.
+    let is_encoded = name.as_bytes().windows(3).any(|part| part[0] == b'%' && part[1..].iter().all(u8::is_ascii_hexdigit));
+    let hint = if is_encoded { "In a URL, percent-encode it only once" } else { "Check the name" };
+    format!("There is no SKU \"{name}\". {hint}.")
+}
+
+/// Shortest time before a retry, in milliseconds. Jitter at most doubles it.
+fn least_wait_ms(kind: ProblemType) -> Option<u64> {
+    match kind {
+        ProblemType::Refilling => Some(100),
+        ProblemType::KeyInProgress | ProblemType::OneAtATime => Some(200),
+        ProblemType::NoLeader | ProblemType::Overloaded | ProblemType::Stale | ProblemType::OutcomeUnknown => Some(500),
+        ProblemType::Draining | ProblemType::Internal | ProblemType::RateLimited => Some(1_000),
+        ProblemType::Capacity => Some(30_000),
+        _ => None,
+    }
+}

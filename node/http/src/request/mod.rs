@@ -1,0 +1,20 @@
+//! Reads and checks requests. Every bound is checked before the value is built.
+//!
+//! | module | reads |
+//! |---|---|
+//! | `head`, `origin`, `deadline` | headers |
+//! | `params`, `paging` | path and query |
+//! | `body`, `shape`, `json`, `text`, `order_body` | the body |
+//! | `asked` | what a call would ignore |
+
+pub(crate) mod asked;
+pub(crate) mod body;
+pub(crate) mod deadline;
+pub(crate) mod head;
+pub(crate) mod json;
+pub(crate) mod order_body;
+pub(crate) mod origin;
+pub(crate) mod paging;
+pub(crate) mod params;
+pub(crate) mod shape;
+pub(crate) mod text;

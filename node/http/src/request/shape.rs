@@ -1,0 +1,171 @@
+//! Checks the text of a body for what serde does not: sizes that would take much memory, and lists in the place of objects.
+//!
+//! Both checks leave invalid JSON to the parser, and pass over what is parsed with bounds of its own: see [`UNCHECKED`].
+
+use crate::limits::{MAX_BODY_ENTRIES, MAX_BODY_TEXT_BYTES};
+
+/// The fields of a body that may hold any list or object, as they are written.
+const UNCHECKED: [&[u8]; 2] = [b"\"metadata\"", b"\"orders\""];
+
+/// A bound that a body exceeds, and the length of the start of the body that is within it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Excess {
+    /// A text is too long. An error of the parser would repeat it, with six bytes for one.
+    Text(usize),
+    /// The lists and objects have too many entries. A parsed entry takes ten times its shortest text.
+    Entries(usize),
+}
+
+/// The first bound that the body exceeds. Call it before the parser.
+pub(crate) fn excess(body: &[u8]) -> Option<Excess> {
+    const { assert!(MAX_BODY_TEXT_BYTES <= MAX_BODY_ENTRIES) };
+    if body.len() <= MAX_BODY_TEXT_BYTES {
+        return None;
+    }
+    let mut commas = 0;
+    Tokens::of(body).find_map(|token| match token {
+        Token::Text { start, bytes } => (bytes > MAX_BODY_TEXT_BYTES).then_some(Excess::Text(start + 1)),
+        Token::Comma { at } => {
+            commas += 1;
+            (commas == MAX_BODY_ENTRIES).then_some(Excess::Entries(at))
+        }
+        Token::Open { .. } => None,
+    })
+}
+
+/// Returns false if the body is a list, or a list in it has a list: serde accepts a list of the field values for a struct.
+pub(crate) fn holds_objects(body: &[u8]) -> bool {
+    let mut in_list = false;
+    Tokens::of(body).all(|token| match token {
+        Token::Open { depth: 0, is_list } => !is_list,
+        Token::Open { depth: 1, is_list } => {
+            in_list = is_list;
+            true
+        }
+        // No body of the contract has a deeper list.
+        Token::Open { depth: 2, is_list } => !(is_list && in_list),
+        _ => true,
+    })
+}
+
+enum Token {
+    /// `bytes` is without the quotation marks.
+    Text {
+        start: usize,
+        bytes: usize,
+    },
+    Comma {
+        at: usize,
+    },
+    /// A list or an object begins inside `depth` others.
+    Open {
+        depth: usize,
+        is_list: bool,
+    },
+}
+
+/// The tokens of a body outside of its [`UNCHECKED`] fields.
+struct Tokens<'a> {
+    body: &'a [u8],
+    at: usize,
+    depth: usize,
+    /// The last text at depth 1. Before a list or an object it is their key.
+    key: &'a [u8],
+}
+
+impl<'a> Tokens<'a> {
+    fn of(body: &'a [u8]) -> Self {
+        Self { body, at: 0, depth: 0, key: &[] }
+    }
+
+    /// Moves past the text whose quotation mark was just read, and returns its length.
+    #[inline]
+    fn pass_text(&mut self) -> usize {
+        let (start, mut end) = (self.at, self.at);
+        while let Some(&byte) = self.body.get(end).filter(|byte| **byte != b'"') {
+            end += if byte == b'\\' { 2 } else { 1 };
+        }
+        self.at = self.body.len().min(end + 1);
+        end - start
+    }
+
+    /// Moves past the list or object whose bracket was just read.
+    fn pass_nested(&mut self) {
+        let mut open = 1_usize;
+        while let Some(byte) = self.body.get(self.at).filter(|_| open > 0) {
+            self.at += 1;
+            match byte {
+                b'"' => _ = self.pass_text(),
+                b'[' | b'{' => open += 1,
+                b']' | b'}' => open -= 1,
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Iterator for Tokens<'_> {
+    type Item = Token;
+
+    #[inline]
+    fn next(&mut self) -> Option<Token> {
+        loop {
+            let (start, byte) = (self.at, *self.body.get(self.at)?);
+            self.at += 1;
+            match byte {
+                b'"' => {
+                    let bytes = self.pass_text();
+                    if self.depth == 1 {
+                        self.key = &self.body[start..self.at];
+                    }
+                    return Some(Token::Text { start, bytes });
+                }
+                b',' => return Some(Token::Comma { at: start }),
+                b'[' | b'{' if self.depth == 1 && UNCHECKED.contains(&self.key) => self.pass_nested(),
+                b'[' | b'{' => {
+                    self.depth += 1;
+                    return Some(Token::Open { depth: self.depth - 1, is_list: byte == b'[' });
+                }
+                b']' | b'}' => self.depth = self.depth.saturating_sub(1),
+                _ => {}
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_in_place_of_an_object_is_found() {
+        for bad in [r#"["b",[["o1",1]]]"#, r#"{"buyer":"b","lines":[["o1",1]]}"#, " [1]", r#"{"lines":[{"sku":"a"},["b",1]]}"#] {
+            assert!(!holds_objects(bad.as_bytes()), "{bad}");
+        }
+    }
+
+    #[test]
+    fn metadata_may_have_any_shape_and_nothing_else() {
+        assert!(holds_objects(br#"{"metadata":{"a":[[1]]},"m\u0065tadata":{"a":[[1]]}}"#));
+        assert!(!holds_objects(br#"{"metadata":{"a":[["]"]]},"buyer":"metadata","lines":[["k"]]}"#));
+    }
+
+    #[test]
+    fn bodies_of_the_contract_pass() {
+        for good in [r#"{"buyer":"[[","lines":[{"sku":"a\\\"[[","quantity":1}]}"#, r#"{"orders":[{"lines":[{}]},{}]}"#, "", "}]", "7"] {
+            assert!(holds_objects(good.as_bytes()), "{good}");
+        }
+    }
+
+    #[test]
+    fn each_bound_is_exact_and_leaves_metadata_to_its_parser() {
+        let text = |bytes| format!(r#""{}""#, "x".repeat(bytes));
+        let list = |entries| format!("[{}]", vec!["0"; entries].join(","));
+        let found = |field: &str, value: &str| excess(format!(r#"{{"{field}":{value}}}"#).as_bytes());
+        assert_eq!([found("a", &text(MAX_BODY_TEXT_BYTES)), found("a", &list(MAX_BODY_ENTRIES))], [None, None]);
+        assert_eq!(found("a", &text(MAX_BODY_TEXT_BYTES + 1)), Some(Excess::Text(6)));
+        assert_eq!(found("a", &list(MAX_BODY_ENTRIES + 1)), Some(Excess::Entries(5 + 2 * MAX_BODY_ENTRIES)));
+        assert_eq!(found("metadata", &format!(r#"{{"a":{},"b":{}}}"#, text(99_999), list(99_999))), None);
+        assert_eq!(found("metadata", &text(99_999)), Some(Excess::Text(13)));
+    }
+}

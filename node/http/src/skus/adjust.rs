@@ -1,0 +1,56 @@
+//! `POST /v1/skus/{sku}/adjustments`: adds or removes stock, once per key.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::headers::IDEMPOTENCY_REPLAYED;
+use holdfast_api::limits::{MAX_STOCK, MAX_TEXT_CHARS};
+use holdfast_inventory::{AdjustStock, Command};
+use http::{HeaderValue, StatusCode};
+
+use super::settings::check_text;
+use super::{command, reply};
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::params::PathParam;
+use crate::request::{body, json};
+
+/// Adds or removes stock.
+pub(crate) async fn adjust<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = run(&caller, &name, request).await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) -> Result<Response, Reply> {
+    let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let name = name.text()?;
+    let key = body::require_key(&headers)?;
+    let body: holdfast_api::AdjustStock = json::parse(&bytes)?;
+    check(&body)?;
+    let adjust = AdjustStock {
+        sku: command::named(caller, name).await?,
+        delta: body.delta,
+        reason: body.reason.into(),
+        reference: body.reference.map(Into::into),
+        key: key.into(),
+    };
+    let done = command::run(caller, name, Command::AdjustStock(adjust)).await?;
+    if !done.replayed {
+        return reply::current(caller, done.sku, StatusCode::OK);
+    }
+    let mut response = reply::replayed(caller, &done)?;
+    response.headers_mut().insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
+    Ok(response)
+}
+
+fn check(body: &holdfast_api::AdjustStock) -> Result<(), Reply> {
+    if body.delta == 0 || body.delta.unsigned_abs() > MAX_STOCK {
+        let detail = format!("The delta must be a whole number of units from -{MAX_STOCK} to {MAX_STOCK}, and not 0.");
+        return Err(Reply::malformed_at("/delta", detail));
+    }
+    if body.reason.trim().is_empty() {
+        return Err(Reply::malformed_at("/reason", "The reason is empty. Say why the stock changes."));
+    }
+    check_text("/reason", &body.reason, MAX_TEXT_CHARS)?;
+    body.reference.as_deref().map_or(Ok(()), |reference| check_text("/reference", reference, MAX_TEXT_CHARS))
+}

@@ -1,0 +1,55 @@
+//! `GET /v1/skus/{sku}/audit`: shows where every unit is (linearizable).
+
+use axum::response::Response;
+use holdfast_api::headers::HOLDFAST_STAMP;
+use holdfast_api::{Audit, SliceUnits};
+use holdfast_inventory::{Inventory, Sku};
+use http::{HeaderValue, StatusCode};
+
+use super::command;
+use crate::app::App;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::{Reply, json_answer, problem};
+use crate::request::params::PathParam;
+
+/// Audits a SKU.
+pub(crate) async fn audit<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+    let outcome = run(&caller, &name).await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(app: &App<P>, name: &PathParam) -> Result<Response, Reply> {
+    let name = name.text()?;
+    // Before the look-up, so that this node knows a SKU that was just created elsewhere.
+    app.port.linearize().await.map_err(problem::of_unavailable)?;
+    let sku = command::named(app, name).await?;
+    let (body, stamp) = {
+        let inventory = app.port.inventory();
+        let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
+        (to_api(found, &inventory), inventory.clock())
+    };
+    let mut response = json_answer(StatusCode::OK, &body);
+    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+    Ok(response)
+}
+
+fn to_api(sku: &Sku, inventory: &Inventory) -> Audit {
+    Audit {
+        sku: sku.name.as_str().to_owned(),
+        stock: sku.stock,
+        pool: sku.pool,
+        slices: slices(sku, inventory),
+        held: sku.held,
+        confirmed: sku.confirmed,
+        conserved: sku.is_conserved(),
+        index: inventory.last_index().0,
+        digest: format!("{:032x}", inventory.digest()),
+    }
+}
+
+/// The slices of a SKU with their nodes.
+pub(crate) fn slices(sku: &Sku, inventory: &Inventory) -> Vec<SliceUnits> {
+    let node = |session| inventory.session(session).map_or(0, |session| session.node.0);
+    sku.slices.iter().map(|slice| SliceUnits { node: node(slice.session), session: slice.session.0, units: slice.units }).collect()
+}

@@ -1,0 +1,47 @@
+//! Runs commands on SKUs, and finds SKUs by name.
+
+use holdfast_inventory::{Command, CommandOutcome, Inventory, SkuDone, SkuId};
+
+use crate::app::App;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::{Reply, problem};
+use crate::request::text::normal;
+
+/// Runs a command on the SKU called `name`: raises the cluster's level if it needs that, sends it to the leader and waits until this node has applied it.
+pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Command<'static>) -> Result<SkuDone, Reply> {
+    caller.reach(command.level()).await?;
+    let (index, stamp, outcome) = caller.port.operate(command.by(caller.author())).await.map_err(problem::of_unavailable)?;
+    match outcome {
+        CommandOutcome::Sku(Ok(done)) => Ok(done),
+        CommandOutcome::Sku(Err(refusal)) => Err(problem::of_sku_refusal(refusal, name, index, stamp)),
+        other => {
+            tracing::error!(outcome = ?other, "the outcome does not fit a SKU command");
+            Err(Reply::internal())
+        }
+    }
+}
+
+/// The number of the SKU in the path.
+pub(crate) async fn named<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
+    known(app, name, "path").await
+}
+
+/// The number of the SKU called `name`; `pointer` is the name's place in the request. A node that does not know the SKU gets a freshness
+/// proof before it answers `unknown-sku`.
+pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> Result<SkuId, Reply> {
+    let name = normal(name).map_err(|error| Reply::malformed_at(pointer, format!("The SKU's name {error}.")))?;
+    // Not from the cache of names, which may have a removed SKU.
+    let find = || app.port.inventory().sku_id(&name);
+    if let Some(id) = find() {
+        return Ok(id);
+    }
+    let proven = app.prove_fresh().await?;
+    find().ok_or_else(|| proven.confirm(Reply::unknown_sku(&name)))
+}
+
+/// The problem for a SKU that was removed after its number was found.
+pub(crate) fn removed(inventory: &Inventory, sku: SkuId) -> Reply {
+    let name = inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
+    Reply::unknown_sku(name).at(inventory.last_index(), inventory.clock())
+}

@@ -1,0 +1,121 @@
+//! `If-Match`: the versions of the settings that a change may build on (RFC 9110, section 13.1.1).
+//!
+//! A tag of this contract begins with the version, and the version alone counts: the rest changes with every order, and an operator who
+//! corrects a title during a sale has still seen all settings. So weak tags and those that a proxy has changed are as good.
+
+use holdfast_api::ProblemType;
+use holdfast_inventory::Version;
+use http::HeaderMap;
+use http::header::IF_MATCH;
+
+use crate::limits::MAX_ENTITY_TAGS;
+use crate::reply::Reply;
+
+/// The value of `If-Match`.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum IfMatch {
+    Any,
+    /// The versions of all tags that have one. Others never match.
+    Versions(Vec<Version>),
+}
+
+impl IfMatch {
+    pub(super) fn read(headers: &HeaderMap) -> Result<Self, Reply> {
+        let values: Option<Vec<&str>> = headers.get_all(IF_MATCH).iter().map(|value| value.to_str().ok()).collect();
+        if values.as_ref().is_some_and(Vec::is_empty) {
+            return Err(Reply::new(ProblemType::IfMatchRequired, "If-Match is missing. Send the ETag that the SKU had when you read it."));
+        }
+        let text = values.unwrap_or_default().join(",");
+        if text.trim() == "*" {
+            return Ok(Self::Any);
+        }
+        let tags = tags(&text).filter(|tags| !tags.is_empty()).ok_or_else(|| {
+            let detail = "If-Match must have ETags as the SKU's answers do, with their quotation marks, or be *.";
+            Reply::malformed_at("header/if-match", detail)
+        })?;
+        Ok(Self::Versions(tags.into_iter().filter_map(version).collect()))
+    }
+
+    pub(super) fn allows(&self, version: Version) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Versions(versions) => versions.contains(&version),
+        }
+    }
+
+    /// The version to build on if this node knows `current`. A node that is behind may not know the newest one yet.
+    pub(super) fn or_newest(&self, current: Version) -> Version {
+        match self {
+            Self::Versions(versions) if !self.allows(current) => versions.iter().copied().max().unwrap_or(NO_VERSION),
+            _ => current,
+        }
+    }
+}
+
+/// No SKU has this version: the refusal names the current one.
+const NO_VERSION: Version = Version(0);
+
+/// The texts of a list of entity tags; `None` if it is not one.
+fn tags(list: &str) -> Option<Vec<&str>> {
+    let mut tags = Vec::new();
+    let mut rest = list.trim_matches([' ', '\t', ',']);
+    while !rest.is_empty() {
+        if tags.len() == MAX_ENTITY_TAGS {
+            return None;
+        }
+        let (tag, after) = rest.strip_prefix("W/").unwrap_or(rest).strip_prefix('"')?.split_once('"')?;
+        tags.push(tag);
+        rest = after.trim_start();
+        if !rest.is_empty() {
+            rest = rest.strip_prefix(',')?.trim_start_matches([' ', '\t', ',']);
+        }
+    }
+    Some(tags)
+}
+
+fn version(tag: &str) -> Option<Version> {
+    let digits = tag.split('-').next()?;
+    digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| digits.parse().ok().map(Version))?
+}
+
+#[cfg(test)]
+mod tests {
+    use http::HeaderValue;
+
+    use super::*;
+
+    fn read(values: &[&'static str]) -> Result<IfMatch, ProblemType> {
+        let headers = values.iter().map(|value| (IF_MATCH, HeaderValue::from_static(value))).collect();
+        IfMatch::read(&headers).map_err(|reply| reply.kind)
+    }
+
+    fn versions(of: &[u64]) -> IfMatch {
+        IfMatch::Versions(of.iter().copied().map(Version).collect())
+    }
+
+    #[test]
+    fn tags_are_read_by_their_version() {
+        assert_eq!(read(&["*"]), Ok(IfMatch::Any));
+        for one in ["\"3\"", "W/\"3\"", "\"3-9f86d081884c7d65\"", "W/\"3-9f86d081884c7d65-gzip\"", " \"3\" ,", "\"3\", \"other\""] {
+            assert_eq!(read(&[one]), Ok(versions(&[3])), "{one}");
+        }
+        assert_eq!(read(&["\"3\", W/\"4\"", "\"5-x\""]), Ok(versions(&[3, 4, 5])));
+        assert_eq!(read(&["\"a,b\",\"-1\",\"\",\"3x\""]), Ok(versions(&[])), "tags of others never match");
+    }
+
+    #[test]
+    fn what_is_no_list_of_tags_is_refused() {
+        assert_eq!(read(&[]), Err(ProblemType::IfMatchRequired));
+        for bad in ["3", "", ",", "\"3", "\"3\" \"4\"", "w/\"3\"", "\"3\", *", "\"3\"4"] {
+            assert_eq!(read(&[bad]), Err(ProblemType::Malformed), "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_listed_version_is_tried_even_if_this_node_is_behind() {
+        let listed = IfMatch::Versions(vec![Version(3), Version(5)]);
+        assert_eq!((listed.or_newest(Version(3)), listed.or_newest(Version(4))), (Version(3), Version(5)));
+        assert_eq!(IfMatch::Versions(Vec::new()).or_newest(Version(4)), NO_VERSION);
+        assert_eq!(IfMatch::Any.or_newest(Version(4)), Version(4));
+    }
+}

@@ -1,0 +1,64 @@
+//! The calls for SKUs.
+
+mod adjust;
+pub(crate) mod audit;
+pub(crate) mod command;
+mod create;
+mod if_match;
+mod patch;
+mod read;
+mod remove;
+pub(crate) mod reply;
+mod sale;
+mod settings;
+
+pub(crate) use command::{known as known_sku, run as run_on_sku};
+pub(crate) use reply::sale_state;
+
+use holdfast_api::{AdjustStock, Audit, CreateSku, PageQuery, PatchSku, ProblemType as P, Sku, SkuList};
+
+use crate::gate::endpoints;
+use crate::spec::response_headers::{ETAG, LINK, LOCATION, REPLAYED, STAMP};
+use crate::spec::{Header, Permission, json, query, takes};
+
+/// Of every call that names a SKU: a node that does not know it asks the cluster first.
+const NAMES_SKU: &[P] = &[P::UnknownSku, P::Stale];
+
+endpoints! {
+    /// Creates a SKU.
+    CREATE_SKU = "createSku" POST SKUS => create::create {
+        body: takes::<CreateSku>(), status: 201, answer: json::<Sku>(), sends: &[STAMP, ETAG, LOCATION],
+        problems: &[P::SkuExists, P::OlderMember],
+    }
+    /// Lists SKUs in the order of their creation.
+    LIST_SKUS = "listSkus" GET SKUS => read::list {
+        may: Permission::Read, query: query::<PageQuery>(), answer: json::<SkuList>(), sends: &[STAMP, LINK],
+    }
+    /// Reads a SKU.
+    READ_SKU = "readSku" GET SKU => read::read { may: Permission::Read, answer: json::<Sku>(), sends: &[STAMP, ETAG], problems: NAMES_SKU }
+    /// Changes the settings of a SKU if they still have the version in If-Match.
+    PATCH_SKU = "patchSku" PATCH SKU => patch::patch {
+        headers: &[Header::IfMatch], body: takes::<PatchSku>(), answer: json::<Sku>(), sends: &[STAMP, ETAG],
+        problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::OlderMember],
+    }
+    /// Removes a SKU of which no order has units. Its name is free again.
+    REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {
+        headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
+        problems: &[P::UnknownSku, P::Stale, P::VersionStale, P::SkuInUse, P::OlderMember],
+    }
+    /// Adds or removes stock, once per key.
+    ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {
+        headers: &[Header::Key], body: takes::<AdjustStock>(), answer: json::<Sku>(), sends: &[STAMP, ETAG, REPLAYED],
+        problems: &[
+            P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity, P::OlderMember,
+        ],
+    }
+    /// Stops the sale of a SKU immediately.
+    CLOSE_SKU = "closeSku" POST CLOSE => sale::close { answer: json::<Sku>(), sends: &[STAMP, ETAG], problems: NAMES_SKU }
+    /// Resumes the sale of a SKU immediately.
+    OPEN_SKU = "openSku" POST OPEN => sale::open { answer: json::<Sku>(), sends: &[STAMP, ETAG], problems: NAMES_SKU }
+    /// Shows where every unit of a SKU is (linearizable).
+    AUDIT_SKU = "auditSku" GET AUDIT => audit::audit {
+        may: Permission::Read, answer: json::<Audit>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLeader, P::Stale],
+    }
+}

@@ -1,0 +1,65 @@
+//! `PATCH /v1/skus/{sku}`: changes settings if they still have the version in `If-Match`.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::ProblemType;
+use holdfast_inventory::{Command, PatchSku, SkuDone, SkuId, Version};
+use http::StatusCode;
+
+use super::if_match::IfMatch;
+use super::{command, reply, settings};
+use crate::gate::Caller;
+use crate::limits::MAX_PATCH_TRIES;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::params::PathParam;
+use crate::request::{body, json};
+
+/// Changes a SKU's settings.
+pub(crate) async fn patch<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = run(&caller, &name, request).await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) -> Result<Response, Reply> {
+    let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let name = name.text()?;
+    let if_match = IfMatch::read(&headers)?;
+    let body: holdfast_api::PatchSku = json::parse(&bytes)?;
+    let max_hold_ttl = caller.port.inventory().params().max_hold_ttl;
+    let (settings, more) = settings::of_patch(&body, max_hold_ttl)?;
+    let sku = command::named(caller, name).await?;
+    if let Some(now) = caller.port.inventory().sku(sku) {
+        let longest = more.max_hold_ttl.unwrap_or(now.settings.max_hold_ttl);
+        settings::check_longest(settings.hold_ttl.unwrap_or(now.settings.hold_ttl), longest)?;
+    }
+    let change = |if_version| Command::patch_sku(PatchSku { sku, if_version, settings: settings.clone() }, more);
+    let done = send(caller, name, sku, &if_match, change).await?;
+    reply::current(caller, done.sku, StatusCode::OK)
+}
+
+/// Sends a command that depends on the version of the settings. The refusal for another version names the current one: if the caller allows
+/// that too, the command is sent again.
+pub(super) async fn send<P: Port>(
+    caller: &Caller<P>,
+    name: &str,
+    sku: SkuId,
+    if_match: &IfMatch,
+    build: impl Fn(Version) -> Command<'static>,
+) -> Result<SkuDone, Reply> {
+    let known = {
+        let inventory = caller.port.inventory();
+        inventory.sku(sku).map(|sku| sku.version).ok_or_else(|| command::removed(&inventory, sku))?
+    };
+    let mut if_version = if_match.or_newest(known);
+    for _ in 1..MAX_PATCH_TRIES {
+        match command::run(caller, name, build(if_version)).await {
+            Err(reply) if reply.kind == ProblemType::VersionStale => match reply.problem.version.map(Version) {
+                Some(current) if current != if_version && if_match.allows(current) => if_version = current,
+                _ => return Err(reply),
+            },
+            done => return done,
+        }
+    }
+    command::run(caller, name, build(if_version)).await
+}

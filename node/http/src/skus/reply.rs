@@ -1,0 +1,98 @@
+//! Answers with one SKU.
+
+use std::hash::Hasher;
+
+use axum::response::Response;
+use holdfast_api::headers::HOLDFAST_STAMP;
+use holdfast_api::{LateConfirm, Mode, SaleState, Time, paths};
+use holdfast_inventory::{self as core, Inventory, LogIndex, SkuDone, SkuId, Stamp};
+use http::header::{ETAG, LOCATION};
+use http::{HeaderName, HeaderValue, StatusCode};
+use siphasher::sip::SipHasher13;
+
+use super::command;
+use crate::app::App;
+use crate::port::Port;
+use crate::reply::{Reply, json_bytes};
+
+const STAMP: HeaderName = HeaderName::from_static(HOLDFAST_STAMP);
+
+/// The current SKU with its `ETag`.
+pub(crate) fn current<P: Port>(app: &App<P>, sku: SkuId, status: StatusCode) -> Result<Response, Reply> {
+    answer(app, sku, status, None)
+}
+
+/// 200 for a replay: the current SKU, with the index of the entry that made the adjustment.
+pub(crate) fn replayed<P: Port>(app: &App<P>, done: &SkuDone) -> Result<Response, Reply> {
+    answer(app, done.sku, StatusCode::OK, Some(done.index))
+}
+
+fn answer<P: Port>(app: &App<P>, sku: SkuId, status: StatusCode, done_at: Option<LogIndex>) -> Result<Response, Reply> {
+    let now = app.port.time().now;
+    let (mut body, stamp) = {
+        let inventory = app.port.inventory();
+        let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
+        (to_api(found, &inventory, now), inventory.clock())
+    };
+    body.index = done_at.map_or(body.index, |index| index.0);
+    // Serializing the contract's structs into memory does not fail.
+    let bytes = serde_json::to_vec(&body).unwrap_or_default();
+    let tag = tag(body.version, &bytes);
+    let mut response = json_bytes(status, bytes);
+    let headers = response.headers_mut();
+    headers.insert(STAMP, HeaderValue::from(stamp.0));
+    if let Ok(tag) = HeaderValue::try_from(tag) {
+        headers.insert(ETAG, tag);
+    }
+    if status == StatusCode::CREATED
+        && let Ok(location) = HeaderValue::try_from(paths::fill(paths::SKU, &body.sku))
+    {
+        headers.insert(LOCATION, location);
+    }
+    Ok(response)
+}
+
+/// The `ETag` of a SKU: the version of its settings, which `If-Match` asks for, and a hash of the whole body, which changes with every order.
+fn tag(version: u64, body: &[u8]) -> String {
+    let mut hash = SipHasher13::new();
+    hash.write(body);
+    format!("\"{version}-{:016x}\"", hash.finish())
+}
+
+/// The contract's struct. `now` is the cluster time at which `state` is true.
+pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> holdfast_api::Sku {
+    let settings = &sku.settings;
+    holdfast_api::Sku {
+        sku: sku.name.as_str().to_owned(),
+        title: settings.title.as_deref().map(str::to_owned),
+        stock: sku.stock,
+        available: sku.available(),
+        held: sku.held,
+        confirmed: sku.confirmed,
+        mode: match sku.mode {
+            core::Mode::Sliced => Mode::Sliced,
+            core::Mode::Pooled => Mode::Pooled,
+        },
+        state: sale_state(&sku.view(None), now),
+        per_buyer_limit: settings.per_buyer_limit,
+        hold_ttl_ms: settings.hold_ttl.0,
+        max_hold_ttl_ms: settings.max_hold_ttl.map(|ttl| ttl.0),
+        opens_at: settings.opens_at.map(|stamp| Time(stamp.0)),
+        closes_at: settings.closes_at.map(|stamp| Time(stamp.0)),
+        late_confirm: match settings.late_confirm {
+            core::LateConfirm::Refuse => LateConfirm::Refuse,
+            core::LateConfirm::Reacquire => LateConfirm::Reacquire,
+        },
+        version: sku.version.0,
+        index: inventory.last_index().0,
+    }
+}
+
+/// Whether the SKU is on sale at `now`.
+pub(crate) fn sale_state(view: &core::SkuView, now: Stamp) -> SaleState {
+    match view.sale_state(now) {
+        core::SaleState::Open => SaleState::Open,
+        core::SaleState::NotOpen { .. } => SaleState::NotOpen,
+        core::SaleState::Closed => SaleState::Closed,
+    }
+}

@@ -1,0 +1,210 @@
+//! The row of an endpoint. Nothing else is known of it: no other file has a list of endpoints.
+
+use std::borrow::Cow;
+
+use holdfast_api::ProblemType as P;
+use utoipa::openapi::path::{Parameter, ParameterIn};
+use utoipa::openapi::{RefOr, schema};
+use utoipa::{IntoParams, ToSchema};
+
+use super::Permission;
+use super::response_headers::ResponseHeader;
+use crate::metrics::{Labelled, Metrics};
+
+/// One endpoint.
+#[derive(Clone, Copy)]
+pub(crate) struct Call {
+    /// Unique name for generated clients.
+    pub(crate) id: &'static str,
+    /// Method, in capitals.
+    pub(crate) method: &'static str,
+    /// Path with parameters in braces.
+    pub(crate) path: &'static str,
+    /// What the call does.
+    pub(crate) summary: &'static str,
+    /// Listener that serves the call.
+    pub(crate) listener: Listener,
+    /// Who may make the call if callers need keys.
+    pub(crate) may: Permission,
+    /// What else the gate must know.
+    pub(crate) guard: Guard,
+    /// The parameters of the URL, by [`query`]. A call without any refuses all.
+    pub(crate) query: Option<fn() -> Vec<Parameter>>,
+    /// Request headers.
+    pub(crate) headers: &'static [Header],
+    /// The request's body, usually by [`takes`].
+    pub(crate) body: Body,
+    /// Status of success.
+    pub(crate) status: u16,
+    /// The body of success, usually by [`json`].
+    pub(crate) answer: Answer,
+    /// Headers of success, besides `Cache-Control`.
+    pub(crate) sends: &'static [ResponseHeader],
+    /// Problem types of this call, besides those that [`Call::all_problems`] adds.
+    pub(crate) problems: &'static [P],
+    /// The metric in which the handler counts outcomes. A request that is refused before the handler counts there too.
+    pub(crate) counter: Option<fn(&Metrics) -> &Labelled>,
+}
+
+/// Which listener serves a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Listener {
+    /// The admin listener only.
+    Admin,
+    /// Both listeners. On the api listener, lists and the feed require `buyer=`.
+    Both,
+}
+
+/// How the gate treats a call, besides its [`Permission`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Guard {
+    /// A node with an access secret refuses the call while it cannot prove that its access policy is current.
+    Usual,
+    /// The call shows what is wrong with a node, which therefore answers without that proof.
+    AboutTheNode,
+    /// A node answers even while it starts.
+    Probe,
+    /// The call changes the policy, which the audit log records in every mode.
+    ChangesPolicy,
+    /// The answer has a key, so the call needs an operator's key in every mode. Otherwise anybody who reaches a node before it asks for keys
+    /// could take one for later.
+    GivesKey,
+}
+
+/// A request header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Header {
+    /// `Idempotency-Key`, required.
+    Key,
+    /// `Idempotency-Key`, required for a part of an order.
+    KeyOfPart,
+    /// `Apply-Before`, optional.
+    ApplyBefore,
+    /// `Holdfast-Solution`, optional.
+    Solution,
+    /// `If-Match`, required.
+    IfMatch,
+    /// `If-Match`, optional.
+    IfMatchOptional,
+    /// `Last-Event-ID`, optional.
+    LastEventId,
+    /// `Holdfast-Metadata`, optional.
+    Metadata,
+}
+
+/// The body of a request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Body {
+    /// A body is refused.
+    None,
+    Optional(Schema),
+    Required(Schema),
+}
+
+/// The body of a success.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Answer {
+    Nothing,
+    Json(Schema),
+    /// A JSON object that has no schema.
+    Object,
+    /// Server-sent events.
+    Events(Schema),
+    Text,
+    Backup,
+}
+
+/// The schemas of a document, by name.
+pub(super) type Schemas = Vec<(String, RefOr<schema::Schema>)>;
+
+/// The schema of a type of the contract.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Schema {
+    pub(crate) name: fn() -> Cow<'static, str>,
+    /// Adds this schema and all that it refers to.
+    pub(super) collect: fn(&mut Schemas),
+}
+
+impl Schema {
+    pub(crate) const fn of<T: ToSchema>() -> Self {
+        let collect = |schemas: &mut Schemas| {
+            schemas.push((T::name().into(), T::schema()));
+            T::schemas(schemas);
+        };
+        Self { name: T::name, collect }
+    }
+}
+
+/// A required body of this type.
+pub(crate) const fn takes<T: ToSchema>() -> Body {
+    Body::Required(Schema::of::<T>())
+}
+
+/// An answer of this type.
+pub(crate) const fn json<T: ToSchema>() -> Answer {
+    Answer::Json(Schema::of::<T>())
+}
+
+/// The fields of this type as parameters of the URL.
+#[allow(clippy::unnecessary_wraps, reason = "the value of a field")]
+pub(crate) const fn query<T: IntoParams>() -> Option<fn() -> Vec<Parameter>> {
+    Some(|| T::into_params(|| Some(ParameterIn::Query)))
+}
+
+impl Call {
+    /// A call for operators at the admin listener, which takes nothing and answers 200. A row opens it to others.
+    pub(crate) const fn new(id: &'static str, method: &'static str, path: &'static str, summary: &'static str) -> Self {
+        Self {
+            id,
+            method,
+            path,
+            summary,
+            listener: Listener::Admin,
+            may: Permission::Operate,
+            guard: Guard::Usual,
+            query: None,
+            headers: &[],
+            body: Body::None,
+            status: 200,
+            answer: Answer::Nothing,
+            sends: &[],
+            problems: &[],
+            counter: None,
+        }
+    }
+
+    /// Whether `listener` serves the call. [`Listener::Both`] stands for the api listener.
+    pub(crate) fn is_served_by(&self, listener: Listener) -> bool {
+        self.listener == Listener::Both || listener == Listener::Admin
+    }
+
+    /// Whether the node refuses the call without a proof that its access policy is current.
+    pub(crate) fn needs_proof(&self) -> bool {
+        self.may != Permission::Anyone && self.guard != Guard::AboutTheNode
+    }
+
+    /// The schema of the request's body, if it may have one.
+    pub(crate) fn request(&self) -> Option<Schema> {
+        match self.body {
+            Body::None => None,
+            Body::Optional(schema) | Body::Required(schema) => Some(schema),
+        }
+    }
+
+    /// Whether the request may have a body.
+    pub(crate) fn has_body(&self) -> bool {
+        self.request().is_some()
+    }
+
+    /// Every problem type that the call may answer, in the order of the contract.
+    pub(crate) fn all_problems(&self) -> Vec<P> {
+        let with_body: &[P] = if self.has_body() { &[P::NotJson, P::TooLarge, P::Malformed] } else { &[P::Malformed] };
+        let with_log: &[P] =
+            if self.method == "GET" { &[] } else { &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin] };
+        let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
+        // A starting node answers `stale`.
+        let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::Stale, P::Internal] };
+        let is_possible = |kind: &P| [self.problems, with_body, with_log, with_key, always].iter().any(|some| some.contains(kind));
+        P::ALL.iter().copied().filter(is_possible).collect()
+    }
+}

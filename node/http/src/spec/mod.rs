@@ -1,0 +1,15 @@
+//! What is known of an endpoint, and the documents that are made from it. The rows stand beside their handlers.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `call`, `permission`, `response_headers` | the row of an endpoint |
+//! | `openapi`, `table` | the `OpenAPI` document; the table of endpoints in the manual |
+
+mod call;
+pub(crate) mod openapi;
+mod permission;
+pub(crate) mod response_headers;
+pub(crate) mod table;
+
+pub(crate) use call::{Answer, Body, Call, Guard, Header, Listener, Schema, json, query, takes};
+pub(crate) use permission::Permission;

@@ -1,0 +1,100 @@
+//! What a listener answers while its node starts.
+//!
+//! A start can take as long as the other members need to answer. Without an answer, clients would wait for their own timeouts, and a proxy
+//! would count those against the node. `stale` makes every client of any version repeat the request, at another node if it knows one.
+
+use std::convert::Infallible;
+use std::future::{Future, pending, ready};
+use std::pin::Pin;
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll};
+
+use axum::body::Body;
+use axum::response::Response;
+use holdfast_api::{Health, ProblemType, paths};
+use holdfast_node_listen::{FastPath, Parsed};
+use http::{Request, StatusCode};
+use tower_service::Service;
+
+use crate::front::Front;
+use crate::limits::STARTING_RETRY_MS;
+use crate::port::Port;
+use crate::reply::request_id::RequestIds;
+use crate::reply::{Reply, json_answer};
+
+/// A way into the node that opens when the node has started.
+#[derive(Debug)]
+pub struct Entrance<T>(Arc<OnceLock<T>>);
+
+impl<T> Entrance<T> {
+    /// Lets requests in. Only the first call has an effect.
+    pub fn open(&self, way: T) {
+        self.0.get_or_init(|| way);
+    }
+}
+
+impl<T> Default for Entrance<T> {
+    fn default() -> Self {
+        Self(Arc::default())
+    }
+}
+
+impl<T> Clone for Entrance<T> {
+    fn clone(&self) -> Self {
+        Self(Arc::clone(&self.0))
+    }
+}
+
+impl<P: Port> Service<Request<Body>> for Entrance<Front<P>> {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = Pin<Box<dyn Future<Output = Result<Response, Infallible>> + Send>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        match self.0.get() {
+            Some(front) => front.clone().call(request),
+            None => Box::pin(ready(Ok(not_yet(request.uri().path())))),
+        }
+    }
+}
+
+impl<F: FastPath> FastPath for Entrance<F> {
+    type Request = F::Request;
+    type Answer = F::Answer;
+
+    fn parse(&self, bytes: &[u8]) -> Parsed<F::Request> {
+        self.0.get().map_or(Parsed::NotFast, |fast| fast.parse(bytes))
+    }
+
+    async fn answer(&self, request: F::Request) -> F::Answer {
+        match self.0.get() {
+            Some(fast) => fast.answer(request).await,
+            // Cannot happen: only an open entrance has parsed a request.
+            None => pending().await,
+        }
+    }
+
+    fn write(&self, answer: F::Answer, last: bool, out: &mut Vec<u8>) {
+        if let Some(fast) = self.0.get() {
+            fast.write(answer, last, out);
+        }
+    }
+}
+
+fn not_yet(path: &str) -> Response {
+    let health = Health { ready: false, reason: Some("the node is starting".to_owned()) };
+    match path {
+        paths::LIVEZ => json_answer(StatusCode::OK, &health),
+        paths::READYZ => json_answer(StatusCode::SERVICE_UNAVAILABLE, &health),
+        _ => Reply::new(ProblemType::Stale, "This node is starting. The request had no effect. Repeat it, here or at another node.")
+            .with(|problem| {
+                problem.retry_after_ms = Some(rand::random_range(STARTING_RETRY_MS));
+                problem.request_id = Some(RequestIds::new(rand::random()).next());
+            })
+            .into_response(),
+    }
+}

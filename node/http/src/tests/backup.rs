@@ -1,0 +1,49 @@
+//! Backups of a running node.
+
+use axum::body::Body;
+use holdfast_inventory::LogIndex;
+use holdfast_raft::backup::Backup;
+use http::Request;
+use http_body_util::BodyExt;
+
+use super::{Shop, one};
+use crate::port::Port;
+
+fn backup(query: &str) -> Request<Body> {
+    Request::post(format!("/v1/backup{query}")).body(Body::empty()).unwrap()
+}
+
+#[tokio::test]
+async fn a_node_gives_one_backup_at_a_time_of_the_moment_at_which_it_was_asked() {
+    let shop = Shop::selling(10);
+    assert_eq!(shop.buy("before", &one("ann")).await.status, 201);
+    let first = shop.raw(backup("")).await;
+    assert_eq!(shop.buy("after", &one("bob")).await.status, 201);
+    assert_eq!(shop.admin(backup("")).await.problem(), "overloaded");
+    let file = first.into_body().collect().await.unwrap().to_bytes();
+    assert_eq!(Backup::read(&file[..]).unwrap().state.orders().count(), 1);
+    for _ in 0..2 {
+        assert_eq!(shop.raw(backup("")).await.status(), 200, "a backup that was read or dropped frees the turn");
+    }
+}
+
+#[tokio::test]
+async fn a_node_that_stops_ends_the_backup_with_an_error() {
+    let shop = Shop::selling(10);
+    let begun = shop.raw(backup("")).await;
+    shop.node.stopping().cancel();
+    assert!(begun.into_body().collect().await.is_err());
+    assert_eq!(shop.admin(backup("")).await.problem(), "draining");
+}
+
+#[tokio::test]
+async fn a_backup_with_gaps_is_given_only_on_request() {
+    let shop = Shop::selling(10);
+    let next = LogIndex(shop.node.inventory().last_index().0 + 1);
+    shop.node.orders().jump_to(next).unwrap();
+    assert_eq!(shop.buy("skipped", &one("ann")).await.status, 201);
+    assert_eq!(shop.admin(backup("")).await.problem(), "stale");
+    assert_eq!(shop.admin(backup("?may_lack_orders=perhaps")).await.problem(), "malformed");
+    let file = shop.raw(backup("?may_lack_orders=true")).await.into_body().collect().await.unwrap().to_bytes();
+    assert_eq!(Backup::read(&file[..]).unwrap().manifest.gaps.len(), 1);
+}

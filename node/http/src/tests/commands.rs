@@ -1,0 +1,117 @@
+//! The commands for orders, against a fake node that listens on this machine.
+
+use clap::{Args, FromArgMatches as _, Subcommand as _};
+use holdfast_client::api::{Order, OrderStatus};
+use holdfast_inventory::{Ask, Hashes, Level, Line, Note, OrderRequest, OrderWith, Request, SkuId, Stamp};
+use holdfast_node_cli::Command;
+use holdfast_node_cli::order::list::{self, ListArgs};
+use holdfast_node_listen::{ListenConfig, NoFastPath, Ordinary, bind, serve};
+use tokio_util::sync::CancellationToken;
+
+use super::Shop;
+use crate::port::Port as _;
+
+struct Node {
+    shop: Shop,
+    /// The options with its addresses.
+    endpoints: String,
+}
+
+async fn listen(front: impl Ordinary) -> String {
+    let listener = bind("api", "127.0.0.1:0", None).await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(serve(listener, front, NoFastPath, ListenConfig::default(), CancellationToken::new()));
+    url
+}
+
+impl Node {
+    async fn start() -> Self {
+        let shop = Shop::selling(9);
+        let (api, admin) = (listen(shop.api.clone()).await, listen(shop.admin.clone()).await);
+        Self { shop, endpoints: format!("--api {api} --admin {admin}") }
+    }
+
+    /// Parses a command line without blanks in its arguments.
+    fn parse(&self, line: &str, define: fn(clap::Command) -> clap::Command) -> clap::ArgMatches {
+        let line = format!("holdfast {line} {}", self.endpoints);
+        define(clap::Command::new("holdfast")).try_get_matches_from(line.split_whitespace()).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    async fn run(&self, line: &str) {
+        let command = Command::from_arg_matches(&self.parse(line, Command::augment_subcommands)).unwrap();
+        command.run().await.unwrap_or_else(|failure| panic!("{line}: {failure}"));
+    }
+
+    async fn listed(&self, filter: &str) -> Vec<Order> {
+        let args = ListArgs::from_arg_matches(&self.parse(filter, ListArgs::augment_args)).unwrap();
+        list::collect(&args.endpoints.client().unwrap(), args).await.unwrap().orders
+    }
+}
+
+#[tokio::test]
+async fn an_order_has_terms_and_is_found_by_them_and_goes_back_in_parts() {
+    let node = Node::start().await;
+    node.run("sku create boots --stock 5 --hold-ttl-ms 1000 --max-hold-ttl-ms 90000").await;
+    node.run("sku show boots").await;
+    node.run(r#"buy boots:5 --buyer ann --key k1 --hold-ttl-ms 60000 --reference WEB-7 --metadata {"channel":"web"}"#).await;
+    let found = node.listed("--reference WEB-7").await;
+    let [order] = &found[..] else { panic!("{found:?}") };
+    assert_eq!(order.expires_at.unwrap().0 - order.created_at.0, 60_000);
+    assert_eq!(order.metadata.as_ref().unwrap()["channel"], "web");
+    for same in ["--key k1 --buyer ann", "--reference WEB-7 --buyer ann --status held"] {
+        assert_eq!(node.listed(same).await, found, "{same}");
+    }
+    for other in ["--key k2 --buyer ann", "--key k1 --buyer bob", "--reference WEB-8"] {
+        assert!(node.listed(other).await.is_empty(), "{other}");
+    }
+
+    let id = &order.id;
+    for (step, left, status) in [
+        (format!("release {id} boots:2 --key r1"), 3, OrderStatus::Held),
+        (format!("release {id} boots:2 --key r1"), 3, OrderStatus::Held),
+        (format!("release {id} boots"), 2, OrderStatus::Held),
+        (format!("confirm {id}"), 2, OrderStatus::Confirmed),
+        (format!("cancel {id} boots:1"), 1, OrderStatus::Confirmed),
+        (format!("cancel {id}"), 1, OrderStatus::Cancelled),
+    ] {
+        node.run(&format!("order {step}")).await;
+        let order = &node.listed("--reference WEB-7").await[0];
+        assert_eq!((order.lines[0].quantity, order.status), (left, status), "{step}");
+    }
+    node.run(&format!("order show {id}")).await;
+    node.run("sku remove boots").await;
+    assert_eq!(node.shop.get("/v1/skus/boots").await.status, 404);
+}
+
+/// Release 0.2.0 stored all of these: the deeper ones came inside a string under the private key of `serde_json`.
+#[tokio::test]
+async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
+    let node = Node::start().await;
+    node.shop.node.raise(Level::NEWEST, None);
+    let nested = |levels| format!(r#"{{"":{}{}}}"#, "[".repeat(levels), "]".repeat(levels));
+    let private = |text| format!(r#"{{"a":{{"$serde_json::private::RawValue":"{text}","b":1}}}}"#);
+    let stored = [nested(125), nested(509), private("[1]"), private("no JSON")];
+    for (number, metadata) in stored.iter().enumerate() {
+        let (key, buyer) = ("k".into(), format!("buyer-{number}").into());
+        let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
+        let order = OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) };
+        let terms = Note { reference: None, metadata: Some(metadata.clone().into()) };
+        let hashes = Hashes::new(*node.shop.node.inventory().secret());
+        node.shop.node.judge(Ask::new(Request::OrderWith(Box::new(OrderWith { order, hold_ttl: None, note: terms })), &hashes));
+    }
+    let listed = node.listed("").await;
+    let texts: Vec<_> = listed.iter().rev().map(|order| serde_json::to_string(&order.metadata).unwrap()).collect();
+    assert_eq!(texts, stored);
+    let plain = node.shop.get("/v1/orders").await;
+    let orders = plain.body["orders"].as_array().unwrap();
+    assert_eq!(orders.len(), stored.len());
+    assert!(orders.iter().all(|order| order.get("metadata").is_none()), "the client of 0.2.0 could read none of these");
+    for order in &listed {
+        node.run(&format!("order show {}", order.id)).await;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("orders");
+    node.run(&format!("order export --json --out {}", file.display())).await;
+    let exported = std::fs::read_to_string(&file).unwrap();
+    assert!(stored.iter().all(|metadata| exported.contains(metadata)));
+}

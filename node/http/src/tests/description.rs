@@ -1,0 +1,69 @@
+//! The description of the endpoints matches what is served.
+
+use std::collections::BTreeSet;
+
+use holdfast_api::ProblemType;
+use serde_json::Value;
+
+use super::{Reply, Shop, json};
+use crate::router::calls;
+use crate::router::openapi_document;
+use crate::spec::{Call, Listener};
+
+#[test]
+fn every_reference_in_it_leads_somewhere() {
+    let document: Value = serde_json::from_str(&openapi_document()).unwrap();
+    assert_eq!(document["openapi"], "3.1.0");
+    let mut found = BTreeSet::new();
+    collect(&document, &mut found);
+    for reference in &found {
+        assert!(document.pointer(reference.strip_prefix('#').unwrap()).is_some(), "{reference}");
+    }
+    assert!(found.contains("#/components/schemas/Order"));
+}
+
+fn collect(value: &Value, found: &mut BTreeSet<String>) {
+    match value {
+        Value::Object(map) => {
+            found.extend(map.get("$ref").and_then(Value::as_str).map(str::to_owned));
+            map.values().for_each(|value| collect(value, found));
+        }
+        Value::Array(list) => list.iter().for_each(|value| collect(value, found)),
+        _ => {}
+    }
+}
+
+/// Whether a handler has answered. It may not find what the path names.
+fn is_served(reply: &Reply) -> bool {
+    ![404, 405].contains(&reply.status.as_u16()) || !["not-found", "method-not-allowed"].contains(&reply.problem())
+}
+
+#[tokio::test]
+async fn every_described_call_is_served_by_its_listener() {
+    for call in calls() {
+        let shop = Shop::selling(1);
+        let path = call.path.replace("{sku}", "tee").replace("{id}", "x").replace("{node}", "1");
+        // Otherwise the feed would not end.
+        shop.node.stopping.cancel();
+        let admin = shop.admin(json(call.method, &path, &[], "")).await;
+        assert!(is_served(&admin), "{} on admin: {admin:?}", call.id);
+        let api = shop.api(json(call.method, &path, &[], "")).await;
+        assert_eq!(is_served(&api), call.listener == Listener::Both, "{} on api: {api:?}", call.id);
+    }
+}
+
+#[test]
+fn the_page_of_problems_lists_exactly_those_that_are_answered() {
+    let routers = [ProblemType::NotFound, ProblemType::MethodNotAllowed];
+    let answered: BTreeSet<_> = calls().flat_map(Call::all_problems).chain(routers).collect();
+    let table = holdfast_api::reference_table();
+    let listed: BTreeSet<_> = ProblemType::ALL.into_iter().filter(|kind| table.contains(&format!("| `{kind}` |"))).collect();
+    assert_eq!(listed, answered);
+}
+
+#[test]
+fn calls_have_unique_names_and_places() {
+    let names: BTreeSet<_> = calls().map(|call| call.id).collect();
+    let places: BTreeSet<_> = calls().map(|call| (call.method, call.path)).collect();
+    assert_eq!((names.len(), places.len()), (calls().count(), calls().count()));
+}

@@ -1,0 +1,86 @@
+//! A fake node that knows keys.
+
+use axum::body::Body;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use holdfast_api::{CreateKey, PatchAccess};
+use holdfast_inventory::{Deed, Level, SetPolicy, Who};
+use holdfast_node_access::{Mode, PolicyDoc, Role, Root};
+use http::{HeaderValue, Request};
+use sha2::Sha256;
+
+use super::fake::START;
+use super::{Reply, Shop, json};
+use crate::app::HttpLimits;
+
+/// A node with an access secret, and the holders of keys.
+pub(super) struct Guarded {
+    pub(super) shop: Shop,
+    pub(super) root: Root,
+    pub(super) policy: PolicyDoc,
+    pub(super) operator: String,
+    pub(super) seller: String,
+    pub(super) viewer: String,
+}
+
+impl Guarded {
+    pub(super) fn new(mode: Mode) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let root = Root::create(&folder.path().join("access.secret")).unwrap();
+        let (mut policy, mut keys) = (PolicyDoc::default(), Vec::new());
+        for (name, role) in [("ops", Role::Operator), ("shop-web", Role::Shop), ("board", Role::Viewer)] {
+            let (next, given) = policy.create_key(&CreateKey { name: name.into(), role }, Some(&root), START).unwrap();
+            policy = next;
+            keys.push(given.key.reveal().to_owned());
+        }
+        let [operator, seller, viewer] = keys.try_into().unwrap();
+        let policy = policy.patch(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, Some(&root)).unwrap();
+        let shop = Shop::with_secret(9, HttpLimits::default(), Some(root.clone()));
+        shop.node.raise(Level::ACCESS, None);
+        let guarded = Self { shop, root, policy, operator, seller, viewer };
+        guarded.set(0, &guarded.policy);
+        guarded
+    }
+
+    /// Replaces the policy as another node would.
+    pub(super) fn set(&self, if_version: u64, policy: &PolicyDoc) {
+        let set = SetPolicy { if_version, bytes: policy.write().unwrap(), deed: Deed::new("access change", "", "") };
+        self.shop.node.command(set.by(Who::new("elsewhere")));
+    }
+
+    /// A token that the shop signs for a buyer, as `PyJWT` writes it.
+    pub(super) fn token(&self, buyer: &str) -> String {
+        self.token_with(buyer, "")
+    }
+
+    /// A token with further claims, each after a comma.
+    pub(super) fn token_with(&self, buyer: &str, more: &str) -> String {
+        let (name, proof) = self.seller.rsplit_once('.').unwrap();
+        let head = URL_SAFE_NO_PAD.encode(format!(r#"{{"alg":"HS256","kid":"{name}","typ":"JWT"}}"#));
+        let claims = URL_SAFE_NO_PAD.encode(format!(r#"{{"sub":"{buyer}","exp":{}{more}}}"#, START / 1_000 + 900));
+        let mut mac = Hmac::<Sha256>::new_from_slice(proof.as_bytes()).unwrap();
+        mac.update(format!("{head}.{claims}").as_bytes());
+        format!("{head}.{claims}.{}", URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
+    }
+
+    pub(super) async fn api(&self, key: &str, request: Request<Body>) -> Reply {
+        self.shop.api(signed(request, key)).await
+    }
+
+    pub(super) async fn admin(&self, key: &str, request: Request<Body>) -> Reply {
+        self.shop.admin(signed(request, key)).await
+    }
+}
+
+/// The request with a key or a token; without one if it is empty.
+pub(super) fn signed(mut request: Request<Body>, key: &str) -> Request<Body> {
+    if !key.is_empty() {
+        request.headers_mut().insert("authorization", HeaderValue::try_from(format!("Bearer {key}")).unwrap());
+    }
+    request
+}
+
+pub(super) fn step(id: &str, step: &str) -> Request<Body> {
+    json("POST", &format!("/v1/orders/{id}/{step}"), &[], "")
+}

@@ -1,0 +1,165 @@
+//! Tests of all calls, through the entry point of requests, with a fake node.
+
+mod access;
+mod asked;
+mod backup;
+mod bad_input;
+mod batch;
+mod buying;
+mod commands;
+mod description;
+mod fake;
+mod fast;
+mod front;
+mod gaps;
+mod guarded;
+mod headers;
+mod level;
+mod limited;
+mod line;
+mod line_draw;
+mod listing;
+mod members;
+mod names;
+mod overview;
+mod pages;
+#[cfg(feature = "planted-bugs")]
+mod planted_bugs;
+mod roles;
+mod signatures;
+mod starting;
+mod stock;
+mod watching;
+mod ways;
+mod wire;
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use axum::body::Body;
+use holdfast_node_access::Root;
+use http::{HeaderMap, HeaderValue, Request, StatusCode};
+use http_body_util::BodyExt as _;
+use serde_json::Value;
+use tower::ServiceExt as _;
+
+use crate::app::HttpLimits;
+use crate::gate::Gate;
+use crate::metrics::Metrics;
+use crate::{AdminNames, Front};
+use fake::Fake;
+
+/// A fake node behind both routers.
+pub(crate) struct Shop {
+    pub(crate) node: Arc<Fake>,
+    api: Front<Arc<Fake>>,
+    admin: Front<Arc<Fake>>,
+}
+
+/// A complete answer.
+#[derive(Debug)]
+pub(crate) struct Reply {
+    pub(crate) status: StatusCode,
+    pub(crate) headers: HeaderMap,
+    pub(crate) body: Value,
+}
+
+impl Reply {
+    /// The problem's name. Also checks the form of the problem.
+    pub(crate) fn problem(&self) -> &str {
+        assert_eq!(self.headers["content-type"], "application/problem+json", "{self:?}");
+        assert_eq!(self.body["status"], self.status.as_u16(), "{self:?}");
+        let detail = self.body["detail"].as_str().unwrap();
+        assert!(detail.ends_with(['.', '…']) && !detail.contains('\n') && detail.len() < 300, "a short text: {detail}");
+        assert!(self.body["request_id"].is_string(), "{self:?}");
+        self.body["type"].as_str().unwrap().strip_prefix("urn:holdfast:problem:").unwrap()
+    }
+
+    pub(crate) fn header(&self, name: &str) -> &str {
+        self.headers.get(name).unwrap_or_else(|| panic!("{name} in {self:?}")).to_str().unwrap()
+    }
+}
+
+impl Shop {
+    pub(crate) fn selling(stock: u64) -> Self {
+        Self::with_limits(stock, HttpLimits::default())
+    }
+
+    pub(crate) fn with_limits(stock: u64, limits: HttpLimits) -> Self {
+        Self::with_secret(stock, limits, None)
+    }
+
+    /// A node with an access secret.
+    pub(crate) fn with_secret(stock: u64, limits: HttpLimits, secret: Option<Root>) -> Self {
+        let node = Arc::new(Fake::selling(stock));
+        let gate = Gate::new(Arc::clone(&node), Metrics::new(), limits, secret);
+        Self { node, api: Front::api(&gate), admin: Front::admin(&gate).with_names(AdminNames::new(["shop.example".to_owned()])) }
+    }
+
+    /// Another node of the same cluster: it has the same state, and remembers nothing that this one was asked.
+    pub(crate) fn neighbour(&self) -> Self {
+        let gate = Gate::new(Arc::clone(&self.node), Metrics::new(), HttpLimits::default(), None);
+        Self { node: Arc::clone(&self.node), api: Front::api(&gate), admin: Front::admin(&gate) }
+    }
+
+    pub(crate) async fn api(&self, request: Request<Body>) -> Reply {
+        call(self.api.clone(), with_host(request)).await
+    }
+
+    pub(crate) async fn admin(&self, request: Request<Body>) -> Reply {
+        call(self.admin.clone(), with_host(request)).await
+    }
+
+    /// The unread answer of the admin listener, for streams and text.
+    pub(crate) async fn raw(&self, request: Request<Body>) -> axum::response::Response {
+        self.admin.clone().oneshot(with_host(request)).await.unwrap()
+    }
+
+    pub(crate) async fn get(&self, path: &str) -> Reply {
+        self.admin(get(path)).await
+    }
+
+    /// Buys through the api listener.
+    pub(crate) async fn buy(&self, key: &str, body: &str) -> Reply {
+        self.api(order(key, body)).await
+    }
+
+    pub(crate) fn reached(&self) -> usize {
+        self.node.reached.load(std::sync::atomic::Ordering::Relaxed)
+    }
+}
+
+async fn call<S>(service: S, request: Request<Body>) -> Reply
+where
+    S: tower_service::Service<Request<Body>, Response = axum::response::Response, Error = Infallible>,
+{
+    let (head, body) = service.oneshot(request).await.unwrap().into_parts();
+    let bytes = body.collect().await.unwrap().to_bytes();
+    let body = serde_json::from_slice(&bytes).unwrap_or_else(|_| Value::String(String::from_utf8_lossy(&bytes).into_owned()));
+    Reply { status: head.status, headers: head.headers, body }
+}
+
+/// Every HTTP/1.1 request has a host.
+pub(crate) fn with_host(mut request: Request<Body>) -> Request<Body> {
+    request.headers_mut().insert("host", HeaderValue::from_static("shop.example"));
+    request
+}
+
+pub(crate) fn get(path: &str) -> Request<Body> {
+    Request::get(path).body(Body::empty()).unwrap()
+}
+
+pub(crate) fn json(method: &str, path: &str, headers: &[(&str, &str)], body: &str) -> Request<Body> {
+    let request = Request::builder().method(method).uri(path).header("content-type", "application/json");
+    let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
+    request.body(Body::from(body.to_owned())).unwrap()
+}
+
+pub(crate) fn order(key: &str, body: &str) -> Request<Body> {
+    json("POST", "/v1/orders", &[("idempotency-key", key)], body)
+}
+
+/// One unit of `tee` for `buyer`.
+pub(crate) fn one(buyer: &str) -> String {
+    format!(r#"{{"buyer":"{buyer}","lines":[{{"sku":"tee","quantity":1}}]}}"#)
+}

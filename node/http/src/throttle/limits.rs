@@ -1,0 +1,14 @@
+//! Bounds of the rate limits.
+
+use std::time::Duration;
+
+/// Size of the table of debts: four million callers.
+pub(crate) const TABLE_BYTES: usize = 32 << 20;
+/// A node sends its charges to the others at most this often.
+pub const SHARE_EVERY: Duration = Duration::from_millis(100);
+/// Charges that have not reached a member within this time are dropped. Longer than a connection may take to open.
+pub const SHARE_WITHIN: Duration = Duration::from_secs(3);
+/// Most buckets whose charges wait to be sent. Further ones count on this node only.
+pub(crate) const MAX_UNSHARED: usize = 32_768;
+/// A puzzle changes at this interval, and the one before it stays valid.
+pub(crate) const PUZZLE_PERIOD_MS: u64 = 60_000;

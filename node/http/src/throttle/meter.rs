@@ -1,0 +1,139 @@
+//! Admits orders by their buckets, and knows which are in flight.
+//!
+//! An order is charged when it is admitted, so that concurrent ones see it. The other nodes get the charge when the order has its answer,
+//! because until then it may be refunded.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Mutex;
+
+use holdfast_inventory::{Answer, BuyerHash, KeyHash, Refusal};
+use holdfast_node_process::locks::locked;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+
+use super::debts::Debts;
+use super::limits::MAX_UNSHARED;
+use super::{Allowance, Bucket};
+
+/// The buckets of an order: that of its buyer, and that of its address or key.
+type Buckets = [Option<Bucket>; 2];
+
+/// The buckets and the orders in flight of one node.
+#[derive(Default)]
+pub struct Meter {
+    state: Mutex<State>,
+    has_unshared: Notify,
+}
+
+#[derive(Default)]
+struct State {
+    debts: Debts,
+    /// Buyer and key of each order that has a [`Pass`].
+    in_flight: BTreeSet<(u128, u128)>,
+    unshared: HashMap<u64, u64>,
+}
+
+/// What a node has charged to one bucket. Sent as it is: never add a field.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Charge {
+    id: u64,
+    ticks: u64,
+}
+
+/// Why an order is not admitted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stop {
+    /// An earlier attempt of the order is in flight.
+    SameOrder,
+    /// Another order of the buyer is in flight.
+    OtherOrder,
+    /// This bucket is empty.
+    Empty(Allowance),
+}
+
+/// An admitted order. It is in flight until this is dropped.
+pub(crate) struct Pass<'a> {
+    meter: &'a Meter,
+    order: (u128, u128),
+    buckets: Buckets,
+    is_refunded: bool,
+    /// What the order has left in its tightest bucket.
+    pub(super) allowance: Option<Allowance>,
+}
+
+impl Meter {
+    /// Admits and charges an order. With `alone`, only if its buyer has no other one in flight.
+    pub(crate) fn admit(&self, now_ms: u64, (buyer, key): (BuyerHash, KeyHash), alone: bool, buckets: Buckets) -> Result<Pass<'_>, Stop> {
+        let order = (buyer.0, key.0);
+        let mut state = locked(&self.state);
+        let State { debts, in_flight, .. } = &mut *state;
+        if in_flight.contains(&order) {
+            return Err(Stop::SameOrder);
+        }
+        debts.advance(now_ms);
+        let tightest = |debts: &Debts| Allowance::tightest(buckets.iter().flatten().map(|bucket| bucket.allowance(debts.of(bucket.id))));
+        if let Some(empty) = tightest(debts).filter(|allowance| allowance.left == 0) {
+            return Err(Stop::Empty(empty));
+        }
+        if alone && in_flight.range((buyer.0, 0)..=(buyer.0, u128::MAX)).next().is_some() {
+            return Err(Stop::OtherOrder);
+        }
+        in_flight.insert(order);
+        buckets.iter().flatten().for_each(|bucket| debts.charge(bucket.id, bucket.cost()));
+        Ok(Pass { meter: self, order, buckets, is_refunded: false, allowance: tightest(debts) })
+    }
+
+    /// Waits until there are charges for the other nodes.
+    pub async fn charged(&self) {
+        self.has_unshared.notified().await;
+    }
+
+    /// This node's charges since the last call.
+    pub fn take_charges(&self) -> Vec<Charge> {
+        let unshared = std::mem::take(&mut locked(&self.state).unshared);
+        unshared.into_iter().map(|(id, ticks)| Charge { id, ticks }).collect()
+    }
+
+    /// Adds the charges of another node.
+    pub fn add_charges(&self, now_ms: u64, charges: &[Charge]) {
+        let debts = &mut locked(&self.state).debts;
+        debts.advance(now_ms);
+        for charge in charges {
+            debts.charge(charge.id, charge.ticks);
+        }
+    }
+}
+
+impl Pass<'_> {
+    /// Ends the flight. A replay costs nothing, and neither does an attempt that the caller must repeat through no fault of their own.
+    /// A repeated join is charged, because it takes room in the log. Returns what a charged order has left.
+    pub(crate) fn settle(mut self, answer: &Answer) -> Option<Allowance> {
+        self.is_refunded = match answer {
+            Answer::Accepted { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::OutcomeUnknown => false,
+            Answer::Refused { refusal, .. } => matches!(refusal, Refusal::TooLate | Refusal::Refilling { .. }),
+            Answer::Replayed { .. } | Answer::KeyInProgress | Answer::Overloaded | Answer::Draining | Answer::Stale | Answer::NoLeader => {
+                true
+            }
+        };
+        self.allowance.filter(|_| !self.is_refunded)
+    }
+}
+
+impl Drop for Pass<'_> {
+    fn drop(&mut self) {
+        let mut state = locked(&self.meter.state);
+        state.in_flight.remove(&self.order);
+        for bucket in self.buckets.iter().flatten() {
+            if self.is_refunded {
+                state.debts.refund(bucket.id, bucket.cost());
+            } else if let Some(ticks) = state.unshared.get_mut(&bucket.id) {
+                *ticks = ticks.saturating_add(bucket.cost());
+            } else if state.unshared.len() < MAX_UNSHARED {
+                state.unshared.insert(bucket.id, bucket.cost());
+                if state.unshared.len() == 1 {
+                    self.meter.has_unshared.notify_one();
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Counts how much callers order. `gate` decides which limits apply to an order.
+//!
+//! Promises:
+//!
+//! * Memory is fixed, however many callers there are. None is used before the first limit is set.
+//! * An order is charged to all of its buckets or to none.
+//! * Nodes pass on only their own charges, so nothing is counted twice. A lost message errs in the caller's favour.
+//!
+//! *Architecture invariant:* nothing here is replicated or stored, and nothing reads a clock.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `debts` | the table of what each caller owes |
+//! | `bucket` | a rate, and what it leaves a caller |
+//! | `meter` | admits orders, and collects their charges for the other nodes |
+//! | `proxies` | the address of a caller |
+//! | `salt`, `puzzle` | hashes that callers cannot foresee; the work that takes an order past a limit |
+
+mod bucket;
+mod debts;
+pub mod limits;
+mod meter;
+mod proxies;
+pub(crate) mod puzzle;
+mod salt;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use bucket::{Allowance, Bucket, Counted};
+pub use meter::{Charge, Meter};
+pub(crate) use meter::{Pass, Stop};
+pub use proxies::Network;
+pub use proxies::caller_address;
+pub(crate) use salt::Salt;

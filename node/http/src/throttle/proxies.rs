@@ -1,0 +1,97 @@
+//! The address of a caller, behind the proxies that the operator trusts.
+//!
+//! Each proxy appends its own peer to `X-Forwarded-For`, and the caller may have written anything before that. So the header is read from
+//! its end, and only as far as trusted proxies wrote it.
+
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+
+use serde::{Deserialize, Serialize};
+
+/// An address or a network, such as `10.0.0.7` or `10.0.0.0/24`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Network {
+    address: IpAddr,
+    prefix: u32,
+}
+
+impl Network {
+    fn contains(self, address: IpAddr) -> bool {
+        match (self.address, address) {
+            (IpAddr::V4(own), IpAddr::V4(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros() >= self.prefix,
+            (IpAddr::V6(own), IpAddr::V6(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros() >= self.prefix,
+            _ => false,
+        }
+    }
+}
+
+impl TryFrom<String> for Network {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let wrong = || format!("{text:?} is neither an address nor a network such as \"10.0.0.0/24\"");
+        let (address, prefix) = text.split_once('/').map_or((text.as_str(), None), |(address, prefix)| (address, Some(prefix)));
+        let address = address.parse::<IpAddr>().map_err(|_| wrong())?.to_canonical();
+        let bits = if address.is_ipv4() { 32 } else { 128 };
+        let prefix = prefix.map_or(Ok(bits), str::parse).ok().filter(|prefix| *prefix <= bits).ok_or_else(wrong)?;
+        Ok(Self { address, prefix })
+    }
+}
+
+impl From<Network> for String {
+    fn from(network: Network) -> Self {
+        format!("{}/{}", network.address, network.prefix)
+    }
+}
+
+/// The address that limits count for a request from `peer` with these lines of `X-Forwarded-For`. Of an IPv6 address it is the first half,
+/// because one household has all of the second.
+pub fn caller_address<'a>(trusted: &[Network], peer: IpAddr, forwarded: impl DoubleEndedIterator<Item = &'a [u8]>) -> IpAddr {
+    let mut hops = forwarded.rev().flat_map(|line| line.rsplit(|byte| *byte == b','));
+    let mut caller = peer.to_canonical();
+    while trusted.iter().any(|network| network.contains(caller))
+        && let Some(earlier) = hops.next().and_then(read_hop)
+    {
+        caller = earlier.to_canonical();
+    }
+    match caller {
+        IpAddr::V4(_) => caller,
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+    }
+}
+
+/// Some proxies add the port.
+fn read_hop(hop: &[u8]) -> Option<IpAddr> {
+    let hop = std::str::from_utf8(hop.trim_ascii()).ok()?;
+    hop.parse().or_else(|_| hop.parse().map(|with_port: SocketAddr| with_port.ip())).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_caller_is_the_last_address_that_is_not_trusted() {
+        let trusted = ["10.0.0.0/24", "fd00::1"].map(|text| Network::try_from(text.to_owned()).unwrap());
+        for (peer, lines, caller) in [
+            ("10.0.1.1", &["192.0.2.1"][..], "10.0.1.1"),
+            ("10.0.0.1", &[], "10.0.0.1"),
+            ("10.0.0.1", &["192.0.2.9, 192.0.2.1, 10.0.0.255"], "192.0.2.1"),
+            ("::ffff:10.0.0.1", &["192.0.2.9", "192.0.2.1:443", "fd00::1"], "192.0.2.1"),
+            ("10.0.0.1", &["192.0.2.9, unknown"], "10.0.0.1"),
+            ("fd00::1", &["[2001:db8:1:2:3:4:5:6]:80"], "2001:db8:1:2::"),
+            ("fd00::1", &["::ffff:192.0.2.1"], "192.0.2.1"),
+            ("fd00::2", &["192.0.2.1"], "fd00::"),
+        ] {
+            let found = caller_address(&trusted, peer.parse().unwrap(), lines.iter().map(|line| line.as_bytes()));
+            assert_eq!(found.to_string(), caller, "{peer} {lines:?}");
+        }
+    }
+
+    #[test]
+    fn what_is_no_network_is_refused() {
+        for bad in ["", "proxy", "10.0.0.0/", "10.0.0.0/33", "::/129", "10.0.0/8", "10.0.0.1:80"] {
+            assert!(Network::try_from(bad.to_owned()).is_err(), "{bad}");
+        }
+    }
+}

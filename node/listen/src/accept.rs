@@ -1,0 +1,105 @@
+//! Accepts connections, and drains them on shutdown.
+
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use crate::limits::ACCEPT_PAUSE;
+use crate::signal::Signal;
+use crate::socket::Socket;
+use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
+
+/// Serves connections of `listener` until `shutdown` is cancelled, then finishes the requests in progress.
+///
+/// `fast` gets each request first, and `router` those that `fast` does not serve.
+///
+/// A connection above `config.max_connections` is accepted, answered `503 overloaded` and closed: in the kernel's queue, the client would
+/// only notice by its own timeout.
+///
+/// Returns when the last connection has ended, or closes the remaining ones after `config.drain_timeout`.
+pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, fast: F, config: ListenConfig, shutdown: CancellationToken) {
+    let acceptor = Acceptor {
+        connections: Arc::new(Semaphore::new(config.max_connections)),
+        refusals: Arc::new(Semaphore::new(config.max_refusals)),
+        tasks: TaskTracker::new(),
+        finish: Signal::default(),
+        cut: Signal::default(),
+        shutdown,
+        config: Arc::new(config),
+    };
+    loop {
+        let accepted = tokio::select! {
+            biased;
+            () = acceptor.shutdown.cancelled() => break,
+            () = acceptor.config.leaving.cancelled() => break,
+            accepted = listener.accept() => accepted,
+        };
+        match accepted {
+            Ok((stream, peer)) => acceptor.admit(stream, peer.ip(), &router, &fast),
+            Err(error) => pause_after(&error).await,
+        }
+    }
+    // Closed before the drain, so that new connections of a load balancer fail at once and go to another node.
+    drop(listener);
+    acceptor.finish.announce();
+    acceptor.shutdown.cancelled().await;
+    acceptor.drain().await;
+}
+
+/// The state that the accept loop shares with its connections.
+struct Acceptor {
+    connections: Arc<Semaphore>,
+    refusals: Arc<Semaphore>,
+    tasks: TaskTracker,
+    finish: Signal,
+    cut: Signal,
+    shutdown: CancellationToken,
+    config: Arc<ListenConfig>,
+}
+
+impl Acceptor {
+    fn admit<S: Ordinary, F: FastPath>(&self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
+        if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
+            let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
+            let (mut finish, cut) = (self.finish.subscribe(), self.cut.subscribe());
+            self.tasks.spawn(with_peer(peer, async move {
+                // Not inside the `match`, where its future would take memory until the connection ends.
+                let opened = Socket::open(stream, &config, &mut finish).await;
+                match opened {
+                    Ok(stream) => connection::run(stream, router, fast, config, finish, cut).await,
+                    Err(error) => tracing::debug!(%error, "a connection closed before its first request"),
+                }
+                drop(place);
+            }));
+        } else if let Ok(place) = Arc::clone(&self.refusals).try_acquire_owned() {
+            let takes_tls = self.config.tls.is_some();
+            self.tasks.spawn(async move {
+                refusal::turn_away(stream, takes_tls).await;
+                drop(place);
+            });
+        }
+    }
+
+    async fn drain(self) {
+        self.finish.send();
+        self.tasks.close();
+        if tokio::time::timeout(self.config.drain_timeout, self.tasks.wait()).await.is_err() {
+            tracing::warn!(connections = self.tasks.len(), "closed connections that did not finish within the drain timeout");
+            self.cut.send();
+            self.tasks.wait().await;
+        }
+    }
+}
+
+/// Pauses after errors that pass by themselves, such as too many open files. Without the pause the loop would spin.
+async fn pause_after(error: &io::Error) {
+    if !matches!(error.kind(), io::ErrorKind::ConnectionAborted | io::ErrorKind::ConnectionReset) {
+        tracing::warn!(%error, "cannot accept a connection");
+        tokio::time::sleep(ACCEPT_PAUSE).await;
+    }
+}

@@ -1,0 +1,59 @@
+//! The bounds of a listener.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio_util::sync::CancellationToken;
+
+use crate::limits::MAX_REFUSALS_IN_FLIGHT;
+use crate::{RequestMemory, Tls};
+
+/// The bounds of a listener.
+#[derive(Clone, Debug)]
+pub struct ListenConfig {
+    /// Maximum number of open connections.
+    pub max_connections: usize,
+    /// Maximum number of further connections that are being answered `overloaded`. More are closed without an answer.
+    pub max_refusals: usize,
+    /// Time for the first byte of a connection, and for a request's head from its first byte.
+    pub header_timeout: Duration,
+    /// Time for the body of a request, from the end of its head.
+    pub body_timeout: Duration,
+    /// Time that a connection may be idle between requests.
+    pub idle_timeout: Duration,
+    /// Time that a client may leave its answer unread.
+    pub write_timeout: Duration,
+    /// Cancelled some time before the shutdown. The listener then accepts no connections, and each answer is the last of its
+    /// connection. So clients go elsewhere before anything is refused.
+    pub leaving: CancellationToken,
+    /// Time for requests in progress after the shutdown of the listener.
+    pub drain_timeout: Duration,
+    /// Longest body of any request. Handlers may set a lower bound.
+    pub max_body_bytes: usize,
+    /// Longest head of a request.
+    pub max_head_bytes: usize,
+    /// The memory of all requests. Clones of this configuration share it.
+    pub memory: RequestMemory,
+    /// The certificate, if the listener takes TLS.
+    pub tls: Option<Arc<Tls>>,
+}
+
+impl Default for ListenConfig {
+    /// The bounds of the api listener unless configured, without TLS.
+    fn default() -> Self {
+        Self {
+            max_connections: 16_384,
+            max_refusals: MAX_REFUSALS_IN_FLIGHT,
+            header_timeout: Duration::from_secs(5),
+            body_timeout: Duration::from_secs(10),
+            idle_timeout: Duration::from_secs(75),
+            write_timeout: Duration::from_secs(30),
+            leaving: CancellationToken::new(),
+            drain_timeout: Duration::from_secs(10),
+            max_body_bytes: 16 << 20,
+            max_head_bytes: 16 << 10,
+            memory: RequestMemory::new(256 << 20),
+            tls: None,
+        }
+    }
+}

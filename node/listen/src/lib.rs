@@ -1,0 +1,60 @@
+//! The two HTTP listeners: connections, timeouts and shutdown.
+//!
+//! Promises:
+//!
+//! * A slow, silent or greedy client costs bounded time and memory, and one of a bounded number of connections.
+//! * A shutdown finishes the requests in progress within a deadline.
+//!
+//! This crate knows no paths, and only the problems of `refusal`.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `bind`, `accept`, `config` | opening a listener and accepting connections |
+//! | `socket`, `tls` | plain and encrypted connections; the certificate |
+//! | `memory` | the bound on the memory of all requests |
+//! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
+//! | `requests`, `waits`, `fast_path`, `plain`, `answer` | what the loop reads, waits for and writes |
+//! | `library`, `stream`, `body`, `phase` | what the HTTP library serves, with its timeouts and bounds |
+//! | `refusal`, `linger`, `signal` | connections that are not served, closing, shutdown |
+//! | `platform` | what only Linux has |
+
+mod accept;
+mod answer;
+mod bind;
+mod body;
+mod config;
+mod connection;
+mod fast_path;
+mod kinds;
+mod library;
+pub mod limits;
+mod linger;
+mod memory;
+mod peer;
+mod phase;
+mod plain;
+mod platform;
+mod refusal;
+mod requests;
+mod serving;
+mod signal;
+mod socket;
+mod stream;
+#[cfg(test)]
+mod tests;
+mod tls;
+mod waits;
+
+pub use accept::serve;
+pub use answer::{Length, put_date, put_head, put_status};
+pub use bind::{BindError, bind};
+pub use body::BodyTimedOut;
+pub use config::ListenConfig;
+pub use connection::in_memory;
+pub use fast_path::{FastPath, NoFastPath, Parsed};
+pub use kinds::Ordinary;
+pub use memory::{MemoryFull, RequestMemory};
+pub use peer::{peer, with_peer};
+#[cfg(any(test, feature = "fuzzing"))]
+pub use tls::validity::of as validity;
+pub use tls::{Tls, TlsError, TlsSection, TlsStatus};

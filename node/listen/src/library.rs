@@ -1,0 +1,81 @@
+//! Serves what the loop hands over with the HTTP library.
+
+use std::cell::Cell;
+use std::convert::Infallible;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::Arc;
+
+use axum::body::Body;
+use http::header::CONNECTION;
+use http::{HeaderValue, Request, Response};
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::TokioIo;
+
+use crate::kinds::{Ordinary, Stream};
+use crate::phase::Phase;
+use crate::requests::HandOver;
+use crate::signal::SignalReceiver;
+use crate::stream::TimedStream;
+use crate::{ListenConfig, body, plain};
+
+/// Serves the rest of a connection. `finish` closes it after the request in progress, `cut` immediately.
+pub(crate) async fn serve<T: Stream, S: Ordinary>(
+    stream: T,
+    HandOver { bytes, begun, answer }: HandOver,
+    router: S,
+    config: Arc<ListenConfig>,
+    mut finish: SignalReceiver,
+    mut cut: SignalReceiver,
+) {
+    let phase = Phase::new();
+    let io = TokioIo::new(TimedStream::new(stream, (bytes, begun), phase.clone(), &config));
+    let max_head_bytes = config.max_head_bytes;
+    let (given, is_later) = (Cell::new(answer), Cell::new(false));
+    let service = service_fn(move |request: Request<Incoming>| {
+        phase.request_began();
+        // The first request is why the library has this connection. After a later one that the loop could serve, the client shall go back.
+        let goes_back = is_later.replace(true) && plain::is_plain(&request, &config);
+        let (given, router, phase) = (given.take(), router.clone(), phase.clone());
+        let claim = Arc::new(config.memory.claim());
+        let request = request.map(|incoming| body::bounded(incoming, &claim, &config));
+        async move {
+            let mut answer = match given {
+                Some(answer) => *answer,
+                None => ask(router, request).await,
+            };
+            // Not with the end of the body: the handler keeps what it has read until it answers.
+            drop(claim);
+            if goes_back {
+                answer.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            }
+            Ok::<_, Infallible>(answer.map(|content| body::announced(content, phase)))
+        }
+    });
+    // The limit of 100 headers is the library's default. With any other value it allocates for each request.
+    let connection = http1::Builder::new().header_read_timeout(None).max_buf_size(max_head_bytes).serve_connection(io, service);
+    let mut connection = pin!(connection);
+    let ended = tokio::select! {
+        biased;
+        ended = connection.as_mut() => ended,
+        () = finish.wait() => {
+            connection.as_mut().graceful_shutdown();
+            tokio::select! {
+                biased;
+                ended = connection.as_mut() => ended,
+                () = cut.wait() => Ok(()),
+            }
+        }
+    };
+    if let Err(error) = ended {
+        tracing::debug!(%error, "a connection ended early");
+    }
+}
+
+async fn ask<S: Ordinary>(mut router: S, request: Request<Body>) -> Response<Body> {
+    let Ok(()) = poll_fn(|cx| router.poll_ready(cx)).await;
+    let Ok(answer) = router.call(request).await;
+    answer
+}

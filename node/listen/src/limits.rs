@@ -1,0 +1,30 @@
+//! Limits of the listeners that are not configuration keys.
+
+use std::time::Duration;
+
+/// Bytes read from a connection at once, and the largest request of the fast path.
+pub const FAST_PATH_BYTES: usize = 16 << 10;
+/// Longest head of a plain request. The HTTP library judges longer ones. Every listener accepts at least this much.
+pub const MAX_PLAIN_HEAD_BYTES: usize = 8 << 10;
+/// Longest body of a plain request. The HTTP library reads longer ones. Every call but a large batch of orders fits.
+pub const MAX_PLAIN_BODY_BYTES: usize = 64 << 10;
+/// Most headers of a plain request.
+pub const MAX_PLAIN_HEADERS: usize = 64;
+/// Time for a request to arrive completely. After it, the HTTP library takes over the connection with its own timeouts.
+pub const FAST_PATH_PATIENCE: Duration = Duration::from_secs(1);
+/// Requests up to this size do not count towards `http.max_request_memory_bytes`. An order with a token and a browser's headers fits.
+pub const SMALL_REQUEST_BYTES: usize = 4 << 10;
+/// Interval at which a node reads its certificate and key again.
+pub const CERTIFICATE_LOOK: Duration = Duration::from_secs(2);
+/// Connections that the kernel queues until the node accepts them.
+pub const ACCEPT_BACKLOG: u32 = 4_096;
+/// Most connections above the limit that get the answer `overloaded` at a time. Further ones are closed without an answer.
+pub const MAX_REFUSALS_IN_FLIGHT: usize = 64;
+/// Time for a client to read its last answer before the node closes the connection.
+pub const CLOSE_LINGER: Duration = Duration::from_millis(250);
+/// Pause before accepting again after an error such as too many open files.
+pub const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
+/// Bytes read from a refused connection before it is closed. Closing with unread bytes would discard the answer.
+pub const MAX_REFUSED_BYTES: usize = 64 << 10;
+/// The same for a connection after its last answer, for requests that the client sent ahead.
+pub const MAX_UNSERVED_BYTES: usize = 1 << 20;

@@ -1,0 +1,148 @@
+//! The loop that serves the requests of a connection.
+//!
+//! Each request goes the shortest way by itself: through the fast path, else through the ordinary handlers. The connection stays in the loop,
+//! whatever its clients mix. That matters behind a proxy, which sends the requests of all buyers over the same connections.
+//!
+//! The HTTP library could do it all, but keeps about 20 KiB per connection. With hundreds of connections this memory has left the
+//! processor's caches before an answer is written. With 1,024 connections, HTTP took three quarters of the leader's processor time in the
+//! library, and takes half here. The library gets a connection only for what the loop cannot bound:
+//!
+//! * requests that are not [`plain`](super::plain), above all bodies of unknown length or of megabytes. They are read and refused piece by
+//!   piece, and a request that stays incomplete is one of them;
+//! * answers of unknown length, such as the event feed. While they run, the library notices that the client has gone.
+//!
+//! It cannot give a connection back: the unread rest of a refused body would look like the next request. Instead it closes the connection
+//! after the next plain request, and the client's new connection starts in the loop.
+
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::task::{Poll, ready};
+
+use axum::body::Bytes;
+use bytes::Buf;
+use http::Method;
+use http_body_util::BodyExt;
+use hyper::body::Body;
+use tokio::io::AsyncWriteExt;
+
+use crate::answer::{Length, put_head};
+use crate::kinds::{Ordinary, Stream};
+use crate::limits::{FAST_PATH_BYTES, MAX_UNSERVED_BYTES};
+use crate::plain::PlainRequest;
+use crate::requests::{End, Next, Requests};
+use crate::signal::SignalReceiver;
+use crate::{FastPath, ListenConfig, linger};
+
+thread_local! {
+    static WRITE: std::cell::RefCell<Vec<u8>> = const { std::cell::RefCell::new(Vec::new()) };
+}
+
+/// Serves requests until the connection ends or the HTTP library must continue. After the signal `finish`, ends after the request in
+/// progress.
+pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
+    stream: &mut T,
+    router: &mut S,
+    fast: &F,
+    config: &ListenConfig,
+    finish: &mut SignalReceiver,
+) -> End {
+    let mut requests = Requests::new(fast, config, finish);
+    loop {
+        let sent = match requests.next(stream).await {
+            Next::Fast(request) => {
+                let answer = fast.answer(request).await;
+                let last = requests.answered();
+                send(stream, |out| fast.write(answer, last, out)).await.map(|()| last)
+            }
+            // Boxed, because otherwise every idle connection would have the memory for it.
+            Next::Plain(request) => match Box::pin(serve_plain(stream, router, *request, &mut requests)).await {
+                Ok(Served::Whole { last }) => Ok(last),
+                Ok(Served::Begun(end)) => return end,
+                Err(error) => Err(error),
+            },
+            Next::End(end) => return end,
+        };
+        let closed = match sent {
+            Ok(false) => continue,
+            Ok(true) => linger::close(stream, MAX_UNSERVED_BYTES).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = closed {
+            tracing::debug!(%error, "a connection ended early");
+        }
+        return End::Closed;
+    }
+}
+
+enum Served {
+    /// The answer was sent.
+    Whole { last: bool },
+    /// The answer has no known end, and the library must send it.
+    Begun(End),
+}
+
+/// Answers a request through the ordinary handlers. They run to their end even if the client has disconnected.
+async fn serve_plain<T: Stream, S: Ordinary, F: FastPath>(
+    stream: &mut T,
+    router: &mut S,
+    PlainRequest { request, is_last }: PlainRequest,
+    requests: &mut Requests<'_, F>,
+) -> io::Result<Served> {
+    let method = request.method().clone();
+    let Ok(()) = poll_fn(|cx| router.poll_ready(cx)).await;
+    let Ok(answer) = router.call(request).await;
+    if answer.body().size_hint().exact().is_none() {
+        return Ok(Served::Begun(requests.hand_over_answered(&method, is_last, answer)));
+    }
+    let (head, body) = answer.into_parts();
+    let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
+    let last = requests.answered() || is_last;
+    let is_empty = method == Method::HEAD;
+    let length = if is_empty { Length::OfGet(body.len()) } else { Length::Of(body.len()) };
+    send_whole(stream, if is_empty { Bytes::new() } else { body }, |out| put_head(&head, length, last, out)).await?;
+    Ok(Served::Whole { last })
+}
+
+/// Sends a head and a body. A large body is not copied.
+async fn send_whole<T: Stream>(stream: &mut T, body: Bytes, put_head: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
+    if body.len() <= FAST_PATH_BYTES {
+        return send(stream, |out| {
+            put_head(out);
+            out.extend_from_slice(&body);
+        })
+        .await;
+    }
+    send(stream, put_head).await?;
+    stream.write_all(&body).await?;
+    stream.flush().await
+}
+
+/// Sends what `put` appends to a buffer that all connections of a thread share.
+///
+/// The kernel's write timeout closes the connection of a client that reads nothing.
+async fn send<T: Stream>(stream: &mut T, put: impl FnOnce(&mut Vec<u8>)) -> io::Result<()> {
+    let mut put = Some(put);
+    let mut unsent = Bytes::new();
+    poll_fn(|cx| {
+        if let Some(put) = put.take() {
+            unsent = WRITE.with_borrow_mut(|shared| {
+                shared.clear();
+                put(shared);
+                let sent = match Pin::new(&mut *stream).poll_write(cx, shared) {
+                    Poll::Ready(sent) => sent?,
+                    Poll::Pending => 0,
+                };
+                Ok::<_, io::Error>(if sent < shared.len() { Bytes::copy_from_slice(&shared[sent..]) } else { Bytes::new() })
+            })?;
+        }
+        while !unsent.is_empty() {
+            match ready!(Pin::new(&mut *stream).poll_write(cx, &unsent))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                sent => unsent.advance(sent),
+            }
+        }
+        Pin::new(&mut *stream).poll_flush(cx)
+    })
+    .await
+}

@@ -1,0 +1,110 @@
+//! Connections whose requests go different ways.
+
+use axum::Router;
+use axum::body::{Body, Bytes};
+use axum::routing::{get, post};
+use http::StatusCode;
+use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+use tokio::time::timeout;
+
+use super::{SOON, bounds, connect, rest};
+use crate::signal::Signal;
+use crate::{NoFastPath, connection};
+
+const HELLO: &str = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n";
+const LAST: &str = "GET /hello HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+const CHUNKED: &str = "POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n";
+
+fn router() -> Router {
+    let stream = async || Body::from_stream(futures_util::stream::iter([Ok::<_, std::io::Error>(Bytes::from_static(b"tick "))]));
+    Router::new()
+        .route("/hello", get(async || "hello"))
+        .route("/echo", post(async |body: Bytes| body))
+        .route("/nothing", get(async || StatusCode::NO_CONTENT))
+        .route("/large", get(async || "~".repeat(3 << 20)))
+        .route("/stream", get(stream))
+}
+
+/// Sends a request and reads one answer that ends with `end`.
+async fn ask(client: &mut DuplexStream, request: &str, end: &str) -> String {
+    client.write_all(request.as_bytes()).await.unwrap();
+    let mut received = Vec::new();
+    while !received.ends_with(end.as_bytes()) {
+        assert!(timeout(SOON, client.read_buf(&mut received)).await.unwrap().unwrap() > 0, "closed after {received:?}");
+    }
+    String::from_utf8(received).unwrap()
+}
+
+#[tokio::test]
+async fn a_connection_stays_in_the_loop_whatever_ordinary_requests_it_brings() {
+    let mut client = connect(router(), NoFastPath);
+    let nothing = HELLO.replace("/hello", "/nothing");
+    for _ in 0..3 {
+        // The HTTP library would close the connection after its second plain request.
+        assert!(!ask(&mut client, HELLO, "hello").await.contains("connection"));
+        let echoed = ask(&mut client, "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc", "abc").await;
+        assert!(echoed.contains("\r\ncontent-length: 3\r\n"), "{echoed}");
+        let head = ask(&mut client, &HELLO.replace("GET", "HEAD"), "\r\n\r\n").await;
+        assert_eq!(head.matches("content-length: 5\r\n").count(), 1, "{head}");
+        assert!(!ask(&mut client, &nothing, "\r\n\r\n").await.contains("content-length"));
+    }
+    let large = ask(&mut client, &format!("{}{LAST}", HELLO.replace("/hello", "/large")), "hello").await;
+    assert_eq!(large.matches('~').count(), 3 << 20);
+    assert_eq!(large.matches("connection: close").count(), 1, "only with the last answer");
+    assert_eq!(rest(&mut client).await, "", "closed as the last request asked");
+}
+
+#[tokio::test]
+async fn requests_that_were_sent_ahead_are_answered_in_order() {
+    let mut client = connect(router(), NoFastPath);
+    let echo = |word: &str| format!("POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{word}", word.len());
+    client.write_all([echo("one"), echo("two"), LAST.to_owned()].concat().as_bytes()).await.unwrap();
+    let received = rest(&mut client).await;
+    let bodies: Vec<_> = received.split("\r\n\r\n").skip(1).map(|text| text.split("HTTP/").next().unwrap()).collect();
+    assert_eq!(bodies, ["one", "two", "hello"]);
+}
+
+#[tokio::test]
+async fn after_an_unusual_request_the_next_plain_one_ends_the_connection() {
+    for unusual in [CHUNKED, "POST /echo HTTP/1.1\r\nHost: x\r\nTE: x\r\nContent-Length: 2\r\n\r\nhi"] {
+        let mut client = connect(router(), NoFastPath);
+        for _ in 0..2 {
+            assert!(!ask(&mut client, unusual, "hi").await.contains("connection"), "the client may go on with requests of this kind");
+        }
+        client.write_all(HELLO.as_bytes()).await.unwrap();
+        let last = rest(&mut client).await;
+        assert!(last.contains("\r\nconnection: close\r\n") && last.ends_with("hello"), "{last}");
+    }
+}
+
+#[tokio::test]
+async fn an_answer_without_a_known_length_is_streamed_and_its_connection_can_be_used_again() {
+    let mut client = connect(router(), NoFastPath);
+    let streamed = ask(&mut client, &HELLO.replace("/hello", "/stream"), "5\r\ntick \r\n0\r\n\r\n").await;
+    assert!(streamed.contains("\r\ntransfer-encoding: chunked\r\n"), "{streamed}");
+    client.write_all(HELLO.as_bytes()).await.unwrap();
+    assert!(rest(&mut client).await.ends_with("hello"));
+    let mut ahead = connect(router(), NoFastPath);
+    ahead.write_all([&HELLO.replace("/hello", "/stream"), HELLO].concat().as_bytes()).await.unwrap();
+    assert!(rest(&mut ahead).await.ends_with("hello"), "the request after it is not lost");
+    let mut last = connect(router(), NoFastPath);
+    last.write_all(LAST.replace("/hello", "/stream").as_bytes()).await.unwrap();
+    assert!(rest(&mut last).await.contains("connection: close"));
+}
+
+#[tokio::test]
+async fn a_client_that_closes_its_sending_side_gets_its_answers() {
+    let mut client = connect(router(), NoFastPath);
+    client.write_all(HELLO.as_bytes()).await.unwrap();
+    client.shutdown().await.unwrap();
+    assert!(rest(&mut client).await.ends_with("hello"));
+}
+
+/// Besides this future, a waiting connection has a timer and a place in the signals.
+#[tokio::test]
+async fn a_waiting_connection_takes_little_memory() {
+    let (finish, cut) = (Signal::default(), Signal::default());
+    let (_, server) = tokio::io::duplex(1);
+    let serving = connection::run(server, router(), NoFastPath, bounds().into(), finish.subscribe(), cut.subscribe());
+    assert!(size_of_val(&serving) <= 1_024, "{} bytes", size_of_val(&serving));
+}

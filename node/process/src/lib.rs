@@ -1,0 +1,24 @@
+//! What a node and a command need of their process alike: its log, its signals, its files, and its end.
+//!
+//! Promises: logging never waits, and a process that has decided to end does so within a bounded time, whatever hangs.
+//!
+//! The crate knows nothing of stock, Raft or HTTP, so that the command line can use it without the server.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `exit`, `leave`, `stay_down`, `locks` | exit codes; ending after a fault, or waiting instead; locks whose poisoning ends the process |
+//! | `log`, `stop` | the log on standard error; signals |
+//! | `bounded_file`, `platform` | reading small files; the limit on open files |
+
+pub mod bounded_file;
+pub mod exit;
+mod leave;
+pub mod limits;
+pub mod locks;
+pub mod log;
+mod platform;
+pub mod stay_down;
+pub mod stop;
+
+pub use leave::leave;
+pub use platform::raise_open_files;

@@ -1,0 +1,79 @@
+//! Used and free disk space.
+
+use std::path::Path;
+
+use crate::limits::{SPACE_ORDER_BYTES, SPACE_RESERVE_BYTES, SPACE_RESUME_BYTES, SPACE_SNAPSHOT_GROWTH_PART};
+
+/// Total size of all files below `directory`. Unreadable files count as empty.
+pub fn directory_bytes(directory: &Path) -> u64 {
+    let Ok(entries) = std::fs::read_dir(directory) else { return 0 };
+    entries
+        .flatten()
+        .filter_map(|entry| {
+            let meta = entry.metadata().ok()?;
+            Some(if meta.is_dir() { directory_bytes(&entry.path()) } else { meta.len() })
+        })
+        .sum()
+}
+
+/// Free bytes on the file system of `directory`, or 0 if unknown.
+pub fn free_bytes(directory: &Path) -> u64 {
+    rustix::fs::statvfs(directory).map_or(0, |stat| stat.f_bavail.saturating_mul(stat.f_frsize))
+}
+
+/// The free space of a data directory, and how much of it the node needs to go on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Headroom {
+    /// With what an unfinished snapshot has taken so far: the reserve is there for it.
+    pub(crate) free_bytes: u64,
+    /// Room for the next snapshot and for the logs.
+    pub(crate) reserve_bytes: u64,
+}
+
+impl Headroom {
+    /// For a state that remembers so many `orders`. `None` if the file system does not tell its size. Blocks.
+    pub(crate) fn of(data: &Path, orders: u64) -> Option<Self> {
+        let stat = rustix::fs::statvfs(data).ok().filter(|stat| stat.f_blocks > 0)?;
+        Some(Self::beside_snapshots(&data.join("snapshots"), orders, stat.f_bavail.saturating_mul(stat.f_frsize)))
+    }
+
+    fn beside_snapshots(snapshots: &Path, orders: u64, free_bytes: u64) -> Self {
+        let (mut largest, mut unfinished) = (0, 0);
+        for entry in std::fs::read_dir(snapshots).into_iter().flatten().flatten() {
+            let bytes = entry.metadata().map_or(0, |meta| meta.len());
+            match entry.path().extension().and_then(|extension| extension.to_str()) {
+                Some("snap") => largest = bytes.max(largest),
+                Some("part") => unfinished += bytes,
+                _ => {}
+            }
+        }
+        // In a fast sale millions of orders arrive between two snapshots, so the last one says little.
+        let next = (largest + largest / SPACE_SNAPSHOT_GROWTH_PART).max(orders * SPACE_ORDER_BYTES);
+        Self { free_bytes: free_bytes.saturating_add(unfinished.min(next)), reserve_bytes: next + SPACE_RESERVE_BYTES }
+    }
+
+    /// A node that was short needs a little more to have room again, so that sales do not stop and start with every file.
+    pub(crate) fn is_short(self, was_short: bool) -> bool {
+        self.free_bytes < self.reserve_bytes + if was_short { SPACE_RESUME_BYTES } else { 0 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reserve_fits_the_next_snapshot_and_writing_that_one_makes_no_node_short() {
+        let dir = tempfile::tempdir().unwrap();
+        let write = |name: &str, bytes| std::fs::write(dir.path().join(name), vec![0; bytes]).unwrap();
+        let with = |bytes: u64| Headroom::beside_snapshots(dir.path(), 0, SPACE_RESERVE_BYTES + bytes);
+        write("1.snap", 600);
+        write("2.snap", 1_000);
+        assert!(with(1_499).is_short(false) && !with(1_500).is_short(false));
+        assert!(with(1_500).is_short(true) && !with(1_500 + SPACE_RESUME_BYTES).is_short(true));
+        write("3.part", 900);
+        assert!(with(599).is_short(false) && !with(600).is_short(false));
+        assert_eq!(Headroom::beside_snapshots(dir.path(), 100, 0).reserve_bytes, SPACE_RESERVE_BYTES + 100 * SPACE_ORDER_BYTES);
+        assert!(Headroom::of(&dir.path().join("absent"), 0).is_none(), "unknown is not full");
+    }
+}

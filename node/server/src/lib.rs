@@ -1,0 +1,36 @@
+//! One node: its configuration, its start and stop, and the runtime that connects requests, the Desk and Raft.
+//!
+//! Promises:
+//!
+//! * A node acknowledges an order only after it has applied the order's entry itself.
+//! * A stop finishes what was accepted. After a fault of disk, log or state nothing more is answered.
+//! * No lock is held across an await, and only `runtime::clock` reads a clock for the protocol.
+//!
+//! The handlers are generic over the node, so they are compiled here.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `serve`, `options`, `error` | starts and stops one node |
+//! | `config`, `wiring` | reads `cluster.toml`; passes its values to the components |
+//! | `runtime` | connects requests, the Desk and Raft |
+//! | `descriptors`, `disk_space`, `last_resort`, `pid_file` | keep a node able to write, and able to end |
+//! | `simulated` | a node for `simulation/` |
+
+pub mod config;
+mod descriptors;
+pub mod disk_space;
+mod error;
+mod last_resort;
+pub mod limits;
+mod options;
+pub mod pid_file;
+pub mod runtime;
+mod serve;
+#[cfg(feature = "simulation")]
+pub mod simulated;
+mod wiring;
+
+pub use error::ServeError;
+pub use options::ServeOptions;
+pub use serve::serve;
+pub use wiring::peer_node;

@@ -1,0 +1,42 @@
+//! Limits of a node that are not configuration keys.
+
+use std::time::Duration;
+
+/// Most members of a cluster, and so in its configuration.
+pub const MAX_MEMBERS: usize = 64;
+/// Most members that vote, and so most founders. With more, a commit waits for too many disks.
+pub const MAX_VOTERS: usize = 7;
+/// Highest weight of a member.
+pub const MAX_WEIGHT: u32 = 1_000;
+/// Highest value of `stock.buffer_ratio`.
+pub const MAX_BUFFER_RATIO: f64 = 0.9;
+/// Shortest cluster secret.
+pub const MIN_SECRET_BYTES: usize = 16;
+
+/// File descriptors that a node reserves for its own files and its peers, but at most half of its limit. Client connections get the rest.
+pub const OWN_DESCRIPTORS: usize = 512;
+
+/// Free space that a node needs besides room for a snapshot: a segment of the Raft log, and the history of the holds that end after new orders
+/// have stopped.
+pub const SPACE_RESERVE_BYTES: u64 = 96 << 20;
+
+/// The next snapshot is expected to exceed the largest one by this part of it at most.
+pub const SPACE_SNAPSHOT_GROWTH_PART: u64 = 2;
+
+/// Room in the next snapshot for each remembered order. A confirmed one takes about 120 bytes, a held one more.
+pub const SPACE_ORDER_BYTES: u64 = 200;
+
+/// A disk that was nearly full has room again with this much more than its reserve.
+pub const SPACE_RESUME_BYTES: u64 = 16 << 20;
+
+/// Time between the end of new connections and the first refusal of a stopping node. Buyers who keep a connection busy leave it meanwhile.
+pub const BUYERS_LEAVE_WITHIN: Duration = Duration::from_millis(250);
+/// Time for clients to take their last answers, after the longest drain.
+pub const ANSWERS_TAKEN_WITHIN: Duration = Duration::from_secs(1);
+/// Time for the runtime's tasks and consensus to stop.
+pub const CONSENSUS_STOPPED_WITHIN: Duration = Duration::from_secs(5);
+
+/// Time for the listeners to close after a fault, so that clients notice at once.
+pub const FAULT_LINGER: Duration = Duration::from_millis(200);
+/// Time after a fault until the process is ended even if the disk blocks its threads.
+pub const LEAVE_WITHIN: Duration = Duration::from_secs(2);

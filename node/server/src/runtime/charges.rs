@@ -1,0 +1,36 @@
+//! Sends the other members what this node has charged to its rate limits, so that the limits are those of the cluster.
+//!
+//! Charges go to each member directly, so they need no leader. They are never repeated: one that arrived twice would count twice.
+
+use std::sync::Arc;
+
+use holdfast_node_http::throttle::Charge;
+use holdfast_node_http::throttle::limits::{SHARE_EVERY, SHARE_WITHIN};
+use holdfast_node_process::locks::read;
+use tokio::time::sleep;
+
+use super::Runtime;
+use super::message::{self, Message, Reply};
+
+impl Runtime {
+    /// Sleeps while no limit is set.
+    pub(crate) async fn run_charges(self: Arc<Self>) {
+        let Some(raft) = self.consensus() else { return };
+        loop {
+            self.meter.charged().await;
+            let charges = message::encode(&Message::Charges(self.meter.take_charges()));
+            let members = read(raft.inventory()).members().to_vec();
+            for node in members.into_iter().filter(|node| *node != self.config.node) {
+                // In a task of its own, so that a slow member delays no other. A call that nobody waits for is not sent.
+                let (raft, charges) = (raft.clone(), charges.clone());
+                self.spawn(async move { drop(raft.call(node, charges, SHARE_WITHIN).await) });
+            }
+            sleep(SHARE_EVERY).await;
+        }
+    }
+
+    pub(super) fn add_charges(&self, charges: &[Charge]) -> Reply {
+        self.meter.add_charges(self.clock.cluster().now.0, charges);
+        Reply::Charged
+    }
+}

@@ -1,0 +1,217 @@
+//! Calls the Desk under its lock, and carries out the effects that it returns.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use bytes::Bytes;
+use holdfast_inventory::desk::{Ask, Desk, Effect};
+use holdfast_inventory::{Applied, BatchResult, CommandOutcome, Inventory, LogIndex, Moment, Outcome, Stamp};
+use holdfast_node_http::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
+use holdfast_node_process::locks::locked;
+use holdfast_raft::Observer;
+use holdfast_storage::{CpuTime, abort};
+
+use super::Runtime;
+use super::views::StateRecords;
+use super::waiter::{Many, Waiter};
+
+type Effects = Vec<Effect<Waiter>>;
+
+impl Runtime {
+    /// Calls the Desk, then carries out its effects after releasing the lock.
+    pub(crate) fn with_desk<R>(&self, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
+        self.with_desk_timed(&DESK_TIME, act)
+    }
+
+    fn with_desk_timed<R>(&self, time: &CpuTime, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
+        let core = self.core.get()?;
+        let (result, effects, wake_at, drained) = {
+            let mut desk = locked(&core.desk);
+            let _timed = time.start();
+            let records = StateRecords::new(core.raft.inventory(), self.config.node);
+            let now = self.clock.moment();
+            let result = act(&mut desk, &records, now);
+            self.delay.queued(desk.queued(), self.config.desk.max_batch_requests);
+            (result, desk.take_effects(), desk.wake_at(), desk.is_drained())
+        };
+        self.carry_out(effects);
+        self.alarm.set(wake_at);
+        if drained {
+            self.drained.notify_waiters();
+        }
+        Some(result)
+    }
+
+    fn carry_out(&self, effects: Effects) {
+        for effect in effects {
+            match effect {
+                Effect::Answer(waiter, answer) => waiter.answer(answer),
+                Effect::Propose(batch) => self.propose(batch),
+                Effect::OpenSession(open) => drop(self.session_wanted.send_replace(Some(open))),
+                Effect::AskRefill { sku, units, needed } => {
+                    locked(&self.refills).insert(sku, (units, needed));
+                    self.metrics.refills.increment(u64::from(units > 0));
+                    self.report_wanted.notify_one();
+                }
+                Effect::Probe => self.probe_wanted.notify_one(),
+            }
+        }
+    }
+
+    fn propose(&self, batch: Bytes) {
+        let now = self.clock.moment().0.max(1);
+        if self.proposed_at.compare_exchange(0, now, Ordering::AcqRel, Ordering::Relaxed).is_err() {
+            self.metrics.reproposals.increment(1);
+        }
+        // A full queue drops the proposal, as the network may. The Desk then proposes it again.
+        drop(self.proposals.try_send(batch));
+    }
+
+    /// Reading first keeps the cache line shared between the cores.
+    fn note_asked(&self) {
+        if !self.asked.load(Ordering::Acquire) {
+            self.asked.store(true, Ordering::Release);
+        }
+    }
+
+    /// Submits one request to the Desk.
+    pub(crate) fn admit(&self, ask: Ask, waiter: Waiter) {
+        self.note_asked();
+        let time = self.clock.cluster();
+        self.with_desk_timed(&ADMIT_TIME, |desk, records, now| desk.admit(now, time, ask, waiter, records));
+    }
+
+    /// Submits many requests to the Desk under one lock.
+    pub(crate) fn admit_many(&self, asks: Vec<Ask>, many: &Arc<Many>) {
+        self.note_asked();
+        let time = self.clock.cluster();
+        self.with_desk_timed(&ADMIT_MANY_TIME, |desk, records, now| {
+            for (place, ask) in asks.into_iter().enumerate() {
+                desk.admit(now, time, ask, Waiter::OfMany(place, Arc::clone(many)), records);
+            }
+        });
+    }
+
+    /// Sets the replicated bounds of a batch. After the bootstrap, the configuration can only lower them. Must be called before the node
+    /// has a session, and so before its first proposal.
+    fn bound_batches(&self) {
+        let bounds = |state: &Inventory| (state.params().max_batch_requests as usize, state.params().max_entry_bytes as usize);
+        let Some((requests, bytes)) = self.state().filter(|state| state.is_bootstrapped()).map(|state| bounds(&state)) else { return };
+        self.with_desk(|desk, _, _| desk.bound_batches(requests, bytes));
+    }
+
+    /// Publishes the version of the applied access policy. The Raft layer reports an entry here before it counts as applied, so a freshness
+    /// proof never covers a policy that is not published.
+    fn publish_access(&self) {
+        let Some(version) = self.state().map(|state| state.policy().version) else { return };
+        self.access.fetch_max(version, Ordering::AcqRel);
+        self.access_changes.send_if_modified(|known| {
+            let is_new = version > *known;
+            *known = version.max(*known);
+            is_new
+        });
+    }
+
+    /// Reloads the Desk, at its start and after the state was replaced.
+    pub(crate) fn desk_reloaded(&self) {
+        self.publish_access();
+        self.bound_batches();
+        self.with_desk(|desk, records, now| desk.snapshot_installed(now, records));
+        if let Some(state) = self.state() {
+            self.clock.saw(state.clock());
+            self.applied.send_replace(state.last_index());
+        }
+    }
+
+    pub(crate) async fn run_alarm(self: Arc<Self>) {
+        loop {
+            self.alarm.ring(&self.clock).await;
+            self.with_desk(|desk, records, now| desk.wake(now, records));
+        }
+    }
+
+    pub(crate) async fn wait_drained(&self) {
+        loop {
+            let notified = self.drained.notified();
+            if self.core.get().is_none_or(|core| locked(&core.desk).is_drained()) {
+                return;
+            }
+            notified.await;
+        }
+    }
+
+    /// Releases the lock after each piece of a large batch: other threads admit requests while this one delivers the answers.
+    fn pass_to_desk(&self, entries: &[Applied]) {
+        let mut entries = entries.iter();
+        let mut piece = |desk: &mut Desk<Waiter>, records: &StateRecords<'_>, now| {
+            if desk.is_settling() {
+                desk.settle_more(now, records);
+            }
+            while !desk.is_settling()
+                && let Some(applied) = entries.next()
+            {
+                desk.applied(now, applied, records);
+            }
+            desk.is_settling()
+        };
+        while self.with_desk(&mut piece) == Some(true) {}
+    }
+
+    fn observe(&self, applied: &Applied) {
+        if let CommandOutcome::Batch(batch) = &applied.outcome
+            && batch.node == Some(self.config.node)
+            && let BatchResult::Judged(outcomes) = &batch.result
+        {
+            if outcomes.outcomes.iter().any(|outcome| matches!(outcome, Outcome::Accepted { .. })) {
+                abort::point(abort::Point::Answer);
+            }
+            self.metrics.batch_requests.record(outcomes.outcomes.len() as f64);
+            let since = self.proposed_at.swap(0, Ordering::AcqRel);
+            if since != 0 {
+                let took = self.clock.moment().0.saturating_sub(since);
+                if let Some(commit) = self.delay.committed(took) {
+                    self.with_desk(|desk, _, _| desk.set_waits(&self.config.desk.paced(commit)));
+                }
+                self.metrics.commit_seconds.record(took as f64 / 1e6);
+            }
+        }
+    }
+}
+
+/// Whether a batch changed an order or a place. Other nodes may then have to accept what they refuse from their own state.
+fn may_end_refusals(applied: &Applied) -> bool {
+    let CommandOutcome::Batch(batch) = &applied.outcome else { return false };
+    let BatchResult::Judged(judged) = &batch.result else { return false };
+    judged.outcomes.iter().any(|outcome| matches!(outcome, Outcome::Transitioned(_) | Outcome::Placed { .. }))
+}
+
+impl Observer for Runtime {
+    fn applied(&self, batch: Vec<Applied>) {
+        let Some(last) = batch.last() else { return };
+        let (index, stamp): (LogIndex, Stamp) = (last.index, last.stamp);
+        self.clock.saw(stamp);
+        for applied in &batch {
+            self.observe(applied);
+        }
+        self.batches_applied(batch.iter().filter(|applied| matches!(applied.outcome, CommandOutcome::Batch(_))).count());
+        if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::SessionOpened(_))) {
+            self.bound_batches();
+        }
+        if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::Policy(Ok(_)))) {
+            self.publish_access();
+        }
+        if self.leads.load(Ordering::Acquire)
+            && batch.iter().any(may_end_refusals)
+            && let Some(raft) = self.consensus()
+        {
+            raft.announce_commits();
+        }
+        self.pass_to_desk(&batch);
+        self.policy_touched(&batch);
+        self.applied.send_replace(index);
+    }
+
+    fn installed(&self) {
+        self.desk_reloaded();
+    }
+}

@@ -1,0 +1,202 @@
+//! Background tasks of every node: open a session, prove freshness, report to the leader.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use holdfast_inventory::reconcile::Report;
+use holdfast_inventory::{Command, OpenSession, SessionId, SkuId, Stay};
+use holdfast_node_http::limits::READY_PROOF_AGE;
+use holdfast_node_process::locks::locked;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::message::{Message, NodeReport, Refill, Reply};
+use super::{Proof, Runtime, limits};
+
+/// The last look at why this node has no majority, or the start.
+struct Warned {
+    at: Instant,
+    cause: String,
+}
+
+impl Runtime {
+    /// Opens sessions when the Desk requests them.
+    pub(crate) async fn run_sessions(self: Arc<Self>) {
+        let mut wanted = self.session_wanted.subscribe();
+        loop {
+            let open = *wanted.borrow_and_update();
+            let opened = match open {
+                Some(open) if !self.draining.load(Ordering::Acquire) => tokio::select! {
+                    biased;
+                    opened = self.open_session(open) => opened,
+                    // The Desk repeats its request when the first one may be lost, as after a change of leader. Waiting for the old
+                    // leader's answer would delay the session. A request that arrives twice opens only one session.
+                    Ok(()) = wanted.changed() => continue,
+                },
+                _ => true,
+            };
+            if opened {
+                if wanted.changed().await.is_err() {
+                    return;
+                }
+            } else {
+                sleep(limits::SESSION_PAUSE).await;
+            }
+        }
+    }
+
+    /// Opens a session. The Desk requests one only after it has caught up with a read index, so it never sells from stale state.
+    async fn open_session(&self, open: OpenSession) -> bool {
+        self.metrics.sessions.increment(1);
+        self.command(&Command::OpenSession(open)).await.is_ok()
+    }
+
+    /// Closes the session, which returns the remaining slices.
+    pub(crate) async fn close_session(&self) {
+        let session = self.state().and_then(|state| state.session_of(self.config.node).filter(|s| s.open).map(|s| s.id));
+        if let Some(session) = session {
+            drop(self.command(&Command::CloseSession { session }).await);
+        }
+    }
+
+    /// Closes the session of a drained or leaving node if the Desk is done, and the session has units all the same: those of an earlier
+    /// process, or of a grant that was on its way. Otherwise nobody could sell them until the leader closes the session ten seconds later.
+    pub(crate) async fn run_retirement(self: Arc<Self>) {
+        loop {
+            sleep(limits::RETIREMENT_LOOK).await;
+            if let Some(session) = self.stranded_session() {
+                drop(self.command(&Command::CloseSession { session }).await);
+            }
+        }
+    }
+
+    fn stranded_session(&self) -> Option<SessionId> {
+        let (own, core) = (self.config.node, self.core.get()?);
+        let is_done = locked(&core.desk).is_drained();
+        let state = self.state()?;
+        let is_retired = state.member_records().get(own).is_some_and(|record| record.drained || record.stay != Stay::Here);
+        let session = state.session_of(own).filter(|session| session.open && session.has_units());
+        session.filter(|_| is_done && is_retired).map(|session| session.id)
+    }
+
+    /// Gets freshness proofs on request, one at a time.
+    pub(crate) async fn run_probes(self: Arc<Self>) {
+        loop {
+            self.probe_wanted.notified().await;
+            self.probe().await;
+        }
+    }
+
+    async fn probe(&self) {
+        let (sent, as_of) = (self.clock.moment(), self.clock.cluster().earliest());
+        self.metrics.probes.increment(1);
+        let reply = self.ask_current_leader(&Message::ReadIndex, limits::READ_TRY_TIMEOUT).await;
+        let Ok(Reply::ReadIndex(index)) = reply else {
+            self.is_behind.store(false, Ordering::Release);
+            sleep(limits::LEADER_PAUSE).await;
+            return;
+        };
+        self.with_desk(|desk, records, now| desk.fresh(now, sent, index, records));
+        let Ok(raft) = self.raft() else { return };
+        let is_applied = raft.await_applied(index, limits::AWAIT_APPLIED).await;
+        self.is_behind.store(!is_applied, Ordering::Release);
+        if is_applied {
+            self.proof.send_replace(Some(Proof { sent, as_of }));
+        }
+    }
+
+    /// Reports to the leader several times a second, and immediately if the node needs units.
+    pub(crate) async fn run_reports(self: Arc<Self>) {
+        let mut warned = Warned { at: Instant::now(), cause: String::new() };
+        loop {
+            drop(timeout(self.config.report_every, self.report_wanted.notified()).await);
+            self.log_majority(&mut warned);
+            self.report().await;
+            sleep(limits::REPORT_AT_LEAST).await;
+        }
+    }
+
+    /// Renews the freshness proof also without requests, because readiness depends on it.
+    fn keep_proof(&self) {
+        let now = self.clock.moment();
+        if self.proof.borrow().is_none_or(|proof| now.since(proof.sent) >= limits::PROOF_KEPT) {
+            self.probe_wanted.notify_one();
+        }
+    }
+
+    /// Whether a quorum confirmed this node's state lately.
+    pub(crate) fn is_proven(&self) -> bool {
+        let now = self.clock.moment();
+        self.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= READY_PROOF_AGE)
+    }
+
+    /// Logs when the node loses its majority or falls behind it, and when that is over. Without a majority it logs each new cause, also if it
+    /// never had one.
+    fn log_majority(&self, warned: &mut Warned) {
+        let (is_proven, is_behind) = (self.is_proven(), self.is_behind.load(Ordering::Acquire));
+        let had_majority = self.had_majority.swap(is_proven, Ordering::AcqRel);
+        let Some(raft) = self.consensus() else { return };
+        let is_due = warned.at.elapsed() >= limits::NO_MAJORITY_WARNING_EVERY;
+        match (had_majority, is_proven) {
+            (false, true) => tracing::info!("a majority of the members answers"),
+            (true, false) if is_behind => {
+                tracing::warn!("this node is behind what a majority has committed: it sells nothing until it has caught up");
+            }
+            (_, false) if had_majority || is_due && !is_behind => {
+                let cause = raft.why_no_leader();
+                if had_majority || cause != warned.cause {
+                    tracing::warn!(cause, "no majority of the members answers: this node sells nothing until one does");
+                }
+                *warned = Warned { at: Instant::now(), cause };
+            }
+            (true, true) if is_due => {
+                warned.at = Instant::now();
+                if let Some(advice) = raft.network_alarm() {
+                    tracing::warn!("alarm: {advice}");
+                }
+            }
+            _ => {}
+        }
+    }
+
+    async fn report(&self) {
+        self.keep_proof();
+        let refills = std::mem::take(&mut *locked(&self.refills));
+        let Some(report) = self.my_report(refills.into_iter().map(|(sku, (units, needed))| Refill { sku, units, needed }).collect()) else {
+            return;
+        };
+        let sent = self.clock.moment();
+        let Ok(Reply::Report(reply)) = self.ask_current_leader(&Message::Report(report), limits::REPORT_TIMEOUT).await else { return };
+        if !self.leads.load(Ordering::Acquire) {
+            self.clock.leader_answered(reply.now, sent);
+        }
+        self.give_back(&reply.returns);
+    }
+
+    fn my_report(&self, refills: Vec<Refill>) -> Option<NodeReport> {
+        let (session, applied) = {
+            let state = self.state()?;
+            (state.session_of(self.config.node).filter(|s| s.open).map(|s| s.id), state.last_index())
+        };
+        let (demands, waiting) = self.with_desk(|desk, _, now| (desk.demand(now), desk.queued()))?;
+        self.metrics.waiting_requests.set(waiting as f64);
+        let draining = self.draining.load(Ordering::Acquire);
+        let report = Report { node: self.config.node, session, applied, draining, demands };
+        Some(NodeReport {
+            report,
+            refills,
+            wall: self.clock.wall(),
+            asked: self.asked.swap(false, Ordering::AcqRel),
+            version: env!("CARGO_PKG_VERSION").into(),
+        })
+    }
+
+    fn give_back(&self, returns: &[(SkuId, u64)]) {
+        if !returns.is_empty() {
+            self.with_desk(|desk, records, now| {
+                for &(sku, units) in returns {
+                    desk.give_back(now, sku, units, records);
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Asks every member about itself, for `status` and the console.
+//!
+//! A member answers with the result of the very function behind its `/readyz`. So every reason that makes it unready reaches the operator,
+//! whichever node is asked, and a new reason needs no code here.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
+use holdfast_inventory::{Level, NodeId};
+use holdfast_node_http::port::{Condition, Heard};
+use holdfast_node_process::locks::read;
+use holdfast_raft::RaftNode;
+use holdfast_storage::set_aside_in;
+use tokio::time::timeout;
+
+use super::Runtime;
+use super::message::{Message, Reply};
+
+impl Runtime {
+    /// What each member says about itself, ordered by id. Waits at most `within` for each.
+    pub(crate) async fn health(&self, raft: &RaftNode, within: Duration) -> Vec<(NodeId, Heard)> {
+        let mut members = read(raft.inventory()).members().to_vec();
+        members.push(self.config.node);
+        members.sort_unstable();
+        members.dedup();
+        let ask = async |node| (node, timeout(within, self.health_of(raft, node)).await.unwrap_or(Heard::Nothing));
+        join_all(members.into_iter().map(ask)).await
+    }
+
+    async fn health_of(&self, raft: &RaftNode, node: NodeId) -> Heard {
+        if node == self.config.node {
+            return Heard::Said(self.condition(raft).await);
+        }
+        let knows_question = || raft.known_level(node) >= Some(Level::REPAIRS);
+        // Every build knows this message, and the connection for it tells which build the member runs now.
+        if !knows_question() && self.ask_node(raft, node, &Message::Standing, HEALTH_TIMEOUT).await.is_err() {
+            return Heard::Nothing;
+        }
+        if !knows_question() {
+            return Heard::OlderBuild;
+        }
+        match self.ask_node(raft, node, &Message::Health, HEALTH_TIMEOUT).await {
+            Ok(Reply::Health(condition)) => Heard::Said(condition),
+            Ok(Reply::Refused(_)) => Heard::OlderBuild,
+            Ok(_) | Err(_) => Heard::Nothing,
+        }
+    }
+
+    /// The answer to [`Message::Health`].
+    pub(super) async fn condition(&self, raft: &RaftNode) -> Condition {
+        let alarms = self.own_alarms(raft).await;
+        let unready = self.readiness.get().map_or_else(|| Some("the node is starting".to_owned()), |readiness| readiness().err());
+        Condition { unready, missing: raft.orders().missing(), alarms }
+    }
+
+    /// What an operator should look at, of the things that only this node knows.
+    async fn own_alarms(&self, raft: &RaftNode) -> Vec<String> {
+        let mut alarms = Vec::from_iter(raft.network_alarm());
+        let set_aside = self.set_aside().await;
+        if let Some(first) = set_aside.first() {
+            let more = if set_aside.len() > 1 { format!(" and {} more", set_aside.len() - 1) } else { String::new() };
+            alarms.push(format!(
+                "a start found damage and set {first}{more} aside: check the disk, then remove that from the data directory"
+            ));
+        }
+        alarms
+    }
+
+    /// What starts have set aside in the data directory.
+    pub(super) async fn set_aside(&self) -> Vec<String> {
+        let data = self.config.data.clone();
+        holdfast_raft::blocking(move || set_aside_in(&data)).await.unwrap_or_default()
+    }
+}

@@ -1,0 +1,87 @@
+//! The bounds of the runtime.
+
+use std::time::Duration;
+
+use holdfast_inventory::Millis;
+
+/// Maximum number of batches that wait for the proposer, and of dropped batches that wait to be proposed again.
+pub const PROPOSALS_QUEUED: usize = 64;
+/// Longest time that the leader holds a batch while a group is in flight, and again while it waits for the next batches of that group's
+/// nodes.
+pub const GROUP_WAIT: Millis = Millis(4);
+/// A batch of this many bytes or more never waits for a group, which would save little in comparison.
+pub const GROUP_BYTES: usize = 8 << 10;
+/// Maximum number of batches that the leader holds.
+pub const GROUP_BATCHES: usize = 16;
+/// Maximum number of batches that pass without waiting after failed waits. The first failed wait lets 1 pass, and each further one doubles
+/// the number.
+pub const GROUP_PASSES: usize = 64;
+/// Pause before the leader proposes a batch again that consensus dropped for lack of a majority.
+pub const DROPPED_PAUSE: Duration = Duration::from_millis(20);
+/// A forwarded proposal without an answer within this time counts as lost.
+pub const PROPOSE_TIMEOUT: Duration = Duration::from_millis(500);
+/// The outcome of an operator's command is unknown if no answer comes within this time.
+pub const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
+/// A read is refused if the node gets no read index within this time, elections included.
+pub const READ_TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout of one request for a read index, which takes up to three round trips at a follower.
+pub const READ_TRY_TIMEOUT: Duration = Duration::from_secs(1);
+/// The cluster's status leaves out what only the leader knows if that does not answer within this time. `holdfast status` waits little longer.
+pub const STANDING_TIMEOUT: Duration = Duration::from_millis(500);
+/// An overview leaves out the counters of a member that does not answer within this time.
+pub const COUNTERS_TIMEOUT: Duration = Duration::from_millis(500);
+/// Pause before the next request to the leader while there is none.
+pub const LEADER_PAUSE: Duration = Duration::from_millis(20);
+/// Shortest time between two reports.
+pub const REPORT_AT_LEAST: Duration = Duration::from_millis(2);
+/// Timeout of one report.
+pub const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
+/// Longest time that the policy waits until its commands are applied.
+pub const POLICY_TIMEOUT: Duration = Duration::from_secs(1);
+/// Interval at which the leader steers the cluster clock.
+pub const STEER_EVERY: Duration = Duration::from_millis(500);
+/// A member without a report for this long counts as not alive, and its clock as not measured.
+pub const ALIVE_FOR: Duration = Duration::from_secs(1);
+/// Longest time that a read waits until the node has applied an entry.
+pub const AWAIT_APPLIED: Duration = Duration::from_secs(1);
+/// Longest time that a plain read waits until the entries that its node has received are applied.
+pub const AWAIT_NOTICE: Duration = Duration::from_millis(20);
+/// Longest time that an adjustment which removes stock waits for returned units.
+pub const ADJUSTMENT_WAIT: Duration = Duration::from_secs(1);
+/// Interval at which a waiting adjustment checks the pool.
+pub const ADJUSTMENT_LOOK: Duration = Duration::from_millis(10);
+/// A node renews its freshness proof at this age, also without requests.
+pub const PROOF_KEPT: Millis = Millis(800);
+
+/// Interval at which a node without a majority looks for a new cause to log.
+pub const NO_MAJORITY_WARNING_EVERY: Duration = Duration::from_secs(5);
+/// Maximum age of the last stamp in the log while buyers send requests.
+pub const STAMP_AGE: Millis = Millis(1_000);
+/// Longest time that a node spends on handing the leadership over. After it the others notice themselves that it is silent.
+pub const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
+/// Interval at which a leader looks whether another node should lead.
+pub const HAND_OVER_LOOK: Duration = Duration::from_millis(250);
+/// Pause after such a leader has handed over, or has tried to.
+pub const HAND_OVER_PAUSE: Duration = Duration::from_secs(5);
+/// A leader hands over if its disk has taken nothing for this long while the others commit. Syncs of a busy disk take less.
+pub const STALL_BEFORE_HAND_OVER: Duration = Duration::from_secs(1);
+/// Interval at which a busy node samples its delay.
+pub const DELAY_LOOK: Millis = Millis(25);
+/// The least of this many samples is the wait for a processor.
+pub const DELAY_SAMPLES: usize = 5;
+/// The Desk's waits follow the commit time in steps of this size. The first step leaves the default waits as they are.
+pub const PACE_GRAIN: Millis = Millis(100);
+/// They follow it up to this time.
+pub const SLOWEST_PACE: Millis = Millis(1_000);
+/// New orders are shed above a delay of `orders.request_ttl_ms` divided by this.
+pub const SHED_ORDERS_AT_PART: u64 = 4;
+/// Lists of orders are shed above a delay of `orders.request_ttl_ms` divided by this.
+pub const SHED_LISTS_AT_PART: u64 = 2;
+/// Interval at which a node measures its free disk space, and tells the leader.
+pub const SPACE_LOOK: Duration = Duration::from_millis(250);
+/// A member that is silent for so many of these intervals no longer counts as one with room. A restart or an election takes less.
+pub const SPACE_SILENT_LOOKS: u32 = 40;
+/// Pause between two attempts to open a session.
+pub const SESSION_PAUSE: Duration = Duration::from_millis(50);
+/// Interval at which a drained or leaving node looks whether its session has units that nobody returns.
+pub const RETIREMENT_LOOK: Duration = Duration::from_millis(250);

@@ -1,0 +1,180 @@
+//! Messages between nodes besides Raft: proposals to the leader, read indices, reports.
+//!
+//! The codec of the inventory core encodes them. The order of fields and variants is the format: only append variants.
+
+use bytes::Bytes;
+use holdfast_inventory::codec::{self, CodecError};
+use holdfast_inventory::reconcile::Report;
+use holdfast_inventory::{
+    BatchApplied, CommandOutcome, Level, LogIndex, NodeId, PolicyRefusal, PolicySet, SessionOpened, SkuDone, SkuId, SkuRefusal, Stamp, Who,
+};
+use holdfast_node_http::metrics::Counted;
+use holdfast_node_http::port::Condition;
+use holdfast_node_http::throttle::Charge;
+use serde::{Deserialize, Serialize};
+
+/// A message to another node, which answers with a [`Reply`].
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Message {
+    /// An encoded command to stamp and log. The sender does not wait for the outcome.
+    Propose(Bytes),
+    /// An encoded command to stamp and log. The reply has the outcome.
+    Command(Bytes),
+    /// Requests the commit index, confirmed by a quorum after the message arrived.
+    ReadIndex,
+    /// The sender's status.
+    Report(NodeReport),
+    /// Requests the status of all members, for `GET /v1/cluster`.
+    Standing,
+    /// Requests a higher level of the cluster.
+    RaiseLevel(Level),
+    /// The same, as the act of an operator. Sent only at [`Level::ACCESS`] or above.
+    RaiseLevelBy(Level, Who),
+    /// Requests the receiver's counters, for `GET /v1/overview`.
+    Counters,
+    /// What the sender has charged to rate limits. Sent to every member, and only at [`Level::ACCESS`] or above.
+    Charges(Vec<Charge>),
+    /// Whether the sender's disk is nearly full. An older build answers [`Reply::Refused`].
+    Space { is_short: bool },
+    /// Requests the receiver's condition. Sent only to builds that know [`Level::REPAIRS`].
+    Health,
+}
+
+/// A node's report to the leader.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NodeReport {
+    /// The node's sales, session and applied index.
+    pub report: Report,
+    /// Units that the node needs.
+    pub refills: Vec<Refill>,
+    /// The node's wall clock.
+    pub wall: Stamp,
+    /// Whether the node had requests of buyers since its last report.
+    pub asked: bool,
+    /// Version of the node's program.
+    pub version: String,
+}
+
+/// A node's need for units of one SKU.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Refill {
+    /// The SKU.
+    pub sku: SkuId,
+    /// Units that would last the node for a while.
+    pub units: u64,
+    /// Units for which buyers are waiting.
+    pub needed: u64,
+}
+
+/// The leader's answer to a report.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ReportReply {
+    /// Cluster time at the answer.
+    pub now: Stamp,
+    /// Units that the node must return from its slices.
+    pub returns: Vec<(SkuId, u64)>,
+}
+
+/// The status of a member, as the leader knows it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Standing {
+    /// The member's id.
+    pub node: NodeId,
+    /// Whether the member reported lately.
+    pub is_alive: bool,
+    /// Committed entries that the member has not applied yet.
+    pub lag: Option<u64>,
+    /// The member's wall clock minus cluster time.
+    pub clock_offset_ms: Option<i64>,
+    /// Version of the member's program.
+    pub version: Option<String>,
+}
+
+/// The reply to a [`Message`].
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum Reply {
+    /// The command is queued in the leader's log. The sender sees the outcome in its own apply.
+    Queued,
+    /// The leader has applied the command.
+    Applied {
+        /// Log index of the entry.
+        index: LogIndex,
+        /// Stamp of the entry.
+        stamp: Stamp,
+        /// Outcome of the command.
+        outcome: WireOutcome,
+    },
+    /// The commit index, confirmed by a quorum.
+    ReadIndex(LogIndex),
+    /// The reply to [`Message::Report`].
+    Report(ReportReply),
+    /// The reply to [`Message::Standing`].
+    Standing(Vec<Standing>),
+    /// The receiver is not the leader. The message had no effect.
+    NotLeader(Option<NodeId>),
+    /// The receiver was the leader, and the outcome is unknown.
+    Unknown,
+    /// The message is too long for the log, or this build cannot decode it. It had no effect.
+    Refused(String),
+    /// The level stays: these members are down, or run a build that does not know the new one.
+    OlderMembers(Vec<NodeId>),
+    /// The reply to [`Message::Counters`].
+    Counters {
+        /// Incarnation of the node's data directory.
+        started: u64,
+        /// Time since the node started.
+        uptime_ms: u64,
+        /// What it has counted since.
+        counted: Counted,
+    },
+    /// The reply to [`Message::Charges`].
+    Charged,
+    /// The reply to [`Message::Space`].
+    Space(super::space::Disks),
+    /// The reply to [`Message::Health`].
+    Health(Condition),
+}
+
+/// The outcomes that are sent between nodes.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum WireOutcome {
+    Done,
+    Sku(Result<SkuDone, SkuRefusal>),
+    Policy(Result<PolicySet, PolicyRefusal>),
+}
+
+impl From<CommandOutcome> for WireOutcome {
+    fn from(outcome: CommandOutcome) -> Self {
+        match outcome {
+            CommandOutcome::Sku(done) => WireOutcome::Sku(done),
+            CommandOutcome::Policy(set) => WireOutcome::Policy(set),
+            // A node sees the outcomes of its session and batches in its own apply.
+            CommandOutcome::Done
+            | CommandOutcome::MembersSet
+            | CommandOutcome::SessionOpened(SessionOpened::Opened { .. } | SessionOpened::Outdated | SessionOpened::NotMember)
+            | CommandOutcome::SessionClosed { .. }
+            | CommandOutcome::Member(_)
+            | CommandOutcome::Batch(BatchApplied { .. }) => WireOutcome::Done,
+        }
+    }
+}
+
+impl From<WireOutcome> for CommandOutcome {
+    fn from(outcome: WireOutcome) -> Self {
+        match outcome {
+            WireOutcome::Done => CommandOutcome::Done,
+            WireOutcome::Sku(done) => CommandOutcome::Sku(done),
+            WireOutcome::Policy(set) => CommandOutcome::Policy(set),
+        }
+    }
+}
+
+/// Encodes a message or a reply.
+pub(crate) fn encode<T: Serialize>(value: &T) -> Bytes {
+    codec::encode(value).into()
+}
+
+/// Decodes a message or a reply.
+pub(crate) fn decode<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    codec::decode(bytes)
+}

@@ -1,0 +1,288 @@
+//! The runtime connects the Desk, the clock and the leader's stock policy with Raft.
+//!
+//! Promises:
+//!
+//! * A node acknowledges an order only after it has applied the order's entry itself.
+//! * Every wait is bounded, and no lock is held across an await.
+//! * Locks are taken in one order: first the Desk, then the state.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `desk_side`, `views`, `waiter` | the Desk, its effects, its view of the state, its answers |
+//! | `errands` | background tasks of every node: sessions, freshness proofs, reports |
+//! | `proposals`, `group` | how batches reach the log: the proposer, and group commit on the leader |
+//! | `leader_side`, `peer_reports`, `hand_over` | the leader's policy, the reports that it receives, and when it lets another node lead |
+//! | `links`, `answers`, `message` | messages to the leader and from other nodes |
+//! | `clock`, `steering`, `alarm` | time and how the leader keeps it; timers |
+//! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
+//! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
+//! | `space` | stopping new orders before the disks are full |
+
+mod alarm;
+mod answers;
+mod charges;
+pub(crate) mod clock;
+mod counters;
+mod delay;
+mod desk_side;
+mod errands;
+mod group;
+mod hand_over;
+mod health;
+mod leader_side;
+mod level;
+pub mod limits;
+mod links;
+mod message;
+mod peer_reports;
+mod port;
+mod proposals;
+mod space;
+mod standing;
+mod steering;
+mod views;
+mod waiter;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, Mutex, OnceLock, RwLockReadGuard};
+
+use bytes::Bytes;
+use holdfast_inventory::desk::{Desk, DeskConfig};
+use holdfast_inventory::reconcile::{ReconcileConfig, Reconciler};
+use holdfast_inventory::{LogIndex, Millis, Moment, NodeId, OpenSession, SkuId, Stamp};
+use holdfast_node_http::metrics::Metrics;
+use holdfast_node_http::port::Readiness;
+use holdfast_node_http::throttle::Meter;
+use holdfast_node_process::locks::read;
+use holdfast_raft::RaftNode;
+use tokio::sync::{Notify, mpsc, watch};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use alarm::Alarm;
+use delay::Delay;
+use group::{Batch, Group};
+use peer_reports::PeerReports;
+use waiter::Waiter;
+
+pub use answers::Answers;
+pub(crate) use clock::Clock;
+pub use port::Serving;
+
+/// Configuration of the runtime.
+#[derive(Clone, Debug)]
+pub struct RuntimeConfig {
+    /// This node's id.
+    pub node: NodeId,
+    /// The Desk's times and bounds. The data directory provides its incarnation.
+    pub desk: DeskConfig,
+    /// The stock policy's weights and times.
+    pub reconcile: ReconcileConfig,
+    /// Time from the admission of a request to its deadline.
+    pub request_ttl: Millis,
+    /// Interval of the reports to the leader.
+    pub report_every: std::time::Duration,
+    /// Interval at which the leader's policy checks the stock.
+    pub reconcile_every: std::time::Duration,
+    /// The data directory, for the disk usage.
+    pub data: std::path::PathBuf,
+    /// Added to the wall clock, to simulate clock faults in tests.
+    pub wall_offset_ms: i64,
+}
+
+/// The runtime of a node. A process has one, which all tasks and handlers share.
+pub struct Runtime {
+    config: RuntimeConfig,
+    clock: Arc<Clock>,
+    metrics: Arc<Metrics>,
+    core: OnceLock<Core>,
+    alarm: Alarm,
+    /// Batches for the proposer. The Desk has one in flight, so a short queue is enough.
+    proposals: mpsc::Sender<Bytes>,
+    /// When the batch in flight was first proposed, in microseconds. Zero without a batch in flight.
+    proposed_at: AtomicU64,
+    /// Until when the leader counts this node as waiting for commits, in microseconds.
+    awaits_until: AtomicU64,
+    /// The leader's group commit.
+    group: Mutex<Group<Batch>>,
+    group_alarm: Alarm,
+    /// Batches that this node queued as the leader and that consensus dropped.
+    dropped: mpsc::Sender<Bytes>,
+    session_wanted: watch::Sender<Option<OpenSession>>,
+    probe_wanted: Notify,
+    report_wanted: Notify,
+    refills: Mutex<BTreeMap<SkuId, (u64, u64)>>,
+    applied: watch::Sender<LogIndex>,
+    proof: watch::Sender<Option<Proof>>,
+    /// Version of the access policy that this node has applied: for a look at every request, and to wait for a change.
+    access: AtomicU64,
+    access_changes: watch::Sender<u64>,
+    meter: Meter,
+    delay: Delay,
+    policy: Mutex<Reconciler>,
+    policy_wanted: Notify,
+    reports: Mutex<PeerReports>,
+    space: Mutex<space::Space>,
+    /// The function behind `/readyz`. It is the gate's, which is made after the runtime.
+    readiness: OnceLock<Readiness>,
+    leads: AtomicBool,
+    /// Whether the node had a majority at the last check.
+    had_majority: AtomicBool,
+    /// Whether the node reached a majority but has not caught up with it.
+    is_behind: AtomicBool,
+    /// Whether the node had requests of buyers since the last report.
+    asked: AtomicBool,
+    draining: AtomicBool,
+    drained: Notify,
+    stopping: CancellationToken,
+    /// Cancelled when the node drains, so that event streams end and the listeners can close.
+    leaving: CancellationToken,
+    tasks: TaskTracker,
+}
+
+/// The parts that exist only after consensus has started. A Desk belongs to one incarnation of the data directory.
+struct Core {
+    raft: RaftNode,
+    desk: Mutex<Desk<Waiter>>,
+}
+
+/// A proof that this node's state was fresh.
+#[derive(Clone, Copy, Debug)]
+pub struct Proof {
+    /// When the node requested the proof, in monotonic time.
+    pub sent: Moment,
+    /// The same moment in cluster time, minus the error bound.
+    pub as_of: Stamp,
+}
+
+/// The receivers for [`Runtime::start`].
+pub struct Intake {
+    proposals: mpsc::Receiver<Bytes>,
+    dropped: mpsc::Receiver<Bytes>,
+}
+
+impl Runtime {
+    /// Creates a runtime without its Raft node, which needs the runtime as its observer and service at the start.
+    pub fn new(config: RuntimeConfig, metrics: Arc<Metrics>) -> (Arc<Self>, Intake) {
+        let (proposals, to_propose) = mpsc::channel(limits::PROPOSALS_QUEUED);
+        let (dropped, to_repeat) = mpsc::channel(limits::PROPOSALS_QUEUED);
+        let runtime = Self {
+            clock: Arc::new(Clock::start(config.wall_offset_ms)),
+            metrics,
+            core: OnceLock::new(),
+            alarm: Alarm::default(),
+            proposals,
+            proposed_at: AtomicU64::new(0),
+            awaits_until: AtomicU64::new(0),
+            group: Mutex::default(),
+            group_alarm: Alarm::default(),
+            dropped,
+            session_wanted: watch::Sender::new(None),
+            probe_wanted: Notify::new(),
+            report_wanted: Notify::new(),
+            refills: Mutex::new(BTreeMap::new()),
+            applied: watch::Sender::new(LogIndex(0)),
+            proof: watch::Sender::new(None),
+            access: AtomicU64::new(0),
+            access_changes: watch::Sender::new(0),
+            meter: Meter::default(),
+            delay: Delay::default(),
+            policy: Mutex::new(Reconciler::new(config.reconcile.clone())),
+            policy_wanted: Notify::new(),
+            reports: Mutex::new(PeerReports::default()),
+            space: Mutex::default(),
+            readiness: OnceLock::new(),
+            leads: AtomicBool::new(false),
+            had_majority: AtomicBool::new(false),
+            is_behind: AtomicBool::new(false),
+            asked: AtomicBool::new(false),
+            draining: AtomicBool::new(false),
+            drained: Notify::new(),
+            stopping: CancellationToken::new(),
+            leaving: CancellationToken::new(),
+            tasks: TaskTracker::new(),
+            config,
+        };
+        (Arc::new(runtime), Intake { proposals: to_propose, dropped: to_repeat })
+    }
+
+    /// The clock that stamps entries while this node leads.
+    pub(crate) fn clock(&self) -> Arc<Clock> {
+        Arc::clone(&self.clock)
+    }
+
+    /// Adds the Raft node and starts all tasks.
+    pub fn start(self: &Arc<Self>, raft: RaftNode, intake: Intake) {
+        let desk = DeskConfig { incarnation: raft.identity().incarnation, ..self.config.desk };
+        if self.core.set(Core { raft, desk: Mutex::new(Desk::new(desk)) }).is_err() {
+            return;
+        }
+        // The Desk did not see the entries that were applied so far, so it starts from the current state.
+        self.desk_reloaded();
+        self.spawn(Self::run_alarm(Arc::clone(self)));
+        self.spawn(Self::run_proposer(Arc::clone(self), intake.proposals));
+        self.spawn(Self::run_group(Arc::clone(self)));
+        self.spawn(Self::run_dropped(Arc::clone(self), intake.dropped));
+        self.spawn(Self::run_sessions(Arc::clone(self)));
+        self.spawn(Self::run_retirement(Arc::clone(self)));
+        self.spawn(Self::run_probes(Arc::clone(self)));
+        self.spawn(Self::run_reports(Arc::clone(self)));
+        self.spawn(Self::run_charges(Arc::clone(self)));
+        self.spawn(Self::run_delay(Arc::clone(self)));
+        self.spawn(Self::run_leadership(Arc::clone(self)));
+        self.spawn(Self::run_policy(Arc::clone(self)));
+        self.spawn(Self::run_hand_overs(Arc::clone(self)));
+        // Simulated disks have no size, and that of the machine must not decide a run.
+        if !cfg!(feature = "simulation") {
+            self.spawn(Self::run_own_space(Arc::clone(self)));
+            self.spawn(Self::run_space(Arc::clone(self)));
+        }
+        self.with_desk(|desk, records, now| desk.wake(now, records));
+    }
+
+    /// Spawns a task that ends at the latest when the node stops.
+    fn spawn(self: &Arc<Self>, task: impl Future<Output = ()> + Send + 'static) {
+        let stopping = self.stopping.clone();
+        self.tasks.spawn(async move {
+            tokio::select! {
+                biased;
+                () = stopping.cancelled() => {}
+                () = task => {}
+            }
+        });
+    }
+
+    /// Stops admitting requests, finishes the admitted ones, and returns the slices with the session. After `limit`, the other nodes
+    /// reclaim what is left.
+    pub async fn drain(self: &Arc<Self>, limit: std::time::Duration) {
+        self.draining.store(true, std::sync::atomic::Ordering::Release);
+        self.leaving.cancel();
+        self.with_desk(|desk, records, now| desk.drain(now, records));
+        let done = async {
+            self.wait_drained().await;
+            self.close_session().await;
+        };
+        if tokio::time::timeout(limit, done).await.is_err() {
+            tracing::warn!("the drain timed out: the other nodes will reclaim this node's remaining units");
+        }
+    }
+
+    /// Stops all tasks, then consensus.
+    pub async fn stop(&self) {
+        self.stopping.cancel();
+        self.tasks.close();
+        self.tasks.wait().await;
+        if let Some(core) = self.core.get() {
+            core.raft.shutdown().await;
+        }
+    }
+
+    fn consensus(&self) -> Option<&RaftNode> {
+        self.core.get().map(|core| &core.raft)
+    }
+
+    fn state(&self) -> Option<RwLockReadGuard<'_, holdfast_inventory::Inventory>> {
+        self.core.get().map(|core| read(core.raft.inventory()))
+    }
+}

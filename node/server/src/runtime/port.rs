@@ -1,0 +1,212 @@
+//! The runtime's side of the interface to the HTTP handlers.
+
+use std::sync::RwLockReadGuard;
+use std::sync::atomic::Ordering;
+
+use holdfast_api::NodeCounters;
+use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
+use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
+use holdfast_node_http::port::{ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
+use holdfast_node_http::throttle::Meter;
+use holdfast_node_process::locks::read;
+use holdfast_raft::{MemberError, RecordList};
+use holdfast_storage::OrderLog;
+use tokio::sync::{oneshot, watch};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use super::waiter::{Many, Waiter};
+use super::{Runtime, limits};
+
+/// A started runtime with its Raft node. Handlers exist only after consensus has started.
+#[derive(Clone)]
+pub struct Serving {
+    runtime: std::sync::Arc<Runtime>,
+    raft: holdfast_raft::RaftNode,
+}
+
+impl Serving {
+    /// `None` before [`Runtime::start`].
+    pub fn new(runtime: &std::sync::Arc<Runtime>) -> Option<Self> {
+        Some(Self { runtime: std::sync::Arc::clone(runtime), raft: runtime.consensus()?.clone() })
+    }
+}
+
+impl Port for Serving {
+    async fn submit(&self, ask: Ask) -> Answer {
+        let (sender, receiver) = oneshot::channel();
+        self.runtime.admit(ask, Waiter::One(sender));
+        // The Desk answers every request. A dropped sender means that the node is stopping.
+        receiver.await.unwrap_or(Answer::OutcomeUnknown)
+    }
+
+    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answer> {
+        let count = asks.len();
+        if count == 0 {
+            return Vec::new();
+        }
+        let (many, receiver) = Many::new(count);
+        self.runtime.admit_many(asks, &many);
+        drop(many);
+        receiver.await.unwrap_or_else(|_| vec![Answer::OutcomeUnknown; count])
+    }
+
+    async fn operate(&self, command: Command<'static>) -> Result<(LogIndex, Stamp, CommandOutcome), Unavailable> {
+        if self.runtime.draining.load(Ordering::Acquire) {
+            return Err(Unavailable::Draining);
+        }
+        self.runtime.command(&command).await
+    }
+
+    async fn linearize(&self) -> Result<LogIndex, Unavailable> {
+        let index = self.runtime.read_index().await?;
+        if self.raft.await_applied(index, limits::AWAIT_APPLIED).await { Ok(index) } else { Err(Unavailable::Stale) }
+    }
+
+    async fn await_applied(&self, index: LogIndex) -> bool {
+        self.raft.await_applied(index, limits::AWAIT_APPLIED).await
+    }
+
+    async fn await_notice(&self) {
+        if !self.runtime.learns_commits_at_once()
+            && let Some(index) = self.raft.last_unapplied()
+        {
+            // Boxed, so that the futures of the hot paths stay small.
+            Box::pin(self.raft.await_applied(index, limits::AWAIT_NOTICE)).await;
+        }
+    }
+
+    async fn ask_freshness(&self) -> bool {
+        let asked = self.runtime.clock.moment();
+        let mut proofs = self.runtime.proof.subscribe();
+        let proved = async {
+            loop {
+                self.runtime.probe_wanted.notify_one();
+                drop(timeout(limits::READ_TRY_TIMEOUT, proofs.changed()).await);
+                if proofs.borrow_and_update().is_some_and(|proof| proof.sent >= asked) {
+                    return;
+                }
+            }
+        };
+        timeout(limits::READ_TIMEOUT, proved).await.is_ok()
+    }
+
+    fn inventory(&self) -> RwLockReadGuard<'_, Inventory> {
+        read(self.raft.inventory())
+    }
+
+    fn orders(&self) -> &OrderLog {
+        self.raft.orders()
+    }
+
+    fn time(&self) -> ClusterTime {
+        self.runtime.clock.cluster()
+    }
+
+    fn node(&self) -> NodeId {
+        self.runtime.config.node
+    }
+
+    fn is_fresh(&self) -> bool {
+        let now = self.runtime.clock.moment();
+        self.runtime.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= self.runtime.config.desk.fresh_for)
+    }
+
+    fn fresh_as_of(&self) -> Option<Stamp> {
+        self.runtime.proof.borrow().map(|proof| proof.as_of)
+    }
+
+    fn is_proven(&self) -> bool {
+        self.runtime.is_proven()
+    }
+
+    fn policy_version(&self) -> u64 {
+        self.runtime.access.load(Ordering::Acquire)
+    }
+
+    fn policy_changes(&self) -> watch::Receiver<u64> {
+        self.runtime.access_changes.subscribe()
+    }
+
+    fn meter(&self) -> &Meter {
+        &self.runtime.meter
+    }
+
+    fn sheds(&self, work: Work) -> bool {
+        self.runtime.delay.sheds(work, self.request_ttl())
+    }
+
+    fn readiness(&self) -> Result<(), String> {
+        if self.runtime.draining.load(Ordering::Acquire) {
+            return Err("the node is shutting down".into());
+        }
+        if self.raft.leader().borrow().leader.is_none() {
+            return Err(format!("there is no leader: {}", self.raft.why_no_leader()));
+        }
+        if self.runtime.clock.is_settling() {
+            return Err("this leader has no cluster time yet: it waits for the wall clocks of a majority of the voters".into());
+        }
+        if !self.runtime.is_proven() {
+            let is_behind = self.runtime.is_behind.load(Ordering::Acquire);
+            let cause = if is_behind { "it is still catching up with the log".into() } else { self.raft.why_no_leader() };
+            return Err(format!("no majority has confirmed this node's state lately: {cause}"));
+        }
+        let state = self.inventory();
+        if !state.is_bootstrapped() {
+            return Err("the cluster is still being set up".into());
+        }
+        if state.member_records().get(self.node()).is_some_and(|record| record.drained) {
+            return Err(format!("an operator has drained this node: `holdfast member resume {}` lets it sell again", self.node()));
+        }
+        let session = state.session_of(self.node()).is_some_and(|s| s.open && s.incarnation == self.raft.identity().incarnation);
+        if session { Ok(()) } else { Err("the node has no session yet: it is still catching up with the log".into()) }
+    }
+
+    fn report_readiness(&self, readiness: Readiness) {
+        self.runtime.readiness.get_or_init(|| readiness);
+    }
+
+    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, Heard)> {
+        self.runtime.health(&self.raft, within).await
+    }
+
+    async fn cluster(&self) -> ClusterView {
+        self.runtime.cluster(&self.raft).await
+    }
+
+    async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
+        self.runtime.raise_level(level, by).await
+    }
+
+    async fn counters(&self) -> Vec<NodeCounters> {
+        self.runtime.counters(&self.raft).await
+    }
+
+    async fn member_records(&self) -> RecordList {
+        self.raft.member_records().await
+    }
+
+    async fn set_member(&self, node: NodeId, change: RecordChange, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
+        self.raft.set_member(node, change, no_spare, by).await
+    }
+
+    async fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
+        self.raft.remove_member(node, no_spare, by).await
+    }
+
+    async fn transfer_leader(&self, to: Option<NodeId>) -> Result<NodeId, MemberError> {
+        self.raft.transfer_leader(to).await
+    }
+
+    fn request_ttl(&self) -> Millis {
+        self.runtime.config.request_ttl
+    }
+
+    fn applied(&self) -> watch::Receiver<LogIndex> {
+        self.runtime.applied.subscribe()
+    }
+
+    fn stopping(&self) -> CancellationToken {
+        self.runtime.leaving.clone()
+    }
+}

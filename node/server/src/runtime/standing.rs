@@ -1,0 +1,123 @@
+//! The status of the cluster, for operators.
+
+use std::sync::Arc;
+
+use holdfast_inventory::{Addresses, MemberRecord, MemberRecords, NodeId, Standing};
+use holdfast_node_http::port::{ClusterView, MemberView};
+use holdfast_node_process::locks::{locked, read};
+use holdfast_raft::{MemberStatus, RaftNode, StampSource};
+
+use super::clock::keeper::offset_ms;
+use super::message::{self, Message, Reply};
+use super::{Runtime, limits};
+use crate::disk_space::{directory_bytes, free_bytes};
+
+impl Runtime {
+    /// The cluster as this node sees it. Fields that only the leader knows are `None` if it does not answer, except that this node is
+    /// alive.
+    pub(crate) async fn cluster(&self, raft: &RaftNode) -> ClusterView {
+        let standings = match self.ask_leader(&Message::Standing, limits::STANDING_TIMEOUT).await {
+            Ok(Reply::Standing(standings)) => Some(standings),
+            _ => None,
+        };
+        let status = raft.status();
+        let data = self.config.data.clone();
+        let (used_bytes, free_bytes) =
+            holdfast_raft::blocking(move || (directory_bytes(&data), free_bytes(&data))).await.unwrap_or_default();
+        let records = Arc::clone(read(raft.inventory()).member_records());
+        let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &records, node, member, standings.as_deref()));
+        let joining = records.iter().filter(|record| records.standing(record.node) == Some(Standing::Joining));
+        let joining = joining.filter(|record| !status.members.contains_key(&record.node)).map(joining_view);
+        let mut members: Vec<MemberView> = members.chain(joining).collect();
+        members.sort_unstable_by_key(|member| member.node);
+        ClusterView {
+            cluster_id: raft.identity().cluster.as_ref().map_or(0, |roster| roster.cluster.0),
+            // An isolated leader still answers itself. Only a freshness proof shows that a majority follows it.
+            leader: status.leader.filter(|_| standings.is_some() && self.is_proven()),
+            term: status.term,
+            committed: status.committed,
+            applied: status.applied,
+            members,
+            used_bytes,
+            free_bytes,
+            set_aside: self.set_aside().await.len(),
+            space: self.space_view(),
+        }
+    }
+
+    fn member_view(
+        &self,
+        raft: &RaftNode,
+        records: &MemberRecords,
+        node: NodeId,
+        member: &MemberStatus,
+        standings: Option<&[message::Standing]>,
+    ) -> MemberView {
+        let is_self = node == self.config.node;
+        let session = read(raft.inventory()).session_of(node).filter(|session| session.open).map(|session| session.id);
+        let known = standings.and_then(|standings| standings.iter().find(|standing| standing.node == node));
+        let record = records.get(node);
+        // A member that has moved told its addresses to its member record.
+        let moved = record.and_then(|record| record.addresses.as_ref());
+        let address = |of_member: fn(&Addresses) -> &str, founded: &str| moved.map_or(founded, of_member).to_owned();
+        MemberView {
+            node,
+            is_voter: member.voter,
+            api: address(|moved| &moved.api, &member.node.api),
+            admin: address(|moved| &moved.admin, &member.node.admin),
+            peer: address(|moved| &moved.peer, &member.node.peer),
+            disk: (member.node.disk != 0).then_some(member.node.disk),
+            is_alive: if is_self { Some(true) } else { known.map(|standing| standing.is_alive) },
+            lag: known.and_then(|standing| standing.lag),
+            session,
+            clock_offset_ms: known.and_then(|standing| standing.clock_offset_ms),
+            version: if is_self { Some(env!("CARGO_PKG_VERSION").into()) } else { known.and_then(|standing| standing.version.clone()) },
+            standing: records.standing(node).unwrap_or(Standing::Member),
+            is_drained: record.is_some_and(|record| record.drained),
+        }
+    }
+
+    /// The status of all members. Only the leader has it.
+    pub(crate) fn standings(&self, raft: &RaftNode) -> Reply {
+        let view = *raft.leader().borrow();
+        if !view.is_self {
+            return Reply::NotLeader(view.leader);
+        }
+        let now = self.clock.moment();
+        let committed = raft.status().committed;
+        let cluster = self.clock.stamp();
+        let members = read(raft.inventory()).members().to_vec();
+        let reports = locked(&self.reports);
+        let standing = |node: NodeId| {
+            let report = reports.recent(node, now);
+            message::Standing {
+                node,
+                is_alive: report.is_some() || node == self.config.node,
+                lag: report.map(|report| committed.0.saturating_sub(report.applied.0)),
+                clock_offset_ms: report.zip(cluster).map(|(report, cluster)| offset_ms(report.wall_at(now), cluster)),
+                version: report.map(|report| report.version.clone()),
+            }
+        };
+        Reply::Standing(members.into_iter().map(standing).collect())
+    }
+}
+
+/// A member that has its member record, and gets no log yet.
+fn joining_view(record: &MemberRecord) -> MemberView {
+    let [api, admin, peer] = record.addresses.clone().map(|to| [to.api, to.admin, to.peer].map(String::from)).unwrap_or_default();
+    MemberView {
+        node: record.node,
+        is_voter: false,
+        api,
+        admin,
+        peer,
+        disk: Some(record.disk.0),
+        is_alive: None,
+        lag: None,
+        session: None,
+        clock_offset_ms: None,
+        version: None,
+        standing: Standing::Joining,
+        is_drained: record.drained,
+    }
+}

@@ -1,0 +1,74 @@
+//! Delivers the Desk's answers to the handlers that wait for them.
+
+use std::sync::{Arc, Mutex};
+
+use holdfast_inventory::desk::Answer;
+use holdfast_node_process::locks::locked;
+use tokio::sync::oneshot;
+
+/// Where the answer to a request goes.
+#[derive(Debug)]
+pub(crate) enum Waiter {
+    /// The handler of a single request.
+    One(oneshot::Sender<Answer>),
+    /// A position in a batch call. Its handler is woken once, by the last answer.
+    OfMany(usize, Arc<Many>),
+}
+
+impl Waiter {
+    /// Delivers the answer. If the client has disconnected, the answer is dropped, and the request stays in effect.
+    pub(crate) fn answer(self, answer: Answer) {
+        match self {
+            Waiter::One(sender) => drop(sender.send(answer)),
+            Waiter::OfMany(place, many) => many.put(place, answer),
+        }
+    }
+}
+
+/// Collects the answers of a batch call.
+#[derive(Debug)]
+pub(crate) struct Many {
+    inner: Mutex<ManyInner>,
+}
+
+#[derive(Debug)]
+struct ManyInner {
+    answers: Vec<Option<Answer>>,
+    missing: usize,
+    done: Option<oneshot::Sender<Vec<Answer>>>,
+}
+
+impl Many {
+    /// Collects `count` answers, at least 1.
+    pub(crate) fn new(count: usize) -> (Arc<Self>, oneshot::Receiver<Vec<Answer>>) {
+        let (done, receiver) = oneshot::channel();
+        let inner = ManyInner { answers: vec![None; count], missing: count, done: Some(done) };
+        (Arc::new(Self { inner: Mutex::new(inner) }), receiver)
+    }
+
+    fn put(&self, place: usize, answer: Answer) {
+        let mut inner = locked(&self.inner);
+        if inner.answers[place].replace(answer).is_none() {
+            inner.missing -= 1;
+        }
+        if inner.missing == 0
+            && let Some(done) = inner.done.take()
+        {
+            let answers = inner.answers.drain(..).flatten().collect();
+            drop(done.send(answers));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_batch_is_answered_once_and_in_order() {
+        let (many, receiver) = Many::new(2);
+        Waiter::OfMany(1, Arc::clone(&many)).answer(Answer::Draining);
+        Waiter::OfMany(0, many).answer(Answer::Stale);
+        assert_eq!(receiver.await.expect("answered"), vec![Answer::Stale, Answer::Draining]);
+    }
+}

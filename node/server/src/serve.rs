@@ -1,0 +1,252 @@
+//! Runs one node from start to stop.
+//!
+//! * **Start**: lock the data directory, bind the addresses, serve HTTP, start consensus and the runtime. The lock comes first, so that a
+//!   second process on the same directory fails before it touches anything else. Until the end of the start, HTTP answers that the node is
+//!   starting.
+//! * **Stop**: take no new connections, and a moment later no orders. Finish the accepted ones, return the slices and the session, let another
+//!   node lead, close the listeners, stop consensus.
+//! * **Fault**: close the listeners and leave. Nothing is finished, because a failed disk may block for ever.
+
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use futures_util::future::LocalBoxFuture;
+use holdfast_node_http::Gate;
+use holdfast_node_http::metrics::Metrics;
+use holdfast_node_http::{Entrance, FastOrders, Front};
+use holdfast_node_listen as listen;
+use holdfast_node_listen::{ListenConfig, NoFastPath, Tls};
+use holdfast_node_process::log;
+use holdfast_raft::{Fatal, PeerListener, RaftNode};
+use holdfast_storage::{DataDir, OpenMode};
+use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::config::{Config, duration};
+use crate::descriptors::{self, Share};
+use crate::error::ServeError;
+use crate::limits::{ANSWERS_TAKEN_WITHIN, BUYERS_LEAVE_WITHIN, CONSENSUS_STOPPED_WITHIN, FAULT_LINGER, MAX_VOTERS};
+use crate::options::ServeOptions;
+use crate::pid_file::PidFile;
+use crate::runtime::{Answers, Runtime, Serving};
+use crate::{last_resort, wiring};
+
+struct Listeners {
+    api: TcpListener,
+    admin: TcpListener,
+    peer: std::net::TcpListener,
+}
+
+impl Listeners {
+    /// The addresses that other machines may reach.
+    fn reachable(&self) -> Vec<SocketAddr> {
+        let addresses = [&self.api, &self.admin].map(TcpListener::local_addr);
+        addresses.into_iter().flatten().filter(|address| !address.ip().is_loopback()).collect()
+    }
+}
+
+/// The ways of requests into the node.
+#[derive(Default)]
+struct Entrances {
+    api: Entrance<Front<Serving>>,
+    admin: Entrance<Front<Serving>>,
+    fast: Entrance<FastOrders<Serving>>,
+}
+
+impl Entrances {
+    fn open(&self, gate: &Arc<Gate<Serving>>, config: &Config) {
+        self.fast.open(FastOrders::new(gate));
+        self.api.open(Front::api(gate));
+        self.admin.open(Front::admin(gate).with_names(wiring::admin_names(config)));
+    }
+
+    /// Serves both listeners until `stop` is cancelled. The api listener takes no new connections from `leaving` on.
+    fn serve(
+        &self,
+        listeners: (TcpListener, TcpListener),
+        common: &ListenConfig,
+        share: Share,
+        [leaving, stop]: [&CancellationToken; 2],
+    ) -> JoinHandle<()> {
+        let (api, admin) = listeners;
+        let bounds = ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving: leaving.clone(), ..common.clone() };
+        let api = listen::serve(api, self.api.clone(), self.fast.clone(), bounds, stop.clone());
+        let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, ..common.clone() };
+        let admin = listen::serve(admin, self.admin.clone(), NoFastPath, bounds, stop.clone());
+        tokio::spawn(async move {
+            tokio::join!(api, admin);
+        })
+    }
+}
+
+/// Runs one node until `options.stop` is cancelled or the node fails.
+///
+/// After an error the caller must end the process without waiting for threads, because a failed disk may block them for ever. If it does
+/// not, `last_resort` ends the process.
+pub fn serve(options: ServeOptions) -> LocalBoxFuture<'static, Result<(), ServeError>> {
+    // An `async fn` is compiled in the crate that polls it. With this box the node and its handlers are compiled here.
+    Box::pin(run(options))
+}
+
+async fn run(options: ServeOptions) -> Result<(), ServeError> {
+    log_panics();
+    let tls = Tls::open(&options.config.tls).map_err(|error| ServeError::Failed(error.to_string()))?;
+    let share = descriptors::divide(&options.config.http);
+    let data = DataDir::open(&options.data, OpenMode::Create)?.on_disk(options.disk.clone());
+    refuse_many_founders(&options, &data)?;
+    let listeners = bind(&options).await?;
+    let reachable = listeners.reachable();
+    // After the lock, so that a refused second process does not overwrite the file of the running node. After the bind, so that a
+    // process id in the file proves that this process answers at the addresses.
+    let pid = PidFile::create(&options.data).inspect_err(|error| tracing::warn!(%error, "cannot write the process id file"));
+    let http = &options.config.http;
+    let drain_limit = duration(http.drain_timeout_ms);
+    let (entrances, leaving, http_stop) = (Entrances::default(), CancellationToken::new(), CancellationToken::new());
+    // Also ends the listeners if the start fails.
+    let _stops = http_stop.clone().drop_guard();
+    if let Some(tls) = &tls {
+        tokio::spawn(Arc::clone(tls).run(http_stop.clone()));
+    }
+    // Both listeners share its certificate and its memory for requests.
+    let common = ListenConfig { tls, ..wiring::listen_config(http) };
+    let serving = entrances.serve((listeners.api, listeners.admin), &common, share, [&leaving, &http_stop]);
+    let Node { runtime, raft, gate, metrics } = tokio::select! {
+        biased;
+        () = options.stop.cancelled() => return Ok(()),
+        started = start(&options, data, listeners.peer.into()) => started?,
+    };
+    let mut fatal = raft.fatal();
+    last_resort::watch(fatal.clone()).map_err(|error| ServeError::Failed(format!("cannot start a thread: {error}")))?;
+
+    tokio::spawn(Arc::clone(&gate).warn_if_open(reachable, http_stop.clone()));
+    metrics.listeners.follow(&common);
+    let upkeep = tokio::spawn(metrics.run_upkeep(http_stop.clone()));
+    entrances.open(&gate, &options.config);
+    tracing::info!(node = %options.node, "serving");
+
+    tokio::select! {
+        biased;
+        () = options.stop.cancelled() => {}
+        why = wait_fatal(&mut fatal) => {
+            http_stop.cancel();
+            drop(tokio::time::timeout(FAULT_LINGER, serving).await);
+            #[allow(clippy::mem_forget, reason = "dropping waits for the disk, which may hang")]
+            std::mem::forget((runtime, pid));
+            return Err(ServeError::from(why));
+        }
+    }
+    tracing::info!("stopping: finishing accepted requests and returning slices");
+    leaving.cancel();
+    tokio::time::sleep(BUYERS_LEAVE_WITHIN).await;
+    let drained_by = Instant::now() + drain_limit;
+    runtime.drain(drain_limit).await;
+    runtime.hand_over().await;
+    http_stop.cancel();
+    // Clients may take their last answers for as long as the drain may still take.
+    drop(tokio::time::timeout_at(drained_by + ANSWERS_TAKEN_WITHIN, serving).await);
+    upkeep.abort();
+    drop(tokio::time::timeout(CONSENSUS_STOPPED_WITHIN, runtime.stop()).await);
+    Ok(())
+}
+
+/// A running node without its listeners.
+pub(crate) struct Node {
+    pub(crate) runtime: Arc<Runtime>,
+    pub(crate) raft: RaftNode,
+    pub(crate) gate: Arc<Gate<Serving>>,
+    pub(crate) metrics: Arc<Metrics>,
+}
+
+/// Starts consensus and the runtime. With `bootstrap` this waits for all other members, without a time limit.
+pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerListener) -> Result<Node, ServeError> {
+    let secret = wiring::access_secret(options)?;
+    let metrics = Metrics::new();
+    let (runtime, intake) = Runtime::new(wiring::runtime_config(options), Arc::clone(&metrics));
+    let service = Arc::new(Answers(Arc::clone(&runtime)));
+    let raft_config = wiring::raft_config(options, peers);
+    let raft = RaftNode::start(raft_config, data, Arc::clone(&runtime) as _, service, runtime.clock()).await?;
+    runtime.start(raft.clone(), intake);
+    let Some(port) = Serving::new(&runtime) else {
+        return Err(ServeError::Failed("the runtime did not accept its Raft node".into()));
+    };
+    let gate = Gate::new(port, Arc::clone(&metrics), wiring::http_limits(&options.config), secret);
+    gate.trust(&options.config.http.trusted_proxies);
+    Ok(Node { runtime, raft, gate, metrics })
+}
+
+/// All founders vote. The configuration of a running cluster may name more members.
+fn refuse_many_founders(options: &ServeOptions, data: &DataDir) -> Result<(), ServeError> {
+    let founders = options.config.members.len();
+    if options.bootstrap && founders > MAX_VOTERS && data.peek()?.is_none_or(|identity| identity.cluster.is_none()) {
+        let reason =
+            format!("a new cluster can have {MAX_VOTERS} members, and the configuration has {founders}: let the others join later");
+        return Err(ServeError::Failed(reason));
+    }
+    Ok(())
+}
+
+async fn bind(options: &ServeOptions) -> Result<Listeners, ServeError> {
+    let Some(me) = options.config.member(options.node) else {
+        return Err(ServeError::Failed(format!("node {} is not a member of the cluster in the configuration", options.node)));
+    };
+    let host = options.config.cluster.bind_host;
+    let api = listen::bind("api", &me.api, host).await?;
+    let admin = listen::bind("admin", &me.admin, host).await?;
+    let peer = listen::bind("peer", &me.peer, host).await?.into_std().map_err(|error| ServeError::Failed(error.to_string()))?;
+    Ok(Listeners { api, admin, peer })
+}
+
+async fn wait_fatal(fatal: &mut tokio::sync::watch::Receiver<Option<Fatal>>) -> Fatal {
+    loop {
+        if let Some(why) = fatal.borrow_and_update().clone() {
+            return why;
+        }
+        if fatal.changed().await.is_err() {
+            return Fatal::Fault("consensus ended unexpectedly".into());
+        }
+    }
+}
+
+/// Sends panics to the log instead of standard error: a thread that panics while it holds the state must not wait for a slow stream.
+///
+/// A panic in a handler ends only its request. A panic that interrupts a change of shared state poisons the state's lock, and the node
+/// then stops.
+fn log_panics() {
+    let default_hook = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |info| {
+        if !log::is_started() {
+            default_hook(info);
+        }
+        let trace = Backtrace::capture();
+        if trace.status() == BacktraceStatus::Captured {
+            tracing::error!(%info, %trace, "panic");
+        } else {
+            tracing::error!(%info, "panic");
+        }
+    }));
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use holdfast_storage::limits::STALL_LIMIT_MS;
+
+    use super::*;
+    use crate::config::HttpSection;
+    use crate::runtime::limits::HAND_OVER_WITHIN;
+    use holdfast_node_process::limits::LOG_WRITTEN_WITHIN;
+
+    /// At the end the stores write what they have gathered. A write that takes longer than their limit has failed.
+    #[test]
+    fn the_systemd_unit_waits_for_the_longest_clean_stop() {
+        let unit = include_str!("../../../deploy/systemd/holdfast@.service");
+        let waits = unit.lines().find_map(|line| line.strip_prefix("TimeoutStopSec=")).unwrap();
+        let drained = BUYERS_LEAVE_WITHIN + duration(HttpSection::default().drain_timeout_ms) + ANSWERS_TAKEN_WITHIN;
+        let longest = drained + HAND_OVER_WITHIN + CONSENSUS_STOPPED_WITHIN + Duration::from_millis(STALL_LIMIT_MS) + LOG_WRITTEN_WITHIN;
+        assert!(Duration::from_secs(waits.parse().unwrap()) >= longest, "TimeoutStopSec={waits}, but a stop may take {longest:?}");
+    }
+}

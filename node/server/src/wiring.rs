@@ -1,0 +1,142 @@
+//! Translates the configuration into the options of each component.
+
+use std::path::PathBuf;
+
+use holdfast_inventory::Incarnation;
+use holdfast_inventory::desk::DeskConfig;
+use holdfast_inventory::reconcile::ReconcileConfig;
+use holdfast_node_access::Root;
+use holdfast_node_http::AdminNames;
+use holdfast_node_http::HttpLimits;
+use holdfast_node_listen::{ListenConfig, RequestMemory};
+use holdfast_raft::{PeerListener, PeerNode, RaftConfig, SnapshotPolicy, Timing};
+
+use crate::config::HttpSection;
+use crate::config::{Config, Member, duration};
+use crate::error::ServeError;
+use crate::options::ServeOptions;
+use crate::runtime::RuntimeConfig;
+
+const PER_MILLE: f64 = 1000.0;
+
+/// Options of the runtime.
+pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
+    let config = &options.config;
+    let (stock, orders) = (&config.stock, &config.orders);
+    let desk = DeskConfig {
+        max_waiting: orders.max_waiting as usize,
+        max_batch_requests: orders.max_batch_requests as usize,
+        max_entry_bytes: orders.max_entry_bytes as usize,
+        resend_after: stock.resend_after_ms,
+        refill_wait: stock.refill_wait_ms,
+        fresh_for: stock.fresh_for_ms,
+        request_ttl: orders.request_ttl_ms,
+        ..DeskConfig::new(options.node, Incarnation(0))
+    };
+    let reconcile = ReconcileConfig {
+        weights: config.members.iter().map(|member| (member.id, member.weight)).collect(),
+        // Validated to be from 0 to 0.9.
+        #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
+        buffer_per_mille: (stock.buffer_ratio * PER_MILLE).round() as u32,
+        reclaim_after: stock.reclaim_after_ms,
+        ..ReconcileConfig::default()
+    };
+    RuntimeConfig {
+        node: options.node,
+        desk,
+        reconcile,
+        request_ttl: orders.request_ttl_ms,
+        report_every: duration(stock.report_every_ms),
+        reconcile_every: duration(stock.reconcile_every_ms),
+        data: options.data.clone(),
+        wall_offset_ms: options.clock_offset_ms,
+    }
+}
+
+/// The access secret.
+pub(crate) fn access_secret(options: &ServeOptions) -> Result<Option<Root>, ServeError> {
+    let read = |file: &PathBuf| Root::read(file).map_err(|error| ServeError::Failed(format!("access.secret_file: {error}")));
+    options.config.access.secret_file.as_ref().map(read).transpose()
+}
+
+/// A configured member, whose disk is not known yet.
+pub fn peer_node(member: &Member) -> PeerNode {
+    PeerNode { peer: member.peer.clone(), api: member.api.clone(), admin: member.admin.clone(), disk: 0, weight: member.weight }
+}
+
+/// Options of consensus.
+pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> RaftConfig {
+    let config = &options.config;
+    let members = config.members.iter().map(|member| (member.id, peer_node(member)));
+    RaftConfig {
+        node: options.node,
+        members: members.collect(),
+        listener,
+        bootstrap: options.bootstrap,
+        join: options.join,
+        params: config.params(),
+        founding_level: options.founding_level,
+        cluster_name: config.cluster.name.clone(),
+        cluster_secret: config.cluster.secret.as_ref().map(|secret| secret.reveal().to_owned()).unwrap_or_default(),
+        timing: Timing {
+            heartbeat_ms: config.raft.heartbeat_ms.0,
+            election_min_ms: config.raft.election_timeout_min_ms.0,
+            election_max_ms: config.raft.election_timeout_max_ms.0,
+        },
+        snapshots: SnapshotPolicy {
+            every_entries: config.raft.snapshot_every_entries,
+            keep_entries: config.raft.log_keep_entries,
+            keep_bytes: config.raft.log_keep_bytes,
+            lag_entries: config.raft.snapshot_every_entries.saturating_mul(2),
+            ..SnapshotPolicy::default()
+        },
+    }
+}
+
+/// Limits of the HTTP handlers.
+pub(crate) fn http_limits(config: &Config) -> HttpLimits {
+    let http = &config.http;
+    HttpLimits {
+        max_body_bytes: http.max_body_bytes as usize,
+        max_batch_body_bytes: http.max_batch_body_bytes as usize,
+        max_event_streams: http.max_event_streams as usize,
+        // Two thirds of the connections, so that orders find one.
+        max_buyer_streams: http.max_buyer_streams.min(http.max_connections / 3 * 2) as usize,
+    }
+}
+
+/// The names by which browsers may call the admin listener.
+pub(crate) fn admin_names(config: &Config) -> AdminNames {
+    let hosts = config.members.iter().filter_map(|member| Some(member.admin.rsplit_once(':')?.0.to_owned()));
+    AdminNames::new(hosts.chain(config.http.admin_names.iter().cloned()))
+}
+
+/// The bounds of the api listener, without TLS. The admin listener differs only in its own connection limit, so that operators can connect
+/// while the api listener is full.
+pub(crate) fn listen_config(http: &HttpSection) -> ListenConfig {
+    ListenConfig {
+        max_connections: http.max_connections as usize,
+        header_timeout: duration(http.header_timeout_ms),
+        body_timeout: duration(http.body_timeout_ms),
+        idle_timeout: duration(http.idle_timeout_ms),
+        write_timeout: duration(http.write_timeout_ms),
+        drain_timeout: duration(http.drain_timeout_ms),
+        max_body_bytes: http.max_batch_body_bytes as usize,
+        max_head_bytes: http.max_head_bytes as usize,
+        memory: RequestMemory::new(usize::try_from(http.max_request_memory_bytes).unwrap_or(usize::MAX)),
+        ..ListenConfig::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The tests of listeners and handlers use the defaults of their own crates.
+    #[test]
+    fn the_components_have_the_defaults_of_the_configuration() {
+        let config = Config::default();
+        let configured = (listen_config(&config.http), http_limits(&config));
+        assert_eq!(format!("{configured:?}"), format!("{:?}", (ListenConfig::default(), HttpLimits::default())));
+    }
+}

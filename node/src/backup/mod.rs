@@ -1,0 +1,12 @@
+//! `holdfast backup` and `holdfast restore`. Both write under a temporary name, so what has its final name is complete.
+//!
+//! | file | purpose |
+//! |---|---|
+//! | `take` | writes a backup of a running cluster or a stopped node |
+//! | `restore`, `keys` | writes the data directories of a new cluster; decides about its access policy |
+//! | `summary` | what both print about a backup |
+
+mod keys;
+pub(crate) mod restore;
+mod summary;
+pub(crate) mod take;

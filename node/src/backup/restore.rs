@@ -1,0 +1,195 @@
+//! `holdfast restore`: makes the data directories of a new cluster from a backup. It talks to no node, and changes no existing directory.
+
+use std::fs::{self, File};
+use std::io::BufReader;
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use clap::Args;
+use holdfast_api::Time;
+use holdfast_inventory::{Millis, NodeId, Stamp};
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::output;
+use holdfast_node_cli::whole_file::{UNFINISHED, folder_of, sync_folder};
+use holdfast_node_server::config::Config;
+use holdfast_node_server::disk_space::free_bytes;
+use holdfast_node_server::limits::MAX_VOTERS;
+use holdfast_node_server::peer_node;
+use holdfast_raft::backup::{Backup, BackupError, Founder, NewCluster, Restored};
+use holdfast_storage::{DataDir, OpenMode};
+use serde::Serialize;
+use tempfile::TempDir;
+
+use super::keys::Keys;
+use super::summary::Summary;
+use crate::failure::of_node;
+use crate::limits::{RESTORE_ROOM_FACTOR, RESTORE_SPARE_BYTES};
+
+/// Make the data directories of a new cluster from a backup. The old cluster must never sell again.
+#[derive(Debug, Args)]
+pub(crate) struct RestoreArgs {
+    /// The backup.
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// Configuration of the new cluster. Its members may differ from the old ones. All of them vote.
+    #[arg(long, value_name = "FILE", default_value = "cluster.toml")]
+    config: PathBuf,
+    /// Where to write a directory `node-ID` for each member. None of them may exist.
+    #[arg(long, value_name = "DIR", required_unless_present = "check")]
+    out: Option<PathBuf>,
+    /// Set cluster time back to this machine's clock, if wrong clocks have put it ahead. Holds keep the time that they had left. A cluster
+    /// with keys needs a new access secret, because expired tokens would work again.
+    #[arg(long)]
+    reset_time: bool,
+    /// Only check the backup, and write nothing.
+    #[arg(long, conflicts_with_all = ["out", "config", "reset_time"])]
+    check: bool,
+    /// Print JSON.
+    #[arg(long)]
+    json: bool,
+}
+
+const WARNING: &str = "STOP EVERY NODE OF THE OLD CLUSTER FOR GOOD before the new one sells. Otherwise both sell the same units.";
+
+#[derive(Serialize)]
+struct Report {
+    backup: Summary,
+    cluster_id: String,
+    index: u64,
+    directories: Vec<String>,
+    /// How far cluster time in the backup is ahead of this machine's clock.
+    time_ahead_ms: u64,
+    /// Whether the new cluster begins that much earlier.
+    time_reset: bool,
+    /// What to know about cluster time.
+    #[serde(skip)]
+    time_note: Option<String>,
+    access: Keys,
+    warning: &'static str,
+}
+
+impl RestoreArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.json
+    }
+}
+
+/// Checks the configuration and the whole file before it writes anything. Blocks.
+pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
+    let Some(out) = args.out.as_deref().filter(|_| !args.check) else {
+        return Summary::of(&args.file, &read(&args.file)?.manifest)?.show(args.json);
+    };
+    let config = Config::load(&args.config).map_err(of_node)?;
+    refuse_members(&config, out)?;
+    let backup = read(&args.file)?;
+    refuse_small_disk(&args.file, &config, out)?;
+    let summary = Summary::of(&args.file, &backup.manifest)?;
+    let now = Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or(u64::MAX)));
+    let access = Keys::restored(&backup.state, &config, now)?;
+    let (ahead, reset_time) = (backup.manifest.clock - now, args.reset_time);
+    let time_reset = reset_time && ahead > Millis(0);
+    if time_reset {
+        access.refuse_old_secret()?;
+    }
+    let time_note = time_note(&backup, now, reset_time);
+    let new = |founders| NewCluster { name: config.cluster.name.clone(), founders, policy: Some(access.policy.clone()), now, reset_time };
+    let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&args.file)?, &new(founders)))
+        .map_err(|error| Failure::Failed(format!("cannot restore {} into {}: {error}", args.file.display(), out.display())))?;
+    let directories = config.members.iter().map(|member| directory(out, member.id).display().to_string()).collect();
+    let report = Report {
+        backup: summary,
+        cluster_id: cluster.to_string(),
+        index: index.0,
+        directories,
+        time_ahead_ms: ahead.0,
+        time_reset,
+        time_note,
+        access,
+        warning: WARNING,
+    };
+    if args.json { output::json(&report) } else { report.show() }
+}
+
+fn time_note(backup: &Backup, now: Stamp, reset_time: bool) -> Option<String> {
+    let ahead = backup.manifest.clock - now;
+    match (reset_time, ahead.0) {
+        (true, 0) => Some("not set back: the backup is not ahead of this machine's clock".into()),
+        (true, _) => Some(format!("set back by {ahead}, to {}", Time(now.0))),
+        (false, _) if backup.is_ahead_of(now) => {
+            Some(format!("{ahead} AHEAD of this machine's clock: if that clock is right, restore again with --reset-time"))
+        }
+        (false, _) => None,
+    }
+}
+
+fn directory(parent: &Path, node: NodeId) -> PathBuf {
+    parent.join(format!("node-{node}"))
+}
+
+fn open(file: &Path) -> Result<BufReader<File>, BackupError> {
+    // It is read twice, which a pipe does not allow.
+    if !file.metadata()?.is_file() {
+        return Err(std::io::Error::other("it is not a regular file").into());
+    }
+    Ok(BufReader::new(File::open(file)?))
+}
+
+fn read(file: &Path) -> Result<Backup, Failure> {
+    open(file).and_then(Backup::read).map_err(|error| match error {
+        BackupError::Io(error) => Failure::Failed(format!("cannot read {}: {error}", file.display())),
+        error => Failure::Unsound(format!("{} was refused, and nothing was written: {error}", file.display())),
+    })
+}
+
+fn refuse_members(config: &Config, out: &Path) -> Result<(), Failure> {
+    let members = config.members.len();
+    if members > MAX_VOTERS {
+        let reason =
+            format!("a restored cluster can have {MAX_VOTERS} members, and the configuration has {members}: let the others join later");
+        return Err(Failure::Failed(reason));
+    }
+    match config.members.iter().map(|member| directory(out, member.id)).find(|path| path.symlink_metadata().is_ok()) {
+        Some(path) => Err(Failure::Failed(format!("{} exists already: move it away, or choose another --out", path.display()))),
+        None => Ok(()),
+    }
+}
+
+fn refuse_small_disk(file: &Path, config: &Config, out: &Path) -> Result<(), Failure> {
+    let needed = (file.metadata()?.len() * RESTORE_ROOM_FACTOR + RESTORE_SPARE_BYTES) * config.members.len() as u64;
+    let free = free_bytes(out.ancestors().find(|path| path.exists()).unwrap_or(Path::new(".")));
+    if free >= needed {
+        return Ok(());
+    }
+    let (out, free, needed) = (out.display(), free >> 20, needed.div_ceil(1 << 20));
+    Err(Failure::Failed(format!("{out} has {free} MiB free, and the directories need {needed} MiB or more: choose another --out")))
+}
+
+/// Order: fill and sync all directories inside a temporary one, close them, move them out, sync `out` and its parent.
+fn write(config: &Config, out: &Path, fill: impl FnOnce(Vec<Founder>) -> Result<Restored, BackupError>) -> Result<Restored, BackupError> {
+    fs::create_dir_all(out)?;
+    let draft = TempDir::with_prefix_in(UNFINISHED, out)?;
+    let mut founders = Vec::new();
+    for member in &config.members {
+        let data = DataDir::open(&directory(draft.path(), member.id), OpenMode::Create)?;
+        founders.push(Founder { node: member.id, member: peer_node(member), data });
+    }
+    let restored = fill(founders)?;
+    for member in &config.members {
+        fs::rename(directory(draft.path(), member.id), directory(out, member.id))?;
+    }
+    sync_folder(out)?;
+    sync_folder(folder_of(out))?;
+    Ok(restored)
+}
+
+impl Report {
+    fn show(&self) -> Result<(), Failure> {
+        let mut new =
+            vec![("new cluster", format!("{}, from index {}", self.cluster_id, self.index)), ("written", self.directories.join(", "))];
+        new.extend(self.time_note.clone().map(|note| ("time", note)));
+        output::fields(&[self.backup.fields(), new, self.access.fields()].concat())?;
+        output::line(&format!("\n{WARNING}"))?;
+        output::line("Units that were sold after the backup are for sale again.")?;
+        output::line("Move each directory to its machine, and start `holdfast serve` on it, without --bootstrap.")
+    }
+}

@@ -1,0 +1,52 @@
+//! What to try with a `dev` cluster. Every line can be pasted as it is.
+
+use holdfast_api::paths;
+use holdfast_node_cli::endpoints::DEV_API;
+use holdfast_node_cli::output::word;
+use holdfast_node_server::config::Member;
+
+use super::layout::Layout;
+
+/// A sale that is slow enough to watch, and in which a SKU sells out.
+const RUSH: &str = "bench mix --skus 3 --stock 1500 --rate 500 --seconds 30";
+
+/// The lines that end the greeting. `program` is how the user called this one: it may not be on the path.
+pub(super) fn what_next(layout: &Layout, program: &str, sku: &str) -> Vec<String> {
+    let members = layout.members();
+    let Some(first) = members.first() else { return Vec::new() };
+    let mut lines = vec![String::new()];
+    let urls =
+        |address: fn(&Member) -> &str| members.iter().map(|member| format!("http://{}", address(member))).collect::<Vec<_>>().join(",");
+    let (api, admin) = (urls(|member| &member.api), urls(|member| &member.admin));
+    if api != DEV_API {
+        lines.push(format!("first  export HOLDFAST_API={api} HOLDFAST_ADMIN={admin}"));
+    }
+    lines.push(format!("watch  http://{}{}", first.admin, paths::CONSOLE));
+    lines.push(format!("buy    http://{}{}", first.api, paths::fill(paths::SHOP, sku)));
+    lines.push(format!("rush   {} {RUSH}", word(program)));
+    // Fewer than three nodes cannot spare one.
+    if let [_, second, _, ..] = members {
+        let pid_file = layout.data(second.id).with_extension("pid");
+        lines.push(format!("break  kill -9 $(cat {})", word(&pid_file.to_string_lossy())));
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn greeting(nodes: u64, base_port: Option<u16>) -> String {
+        what_next(&Layout::prepare(None, Some(nodes), base_port).unwrap(), "my build/holdfast", "demo").join("\n")
+    }
+
+    #[test]
+    fn it_fits_the_cluster() {
+        let usual = greeting(3, None);
+        assert!(usual.starts_with("\nwatch  http://127.0.0.1:7111/console\nbuy    http://127.0.0.1:7110/shop/demo\n"), "{usual}");
+        assert!(usual.contains("'my build/holdfast' bench") && usual.ends_with("/node-2.pid)"), "{usual}");
+        let other = greeting(1, Some(9000));
+        assert!(other.contains("export HOLDFAST_API=http://127.0.0.1:9010 HOLDFAST_ADMIN=http://127.0.0.1:9011\n"), "{other}");
+        assert!(!other.contains("kill"), "{other}");
+    }
+}

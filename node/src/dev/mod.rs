@@ -1,0 +1,139 @@
+//! `holdfast dev`: runs a whole cluster on this machine, one child process per node.
+//!
+//! Every node is a real `holdfast serve` with its own data directory, log and process id file, so killing one is a realistic test. A
+//! node is restarted only with `--restart`. The standard input of each node is a pipe from this process. When this process ends, even by
+//! a signal, the pipe closes and the node stops.
+
+mod child;
+mod demo;
+mod greeting;
+mod layout;
+mod past;
+mod ready;
+
+use std::path::PathBuf;
+use std::pin::pin;
+
+use clap::Args;
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::output;
+use holdfast_node_process::exit::Exit;
+use holdfast_node_process::stop;
+use holdfast_node_server::limits::MAX_VOTERS;
+use tokio_util::sync::CancellationToken;
+
+use self::child::{Children, Ended, Started};
+use self::layout::Layout;
+use crate::limits::DEV_PATIENCE;
+
+/// Run a cluster on this machine to try Holdfast out.
+#[derive(Debug, Args)]
+pub(crate) struct DevArgs {
+    /// Number of nodes. Default: 3, or that of the cluster in --data. If that has fewer, new ones join it.
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MAX_VOTERS as u64))]
+    nodes: Option<u64>,
+    /// Directory for data, logs and cluster.toml; it is kept. Default: a temporary directory, deleted at the end.
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
+    /// Node N uses the ports PORT + 10 N (api), + 1 (admin) and + 2 (peer). Default: 7100.
+    #[arg(long, value_name = "PORT")]
+    base_port: Option<u16>,
+    /// Restart nodes that end.
+    #[arg(long)]
+    restart: bool,
+}
+
+/// Runs the cluster until a signal stops it.
+pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
+    let stop = stop::on_signal()?;
+    let layout = Layout::prepare(args.data.as_deref(), args.nodes, args.base_port)?;
+    print_nodes(&layout)?;
+    let mut children = Children::new(&layout)?;
+    let served = watch(&layout, &mut children, &stop, args.restart).await;
+    let stopped = children.stop().await;
+    layout.close()?;
+    served?;
+    stopped
+}
+
+/// Watches the nodes until a signal arrives or a node cannot start.
+async fn watch(layout: &Layout, children: &mut Children<'_>, stop: &CancellationToken, restart: bool) -> Result<(), Failure> {
+    let mut opening = pin!(open(layout, children.started()));
+    let mut is_open = false;
+    loop {
+        tokio::select! {
+            biased;
+            () = stop.cancelled() => return Ok(()),
+            ended = children.next_end() => {
+                // A running cluster refuses only a node that it has removed.
+                let restart = restart && !(is_open && ended.exit == Exit::DataDirectory);
+                report_end(layout, &ended, restart)?;
+                if restart {
+                    children.restart(ended.node)?;
+                // Once open, the cluster runs on without this node, unless it was the last one.
+                } else if !ended.by_signal && (!is_open || children.all_ended()) {
+                    return Err(could_not_start(&ended));
+                }
+            }
+            opened = opening.as_mut(), if !is_open => {
+                opened?;
+                is_open = true;
+            }
+        }
+    }
+}
+
+fn could_not_start(ended: &Ended) -> Failure {
+    // A node that ends now has failed, even with exit code 0.
+    let exit = if ended.exit == Exit::Done { Exit::Failed } else { ended.exit };
+    Failure::Node { sentence: format!("node {} could not start", ended.node), exit }
+}
+
+/// Waits until every node is ready, then creates the demo SKU.
+async fn open(layout: &Layout, started: Started) -> Result<(), Failure> {
+    // Another cluster may already use these addresses: only answers of this cluster's processes count.
+    ready::wait(&layout.sellers(), DEV_PATIENCE, |node| started.has_bound(layout, node)).await?;
+    let sku = demo::put_on_sale(layout.members(), layout.operator_key()).await?;
+    let members = layout.members();
+    let first = members.first().map_or("", |member| member.api.as_str());
+    output::line(&format!(
+        "ready: {} nodes serve, {} of {} {} available, buy at http://{first}",
+        members.len(),
+        sku.available,
+        sku.stock,
+        sku.sku
+    ))?;
+    if layout.is_temporary() {
+        output::line("Ctrl-C stops the cluster and deletes its data; --data DIR keeps it")?;
+    } else {
+        output::line(&format!("Ctrl-C stops the cluster; its data stays in {}", layout.dir().display()))?;
+    }
+    let program = std::env::args_os().next().unwrap_or_else(|| "holdfast".into());
+    output::lines(&greeting::what_next(layout, &program.to_string_lossy(), &sku.sku))
+}
+
+fn print_nodes(layout: &Layout) -> Result<(), Failure> {
+    let row = |member: &holdfast_node_server::config::Member| {
+        let (api, admin) = (format!("http://{}", member.api), format!("http://{}", member.admin));
+        [member.id.to_string(), api, admin, layout.log(member.id).display().to_string()]
+    };
+    let rows: Vec<_> = layout.members().iter().map(row).collect();
+    output::line(&format!("configuration: {}", layout.config_file().display()))?;
+    output::table(["NODE", "API", "ADMIN", "LOG"], &rows)
+}
+
+fn report_end(layout: &Layout, ended: &Ended, restart: bool) -> Result<(), Failure> {
+    let (node, how) = (ended.node, &ended.how);
+    if let Some(reason) = layout.last_log_line(node) {
+        output::line(&format!("node {node}: {reason}"))?;
+    }
+    let next = if restart {
+        "restarting it".to_owned()
+    } else if ended.exit == Exit::DataDirectory {
+        "it cannot be started again as it is".to_owned()
+    } else {
+        let (config, data) = (layout.config_file(), layout.data(node));
+        format!("start it again with: holdfast serve --config {} --node {node} --data {}", config.display(), data.display())
+    };
+    output::line(&format!("node {node} ended ({how}); {next}"))
+}
