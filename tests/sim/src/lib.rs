@@ -6,7 +6,7 @@
 //! random nodes (`settle`).
 //!
 //! Left out, and tested elsewhere: Raft itself (openraft's own suite, `raft/tests`), disks (`storage/tests`), the steering of the cluster
-//! clock (`node/src/runtime/steering.rs`), HTTP and tasks, reads, lists and the order log, with the history that a new voter needs.
+//! clock (`node/server/src/runtime/steering.rs`), HTTP and tasks, reads, lists and the order log, with the history that a new voter needs.
 //!
 //! *Architecture invariant:* of the product it links the core, `holdfast-inventory`, and the oracle of `holdfast-client`, which links
 //! nothing of the server.
