@@ -10,6 +10,7 @@ import schemathesis
 SKU = re.compile(r"[A-Za-z0-9._-]{1,64}")
 TIME = re.compile(r"\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d.*")
 ON_SALE = "demo"
+OPTIONAL_BODIES = ["/v1/access/keys/{name}/rotate", "/v1/cluster/leader"]
 DAY_MS = 86_400_000
 
 
@@ -25,8 +26,14 @@ def map_path_parameters(context, path_parameters):
 
 @schemathesis.hook
 def filter_case(context, case):
-    # This body may be absent, and the call takes `null` for that. Its schema does not.
-    return not (case.path == "/v1/access/keys/{name}/rotate" and case.body is None)
+    # Node 1 gets the requests, and would end.
+    if (case.method.upper(), str((case.path_parameters or {}).get("node"))) == ("DELETE", "1"):
+        return False
+    # This asks for the order with the id "batch", so it is no undeclared method.
+    if (case.method.upper(), case.path) == ("GET", "/v1/orders/batch"):
+        return False
+    # These calls take `null` for an absent body. Their schemas do not.
+    return not (case.path in OPTIONAL_BODIES and case.body is None)
 
 
 def mapped(value, may_sell=True):
