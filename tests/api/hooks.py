@@ -10,7 +10,7 @@ import schemathesis
 SKU = re.compile(r"[A-Za-z0-9._-]{1,64}")
 TIME = re.compile(r"\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d.*")
 ON_SALE = "demo"
-OPTIONAL_BODIES = ["/v1/access/keys/{name}/rotate", "/v1/cluster/leader"]
+OPTIONAL_BODIES = ["/v1/access/keys/{name}/rotate", "/v1/cluster/leader", "/v1/orders/{id}/cancel", "/v1/orders/{id}/release"]
 DAY_MS = 86_400_000
 
 
@@ -32,8 +32,8 @@ def filter_case(context, case):
     # This asks for the order with the id "batch", so it is no undeclared method.
     if (case.method.upper(), case.path) == ("GET", "/v1/orders/batch"):
         return False
-    # These calls take `null` for an absent body. Their schemas do not.
-    return not (case.path in OPTIONAL_BODIES and case.body is None)
+    # These calls take `null` and `[]` for an absent body. Their schemas do not.
+    return not (case.path in OPTIONAL_BODIES and case.body in (None, []))
 
 
 def mapped(value, may_sell=True):
