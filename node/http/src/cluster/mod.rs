@@ -57,7 +57,8 @@ endpoints! {
     }
     /// Hands the leadership over to another voter.
     TRANSFER_LEADER = "transferLeader" POST LEADER => members::transfer {
-        body: Body::Optional(Schema::of::<TransferLeader>()), answer: json::<Leader>(), problems: &[P::MemberState, P::NoNextLeader],
+        body: Body::Optional(Schema::of::<TransferLeader>()), answer: json::<Leader>(),
+        problems: &[P::UnknownMember, P::MemberState, P::NoNextLeader],
     }
     /// Streams a backup file with everything that was acknowledged before the call.
     CREATE_BACKUP = "createBackup" POST BACKUP => backup::create { query: query::<BackupQuery>(), answer: Answer::Backup }

@@ -62,7 +62,7 @@ pub(crate) enum Guard {
     Usual,
     /// The call shows what is wrong with a node, which therefore answers without that proof.
     AboutTheNode,
-    /// A node answers even while it starts.
+    /// A probe, which `starting` answers while the node starts. That module says what the answer is.
     Probe,
     /// The call changes the policy, which the audit log records in every mode.
     ChangesPolicy,

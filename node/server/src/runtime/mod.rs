@@ -16,6 +16,7 @@
 //! | `clock`, `steering`, `alarm` | time and how the leader keeps it; timers |
 //! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
 //! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
+//! | `health`, `level` | asks the members how they are; raises the cluster's level |
 //! | `space` | stopping new orders before the disks are full |
 
 mod alarm;
