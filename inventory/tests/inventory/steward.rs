@@ -72,6 +72,8 @@ impl Cluster {
 
     fn take(&mut self, step: Step) {
         let now = self.state.member_records().membership().clone();
+        let ends_joint = step == Step::EndJoint || matches!(step, Step::HandOver(to) if now.voters.iter().all(|set| set.contains(&to)));
+        assert!(ends_joint || !now.is_joint(), "the membership is still joint at {step:?}");
         let members = |members: Vec<NodeId>| Membership { members, ..now.clone() };
         let next = match step {
             Step::CloseSession(session) => return drop(self.command(Command::CloseSession { session })),
@@ -131,7 +133,8 @@ impl Cluster {
         let records = self.state.member_records();
         let wanted: Vec<NodeId> = records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).collect();
         let voters: Vec<NodeId> = wanted.iter().copied().filter(|node| records.wants_vote(*node)).collect();
-        assert_eq!(records.membership(), &Membership { members: wanted, voters: vec![voters] }, "the membership is not what is wanted");
+        assert!(!records.membership().is_joint(), "the membership is still joint at the end");
+        assert_eq!(records.membership(), &Membership { members: wanted, voters: vec![voters] });
         assert_eq!(self.look(), Plan::default());
     }
 }
@@ -326,5 +329,5 @@ fn a_member_that_has_returned_its_units_needs_less_time() {
 #[test]
 fn every_planted_bug_of_the_steward_is_caught() {
     use planted::{Planted, not_caught, plant};
-    assert_eq!(not_caught(plant, &[(Planted::StayJoint, what_is_wanted_is_reached_from_any_state as fn(), "is not what is wanted")]), []);
+    assert_eq!(not_caught(plant, &[(Planted::StayJoint, what_is_wanted_is_reached_from_any_state as fn(), "still joint")]), []);
 }
