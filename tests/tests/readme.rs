@@ -63,13 +63,13 @@ async fn paste(turn: &Turn, steps: &[Step], base: u16) -> Result<()> {
     let port = Regex::new(r"\b71([1-5][0-2])\b")?;
     let moved = |text: &str| port.replace_all(text, |found: &Captures<'_>| format!("{}{}", base / 100, &found[1])).into_owned();
     let typed: Vec<String> = steps.iter().map(|step| format!("{}\nprintf '\\n{END}'\n", step.command)).collect();
-    let mut bash = holdfast("bash", &["-c", &moved(&(include_str!("fixtures/terminal.sh").to_owned() + &typed.concat()))]);
-    bash.current_dir(room.path());
+    let mut shell = holdfast("bash", &["-c", &moved(&(include_str!("fixtures/terminal.sh").to_owned() + &typed.concat()))]);
+    shell.current_dir(room.path());
     if typed.concat().contains("import jwt") && command_line::run(holdfast("python3", &["-c", "import jwt"])).await?.code != Some(0) {
         writeln!(std::io::stderr(), "PyJWT is not installed: the manual is tried with a stand-in")?;
-        bash.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/python"));
+        shell.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/python"));
     }
-    let said = command_line::run_within(bash, PASTED_WITHIN).await?;
+    let said = command_line::run_within(shell, PASTED_WITHIN).await?;
     ensure!(said.code == Some(0), "exit code {:?} after:\n{}\n{}", said.code, said.stdout, said.stderr);
     for (step, real) in steps.iter().zip(said.stdout.split(END)).filter(|(step, _)| !step.output.is_empty()) {
         console::compare(&moved(&step.output), real).with_context(|| format!("not as printed:\n{}", step.command))?;

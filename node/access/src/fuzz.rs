@@ -1,4 +1,5 @@
 //! Fuzz targets for tokens, signatures and the access policy.
+#![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};

@@ -1,4 +1,5 @@
 //! Fuzz targets for requests. They compare the node's parsers with independent ones.
+#![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

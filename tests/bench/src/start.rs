@@ -38,6 +38,9 @@ pub enum Verdict {
 }
 
 /// Runs a benchmark with as many open files as the system allows. Its children inherit that limit.
+///
+/// # Panics
+/// If no thread can be started.
 #[tokio::main]
 pub async fn run(benchmark: impl Future<Output = Result<Verdict>>) -> ExitCode {
     let verdict = async {

@@ -99,11 +99,11 @@ pub async fn leader(nodes: &Nodes) -> Option<u64> {
 /// Waits until the list shows `what`, and returns it. An error has the last list.
 pub async fn until(nodes: &Nodes, what: &str, within: Duration, shows: impl Fn(&MemberList) -> bool) -> Result<MemberList> {
     let (mut lines, mut last) = (Lines::default(), None);
-    let shown = crate::wait::until(what, within, async || {
+    let waited = crate::wait::until(what, within, async || {
         last = list(nodes, &mut lines).await.or(last.take());
         last.clone().filter(&shows)
     });
-    shown.await.with_context(|| format!("the last list of a leader: {last:?}"))
+    waited.await.with_context(|| format!("the last list of a leader: {last:?}"))
 }
 
 /// Waits until node `id` is admitted, and returns its record.
@@ -149,11 +149,11 @@ fn is_settled(list: &MemberList, ids: &[u64]) -> bool {
 pub fn slices_fit(list: &MemberList, slices: &[(u64, u64)]) -> bool {
     let sells = |record: &&MemberSeat| record.standing == Standing::Member && !record.drained;
     let weights: u64 = list.members.iter().filter(sells).map(|record| u64::from(record.weight)).sum();
-    let (sliced, units) = (slices.iter().map(|(_, units)| units).sum::<u64>(), |node| {
+    let (total, units) = (slices.iter().map(|(_, units)| units).sum::<u64>(), |node| {
         slices.iter().filter(|(id, _)| *id == node).map(|(_, units)| units).sum::<u64>()
     });
     list.members.iter().all(|record| {
-        if sells(&record) { 2 * units(record.id) * weights >= sliced * u64::from(record.weight) } else { units(record.id) == 0 }
+        if sells(&record) { 2 * units(record.id) * weights >= total * u64::from(record.weight) } else { units(record.id) == 0 }
     })
 }
 

@@ -29,7 +29,9 @@ mod tests {
     #[test]
     fn each_skip_is_one_line() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        ["no root", "mount:\ndenied"].into_iter().for_each(|reason| super::append(file.path(), reason).unwrap());
+        for reason in ["no root", "mount:\ndenied"] {
+            super::append(file.path(), reason).unwrap();
+        }
         let text = std::fs::read_to_string(file.path()).unwrap();
         assert_eq!(text.lines().map(|line| line.split_once(": ").unwrap().1).collect::<Vec<_>>(), ["no root", "mount: denied"]);
     }

@@ -37,6 +37,9 @@ struct Args {
 }
 
 /// Runs the command `chaos`, which is the first argument of this program.
+///
+/// # Panics
+/// If no thread can be started.
 #[tokio::main]
 pub async fn main() -> Result<ExitCode> {
     let Args { minutes, until_fired, only, seed, round: first_round, rate } = Args::parse_from(std::env::args_os().skip(1));

@@ -1,4 +1,5 @@
 //! The fuzz target for the files of `holdfast webhook`.
+#![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use super::cursor::Saved;
 use super::signer::Signer;

@@ -1,4 +1,5 @@
 //! Fuzz targets for the bodies of orders. They compare the node's parsers with the contract's structs.
+#![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use holdfast_api::limits::{MAX_BATCH_ORDERS, MAX_METADATA_BYTES, MAX_METADATA_DEPTH};
 use holdfast_api::{CreateOrder, CreateOrders, KeyedOrder, Metadata, ProblemType, parse_metadata};

@@ -1,4 +1,5 @@
 //! The fuzz target for sheets.
+#![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use holdfast_api::limits::{MAX_STOCK, MAX_TITLE_CHARS};
 use holdfast_inventory::check_sku_text;
