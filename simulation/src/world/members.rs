@@ -4,7 +4,7 @@ mod losses;
 
 use std::time::Duration;
 
-use holdfast_inventory::{NodeId, MemberRecords, Standing};
+use holdfast_inventory::{MemberRecords, NodeId, Standing};
 use holdfast_storage::simulated::SimulatedDisk;
 
 use super::undo::Undo;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use holdfast_inventory::{NodeId, MemberRecords, Stay};
+use holdfast_inventory::{MemberRecords, NodeId, Stay};
 
 use crate::acts::{Doom, Step, Victim};
 use crate::trace;
