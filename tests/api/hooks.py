@@ -3,6 +3,7 @@
 What is made up is changed only where it fits the schema: what is to be refused stays as it is.
 """
 
+import json
 import re
 from urllib.parse import quote, unquote
 
@@ -17,6 +18,8 @@ ANY = re.compile(r".*", re.DOTALL)
 NOT_PLAIN = re.compile(r"[^\x00-\xa0\xc0-\xff]")
 ON_SALE = "demo"
 OPTIONAL_BODIES = ["/v1/access/keys/{name}/rotate", "/v1/cluster/leader", "/v1/orders/{id}/cancel", "/v1/orders/{id}/release"]
+MAX_METADATA_BYTES = 1024
+BEYOND_A_DOUBLE = re.compile(r"[0-9]{309}")
 DAY_MS = 86_400_000
 
 
@@ -64,6 +67,10 @@ def mapped(value, may_sell=True):
         value["sku"] = NOT_PLAIN.sub("x", value["sku"])
     if may_sell and is_text(SKU, value.get("sku")) and len(value["sku"]) % 2 and "stock" not in value:
         value["sku"] = ON_SALE
+    # Metadata has a bound on its size, and its numbers fit a double.
+    metadata = json.dumps(value["metadata"]) if isinstance(value.get("metadata"), dict) else ""
+    if len(metadata) > MAX_METADATA_BYTES or BEYOND_A_DOUBLE.search(metadata):
+        value["metadata"] = {}
     # The longest hold is the cluster's own setting.
     if isinstance(value.get("hold_ttl_ms"), int) and value["hold_ttl_ms"] > DAY_MS:
         value["hold_ttl_ms"] %= DAY_MS
