@@ -1,6 +1,7 @@
 //! A whole node for the simulation: the product's code without sockets, files, threads and clocks. No product build contains it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::Response;

@@ -13,6 +13,7 @@ const UTC_TIME: u8 = 0x17;
 const GENERALIZED_TIME: u8 = 0x18;
 
 /// From when until when a certificate is valid; `None` if it is damaged.
+#[cfg_attr(not(any(test, feature = "fuzzing")), allow(unreachable_pub, reason = "only the fuzz target calls it from outside"))]
 pub fn of(mut der: &[u8]) -> Option<Range<Time>> {
     let (_, mut certificate) = take(&mut der)?;
     let (_, mut fields) = take(&mut certificate)?;

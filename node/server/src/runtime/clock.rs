@@ -8,7 +8,7 @@
 
 pub(super) mod keeper;
 #[cfg(feature = "simulation")]
-pub mod simulated;
+pub(crate) mod simulated;
 
 use std::sync::Mutex;
 use std::time::Duration;
