@@ -111,7 +111,7 @@ pub(crate) const MOST_DETOURS: usize = 8;
 pub(crate) const KEY_ATTEMPT_WITHIN: Duration = Duration::from_secs(8);
 
 /// Longest time for one command of the operator who looks after the keys, over all attempts. The faults end long before.
-pub(crate) const KEY_ASKED_WITHIN: Duration = Duration::from_secs(60);
+pub(crate) const KEY_ASKED_WITHIN: Duration = Duration::from_mins(1);
 
 /// How long a new or an ended key is shown to the nodes.
 pub(crate) const KEY_TRIED_FOR: Duration = Duration::from_millis(600);

@@ -20,7 +20,7 @@ impl Operator {
     /// might be no majority.
     pub(super) async fn repair(&mut self) {
         let (deadline, mut replaced) = (Instant::now() + RESTORED_WITHIN, BTreeSet::new());
-        let mut last = MemberList::default();
+        let mut listed = MemberList::default();
         while Instant::now() < deadline {
             if self.progress.wishes.borrow().lost.len() == self.repaired {
                 return;
@@ -34,12 +34,12 @@ impl Operator {
                 if let Some(advice) = self.next_step(&list, &mut replaced) {
                     self.follow(advice, &list).await;
                 }
-                last = list;
+                listed = list;
             }
             sleep(LOOK_EVERY).await;
         }
         let (lost, read) = (self.progress.wishes.borrow().lost.clone(), self.read.as_ref().map(|problem| &problem.detail));
-        self.progress.violation(format!("I21: the lost nodes {lost:?} stay for {RESTORED_WITHIN:?}: {:?}, {read:?}", last.changes));
+        self.progress.violation(format!("I21: the lost nodes {lost:?} stay for {RESTORED_WITHIN:?}: {:?}, {read:?}", listed.changes));
     }
 
     pub(super) fn is_lost(&self, node: u64) -> bool {

@@ -54,7 +54,7 @@ impl World {
         let mut lost: BTreeSet<NodeId> = self.progress.wishes.borrow().lost.iter().copied().map(NodeId).collect();
         lost.insert(NodeId(node));
         let records = self.member_records();
-        let is_safe = |other: NodeId| !lost.contains(&other) && !(doom.goes && other.0 == doom.subject);
+        let is_safe = |other: NodeId| !(lost.contains(&other) || doom.goes && other.0 == doom.subject);
         let has_history = |other: &NodeId| lost.contains(other) || !self.cluster.members[&other.0].has_gap.get();
         self.is_well(node)
             && self.progress.healed.get().is_none()
