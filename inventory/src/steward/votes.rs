@@ -32,11 +32,18 @@ impl Steward {
     }
 
     /// A majority may need a silent member only until that has lost its vote, or is replaced. What this waits for is the cause then.
+    ///
+    /// A member that is being replaced is no cause itself: to remove it, the operator would have to take the replacement back.
     fn cause_of(&self, view: &View<'_>, wait: Wait) -> Wait {
         let Wait::Majority { node, .. } = wait else { return wait };
         let changing = if view.records.wants_vote(node) { view.records.successor(node) } else { Some(node) };
         let cause = changing.and_then(|node| self.may_vote(view, node, &view.records.voters_with(node)).err());
-        cause.filter(Wait::is_blocked).unwrap_or(wait)
+        match (cause, view.records.successor(node)) {
+            (Some(cause), _) if cause.is_blocked() => cause,
+            (Some(Wait::Silent { silent }), Some(successor)) => Wait::Majority { node: successor, silent },
+            (_, Some(_)) => Wait::Turn,
+            (_, None) => wait,
+        }
     }
 
     /// A leader that is not among the newer voters hands over first: it may have been elected by both sets.

@@ -244,6 +244,19 @@ fn a_dead_voter_can_be_removed_although_another_removal_waits_for_it() {
 }
 
 #[test]
+fn nobody_is_advised_to_remove_a_dead_voter_while_its_replacement_catches_up() {
+    let mut cluster = Cluster::new(3);
+    cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(2) }));
+    cluster.troubled.insert(NodeId(3), Peer { silent: Some(Millis(40_000)), ..HEALTHY });
+    cluster.troubled.insert(NodeId(4), Peer { behind: 1_000_000, ..HEALTHY });
+    cluster.join(4, false, Some(3));
+    let advice = |cluster: &mut Cluster| cluster.look().pending.iter().find(|pending| pending.node == NodeId(2)).unwrap().way_out();
+    assert_eq!(advice(&mut cluster), steward::WayOut::Remove(NodeId(4)), "only if the new node is lost");
+    cluster.take(Step::AddLearner(NodeId(4)));
+    assert_eq!(advice(&mut cluster), steward::WayOut::Wait);
+}
+
+#[test]
 fn history_outlives_the_voters_that_have_it() {
     let mut cluster = Cluster::new(3);
     cluster.troubled.insert(NodeId(3), Peer { history: Some(61), ..HEALTHY });
