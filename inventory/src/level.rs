@@ -38,8 +38,12 @@ impl Level {
     /// Every unfinished change of members can be taken back, and an operator can accept a gap in history that no node can fill.
     pub const REPAIRS: Self = Self(5);
 
+    /// An order keeps the id of its payment, and history records who ends an order. Nobody can pass a line or steer a draw unseen. One buyer
+    /// has only a share of the tables that all buyers use.
+    pub const SAFEGUARDS: Self = Self(6);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::REPAIRS;
+    pub const NEWEST: Self = Self::SAFEGUARDS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {
