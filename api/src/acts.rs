@@ -13,7 +13,7 @@ pub struct ActQuery {
     /// Only acts before this log index: `next` of the previous page.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     pub before: Option<u64>,
-    /// Maximum number of acts on the page: 1–1,000. Default: 100.
+    /// Number of acts after which the page ends: 1–1,000. Default: 100. Acts with the same index are on one page.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     #[param(minimum = 1, maximum = 1000)]
     pub limit: Option<u32>,

@@ -63,6 +63,7 @@ pub struct BatchAnswer {
 #[serde(rename_all = "snake_case")]
 pub enum BatchResult {
     /// The order was accepted, by this request or by an earlier one with the same key.
+    #[schema(value_type = crate::OrderInfo)]
     Order(Order),
     /// The order was refused, or its outcome is unknown.
     Problem(Box<Problem>),

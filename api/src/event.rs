@@ -1,4 +1,4 @@
-//! The change feed: server-sent events. `event:` is the type, `id:` an [`EventId`], `data:` an [`Event`].
+//! The change feed: server-sent events. `event:` is the type, `id:` an [`EventId`], `data:` a [`ChangeEvent`].
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{Line, Order, Time, whole};
+use crate::{Line, OrderInfo, OrderStatus, SaleState, Time, whole};
 
 /// Query of `GET /v1/events`. The api listener requires `buyer`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -36,7 +36,9 @@ pub struct NotAnEventId;
 
 /// One event of the change feed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Event {
+#[schema(as = Event)]
+#[non_exhaustive]
+pub struct ChangeEvent {
     /// Log index.
     pub index: u64,
     /// Position within the log entry.
@@ -45,7 +47,7 @@ pub struct Event {
     pub at: Time,
     /// What happened.
     #[serde(flatten)]
-    pub change: Change,
+    pub change: FeedChange,
 }
 
 /// What happened. `type` equals the `event:` line of the feed.
@@ -53,40 +55,49 @@ pub struct Event {
 /// The lines of an order are those that are left after the event. If the event ended the order, they are the units that it returned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "type", rename_all = "kebab-case")]
-pub enum Change {
+#[schema(as = Change)]
+#[non_exhaustive]
+pub enum FeedChange {
     /// An order was accepted and its units are held. Extending the hold sends no further event.
+    #[non_exhaustive]
     OrderHeld {
         /// The order after the event.
-        order: Order,
+        order: OrderInfo,
     },
     /// An order was confirmed: its units are sold.
+    #[non_exhaustive]
     OrderConfirmed {
         /// The order after the event.
-        order: Order,
+        order: OrderInfo,
     },
     /// A held order was released: its units are available again.
+    #[non_exhaustive]
     OrderReleased {
         /// The order after the event.
-        order: Order,
+        order: OrderInfo,
     },
     /// A hold expired: its units are available again.
+    #[non_exhaustive]
     OrderExpired {
         /// The order after the event.
-        order: Order,
+        order: OrderInfo,
     },
     /// A confirmed order was cancelled: its units are available again.
+    #[non_exhaustive]
     OrderCancelled {
         /// The order after the event.
-        order: Order,
+        order: OrderInfo,
     },
     /// Some units of a held or confirmed order were returned: they are available again, and the order goes on with the rest.
+    #[non_exhaustive]
     OrderReduced {
         /// The order after the event.
-        order: Order,
+        order: OrderInfo,
         /// The units that were returned.
         returned: Vec<Line>,
     },
     /// Stock was added or removed.
+    #[non_exhaustive]
     StockAdjusted {
         /// The SKU's name.
         sku: String,
@@ -101,16 +112,22 @@ pub enum Change {
         reference: Option<String>,
     },
     /// The SKU has no units left to sell.
+    #[non_exhaustive]
     SoldOut {
         /// The SKU's name.
         sku: String,
     },
-    /// A sold-out SKU has units to sell again.
+    /// A sold-out SKU has units again.
+    #[non_exhaustive]
     BackInStock {
         /// The SKU's name.
         sku: String,
+        /// Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent below level 6.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        state: Option<SaleState>,
     },
     /// A place in a line got an order. It follows the order's own event. A buyer's stream has only that one.
+    #[non_exhaustive]
     PlaceServed {
         /// The SKU's name.
         sku: String,
@@ -122,6 +139,7 @@ pub enum Change {
         order_id: String,
     },
     /// A line was drawn.
+    #[non_exhaustive]
     LineDrawn {
         /// The SKU's name.
         sku: String,
@@ -130,12 +148,18 @@ pub enum Change {
         /// The seed of the shuffle, in hex.
         seed: String,
     },
+    /// An order that had been confirmed without a payment got one.
+    #[non_exhaustive]
+    OrderAmended {
+        /// The order after the event.
+        order: OrderInfo,
+    },
     /// An event of a newer server that this build does not know.
     #[serde(other)]
     Unknown,
 }
 
-impl Change {
+impl FeedChange {
     /// The `event:` of the feed.
     pub fn name(&self) -> &'static str {
         match self {
@@ -150,12 +174,78 @@ impl Change {
             Self::BackInStock { .. } => "back-in-stock",
             Self::PlaceServed { .. } => "place-served",
             Self::LineDrawn { .. } => "line-drawn",
+            Self::OrderAmended { .. } => "order-amended",
             Self::Unknown => "unknown",
         }
     }
+
+    /// The order after the event, if the event is about one.
+    pub fn order(&self) -> Option<&OrderInfo> {
+        match self {
+            Self::OrderHeld { order }
+            | Self::OrderConfirmed { order }
+            | Self::OrderReleased { order }
+            | Self::OrderExpired { order }
+            | Self::OrderCancelled { order }
+            | Self::OrderReduced { order, .. }
+            | Self::OrderAmended { order } => Some(order),
+            _ => None,
+        }
+    }
+
+    /// The event that gave the order its status.
+    pub fn of_status(order: OrderInfo) -> Self {
+        match order.status {
+            OrderStatus::Held => Self::OrderHeld { order },
+            OrderStatus::Confirmed => Self::OrderConfirmed { order },
+            OrderStatus::Released => Self::OrderReleased { order },
+            OrderStatus::Expired => Self::OrderExpired { order },
+            OrderStatus::Cancelled => Self::OrderCancelled { order },
+        }
+    }
+
+    /// See [`OrderReduced`](Self::OrderReduced).
+    pub fn order_reduced(order: OrderInfo, returned: Vec<Line>) -> Self {
+        Self::OrderReduced { order, returned }
+    }
+
+    /// See [`OrderAmended`](Self::OrderAmended).
+    pub fn order_amended(order: OrderInfo) -> Self {
+        Self::OrderAmended { order }
+    }
+
+    /// See [`StockAdjusted`](Self::StockAdjusted).
+    pub fn stock_adjusted(sku: String, delta: i64, stock: u64, reason: String, reference: Option<String>) -> Self {
+        Self::StockAdjusted { sku, delta, stock, reason, reference }
+    }
+
+    /// See [`SoldOut`](Self::SoldOut).
+    pub fn sold_out(sku: String) -> Self {
+        Self::SoldOut { sku }
+    }
+
+    /// See [`BackInStock`](Self::BackInStock).
+    pub fn back_in_stock(sku: String, state: Option<SaleState>) -> Self {
+        Self::BackInStock { sku, state }
+    }
+
+    /// See [`PlaceServed`](Self::PlaceServed).
+    pub fn place_served(sku: String, place: String, ticket: u32, order_id: String) -> Self {
+        Self::PlaceServed { sku, place, ticket, order_id }
+    }
+
+    /// See [`LineDrawn`](Self::LineDrawn).
+    pub fn line_drawn(sku: String, drawn: u32, seed: String) -> Self {
+        Self::LineDrawn { sku, drawn, seed }
+    }
 }
 
-impl Event {
+impl ChangeEvent {
+    /// The event at this position in history.
+    pub fn new(EventId { index, position }: EventId, at: Time, change: FeedChange) -> Self {
+        Self { index, position, at, change }
+    }
+
     /// The event's position in history.
     pub fn id(&self) -> EventId {
         EventId { index: self.index, position: self.position }
@@ -204,16 +294,16 @@ mod tests {
 
     #[test]
     fn an_event_says_its_type_beside_its_place() {
-        let event = Event { index: 7, position: 0, at: Time(0), change: Change::SoldOut { sku: "s".into() } };
+        let event = ChangeEvent { index: 7, position: 0, at: Time(0), change: FeedChange::SoldOut { sku: "s".into() } };
         let text = r#"{"index":7,"position":0,"at":"1970-01-01T00:00:00.000Z","type":"sold-out","sku":"s"}"#;
         assert_eq!(serde_json::to_string(&event).unwrap(), text);
-        assert_eq!(serde_json::from_str::<Event>(text).unwrap(), event);
+        assert_eq!(serde_json::from_str::<ChangeEvent>(text).unwrap(), event);
         assert_eq!(serde_json::to_value(&event).unwrap()["type"], event.change.name());
     }
 
     #[test]
     fn an_event_of_a_newer_server_is_unknown_not_an_error() {
         let text = r#"{"index":7,"position":0,"at":"1970-01-01T00:00:00.000Z","type":"order-gifted","to":{"a":1}}"#;
-        assert_eq!(serde_json::from_str::<Event>(text).unwrap().change, Change::Unknown);
+        assert_eq!(serde_json::from_str::<ChangeEvent>(text).unwrap().change, FeedChange::Unknown);
     }
 }

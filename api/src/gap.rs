@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::metadata;
-use crate::{Event, EventId, Line, Metadata, Order, OrderStatus, Time};
+use crate::{ChangeEvent, Event, EventId, FeedChange, Line, Metadata, OrderInfo, OrderStatus, Time};
 
 /// Log entries whose events are missing: orders, changes of their status, and acts of operators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -48,6 +48,9 @@ pub struct UnknownOrder {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "metadata::optional")]
     #[schema(value_type = Option<Object>)]
     pub metadata: Option<Metadata>,
+    /// The id of the payment that confirmed the order, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<String>,
 }
 
 /// The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost, or of one later event whose
@@ -88,7 +91,7 @@ enum GapType {
 #[allow(clippy::large_enum_variant, reason = "nearly every event is a change")]
 pub enum FeedEvent {
     /// Something happened.
-    Change(Event),
+    Change(ChangeEvent),
     /// What happened is lost.
     Gap(GapEvent),
 }
@@ -113,9 +116,9 @@ impl GapList {
     }
 }
 
-impl From<Order> for UnknownOrder {
-    fn from(Order { id, buyer, lines, created_at, reference, metadata, .. }: Order) -> Self {
-        Self { id, buyer, lines, created_at, reference, metadata }
+impl From<OrderInfo> for UnknownOrder {
+    fn from(OrderInfo { id, buyer, lines, created_at, reference, metadata, payment, .. }: OrderInfo) -> Self {
+        Self { id, buyer, lines, created_at, reference, metadata, payment }
     }
 }
 
@@ -132,8 +135,8 @@ impl GapEvent {
 impl FeedEvent {
     /// Reads the `data:` of an event.
     pub fn from_json(data: &[u8]) -> Result<Self, serde_json::Error> {
-        let event: Event = serde_json::from_slice(data)?;
-        let gap = (event.change == crate::Change::Unknown).then(|| serde_json::from_slice(data).ok()).flatten();
+        let event: ChangeEvent = serde_json::from_slice(data)?;
+        let gap = (event.change == FeedChange::Unknown).then(|| serde_json::from_slice(data).ok()).flatten();
         Ok(gap.map_or_else(|| Self::Change(event), Self::Gap))
     }
 
@@ -166,7 +169,7 @@ impl FeedEvent {
 impl From<FeedEvent> for Event {
     fn from(event: FeedEvent) -> Self {
         match event {
-            FeedEvent::Change(event) => event,
+            FeedEvent::Change(event) => event.into(),
             FeedEvent::Gap(GapEvent { index, position, at, .. }) => Self { index, position, at, change: crate::Change::Unknown },
         }
     }
@@ -175,7 +178,6 @@ impl From<FeedEvent> for Event {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Change;
 
     #[test]
     fn a_gap_is_an_unknown_event_for_older_clients_and_no_other_event_is_a_gap() {
@@ -185,6 +187,6 @@ mod tests {
         assert_eq!(FeedEvent::from_json(text.as_bytes()).unwrap(), gap);
         assert_eq!(serde_json::from_str::<Event>(&text).unwrap(), Event::from(gap));
         let newer = FeedEvent::from_json(text.replace("history-gap", "history-found").as_bytes()).unwrap();
-        assert!(matches!(newer, FeedEvent::Change(event) if event.change == Change::Unknown));
+        assert!(matches!(newer, FeedEvent::Change(event) if event.change == FeedChange::Unknown));
     }
 }

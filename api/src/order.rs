@@ -58,6 +58,24 @@ pub struct CreateLine<'a> {
     pub quantity: u32,
 }
 
+/// Body of `POST /v1/orders/{id}/confirm`, which may also have none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ConfirmOrder {
+    /// The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with `refund_required`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "pay-7731", pattern = "^[!-~]{1,255}$")]
+    pub payment: Option<String>,
+}
+
+impl ConfirmOrder {
+    /// A confirm by this payment.
+    pub fn paid_by(payment: &str) -> Self {
+        Self { payment: Some(payment.to_owned()) }
+    }
+}
+
 /// Body of `POST /v1/orders/{id}/release` and `/cancel`, which may also have none. With lines it requires an `Idempotency-Key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -84,7 +102,9 @@ pub struct Line {
 
 /// An order, as it was at log index `index`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Order {
+#[schema(as = Order)]
+#[non_exhaustive]
+pub struct OrderInfo {
     /// The order's id: an opaque token.
     pub id: String,
     /// The order's status.
@@ -103,13 +123,23 @@ pub struct Order {
     /// Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order was
     /// accepted.
     pub index: u64,
-    /// The shop's own number of the order. Like `metadata`, answers to steps and events do not repeat it.
+    /// The shop's own number of the order. Answers to steps do not repeat it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// What the shop noted on the order.
+    /// What the shop noted on the order. Answers to steps and events do not repeat it.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "metadata::optional")]
     #[schema(value_type = Option<Object>)]
     pub metadata: Option<Metadata>,
+    /// The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<String>,
+}
+
+impl OrderInfo {
+    /// An order without its optional fields.
+    pub fn new(id: String, status: OrderStatus, buyer: String, lines: Vec<Line>, created_at: Time, node: u64, index: u64) -> Self {
+        Self { id, status, buyer, lines, created_at, expires_at: None, node, index, reference: None, metadata: None, payment: None }
+    }
 }
 
 /// Status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`.
@@ -178,7 +208,7 @@ mod tests {
 
     #[test]
     fn an_order_reads_as_the_contract_says_and_tolerates_more() {
-        let order = Order {
+        let order = OrderInfo {
             id: "ord1".into(),
             status: OrderStatus::Held,
             buyer: "b".into(),
@@ -189,6 +219,7 @@ mod tests {
             index: 42,
             reference: None,
             metadata: None,
+            payment: None,
         };
         let text = concat!(
             r#"{"id":"ord1","status":"held","buyer":"b","lines":[{"sku":"tee-m","quantity":2}],"#,
@@ -196,7 +227,7 @@ mod tests {
         );
         assert_eq!(serde_json::to_string(&order).unwrap(), text);
         let newer = text.replace(r#""node":1"#, r#""node":1,"colour":"red""#);
-        assert_eq!(serde_json::from_str::<Order>(&newer).unwrap(), order);
+        assert_eq!(serde_json::from_str::<OrderInfo>(&newer).unwrap(), order);
     }
 
     #[test]

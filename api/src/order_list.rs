@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{HistoryGap, Order, OrderStatus, UnknownOrder, whole};
+use crate::{HistoryGap, OrderInfo, OrderStatus, UnknownOrder, whole};
 
 /// Query of `GET /v1/orders`. The api listener requires `buyer`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -46,7 +46,7 @@ pub struct OrderQuery {
 #[non_exhaustive]
 pub struct OrderPage {
     /// The orders of this page. A page may be empty although a next one exists.
-    pub orders: Vec<Order>,
+    pub orders: Vec<OrderInfo>,
     /// Cursor of the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,

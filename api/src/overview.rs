@@ -42,6 +42,7 @@ pub struct Overview {
     /// Units in held orders, of all SKUs.
     pub held: u64,
     /// A few events of the last log entries, newest first. Empty while the node reaches no majority.
+    #[schema(value_type = Vec<crate::ChangeEvent>)]
     pub events: Vec<Event>,
 }
 

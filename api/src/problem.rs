@@ -61,7 +61,8 @@ pub struct Problem {
     /// `Apply-Before`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub server_time: Option<Time>,
-    /// `hold-expired`: whether the shop must refund the buyer if it took a payment.
+    /// `hold-expired`, and `order-state` and `unknown-order` of a confirm: whether the shop must refund the payment. No other answer calls for a
+    /// refund.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund_required: Option<bool>,
     /// `order-state`: the order's status.

@@ -13,7 +13,10 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::NotOpen => ("the sale starts later", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::Closed => ("the sale is over, or an operator stopped it", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::HoldExpired => ("the hold expired before the order was confirmed or extended", "`refund_required`, `index`"),
-        ProblemType::OrderState => ("the order's status does not allow the step", "`order_status`, `index`"),
+        ProblemType::OrderState => (
+            "the order's status does not allow the step, or another payment has confirmed it",
+            "`order_status`, `index`; of a confirm `refund_required`",
+        ),
         ProblemType::MoreThanLeft => ("the request returns more units of a SKU than the order has left", "`sku`, `limit`, `index`"),
         ProblemType::SkuExists => ("another SKU has this name", "`sku`, `index`"),
         ProblemType::AdjustmentRefused => ("fewer units are free than the adjustment would remove", "`sku`, `takeable`, `index`"),
@@ -36,7 +39,7 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
         ),
         ProblemType::IdempotencyKeyRequired => ("the call requires an `Idempotency-Key`", "`pointer`"),
         ProblemType::UnknownSku => ("the SKU does not exist", "`sku`, `index`"),
-        ProblemType::UnknownOrder => ("the order does not exist, or it is too old to change", "`index`"),
+        ProblemType::UnknownOrder => ("the order does not exist, or it is too old to change", "`index`; of a confirm `refund_required`"),
         ProblemType::UnknownMember => ("no member ever had this id", ""),
         ProblemType::InLine => ("buyers wait in the line of a SKU of the order: join it instead", "`sku`, `waiting`, `index`"),
         ProblemType::LineFixed => (

@@ -51,6 +51,11 @@ impl ClientError {
         }
     }
 
+    /// Whether the payment of a refused confirm must go back to the buyer. After any other error the order may be confirmed.
+    pub fn refund_required(&self) -> bool {
+        matches!(self, Self::Refused(problem) if problem.refund_required == Some(true))
+    }
+
     /// Whether the call certainly had no effect and will have none.
     pub fn certainly_no_effect(&self) -> bool {
         match self {

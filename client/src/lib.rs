@@ -4,7 +4,8 @@
 //!
 //! ```no_run
 //! # use holdfast_client::api::Order;
-//! # async fn take_payment(_: &Order) -> Result<(), Box<dyn std::error::Error>> { Ok(()) }
+//! # async fn take_payment(_: &Order) -> Result<String, Box<dyn std::error::Error>> { Ok(String::new()) }
+//! # async fn refund(_: &str) {}
 //! # async fn buy() -> Result<(), Box<dyn std::error::Error>> {
 //! use holdfast_client::{Client, ClientConfig, ClientError, OrderDraft};
 //!
@@ -16,14 +17,17 @@
 //!         placed => break placed?.order,
 //!     }
 //! };
-//! take_payment(&order).await?; // The units are held until `order.expires_at`.
-//! client.confirm(&order.id).await?; // If this is unknown, call it again.
+//! let payment = take_payment(&order).await?; // The units are held until `order.expires_at`.
+//! match client.confirm_payment(&order.id, &payment).await {
+//!     Err(error) if error.refund_required() => refund(&payment).await,
+//!     confirmed => drop(confirmed?), // After any other error, confirm again.
+//! }
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! If the payment fails, call [`Client::release`] or let the hold expire. If the hold expires before the payment is done, `confirm` is
-//! refused with `hold-expired`: return the payment. For a SKU with `late_confirm: reacquire` it buys the units again if there are any left.
+//! If the payment fails, call [`Client::release`] or let the hold expire. If the hold expires before the payment is done, the confirm is
+//! refused with `hold-expired`. For a SKU with `late_confirm: reacquire` it buys the units again if there are any left.
 //!
 //! # When the answer is unknown
 //!

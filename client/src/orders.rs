@@ -1,6 +1,8 @@
 //! Orders after they were placed: read, list, confirm, release, cancel, extend.
 
-use holdfast_api::{Availability, Consistency, Order, OrderList, OrderPage, OrderQuery, ReturnUnits, headers, paths};
+use holdfast_api::{
+    Availability, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, ReturnUnits, headers, paths,
+};
 
 use crate::call::Call;
 use crate::draft::create_lines;
@@ -9,8 +11,13 @@ use crate::fate::Effect;
 use crate::{Client, ClientError, IdempotencyKey};
 
 impl Client {
-    /// An order's current state.
+    /// An order's current state, without its payment.
     pub async fn order(&self, id: &str) -> Result<Order, ClientError> {
+        self.order_info(id).await.map(Order::from)
+    }
+
+    /// An order's current state.
+    pub async fn order_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::ORDER, id))).await
     }
 
@@ -20,6 +27,13 @@ impl Client {
     /// succeed.
     pub async fn confirm(&self, id: &str) -> Result<Order, ClientError> {
         self.transition(paths::CONFIRM, id).await
+    }
+
+    /// Like [`confirm`](Self::confirm), and names the payment. The order keeps its first payment and refuses any other. Refund a payment if,
+    /// and only if, the error says [`refund_required`](ClientError::refund_required).
+    pub async fn confirm_payment(&self, id: &str, payment: &str) -> Result<OrderInfo, ClientError> {
+        let call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::CONFIRM, id));
+        self.answer(&call.with_body(&ConfirmOrder::paid_by(payment))?).await
     }
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm`].

@@ -5,7 +5,7 @@
 //! `written_as!` connects: a new field then changes no written byte. Types whose documentation says "written as it is" are their own
 //! written form. `tests/inventory/written` pins all bytes.
 
-use bincode::enc::write::Writer;
+use bincode::enc::write::{SizeWriter, Writer};
 use bincode::error::EncodeError;
 use bytes::{BufMut, Bytes, BytesMut};
 use serde::de::DeserializeOwned;
@@ -88,6 +88,17 @@ pub fn encode_event_onto(event: &Event, bytes: &mut Vec<u8>) {
     }
 }
 
+/// The length of the encoding of `value`.
+///
+/// # Panics
+/// See [`encode`].
+#[allow(clippy::expect_used)]
+pub(crate) fn length<T: Serialize + ?Sized>(value: &T) -> usize {
+    let mut size = SizeWriter::default();
+    bincode::serde::encode_into_writer(value, &mut size, CONFIG).expect("in-memory encoding of a plain type");
+    size.bytes_written
+}
+
 struct Onto<'a>(&'a mut Vec<u8>);
 
 impl Writer for Onto<'_> {
@@ -100,8 +111,14 @@ impl Writer for Onto<'_> {
 
 /// Decodes a whole buffer. Bytes after the value are an error.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    let (value, rest) = decode_first(bytes)?;
+    all_used(bytes, bytes.len() - rest.len(), value)
+}
+
+/// Decodes the value at the start of a buffer, and gives the bytes after it.
+pub(crate) fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, &[u8]), CodecError> {
     let (value, used) = bincode::serde::decode_from_slice(bytes, CONFIG).map_err(|e| CodecError::Malformed(e.to_string()))?;
-    all_used(bytes, used, value)
+    Ok((value, &bytes[used..]))
 }
 
 /// Like [`decode`], but borrows text from `bytes`.

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::codec::written_as;
 use crate::name::RELEASED_NAME_BYTES;
 use crate::{
-    Attempt, Batch, FirstMember, Incarnation, Level, LineCommand, MemberCommand, Membership, Millis, NodeId, OperatorCommand, Params,
-    Request, SessionId, SkuId, SkuName, Stamp, Version, Who,
+    Attempt, Batch, FirstMember, Incarnation, Level, LineCommand, MemberCommand, Membership, Millis, MoreSettings, NodeId, OperatorCommand,
+    Params, Request, SessionId, SkuId, SkuName, SkuOptions, Stamp, Version, Who,
 };
 
 /// A command in the log. Written as it is: append variants, never fields.
@@ -98,24 +98,34 @@ pub enum Command<'a> {
     },
     /// Set, draw or end the line of a SKU.
     Line(LineCommand),
+    /// Carry out an operator's command without an author. Every command from [`Level::SAFEGUARDS`] on has only this form and [`By`](Self::By).
+    Operate(Box<OperatorCommand>),
 }
 
 impl Command<'_> {
     /// Puts a SKU on sale, with the oldest command that can.
-    pub fn create_sku(create: CreateSku, more: MoreSettings) -> Self {
-        if more == MoreSettings::default() { Self::CreateSku(create) } else { Self::CreateSkuWith { create, more } }
+    pub fn create_sku(create: CreateSku, options: impl Into<SkuOptions>) -> Self {
+        match options.into() {
+            options if options.is_empty() => Self::CreateSku(create),
+            options if options.level() <= Level::SHOPS => Self::CreateSkuWith { create, more: options.older_form() },
+            options => Self::Operate(Box::new(OperatorCommand::CreateSkuWith { create, options })),
+        }
     }
 
     /// Changes a SKU's settings, with the oldest command that can.
-    pub fn patch_sku(patch: PatchSku, more: MoreSettings) -> Self {
-        if more == MoreSettings::default() { Self::PatchSku(patch) } else { Self::PatchSkuWith { patch, more } }
+    pub fn patch_sku(patch: PatchSku, options: impl Into<SkuOptions>) -> Self {
+        match options.into() {
+            options if options.is_empty() => Self::PatchSku(patch),
+            options if options.level() <= Level::SHOPS => Self::PatchSkuWith { patch, more: options.older_form() },
+            options => Self::Operate(Box::new(OperatorCommand::PatchSkuWith { patch, options })),
+        }
     }
 
     /// The level to which it raises the cluster.
     pub(crate) fn raises_to(&self) -> Option<Level> {
         match self {
             Self::RaiseLevel { to } | Self::RaiseWithMembers { to, .. } => Some(*to),
-            Self::By { command, .. } => match **command {
+            Self::By { command, .. } | Self::Operate(command) => match **command {
                 OperatorCommand::RaiseLevel { to } => Some(to),
                 _ => None,
             },
@@ -135,6 +145,7 @@ impl Command<'_> {
             Self::Member(_) => return Level::MEMBERS,
             Self::Line(_) => return Level::LINES,
             Self::By { command, .. } => return command.level(),
+            Self::Operate(command) => return command.level().max(Level::SAFEGUARDS),
             Self::Bootstrap(_)
             | Self::SetSale { .. }
             | Self::OpenSession(_)
@@ -183,14 +194,14 @@ pub struct Settings {
     pub hold_ttl: Millis,
     /// What a confirm does after the hold has expired.
     pub late_confirm: LateConfirm,
-    /// The longest hold that an order may ask for. None: `hold_ttl`.
-    pub max_hold_ttl: Option<Millis>,
+    /// All further settings.
+    pub options: SkuOptions,
 }
 
 impl Settings {
     /// The longest hold that an order may ask for.
     pub fn longest_hold(&self) -> Millis {
-        self.max_hold_ttl.unwrap_or(self.hold_ttl)
+        self.options.max_hold_ttl().unwrap_or(self.hold_ttl)
     }
 }
 
@@ -211,7 +222,7 @@ struct SettingsV1 {
     hold_ttl: Millis,
     late_confirm: LateConfirm,
     #[serde(skip)]
-    max_hold_ttl: Option<Millis>,
+    options: SkuOptions,
 }
 
 written_as!(Settings, SettingsV1);
@@ -278,13 +289,6 @@ impl SettingsPatch {
     fn has_long_title(&self) -> bool {
         self.title.as_ref().and_then(Option::as_ref).is_some_and(|title| title.chars().count() > RELEASED_TITLE_CHARS)
     }
-}
-
-/// Changes of settings that [`SettingsPatch`] does not have. `None` keeps a setting, `Some(None)` removes it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MoreSettings {
-    /// See [`Settings::max_hold_ttl`].
-    pub max_hold_ttl: Option<Option<Millis>>,
 }
 
 /// Add or remove stock, all or nothing. Units are removed from the pool only.

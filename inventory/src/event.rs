@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Act, Lines, Order, OrderRef, PlaceRef, SkuId, Stamp, Status};
+use crate::{Act, Level, Lines, Order, OrderOptions, OrderRef, PlaceRef, SaleState, SkuId, Stamp, Status};
 
 /// One event of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,7 +56,7 @@ pub enum EventKind {
         /// The SKU.
         sku: SkuId,
     },
-    /// Pool or slices of a sold-out SKU have units again.
+    /// What [`Restocked`](Self::Restocked) is below [`Level::SAFEGUARDS`].
     BackInStock {
         /// The SKU.
         sku: SkuId,
@@ -68,13 +68,13 @@ pub enum EventKind {
         /// The buyer's latest order.
         latest: OrderRef,
     },
-    /// What was noted on an order. Directly behind the event of its acceptance.
+    /// The older written form of [`Annotated`](Self::Annotated), for the options of [`Level::SHOPS`].
     Noted {
         /// The order.
         order: OrderRef,
-        /// See [`Note::reference`](crate::Note::reference).
+        /// See [`OrderOption::Reference`](crate::OrderOption::Reference).
         reference: Option<Box<str>>,
-        /// See [`Note::metadata`](crate::Note::metadata).
+        /// See [`OrderOption::Metadata`](crate::OrderOption::Metadata).
         metadata: Option<Box<str>>,
     },
     /// A part of an order was returned, and the rest goes on.
@@ -92,7 +92,7 @@ pub enum EventKind {
         /// Its content from here on, if the state has it.
         content: Option<Arc<Order>>,
     },
-    /// An operator's command was applied. Behind the events that it caused itself; an entry has at most one.
+    /// An operator's command was applied, or an operator returned units of an order. Behind the events that it caused itself.
     Acted(Box<Act>),
     /// A place in a line got its order. Directly behind the event of that order's acceptance.
     Served {
@@ -112,6 +112,50 @@ pub enum EventKind {
         /// The seed of their [`Shuffle`](crate::Shuffle).
         seed: [u8; 32],
     },
+    /// The options that an order keeps of a request. Directly behind the event of that request.
+    Annotated {
+        /// The order.
+        order: OrderRef,
+        /// They add to those that it has.
+        options: OrderOptions,
+    },
+    /// An order got options by a request that changed nothing else.
+    Amended {
+        /// The order.
+        order: OrderRef,
+        /// Its status, which stays.
+        status: Status,
+        /// They add to those that it has.
+        options: OrderOptions,
+    },
+    /// Pool or slices of a sold-out SKU have units again.
+    Restocked {
+        /// The SKU.
+        sku: SkuId,
+        /// Whether they are on sale.
+        state: SaleState,
+    },
+}
+
+impl EventKind {
+    /// The event that annotates an order, in the oldest written form that can hold the options.
+    pub fn annotated(order: OrderRef, options: OrderOptions) -> Self {
+        if options.level() > Level::SHOPS {
+            return Self::Annotated { order, options };
+        }
+        Self::Noted { order, reference: options.reference().map(Into::into), metadata: options.metadata().map(Into::into) }
+    }
+
+    /// The order to which it adds options, and these.
+    pub fn options(&self) -> Option<(OrderRef, OrderOptions)> {
+        match self {
+            Self::Noted { order, reference, metadata } => {
+                Some((*order, OrderOptions::of_order(None, reference.as_deref(), metadata.as_deref())))
+            }
+            Self::Annotated { order, options } | Self::Amended { order, options, .. } => Some((*order, options.clone())),
+            _ => None,
+        }
+    }
 }
 
 /// The status of an order, with the stamp of the event that set it. Written as it is: never add a field.

@@ -10,9 +10,9 @@ pub use target::Target;
 use crate::{
     Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry, Epoch,
     FirstMember, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, MemberCommand, Millis,
-    MoreSettings, NodeId, Note, OpenSession, OrderRef, OrderRequest, OrderWith, Params, Part, PatchSku, PlaceRef, RecordChange, Request,
-    Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS, Ticket,
-    Transition, Version, Who, codec, seal, unseal,
+    MoreSettings, NodeId, OpenSession, OrderOption, OrderOptions, OrderRef, OrderRequest, Params, Part, PatchSku, PlaceRef, RecordChange,
+    Request, Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS,
+    Ticket, Transition, Version, Who, codec, seal, unseal,
 };
 
 /// One target for each format that this crate reads.
@@ -113,12 +113,12 @@ fn requests_of_shops() -> Vec<Request<'static>> {
         confirm: false,
         apply_before: Stamp(u64::MAX),
     };
-    let note = Note { reference: Some("A-1".into()), metadata: Some("{}".into()) };
     let content = Content { buyer: "ann".into(), lines: lines(2), created: Stamp(1_000), node: NodeId(1) };
     let step = Transition { order: ORDER, content: Some(content), apply_before: Stamp(u64::MAX) };
     vec![
-        Request::OrderWith(Box::new(OrderWith { order, hold_ttl: Some(Millis(5)), note })),
-        Request::ReleasePart(Box::new(Part { step, caller: "".into(), key: "return".into(), lines: lines(1) })),
+        Request::Order(order).with(OrderOptions::of_order(Some(Millis(5)), Some("A-1"), Some("{}"))),
+        Request::ReleasePart(Box::new(Part { step: step.clone(), caller: "".into(), key: "return".into(), lines: lines(1) })),
+        Request::Confirm(step).with(OrderOption::Payment("pi_1".into()).into()),
     ]
 }
 

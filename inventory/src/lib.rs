@@ -16,6 +16,7 @@
 //! | `level` | what a cluster may write, and by which rules it judges |
 //! | `params` | the replicated parameters, which `apply` reads |
 //! | `command`, `request` | what the log holds |
+//! | `options`, `with` | the optional fields of requests, events and SKUs; a request that has some |
 //! | `outcome`, `refusal`, `event` | the results of applying it |
 //! | `order`, `token` | an order's content and status; its public id |
 //! | `members` | the members: what the cluster knows of them, and what its operators want |
@@ -47,6 +48,7 @@ mod level;
 mod line;
 mod members;
 mod name;
+mod options;
 mod order;
 mod outcome;
 mod params;
@@ -62,6 +64,7 @@ pub mod steward;
 mod time;
 mod token;
 mod view;
+mod with;
 
 pub use access::*;
 pub use command::*;
@@ -73,6 +76,7 @@ pub use level::*;
 pub use line::*;
 pub use members::*;
 pub use name::*;
+pub use options::*;
 pub use order::*;
 pub use outcome::*;
 pub use params::*;
@@ -83,3 +87,4 @@ pub use state::*;
 pub use time::*;
 pub use token::*;
 pub use view::*;
+pub use with::With;

@@ -6,8 +6,10 @@
 use std::borrow::Cow;
 
 use crate::plain::Rest;
+use crate::with::{ORDER_WITH, WITH};
 use crate::{
-    Batch, Command, Content, Millis, NodeId, Note, OrderRequest, OrderWith, Part, Request, Seq, SessionId, SkuId, Stamp, Transition,
+    Batch, Command, Content, Millis, NodeId, OrderOptions, OrderRequest, Part, Request, Seq, SessionId, SkuId, Stamp, Transition, With,
+    codec,
 };
 
 /// Longest command that is read here. The general reader's limit counts eight bytes a number; no command up to this length reaches it.
@@ -34,26 +36,44 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
 
 impl<'a> Rest<'a> {
     fn request(&mut self) -> Option<Request<'a>> {
-        Some(match self.narrow::<u32>()? {
+        match self.narrow::<u32>()? {
+            ORDER_WITH => self.order_with().map(|with| Request::OrderWith(Box::new(with))),
+            WITH => self.with().map(|with| Request::With(Box::new(with))),
+            kind => self.bare(kind),
+        }
+    }
+
+    #[inline]
+    fn bare(&mut self, kind: u32) -> Option<Request<'a>> {
+        Some(match kind {
             0 => Request::Order(self.order_request()?),
             1 => Request::Confirm(self.step()?),
             2 => Request::Release(self.step()?),
             3 => Request::Cancel(self.step()?),
             4 => Request::Extend(self.step()?),
             5 => Request::Return { sku: SkuId(self.narrow()?), units: self.number()? },
-            6 => Request::OrderWith(Box::new(self.order_with()?)),
             7 => Request::ReleasePart(Box::new(self.part()?)),
             8 => Request::CancelPart(Box::new(self.part()?)),
             _ => return None,
         })
     }
 
-    fn order_with(&mut self) -> Option<OrderWith<'a>> {
-        let order = self.order_request()?;
+    fn order_with(&mut self) -> Option<With<'a>> {
+        let request = Request::Order(self.order_request()?);
         let hold_ttl = if self.flag()? { Some(Millis(self.number()?)) } else { None };
-        let reference = if self.flag()? { Some(self.borrowed()?) } else { None };
-        let metadata = if self.flag()? { Some(self.borrowed()?) } else { None };
-        Some(OrderWith { order, hold_ttl, note: Note { reference, metadata } })
+        let reference = if self.flag()? { Some(self.text()?) } else { None };
+        let metadata = if self.flag()? { Some(self.text()?) } else { None };
+        Some(With { request, options: OrderOptions::of_order(hold_ttl, reference, metadata) })
+    }
+
+    /// Leaves the options to the general reader, so that a new one needs no code here.
+    #[inline(never)]
+    fn with(&mut self) -> Option<With<'a>> {
+        let kind = self.narrow()?;
+        let request = self.bare(kind)?;
+        let options;
+        (options, self.0) = codec::decode_first(self.0).ok()?;
+        Some(With { request, options })
     }
 
     fn part(&mut self) -> Option<Part<'a>> {
@@ -89,7 +109,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::codec;
+    use crate::OrderOption;
     use crate::plain::testing::{lines, number, place};
 
     fn text() -> impl Strategy<Value = Cow<'static, str>> {
@@ -123,9 +143,12 @@ mod tests {
             apply_before: Stamp(before),
         });
         let step = step.boxed();
-        let note = (prop::option::of(text()), prop::option::of(text())).prop_map(|(reference, metadata)| Note { reference, metadata });
-        let own = (order(), prop::option::of(number().prop_map(Millis)), note)
-            .prop_map(|(order, hold_ttl, note)| Box::new(OrderWith { order, hold_ttl, note }));
+        let own = (order(), prop::option::of(number().prop_map(Millis)), text(), prop::option::of(text())).prop_map(
+            |(order, hold_ttl, reference, metadata)| {
+                Request::Order(order).with(OrderOptions::of_order(hold_ttl, Some(&reference), metadata.as_deref()))
+            },
+        );
+        let paid = (step.clone(), text()).prop_map(|(step, id)| Request::Confirm(step).with(OrderOption::Payment(id.into()).into()));
         let part = (step.clone(), text(), text(), lines())
             .prop_map(|(step, caller, key, lines)| Box::new(Part { step, caller, key, lines }))
             .boxed();
@@ -136,7 +159,8 @@ mod tests {
             1 => step.clone().prop_map(Request::Cancel),
             1 => step.prop_map(Request::Extend),
             1 => (any::<u32>(), number()).prop_map(|(sku, units)| Request::Return { sku: SkuId(sku), units }),
-            1 => own.prop_map(Request::OrderWith),
+            1 => own,
+            1 => paid,
             1 => part.clone().prop_map(Request::ReleasePart),
             1 => part.prop_map(Request::CancelPart),
         ]

@@ -86,6 +86,8 @@ pub enum Planted {
     ForgetActs,
     /// A policy replaces one that its author has not seen.
     OverwritePolicy,
+    /// A second payment for a confirmed order is accepted too.
+    KeepBothPayments,
 }
 
 /// Defines `plant` and `is` for the enum `Planted` of the calling module.
@@ -188,7 +190,7 @@ mod switch {
 
     impl Planted {
         /// All of them. The simulated protocol finds each.
-        pub const ALL: [Planted; 40] = [
+        pub const ALL: [Planted; 41] = [
             Planted::AcknowledgeBeforeCommit,
             Planted::SkipSessionCheck,
             Planted::ExpireByWallClock,
@@ -229,6 +231,7 @@ mod switch {
             Planted::ForgetAside,
             Planted::ForgetActs,
             Planted::OverwritePolicy,
+            Planted::KeepBothPayments,
         ];
     }
 

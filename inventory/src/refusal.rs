@@ -128,6 +128,8 @@ pub enum Refusal {
         /// The place.
         place: PlaceRef,
     },
+    /// Another payment has confirmed the order. The caller must refund this one.
+    OtherPayment,
 }
 
 impl Refusal {
@@ -148,7 +150,7 @@ impl Refusal {
             Refusal::HoldTooLong { .. } => 11,
             Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
             Refusal::OrderChanged => 13,
-            Refusal::OrderState { .. } | Refusal::PlaceServed { .. } => 14,
+            Refusal::OrderState { .. } | Refusal::PlaceServed { .. } | Refusal::OtherPayment => 14,
             Refusal::HoldExpired { .. } => 15,
             Refusal::MoreThanLeft { .. } => 16,
         }

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 
 use crate::name::RELEASED_NAME_BYTES;
-use crate::{Join, Level, Lines, Millis, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp};
+use crate::{Join, Level, Lines, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
 
 /// Requests of one session in one entry, judged in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,9 +42,8 @@ pub enum Request<'a> {
         /// Number of units. If the slice has fewer, all of it is returned.
         units: u64,
     },
-    /// Buy units, or hold them, on terms of the order's own.
-    #[serde(borrow)]
-    OrderWith(Box<OrderWith<'a>>),
+    /// The older written form of [`Request::With`], for an order with the options of [`Level::SHOPS`].
+    OrderWith(#[serde(borrow, with = "crate::with::three_fields")] Box<With<'a>>),
     /// Return a part of a held order.
     ReleasePart(Box<Part<'a>>),
     /// Return a part of a confirmed order.
@@ -58,6 +57,9 @@ pub enum Request<'a> {
         /// First stamp at which the request is refused without effect.
         apply_before: Stamp,
     },
+    /// Another request, with options. A request without any is read and judged faster.
+    #[serde(borrow)]
+    With(Box<With<'a>>),
 }
 
 impl Request<'_> {
@@ -66,6 +68,7 @@ impl Request<'_> {
     pub fn level(&self) -> Level {
         match self {
             Request::Order(order) if order.key.len() > RELEASED_NAME_BYTES => Level::SHOPS,
+            Request::OrderWith(with) | Request::With(with) => with.request.level().max(self.since()),
             _ => self.since(),
         }
     }
@@ -74,7 +77,7 @@ impl Request<'_> {
     pub fn apply_before(&self) -> Option<Stamp> {
         match self {
             Request::Order(order) => Some(order.apply_before),
-            Request::OrderWith(own) => Some(own.order.apply_before),
+            Request::OrderWith(with) | Request::With(with) => with.request.apply_before(),
             Request::Confirm(step) | Request::Release(step) | Request::Cancel(step) | Request::Extend(step) => Some(step.apply_before),
             Request::ReleasePart(part) | Request::CancelPart(part) => Some(part.step.apply_before),
             Request::Join(Join { apply_before, .. }) | Request::Leave { apply_before, .. } => Some(*apply_before),
@@ -93,6 +96,7 @@ impl Request<'_> {
             | Request::Return { .. } => Level::RELEASED,
             Request::OrderWith(_) | Request::ReleasePart(_) | Request::CancelPart(_) => Level::SHOPS,
             Request::Join(_) | Request::Leave { .. } => Level::LINES,
+            Request::With(with) => Level::SAFEGUARDS.max(with.request.since()).max(with.options.level()),
         }
     }
 }
@@ -116,59 +120,6 @@ pub struct OrderRequest<'a> {
     pub confirm: bool,
     /// First stamp at which the request is refused without effect.
     pub apply_before: Stamp,
-}
-
-/// An order on terms of its own. A plain order is a [`Request::Order`], which is read and judged faster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OrderWith<'a> {
-    /// The order.
-    #[serde(borrow)]
-    pub order: OrderRequest<'a>,
-    /// How long it is held, at most [`Settings::longest_hold`](crate::Settings::longest_hold) of each of its SKUs. Zero: it is confirmed at
-    /// once. Without it the settings of the SKUs decide. Never together with [`OrderRequest::confirm`].
-    pub hold_ttl: Option<Millis>,
-    /// What the buyer's side notes on the order.
-    #[serde(borrow)]
-    pub note: Note<'a>,
-}
-
-/// What the buyer's side notes on an order. Only the order log keeps it: a kilobyte for each of ten million orders would not fit in memory.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Note<'a> {
-    /// The caller's own number of the order, by which it can be found; 1 to [`MAX_REFERENCE_CHARS`] characters.
-    pub reference: Option<Cow<'a, str>>,
-    /// JSON text of at most [`MAX_METADATA_BYTES`].
-    pub metadata: Option<Cow<'a, str>>,
-}
-
-/// Longest [`Note::reference`], in characters.
-pub const MAX_REFERENCE_CHARS: usize = 200;
-
-/// Longest [`Note::metadata`], in bytes.
-pub const MAX_METADATA_BYTES: usize = 1 << 10;
-
-impl OrderWith<'_> {
-    /// Whether it has no terms of its own, so that a [`Request::Order`] does.
-    pub fn is_plain(&self) -> bool {
-        self.hold_ttl.is_none() && self.note.is_empty()
-    }
-
-    pub(crate) fn is_well_formed(&self) -> bool {
-        self.note.is_in_bounds() && !(self.order.confirm && self.hold_ttl.is_some())
-    }
-}
-
-impl Note<'_> {
-    /// Whether it has neither part.
-    pub fn is_empty(&self) -> bool {
-        self.reference.is_none() && self.metadata.is_none()
-    }
-
-    /// Whether both parts are in their bounds.
-    pub fn is_in_bounds(&self) -> bool {
-        let reference = self.reference.as_ref().is_none_or(|text| (1..=MAX_REFERENCE_CHARS).contains(&text.chars().count()));
-        reference && self.metadata.as_ref().is_none_or(|text| (1..=MAX_METADATA_BYTES).contains(&text.len()))
-    }
 }
 
 /// A part of an order that goes back.

@@ -1,5 +1,7 @@
 //! Small copies of replicated state for the Desk, so that it decides without a lock on the state.
 
+use serde::{Deserialize, Serialize};
+
 use crate::{Fingerprint, LateConfirm, Millis, Mode, OrderRef, SkuId, Stamp, Version};
 
 /// The numbers of one SKU at one applied index, as one session sees them.
@@ -39,8 +41,8 @@ pub struct SkuView {
     pub waiting: u32,
 }
 
-/// Whether a SKU sells at a stamp.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Whether a SKU sells at a stamp. Written as it is: append variants, never fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SaleState {
     /// It sells.
     Open,

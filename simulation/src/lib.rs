@@ -36,6 +36,7 @@ mod line;
 mod network;
 mod operator;
 mod outcome;
+mod payments;
 mod plan;
 mod progress;
 mod recorder;

@@ -124,3 +124,6 @@ pub(crate) const CUT_OFF_AT_REVOKE: Duration = Duration::from_secs(3);
 
 /// Pause between two adjustments with an author, in milliseconds.
 pub(crate) const ADJUST_PAUSE_MS: std::ops::Range<u64> = 20..400;
+
+/// Orders of a run that get two payments.
+pub(crate) const PAID_ORDERS: u32 = 12;

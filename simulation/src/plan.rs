@@ -92,6 +92,8 @@ pub(crate) struct Plan {
     pub(crate) notes: bool,
     /// Whether one more SKU is sold by a line.
     pub(crate) line: bool,
+    /// Whether the orders of one more SKU get two payments each.
+    pub(crate) payments: bool,
     pub(crate) faults: Vec<Planned>,
     /// Changes of members, one after the other.
     pub(crate) acts: Vec<PlannedAct>,
@@ -127,6 +129,7 @@ impl Plan {
             snapshot_every: random.random_range(20..150),
             keep_entries: random.random_range(1..40),
             notes: matches!(seed % 8, 0 | 4 | 5),
+            payments: seed % 7 == 6,
             line: matches!(seed % 16, 4 | 6 | 15) || (LINES_FROM..LINES_FROM + 1_000_000).contains(&seed),
             faults,
             acts,

@@ -19,6 +19,7 @@ use crate::keys::{self, Warden, is_audited};
 use crate::limits::{ATTEMPT_WITHIN, LIVE_AGAIN_WITHIN, LOOK_EVERY, PROBE_WITHIN, QUIET_WITHIN};
 use crate::line::{LineSale, is_of_the_line};
 use crate::operator::Operator;
+use crate::payments::{Payer, is_of_the_payer};
 use crate::plan::Plan;
 use crate::progress::Progress;
 use crate::recorder::{Attempted, Recorder};
@@ -62,6 +63,10 @@ impl Shopkeeper {
             self.until("the SKU of the line", QUIET_WITHIN, async || self.create(&LineSale::creation()).await).await?;
             self.until("the line to open", QUIET_WITHIN, async || line.open().await).await?;
         }
+        let payer = self.plan.payments.then(|| Payer::new(&self.directory, &self.progress, self.seed));
+        if payer.is_some() {
+            self.until("the SKU that is paid twice", QUIET_WITHIN, async || self.create(&Payer::creation()).await).await?;
+        }
         let warden = Warden::new(&self.cluster, &self.directory, &self.progress, self.seed);
         let mut keys = None;
         if keys::are_asked_for(self.seed) {
@@ -73,7 +78,8 @@ impl Shopkeeper {
         // A buyer that waits for a node which does not sell may end long after the healing.
         let buyers = self.let_buyers_come(line.as_ref(), keys.as_ref().map(|keys| keys.shop.as_str()));
         let key_work = OptionFuture::from(keys.as_ref().map(|keys| warden.work(keys, &self.plan)));
-        let ((), members, failover, ended) = tokio::join!(buyers, self.change_members(), failover::demand(self), key_work);
+        let paying = OptionFuture::from(payer.as_ref().map(|payer| payer.run(self.plan.load)));
+        let ((), _, members, failover, ended) = tokio::join!(buyers, paying, self.change_members(), failover::demand(self), key_work);
         failover?;
         let members = members?;
         if let (Some(keys), Some(ended)) = (&keys, ended.transpose()?) {
@@ -85,6 +91,9 @@ impl Shopkeeper {
             None => None,
         };
         let (histories, closing) = self.close(&members).await?;
+        for (payer, node) in payer.iter().cycle().zip(&members.present) {
+            self.until("the paid orders", QUIET_WITHIN, async || payer.check(*node).await).await?;
+        }
         let (ledgers, feeds): (Vec<_>, Vec<_>) = histories.into_iter().unzip();
         if let Some((line, (board, roll))) = rested {
             for feed in feeds {
@@ -270,7 +279,7 @@ impl Shopkeeper {
                 of_the_line.push(event);
                 continue;
             }
-            if is_audited(&event) {
+            if is_audited(&event) || is_of_the_payer(&event) {
                 continue;
             }
             ledger.push(&event, &mut history.names);

@@ -65,6 +65,7 @@ pub use orders::aside::{OrderDamage, set_aside_in};
 pub use orders::backfill::PageBlock;
 pub use orders::changes::Changes;
 pub use orders::listing::{BuyerChain, ListPage, Query};
+pub use orders::options::Annotations;
 pub use orders::order_log::OrderLog;
 pub use orders::order_reader::StoredOrder;
 pub use orders::place::{Missing, Place};

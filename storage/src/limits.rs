@@ -159,3 +159,6 @@ pub const MAX_FRAMED_BYTES: usize = 1 << 20;
 
 /// Longest metadata of a snapshot.
 pub const SNAPSHOT_META_BYTES: usize = 64 << 10;
+
+/// Most pages that a reader of the options of many events keeps.
+pub const ANNOTATED_PAGES: usize = 64;

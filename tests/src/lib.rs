@@ -9,6 +9,7 @@
 
 pub mod chaos;
 pub mod console;
+pub mod payments;
 
 pub use holdfast_harness::*;
 

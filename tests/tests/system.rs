@@ -33,6 +33,7 @@ mod lost_answer;
 mod members;
 mod operator_truth;
 mod paused_node;
+mod payments;
 mod power_off;
 mod pulled_cable;
 mod quiet_log;

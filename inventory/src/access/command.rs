@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::words::{of_member, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
-use crate::{AdjustStock, Command, CreateSku, Gap, Level, LineCommand, MemberCommand, MoreSettings, PatchSku, SkuId, Version};
+use crate::{AdjustStock, Command, CreateSku, Gap, Level, LineCommand, MemberCommand, MoreSettings, PatchSku, SkuId, SkuOptions, Version};
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
 ///
@@ -56,6 +56,20 @@ pub enum OperatorCommand {
     Line(LineCommand),
     /// Accept that this history is lost. It is all that no member has, so it replaces the gaps that were accepted before.
     AcceptGaps(Vec<Gap>),
+    /// Put a SKU on sale, with any options.
+    CreateSkuWith {
+        /// The SKU.
+        create: CreateSku,
+        /// Its further settings.
+        options: SkuOptions,
+    },
+    /// Change a SKU's settings, with any options.
+    PatchSkuWith {
+        /// The changes.
+        patch: PatchSku,
+        /// The further changes.
+        options: SkuOptions,
+    },
 }
 
 impl OperatorCommand {
@@ -74,19 +88,25 @@ impl OperatorCommand {
             | Self::SetPolicy(_) => Level::ACCESS,
             Self::Line(_) => Level::LINES,
             Self::AcceptGaps(_) => Level::REPAIRS,
+            Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
         }
     }
 
     /// How history calls the command, with the names that SKUs have in the state. All replicas must write the same words: changing one
     /// needs a new level.
     pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
+        let created = |create: &CreateSku, options: &SkuOptions| {
+            let said = [vec![format!("stock={}", create.stock)], settings(&create.settings, options)].concat();
+            Deed::new("sku create", create.name.as_str(), &said.join(", "))
+        };
+        let patched = |patch: &PatchSku, options: &SkuOptions| {
+            Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, options).join(", "))
+        };
         match self {
-            Self::CreateSku { create, more } => {
-                let stock = format!("stock={}", create.stock);
-                let said = [vec![stock], settings(&create.settings, *more)].concat();
-                Deed::new("sku create", create.name.as_str(), &said.join(", "))
-            }
-            Self::PatchSku { patch, more } => Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, *more).join(", ")),
+            Self::CreateSku { create, more } => created(create, &(*more).into()),
+            Self::CreateSkuWith { create, options } => created(create, options),
+            Self::PatchSku { patch, more } => patched(patch, &(*more).into()),
+            Self::PatchSkuWith { patch, options } => patched(patch, options),
             Self::AdjustStock(adjust) => Deed::new("sku adjust", &name(adjust.sku), &format!("{:+}, {}", adjust.delta, adjust.reason)),
             Self::SetSale { sku, open } => Deed::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
             Self::RemoveSku { sku, .. } => Deed::new("sku remove", &name(*sku), ""),
@@ -133,6 +153,7 @@ impl Command<'_> {
             &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::SHOPS),
             Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::MEMBERS),
             Self::Line(command) => (OperatorCommand::Line(command.clone()), Level::LINES),
+            Self::Operate(command) => ((**command).clone(), self.level()),
             Self::Bootstrap(_)
             | Self::OpenSession(_)
             | Self::CloseSession { .. }
@@ -149,7 +170,7 @@ impl Command<'_> {
     pub fn adjustment(&self) -> Option<&AdjustStock> {
         match self {
             Self::AdjustStock(adjust) => Some(adjust),
-            Self::By { command, .. } => match &**command {
+            Self::By { command, .. } | Self::Operate(command) => match &**command {
                 OperatorCommand::AdjustStock(adjust) => Some(adjust),
                 _ => None,
             },

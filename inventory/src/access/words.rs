@@ -1,6 +1,6 @@
 //! The details of an act in history. All replicas must write the same words: changing one needs a new level.
 
-use crate::{LateConfirm, LineTerms, MemberCommand, MoreSettings, RecordChange, SettingsPatch, Stamp};
+use crate::{LateConfirm, LineTerms, MemberCommand, RecordChange, SettingsPatch, SkuOption, SkuOptions, Stamp};
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
     let change = match command {
@@ -32,7 +32,7 @@ pub(super) fn of_terms(terms: &LineTerms) -> String {
 }
 
 /// The settings that a command names, as the API calls them. The title comes last, because it may be long.
-pub(super) fn settings(patch: &SettingsPatch, more: MoreSettings) -> Vec<String> {
+pub(super) fn settings(patch: &SettingsPatch, options: &SkuOptions) -> Vec<String> {
     let late_confirm = patch.late_confirm.map(|late| match late {
         LateConfirm::Refuse => "refuse",
         LateConfirm::Reacquire => "reacquire",
@@ -42,11 +42,13 @@ pub(super) fn settings(patch: &SettingsPatch, more: MoreSettings) -> Vec<String>
         ("closes_at", patch.closes_at.map(|at| at.map(utc))),
         ("per_buyer_limit", patch.per_buyer_limit.map(|limit| limit.map(|limit| limit.to_string()))),
         ("hold_ttl_ms", patch.hold_ttl.map(|ttl| Some(ttl.0.to_string()))),
-        ("max_hold_ttl_ms", more.max_hold_ttl.map(|ttl| ttl.map(|ttl| ttl.0.to_string()))),
+    ];
+    let last = [
         ("late_confirm", late_confirm.map(|late| Some(late.to_owned()))),
         ("title", patch.title.as_ref().map(|title| title.as_deref().map(str::to_owned))),
     ];
-    let set = named.into_iter().filter_map(|(name, value)| value.map(|value| (name, value)));
+    let options = options.iter().map(SkuOption::words).map(|(name, value)| (name, Some(value)));
+    let set = named.into_iter().chain(options).chain(last).filter_map(|(name, value)| value.map(|value| (name, value)));
     set.map(|(name, value)| format!("{name}={}", value.as_deref().unwrap_or("null"))).collect()
 }
 

@@ -22,7 +22,7 @@ impl<W> Desk<W> {
             return;
         }
         let pending = Pending::new(now, time, self.config.request_ttl, ask, waiter);
-        if self.is_out_of_space && (pending.is_order() || matches!(pending.ask.request, Request::Join(_))) {
+        if self.is_out_of_space && (pending.is_order() || matches!(pending.ask.request.bare(), Request::Join(_))) {
             // Needs no proof: it says nothing about the state, and apply does not know of disks.
             self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
             return;

@@ -23,14 +23,14 @@ pub struct Ask {
 impl Ask {
     /// `request` with its hashes.
     pub fn new(request: Request<'static>, hashes: &Hashes) -> Self {
-        let known_by = |order: &OrderRequest<'_>, fingerprint| {
-            (hashes.key(&order.caller, &order.buyer, &order.key), fingerprint, hashes.buyer(&order.buyer))
-        };
-        let known = match &request {
-            Request::Order(order) => Some(known_by(order, hashes.fingerprint(&order.buyer, &order.lines, order.confirm))),
-            Request::OrderWith(own) => Some(known_by(&own.order, hashes.fingerprint_with(own))),
+        let known = match request.bare() {
+            Request::Order(OrderRequest { caller, key, buyer, lines, confirm, .. }) => Some((
+                hashes.key(caller, buyer, key),
+                hashes.fingerprint_with(buyer, lines, *confirm, request.options()),
+                hashes.buyer(buyer),
+            )),
             Request::ReleasePart(part) | Request::CancelPart(part) => part.step.content.as_ref().map(|content| {
-                let cancels = matches!(request, Request::CancelPart(_));
+                let cancels = matches!(request.bare(), Request::CancelPart(_));
                 let fingerprint = hashes.part_fingerprint(part.step.order, cancels, &part.lines);
                 (hashes.part_key(&part.caller, &content.buyer, &part.key), fingerprint, hashes.buyer(&content.buyer))
             }),

@@ -53,10 +53,7 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
         Request::Return { .. } => 5 + 9,
         Request::Join(join) => LINE + text(&join.buyer) + 1 + STAMP,
         Request::Leave { .. } => 5 + 5 + STAMP,
-        Request::OrderWith(own) => {
-            let note = [&own.note.reference, &own.note.metadata].into_iter().flatten().map(|part| text(part)).sum::<usize>();
-            order(&own.order) + 1 + STAMP + 2 + note
-        }
+        Request::OrderWith(_) | Request::With(_) => codec::length(request),
         Request::ReleasePart(part) | Request::CancelPart(part) => {
             step(&part.step) + text(&part.caller) + text(&part.key) + lines(&part.lines)
         }
@@ -70,8 +67,8 @@ mod tests {
     use super::*;
     use crate::desk::{Ask, ClusterTime, Desk, DeskConfig};
     use crate::{
-        Content, Incarnation, Join, Lines, LogIndex, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_REFERENCE_CHARS, NodeId, Note,
-        OrderRef, OrderWith, Part, PlaceRef, SkuId, Stamp, Ticket,
+        Content, Incarnation, Join, Lines, LogIndex, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_REFERENCE_CHARS, NodeId,
+        OrderOptions, OrderRef, Part, PlaceRef, SkuId, Stamp, Ticket,
     };
 
     const HUGE: Stamp = Stamp(u64::MAX);
@@ -99,9 +96,8 @@ mod tests {
     }
 
     fn largest_with() -> Request<'static> {
-        let (reference, metadata) = ("é".repeat(MAX_REFERENCE_CHARS).into(), text(MAX_METADATA_BYTES));
-        let note = Note { reference: Some(reference), metadata: Some(metadata) };
-        Request::OrderWith(Box::new(OrderWith { order: largest(16), hold_ttl: Some(Millis(u64::MAX)), note }))
+        let (reference, metadata) = ("é".repeat(MAX_REFERENCE_CHARS), text(MAX_METADATA_BYTES));
+        largest_order(16).with(OrderOptions::of_order(Some(Millis(u64::MAX)), Some(&reference), Some(&metadata)))
     }
 
     fn largest_part() -> Request<'static> {

@@ -34,10 +34,9 @@ impl<W> Pending<W> {
 
     /// The lines whose units it takes from slice or pool.
     pub(super) fn lines(&self) -> &[Line] {
-        match &self.ask.request {
+        match self.ask.request.bare() {
             _ if !self.draws => &[],
             Request::Order(order) => &order.lines,
-            Request::OrderWith(own) => &own.order.lines,
             Request::Confirm(step) => step.content.as_ref().map_or(&[], |content| &content.lines),
             _ => &[],
         }
@@ -58,7 +57,7 @@ impl<W> Pending<W> {
 
     /// Whether it can wait for units: an order, or a late confirm that carries its order's content.
     pub(super) fn may_draw(&self) -> bool {
-        self.is_order() || matches!(&self.ask.request, Request::Confirm(step) if step.content.is_some())
+        self.is_order() || matches!(self.ask.request.bare(), Request::Confirm(step) if step.content.is_some())
     }
 
     /// Calls `claim` with each SKU and the units that are provisional until this request is settled.
@@ -73,9 +72,5 @@ impl<W> Pending<W> {
 }
 
 fn order_of<'a, 'b>(request: &'a Request<'b>) -> Option<&'a OrderRequest<'b>> {
-    match request {
-        Request::Order(order) => Some(order),
-        Request::OrderWith(own) => Some(&own.order),
-        _ => None,
-    }
+    if let Request::Order(order) = request.bare() { Some(order) } else { None }
 }

@@ -7,7 +7,9 @@ use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
 use crate::planted::{self, Planted};
 use crate::state::tables::sku::Sku;
-use crate::{Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, LogIndex, Membership, SessionOpened, SkuId};
+use crate::{
+    Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, Level, LogIndex, Membership, SessionOpened, SkuId,
+};
 
 impl Inventory {
     /// Applies the entry at `index`. Total: any command that decodes gives an outcome.
@@ -93,6 +95,9 @@ impl Inventory {
             assert!(sku.is_conserved(), "conservation of SKU {id} is broken at {}: {sku:?}", cx.index);
             match (*available_before, sku.available()) {
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),
+                (Some(0), 1..) if self.level >= Level::SAFEGUARDS => {
+                    cx.notice(EventKind::Restocked { sku: *id, state: sku.view(None).sale_state(cx.clock) });
+                }
                 (Some(0), 1..) => cx.notice(EventKind::BackInStock { sku: *id }),
                 _ => {}
             }

@@ -30,8 +30,10 @@ impl Inventory {
                 }
                 if matches!(outcome, CommandOutcome::Sku(_)) {
                     hash.bytes(&codec::encode(&*sku.settings));
-                    if self.level > Level::RELEASED {
-                        hash.bytes(&codec::encode(&sku.settings.max_hold_ttl));
+                    if self.level >= Level::SAFEGUARDS {
+                        hash.bytes(&codec::encode(&sku.settings.options));
+                    } else if self.level > Level::RELEASED {
+                        hash.bytes(&codec::encode(&sku.settings.options.max_hold_ttl()));
                     }
                 }
             }
@@ -51,7 +53,7 @@ impl Inventory {
     /// Hash of the digest so far and of the whole state.
     fn state_hash(&self) -> u128 {
         let mut hash = Keyed::new(self.secret(), Domain::State);
-        hash.u128(self.digest).u128(self.keys.sum()).u128(self.orders.sum()).u128(self.held.sum());
+        hash.u128(self.digest).u128(self.keys.sum()).u128(self.orders_sum()).u128(self.held.sum());
         hash.u128(self.buyers.sum()).u128(self.adjustments.sum()).u64(self.keyless).u64(self.buyer_cursor as u64);
         self.sessions.hash_into(&mut hash);
         hash.u64(self.members.len() as u64);
@@ -118,6 +120,7 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind) {
         EventKind::Noted { .. } => hash.u64(6).bytes(&codec::encode(kind)),
         EventKind::Acted(_) => hash.u64(8).bytes(&codec::encode(kind)),
         EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(&codec::encode(kind)),
+        EventKind::Annotated { .. } | EventKind::Amended { .. } | EventKind::Restocked { .. } => hash.u64(10).bytes(&codec::encode(kind)),
         EventKind::Reduced { order, returned, left, .. } => {
             hash.u64(7).u64(order.index.0).u64(u64::from(order.position)).lines(returned).lines(left)
         }

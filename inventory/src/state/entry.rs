@@ -1,7 +1,7 @@
 //! The events of an entry, and the SKUs that it touches.
 
 use crate::planted::{self, Planted};
-use crate::{Event, EventKind, LogIndex, SkuId, Stamp};
+use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, SkuId, Stamp};
 
 /// Collects events and touched SKUs while an entry is applied.
 pub(super) struct EntryContext {
@@ -40,6 +40,14 @@ impl EntryContext {
         }
         let position = self.next_position();
         self.events.push(Event { position, kind });
+    }
+
+    /// Records what an order keeps of the options of the request that caused the last event.
+    pub(super) fn annotate(&mut self, order: OrderRef, options: &OrderOptions) {
+        let kept = options.only(OrderOption::is_kept);
+        if !kept.is_empty() {
+            self.record(EventKind::annotated(order, kept));
+        }
     }
 
     /// Records an event that history can do without: it is left out, on every node alike, if the entry has no position left.

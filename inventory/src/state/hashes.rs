@@ -1,7 +1,7 @@
 //! Hashes of requests. They need only the cluster's secret, so a node can hash a request without locking the state.
 
 use super::hashing::{Domain, Keyed};
-use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, Note, OrderRef, OrderWith, PlaceRef, Receipt, Secret};
+use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, Secret, codec};
 
 /// Hashes under a cluster's secret, which never changes after the bootstrap.
 #[derive(Clone, Copy, Debug)]
@@ -28,19 +28,32 @@ impl Hashes {
         Fingerprint(self.request(buyer, lines, confirm).narrow())
     }
 
-    /// Fingerprint of an order on terms of its own. Without any it is that of the plain order.
-    pub fn fingerprint_with(&self, ask: &OrderWith<'_>) -> Fingerprint {
-        let OrderWith { order, hold_ttl, note: Note { reference, metadata } } = ask;
-        let mut hash = self.request(&order.buyer, &order.lines, order.confirm);
-        if let Some(ttl) = hold_ttl {
-            hash.u64(1).u64(ttl.0);
-        }
-        for (mark, text) in [(2, reference), (3, metadata)] {
-            if let Some(text) = text {
-                hash.u64(mark).bytes(text.as_bytes());
-            }
+    /// Fingerprint of an order with options. Without any it is that of the plain order.
+    #[inline]
+    pub fn fingerprint_with(&self, buyer: &str, lines: &[Line], confirm: bool, options: &OrderOptions) -> Fingerprint {
+        let mut hash = self.request(buyer, lines, confirm);
+        for option in options.iter() {
+            #[allow(clippy::match_wildcard_for_single_variants, reason = "a new option needs no arm")]
+            match option {
+                OrderOption::HoldTtl(ttl) => hash.u64(1).u64(ttl.0),
+                OrderOption::Reference(text) => hash.u64(2).bytes(text.as_bytes()),
+                OrderOption::Metadata(text) => hash.u64(3).bytes(text.as_bytes()),
+                // A retry is the same order, whoever sends it.
+                OrderOption::By(_) => &mut hash,
+                later => hash.u64(0).bytes(&codec::encode(later)),
+            };
         }
         Fingerprint(hash.narrow())
+    }
+
+    /// Fingerprint of the id of a payment.
+    pub(super) fn payment(&self, id: &str) -> Fingerprint {
+        Fingerprint(Keyed::new(&self.0, Domain::Payment).bytes(id.as_bytes()).narrow())
+    }
+
+    /// The key of a record that counts towards a buyer's share of the partial returns.
+    pub(super) fn part_share(&self, buyer: &str, number: u32) -> KeyHash {
+        KeyHash(Keyed::new(&self.0, Domain::PartShare).bytes(buyer.as_bytes()).u64(number.into()).wide())
     }
 
     /// Hash of the idempotency key of a partial return, in the scope of its caller and buyer.
@@ -76,7 +89,7 @@ impl Hashes {
     }
 }
 
-/// Hash of a [`Note::reference`], for the index of the order log. It needs no secret: whoever finds texts of equal hash only slows down the
+/// Hash of a [`OrderOption::Reference`], for the index of the order log. It needs no secret: whoever finds texts of equal hash only slows down the
 /// search for these texts.
 pub fn reference_hash(text: &str) -> u64 {
     Keyed::new(&Secret([0; 16]), Domain::Reference).bytes(text.as_bytes()).narrow()
@@ -85,7 +98,7 @@ pub fn reference_hash(text: &str) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Inventory, LogIndex, Millis, OrderRequest, SkuId, Stamp};
+    use crate::{Inventory, LogIndex, Millis, SkuId};
 
     #[test]
     fn they_are_the_hashes_of_the_state() {
@@ -99,20 +112,11 @@ mod tests {
 
     #[test]
     fn each_term_of_an_order_changes_its_fingerprint() {
-        let order = OrderRequest {
-            caller: "".into(),
-            key: "k".into(),
-            buyer: "ann".into(),
-            lines: [Line { sku: SkuId(3), units: 2 }].into_iter().collect(),
-            confirm: false,
-            apply_before: Stamp(9),
-        };
+        let lines = [Line { sku: SkuId(3), units: 2 }];
         let hashes = Hashes::new(Secret([3; 16]));
-        let of = |hold_ttl, reference: Option<&'static str>, metadata: Option<&'static str>| {
-            let note = Note { reference: reference.map(Into::into), metadata: metadata.map(Into::into) };
-            hashes.fingerprint_with(&OrderWith { order: order.clone(), hold_ttl, note })
-        };
-        assert_eq!(of(None, None, None), hashes.fingerprint("ann", &order.lines, false));
+        let of =
+            |ttl, reference, metadata| hashes.fingerprint_with("ann", &lines, false, &OrderOptions::of_order(ttl, reference, metadata));
+        assert_eq!(of(None, None, None), hashes.fingerprint("ann", &lines, false));
         let ttl = Some(Millis(5));
         let all = [
             of(None, None, None),

@@ -9,12 +9,18 @@ use std::hash::Hasher;
 
 use siphasher::sip128::{Hash128, Hasher128, SipHasher13};
 
-use crate::{Content, Line, Order, Secret};
+use crate::{Content, Fingerprint, Line, Order, Secret};
 
 /// A value that replicas compare by hash.
 pub(super) trait StateHash {
     /// Adds everything that replicas must agree on.
     fn hash_into(&self, hash: &mut Keyed);
+}
+
+impl StateHash for Fingerprint {
+    fn hash_into(&self, hash: &mut Keyed) {
+        hash.u64(self.0);
+    }
 }
 
 /// The purpose of a hash. Equal bytes hash differently in different domains.
@@ -35,6 +41,8 @@ pub(super) enum Domain {
     Reference = 13,
     PlaceKey = 14,
     Receipt = 15,
+    Payment = 16,
+    PartShare = 17,
 }
 
 /// Size of the buffer. Few hashes have more bytes.

@@ -18,7 +18,9 @@ pub(super) const MAX_TEXT_CHARS: usize = 200;
 pub(super) const MAX_ADJUSTMENTS: u32 = 1_000_000;
 /// Most partial returns whose key is remembered, 75 bytes each.
 pub(super) const MAX_PARTS: usize = 1_000_000;
-/// Most requests that one entry judges, whatever the parameters allow: each may take two of an entry's 65,536 event positions.
+/// Most partial returns that one buyer may make with a token while their keys are remembered.
+pub const MAX_PARTS_OF_BUYER: u32 = 32;
+/// Most requests that one entry judges, whatever the parameters allow: each may take three of an entry's 65,536 event positions.
 pub(super) const MAX_JUDGED: usize = 16_384;
 /// Most records of a kind that one entry sweeps, whatever the parameters allow: each may take one event position.
 pub(super) const MAX_SWEPT: u32 = 8_192;

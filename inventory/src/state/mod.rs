@@ -43,13 +43,14 @@ mod tables;
 use std::sync::Arc;
 
 pub use hashes::{Hashes, reference_hash};
+pub use limits::MAX_PARTS_OF_BUYER;
 pub use read::{Gauges, OrderNow};
 pub use snapshot::reader::{SnapshotError, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 
-use crate::{AcceptedGaps, BuyerHash, Epoch, KeyHash, Level, LogIndex, MemberRecords, NodeId, Params, Policy, Secret, Stamp};
+use crate::{AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogIndex, MemberRecords, NodeId, Params, Policy, Secret, Stamp};
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
 use tables::deadlines::Deadlines;
@@ -82,6 +83,8 @@ pub struct Inventory {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<HeldOrder>,
+    /// Of the remembered orders that have a payment, the fingerprint of its id. Empty below [`Level::SAFEGUARDS`].
+    payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,
     /// Keys of partial returns. Empty below [`Level::SHOPS`].
@@ -135,6 +138,7 @@ impl Inventory {
             keys: GradualMap::new(secret),
             orders: Pages::new(secret),
             held: Pages::new(secret),
+            payments: Pages::new(secret),
             buyers: GradualMap::new(secret),
             adjustments: GradualMap::new(secret),
             parts: GradualMap::new(secret),

@@ -203,6 +203,11 @@ impl Inventory {
         Some(order_fingerprint(self.secret(), order) == record.content)
     }
 
+    /// Whether the state remembers a payment of the order. Only the order log has its id.
+    pub fn has_payment(&self, order: OrderRef) -> bool {
+        Packed::try_new(order).is_some_and(|at| self.payments.get(at).is_some())
+    }
+
     /// An order's current status. None if it never existed, or is forgotten; then the order log has its last status.
     pub fn order(&self, order: OrderRef) -> Option<OrderNow<'_>> {
         let at = Packed::try_new(order)?;

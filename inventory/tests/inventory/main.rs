@@ -16,6 +16,7 @@ mod members;
 mod operators;
 mod pains;
 mod parts;
+mod payments;
 mod precedence;
 mod reconcile_policy;
 mod scenarios;

@@ -264,6 +264,7 @@ fn all_commands() -> Vec<Command<'static>> {
         Command::Member(MemberCommand::Remove { node: NodeId(1) }),
         set(0, b"{}").by(anna()),
         Command::Line(LineCommand::End { sku }),
+        Command::Operate(Box::new(OperatorCommand::CreateSkuWith { create: create(), options: more.into() })),
     ]
 }
 
@@ -297,5 +298,5 @@ fn every_command_has_an_outcome_before_the_bootstrap_and_after_it() {
         }
         World::new(Params::default()).apply(command);
     }
-    assert_eq!(on_skus, 8);
+    assert_eq!(on_skus, 9);
 }

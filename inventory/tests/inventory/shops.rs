@@ -24,8 +24,7 @@ fn create(world: &mut World, name: &str, hold: u64, most: Option<u64>) -> SkuId 
 }
 
 fn with(ask: OrderRequest<'static>, hold_ttl: Option<u64>, reference: Option<&'static str>) -> Request<'static> {
-    let note = Note { reference: reference.map(Into::into), metadata: None };
-    Request::OrderWith(Box::new(OrderWith { order: ask, hold_ttl: hold_ttl.map(Millis), note }))
+    Request::Order(ask).with(OrderOptions::of_order(hold_ttl.map(Millis), reference, None))
 }
 
 fn held_until(outcome: Outcome) -> u64 {

@@ -57,7 +57,22 @@ fn order() -> impl Strategy<Value = OrderRequest<'static>> {
     })
 }
 
+/// A third has options, which need not fit it.
 fn request() -> impl Strategy<Value = Request<'static>> {
+    let option = prop_oneof![
+        number().prop_map(|ttl| OrderOption::HoldTtl(Millis(ttl))),
+        ".{0,2}".prop_map(|id| OrderOption::Payment(id.into())),
+        Just(OrderOption::By(Author::Buyer)),
+        Just(OrderOption::By(Author::Operator(Who::anyone()))),
+    ];
+    let options = prop::option::weighted(0.3, prop::collection::vec(option, 1..3));
+    (plain_request(), options).prop_map(|(request, options)| match options {
+        Some(options) => request.with(options.into_iter().collect()),
+        None => request,
+    })
+}
+
+fn plain_request() -> impl Strategy<Value = Request<'static>> {
     let own = (order(), prop::option::of(number()), prop::option::of(".{0,9}"), prop::option::of(".{0,9}"));
     let part = || (step(), ".{0,3}", prop::collection::vec(line(), 0..20));
     let part_of =
@@ -65,8 +80,7 @@ fn request() -> impl Strategy<Value = Request<'static>> {
     prop_oneof![
         4 => order().prop_map(Request::Order),
         2 => own.prop_map(|(order, ttl, reference, metadata)| {
-            let note = Note { reference: reference.map(Into::into), metadata: metadata.map(Into::into) };
-            Request::OrderWith(Box::new(OrderWith { order, hold_ttl: ttl.map(Millis), note }))
+            Request::Order(order).with(OrderOptions::of_order(ttl.map(Millis), reference.as_deref(), metadata.as_deref()))
         }),
         1 => part().prop_map(part_of).prop_map(Request::ReleasePart),
         1 => part().prop_map(part_of).prop_map(Request::CancelPart),

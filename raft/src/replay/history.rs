@@ -103,6 +103,9 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
         if is_level && inventory.is_current(&stored.order) == Some(false) {
             return Err(ReplayError::OrderLog(format!("{place} has another buyer or other lines in it than in the state")));
         }
+        if is_level && inventory.has_payment(at) != stored.options.payment().is_some() {
+            return Err(ReplayError::OrderLog(format!("{place} has a payment either in it or in the state, and not in both")));
+        }
     }
     Ok(())
 }

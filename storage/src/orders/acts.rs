@@ -1,6 +1,7 @@
 //! The acts of operators, newest first.
 //!
-//! The database has an empty item for each, under its place: among millions of orders there are few. An entry has at most one.
+//! The database has an empty item for each, under its place: among millions of orders there are few. A list continues before an entry, so it ends
+//! with all acts of its last one: a batch may have the returns of several operators.
 //!
 //! No act is left out, except in ranges that the caller knows to be lost: a list ends before a missing range,
 //! and only a list that would begin in one is not given.
@@ -12,7 +13,6 @@ use holdfast_inventory::{Act, EventKind, LogIndex, Stamp};
 use super::core::OrderCore;
 use super::keys::{act_key, place_of};
 use super::place::{END, FIRST, Missing, Place};
-use crate::disk::frame::damaged;
 use crate::limits::LIST_MAX;
 
 /// An act of an operator, as the log has it.
@@ -32,9 +32,12 @@ impl OrderCore {
         // Read first: a page arrives before its range counts as found.
         let from = self.known_from(end, lost);
         let mut acts = Vec::new();
-        while acts.len() < limit.clamp(1, LIST_MAX) {
-            let Some((key, _)) = self.last_in(&act_key(from), &act_key(end))? else { break };
-            end = place_of(&key)?;
+        while let Some((key, _)) = self.last_in(&act_key(from), &act_key(end))? {
+            let next = place_of(&key)?;
+            if acts.len() >= limit.clamp(1, LIST_MAX) && next.0 < end.0 {
+                break;
+            }
+            end = next;
             acts.push(self.act(end)?);
         }
         Ok((!acts.is_empty() || from == FIRST).then_some(acts))
@@ -48,12 +51,7 @@ impl OrderCore {
     }
 
     fn act(&self, at: Place) -> io::Result<StoredAct> {
-        let misplaced = || damaged("an act of an operator is not where its key says");
-        let page = self.page_of(at)?.ok_or_else(misplaced)?;
-        let event = page.events.into_iter().find(|event| event.position == at.1);
-        match event.map(|event| event.kind) {
-            Some(EventKind::Acted(act)) => Ok(StoredAct { index: at.0, stamp: page.stamp, act: *act }),
-            _ => Err(misplaced()),
-        }
+        let (act, stamp) = self.event_at(at, |kind| if let EventKind::Acted(act) = kind { Some(*act) } else { None })?;
+        Ok(StoredAct { index: at.0, stamp, act })
     }
 }

@@ -6,8 +6,8 @@ use holdfast_inventory::{LogIndex, SkuId};
 
 use super::core::OrderCore;
 use super::keys::{
-    ALL_ACTS, ALL_MARK_LISTS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, list_begins, mark_lists_from, page_begins,
-    page_key, sku_key, sku_of,
+    ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, list_begins, mark_lists_from,
+    page_begins, page_key, sku_key, sku_of,
 };
 use super::marks;
 use super::pages::{Page, Puts, derive};
@@ -16,15 +16,15 @@ use super::statuses;
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
 
-/// Where the keys begin and end by which partial returns, references and acts are found.
-const INDEXED: [(&[u8], &[u8]); 3] = [ALL_REDUCTIONS, ALL_REFERENCES, ALL_ACTS];
+/// Where the keys begin and end by which partial returns, options, references and acts are found.
+const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_ACTS];
 
 /// A page, and a SKU with orders in it.
 type Mark = (Place, SkuId);
 
 impl OrderCore {
     /// `InvalidData` if an item can't be read, a mark names a page without an order of its SKU, or a written page lacks a mark. The same
-    /// for the keys of partial returns, references and acts.
+    /// for the keys of partial returns, options, references and acts.
     pub(crate) fn check_all(&self) -> io::Result<()> {
         let (mut from, mut singles, mut indexed) = ((LogIndex(0), 0), 0, 0);
         while let Some(next) = self.first_page_or_list(from)? {
@@ -58,7 +58,7 @@ impl OrderCore {
             for (key, _) in puts.items.iter().filter(|(key, _)| is_indexed(key)) {
                 let is_there = self.engine.get(key)?.is_some();
                 if !is_there && self.is_written(page) {
-                    return Err(damaged("a partial return, a reference of an order or an act cannot be found by its key"));
+                    return Err(damaged("a partial return, an option, a reference of an order or an act cannot be found by its key"));
                 }
                 *indexed += u64::from(is_there);
             }
@@ -96,7 +96,7 @@ impl OrderCore {
         Ok(())
     }
 
-    /// Checks that there are no keys of partial returns, references and acts besides the `known` ones.
+    /// Checks that there are no keys of partial returns, options, references and acts besides the `known` ones.
     fn check_index(&self, known: u64) -> io::Result<()> {
         let mut all = 0;
         for (from, to) in INDEXED {
@@ -106,7 +106,7 @@ impl OrderCore {
             }
         }
         if all != known {
-            return Err(damaged("a key names a partial return, a reference or an act that does not exist"));
+            return Err(damaged("a key names a partial return, an option, a reference or an act that does not exist"));
         }
         Ok(())
     }
@@ -125,7 +125,7 @@ fn puts_of_page(key: &[u8], value: &[u8]) -> io::Result<(Place, Puts)> {
     Ok((page.first, puts))
 }
 
-/// Whether it is the key of a partial return, a reference or an act. Those of buyers may be written before their page.
+/// Whether it is the key of a partial return, an option, a reference or an act. Those of buyers may be written before their page.
 fn is_indexed(key: &[u8]) -> bool {
     INDEXED.iter().any(|(from, _)| key.starts_with(from))
 }
@@ -134,7 +134,9 @@ fn is_indexed(key: &[u8]) -> bool {
 mod tests {
     use std::path::Path;
 
-    use holdfast_inventory::{Act, ActResult, Deed, Event, EventKind, KeyHash, Line, NodeId, Order, OrderRef, Stamp, Status, Who};
+    use holdfast_inventory::{
+        Act, ActResult, Deed, Event, EventKind, KeyHash, Line, NodeId, Order, OrderOption, OrderRef, Stamp, Status, Who,
+    };
 
     use super::*;
     use crate::orders::engine::{Batch, Slice};
@@ -207,12 +209,13 @@ mod tests {
         let events = [
             EventKind::Noted { order, reference: Some("A-1".into()), metadata: None },
             EventKind::Reduced { order, returned: lines(), left: lines(), status: Status::Confirmed, content: None },
+            EventKind::annotated(order, OrderOption::Payment("pi_1".into()).into()),
             EventKind::Acted(Box::new(Act { who: Who::anyone(), deed: Deed::new("sku close", "tee", ""), result: ActResult::Done })),
         ];
         let events: Vec<Event> = (0..).zip(events).map(|(position, kind)| Event { position, kind }).collect();
         let items = |index: u64| puts_of(LogIndex(index), Stamp(7), &events).items;
         checked(3, |put| put.extend(items(0))).unwrap();
-        for tag in [b'P', b'R', b'O'] {
+        for tag in [b'P', b'N', b'R', b'O'] {
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] != tag))).is_err());
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] == tag))).is_err());
         }

@@ -8,6 +8,7 @@
 //! | `L` index position index position | a list of such marks, of pages of one region; the places are those of its first and last page |
 //! | `B` buyer index position | empty: a chain of this buyer's orders begins at this place, and the state has forgotten it |
 //! | `P` index position index position | empty: the event at the second place returned a part of the order at the first |
+//! | `N` index position index position | empty: the event at the second place added options to the order at the first |
 //! | `R` hash index position | empty: the order at this place has a reference with this hash |
 //! | `O` index position | empty: the event at this place is an act of an operator |
 //! | `M` `T` | last entry whose pages are all written |
@@ -76,6 +77,9 @@ pub(crate) const ALL_STATUSES: (&[u8], &[u8]) = (b"S", b"T");
 /// Where all partial returns begin and end.
 pub(crate) const ALL_REDUCTIONS: (&[u8], &[u8]) = (b"P", b"Q");
 
+/// Where all later options of orders begin and end.
+pub(crate) const ALL_OPTIONS: (&[u8], &[u8]) = (b"N", b"O");
+
 /// Where all references begin and end.
 pub(crate) const ALL_REFERENCES: (&[u8], &[u8]) = (b"R", b"S");
 
@@ -101,30 +105,38 @@ fn statuses_from(order: OrderRef) -> Vec<u8> {
     key(b'S', &[], (order.index, order.position))
 }
 
-/// The key of the event at `at`, which returned a part of an order.
-pub(crate) fn reduction_key(order: OrderRef, at: Place) -> Vec<u8> {
-    let mut key = reductions_from(order);
+/// A kind of event about an earlier order, and the letter of its keys.
+#[derive(Clone, Copy)]
+#[repr(u8)]
+pub(crate) enum Later {
+    Reduction = b'P',
+    Options = b'N',
+}
+
+/// The key of the event at `at`, which is about an earlier order.
+pub(crate) fn later_key(kind: Later, order: OrderRef, at: Place) -> Vec<u8> {
+    let mut key = later_from(kind, order);
     push_place(&mut key, at);
     key
 }
 
-/// Where the partial returns of a group of orders begin and end.
-pub(crate) fn reductions_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
-    (reductions_from(group), reductions_from(next_group(group)))
+/// Where the later events of a group of orders begin and end.
+pub(crate) fn later_range(kind: Later, group: OrderRef) -> (Vec<u8>, Vec<u8>) {
+    (later_from(kind, group), later_from(kind, next_group(group)))
 }
 
-fn reductions_from(order: OrderRef) -> Vec<u8> {
-    key(b'P', &[], (order.index, order.position))
+fn later_from(kind: Later, order: OrderRef) -> Vec<u8> {
+    key(kind as u8, &[], (order.index, order.position))
 }
 
-/// The order in the key of a partial return, and the place of the event.
-pub(crate) fn reduction_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
+/// The order in the key of a later event, and the place of the event.
+pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
     match key.len() {
         LIST_KEY_BYTES => {
             let (index, position) = place_of(&key[..=PLACE_BYTES])?;
             Ok((OrderRef { index, position }, place_of(key)?))
         }
-        _ => Err(damaged("the key of a partial return has a wrong length")),
+        _ => Err(damaged("the key of a partial return or an option has a wrong length")),
     }
 }
 

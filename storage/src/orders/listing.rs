@@ -42,7 +42,7 @@ pub struct Query {
     pub sku: Option<SkuId>,
     /// Orders of this buyer.
     pub buyer: Option<BuyerChain>,
-    /// Orders with this text as [`Note::reference`](holdfast_inventory::Note::reference).
+    /// Orders with this text as [`OrderOption::Reference`](holdfast_inventory::OrderOption::Reference).
     pub reference: Option<String>,
     /// Orders with one of these words as status (see [`Status::word`](holdfast_inventory::Status::word)); all if empty.
     pub statuses: Vec<&'static str>,
@@ -70,7 +70,7 @@ impl Query {
         let order = &stored.order;
         self.sku.is_none_or(|sku| stored.accepted_lines.iter().any(|line| line.sku == sku))
             && self.buyer.as_ref().is_none_or(|buyer| *order.buyer == *buyer.name)
-            && self.reference.as_ref().is_none_or(|reference| stored.note.reference.as_ref().is_some_and(|noted| *noted == **reference))
+            && self.reference.as_ref().is_none_or(|reference| stored.options.reference() == Some(reference))
             && (self.statuses.is_empty() || self.statuses.contains(&stored.status.status.word()) || self.may_lack_change(order.at))
             && self.before.is_none_or(|before| order.at < before)
     }

@@ -7,7 +7,7 @@
 //! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; places in history |
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
 //! | `order_reader` | an order, put together from all that the log has of it |
-//! | `status_reader`, `reductions`, `marked_pages` | looking up statuses, partial returns, and a SKU's pages |
+//! | `status_reader`, `later`, `options`, `marked_pages` | looking up statuses, partial returns, options, and a SKU's pages |
 //! | `page_writer`, `worker` | the thread that writes |
 //! | `history` | events in order |
 //! | `listing`, `references`, `acts` | lists of orders; the acts of operators |
@@ -28,16 +28,17 @@ pub(crate) mod core;
 pub(crate) mod engine;
 pub(crate) mod history;
 pub(crate) mod keys;
+pub(crate) mod later;
 pub(crate) mod listing;
 pub(crate) mod marked_pages;
 pub(crate) mod marks;
 pub(crate) mod memtable;
+pub(crate) mod options;
 pub(crate) mod order_log;
 pub(crate) mod order_reader;
 pub(crate) mod page_writer;
 pub(crate) mod pages;
 pub(crate) mod place;
-pub(crate) mod reductions;
 pub(crate) mod references;
 mod segments;
 pub(crate) mod sku_counts;

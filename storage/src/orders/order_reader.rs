@@ -1,16 +1,15 @@
-//! Puts an order together from what the log has of it: its acceptance, the note behind it, its latest status, and what is left of it after
+//! Puts an order together from what the log has of it: its acceptance, its options, its latest status, and what is left of it after
 //! partial returns.
 
-use std::borrow::Cow;
 use std::io;
 
-use holdfast_inventory::{Event, EventKind, Lines, Note, Order, OrderRef, Stamp, Status, StatusAt};
+use holdfast_inventory::{Event, EventKind, Lines, Order, OrderOptions, OrderRef, Stamp, Status, StatusAt};
 
 use super::core::OrderCore;
-use super::keys::page_key;
+use super::keys::Later;
+use super::later::LaterReader;
 use super::pages::Page;
-use super::place::{Place, after};
-use super::reductions::ReductionReader;
+use super::place::Place;
 use super::status_reader::StatusReader;
 
 /// An order as the log has it.
@@ -20,38 +19,56 @@ pub struct StoredOrder {
     pub order: Order,
     /// Its latest status in the log.
     pub status: StatusAt,
-    /// Stamp of its latest event: of this status, or of a later partial return.
+    /// Stamp of its latest event: of this status, or of a later partial return or option.
     pub changed: Stamp,
     /// Its status at acceptance.
     pub accepted_status: Status,
     /// The lines that were accepted.
     pub accepted_lines: Lines,
-    /// What was noted on it.
-    pub note: Note<'static>,
+    /// The options that it has kept of its request and of its steps.
+    pub options: OrderOptions,
 }
 
-/// Reads orders. In the order of history it looks up statuses and partial returns of neighbouring orders together.
-#[derive(Default)]
+/// Reads orders. In the order of history it looks up the later events of neighbouring orders together.
 pub(crate) struct OrderReader {
     statuses: StatusReader,
-    reductions: ReductionReader,
+    reductions: LaterReader,
+    options: LaterReader,
+}
+
+impl Default for OrderReader {
+    fn default() -> Self {
+        Self {
+            statuses: StatusReader::default(),
+            reductions: LaterReader::new(Later::Reduction),
+            options: LaterReader::new(Later::Options),
+        }
+    }
 }
 
 impl OrderReader {
-    /// The order that the event at `at` in the list of `page` accepted, with its lines after the event at `until`. None for other events,
-    /// and while the page of its note is missing.
+    /// The order that the event at `at` in the list of `page` accepted, with its lines and options after the event at `until`. None for other
+    /// events, and while the page of its first options is missing.
     pub(crate) fn read(&mut self, core: &OrderCore, page: &Page, at: usize, until: Place) -> io::Result<Option<StoredOrder>> {
         let Some(Event { kind: EventKind::Accepted { order, status }, .. }) = page.events.get(at) else { return Ok(None) };
-        let Some(note) = core.note_behind(page, at)? else { return Ok(None) };
+        let Some(mut options) = core.options_behind(page, at)? else { return Ok(None) };
         let latest = self.statuses.status(core, order.at)?.map(|latest| latest.status);
         let now = latest.unwrap_or(StatusAt { status: *status, since: page.stamp });
         let (mut order, mut changed) = (order.clone(), now.since);
         let accepted_lines = order.lines.clone();
-        if let Some(rest) = self.reductions.left(core, order.at, until)? {
-            order.lines = rest.lines;
-            changed = changed.max(rest.since);
+        if let Some(last) = self.reductions.places(core, order.at, until)?.last() {
+            let (left, since) = core.event_at(last, |kind| match kind {
+                EventKind::Reduced { order: of, left, .. } if of == order.at => Some(left),
+                _ => None,
+            })?;
+            (order.lines, changed) = (left, changed.max(since));
         }
-        Ok(Some(StoredOrder { order, status: now, changed, accepted_status: *status, accepted_lines, note }))
+        for place in self.options.places(core, order.at, until)? {
+            let ((_, later), since) = core.event_at(place, |kind| kind.options().filter(|(of, _)| *of == order.at))?;
+            options.extend(later.iter().cloned());
+            changed = changed.max(since);
+        }
+        Ok(Some(StoredOrder { order, status: now, changed, accepted_status: *status, accepted_lines, options }))
     }
 }
 
@@ -61,25 +78,4 @@ impl OrderCore {
         let event = page.events.iter().position(|event| event.position == at.position);
         event.map_or(Ok(None), |event| OrderReader::default().read(self, &page, event, until))
     }
-
-    /// The note on the order that an event accepted. It is in the next event, which may begin another page; none if that page is missing.
-    fn note_behind(&self, page: &Page, at: usize) -> io::Result<Option<Note<'static>>> {
-        if let Some(next) = page.events.get(at + 1) {
-            return Ok(Some(note_in(next)));
-        }
-        let next = after((page.first.0, page.events[at].position));
-        // Asked first: a page arrives before its range counts as found.
-        if self.memtable().missing.iter().any(|range| range.meets(next, after(next))) {
-            return Ok(None);
-        }
-        let found = if next.0 == page.first.0 { self.first_in(&page_key(next), &page_key(after(next)))? } else { None };
-        let found = found.map(|(key, value)| Page::read(&key, &value)).transpose()?;
-        Ok(Some(found.and_then(|page| page.events.first().map(note_in)).unwrap_or_default()))
-    }
-}
-
-fn note_in(event: &Event) -> Note<'static> {
-    let EventKind::Noted { reference, metadata, .. } = &event.kind else { return Note::default() };
-    let [reference, metadata] = [reference, metadata].map(|text| text.as_deref().map(|text| Cow::Owned(text.to_owned())));
-    Note { reference, metadata }
 }

@@ -8,7 +8,8 @@ use std::io;
 use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, StatusAt, codec, reference_hash};
 
 use super::engine::Slice;
-use super::keys::{Put, act_key, buyer_key, page_key, place_of, reduction_key, reference_key};
+use super::keys::{Later, Put, act_key, buyer_key, later_key, page_key, place_of, reference_key};
+use super::options::follows_acceptance;
 use super::place::Place;
 use super::statuses::StatusV1;
 use crate::disk::frame::{FRAME_BYTES, close, damaged, unseal};
@@ -41,12 +42,17 @@ impl Page {
             Err(damaged("bytes follow a page's events"))
         }
     }
+
+    /// Where its list has the event at `place`.
+    pub(crate) fn number_of(&self, place: Place) -> Option<usize> {
+        self.events.binary_search_by_key(&place, |event| (self.first.0, event.position)).ok()
+    }
 }
 
 /// The items that events add to the log.
 #[derive(Default)]
 pub(crate) struct Puts {
-    /// Pages, and what is found by a key of its own: heads of buyers' chains that the state forgot, partial returns, references, acts.
+    /// Pages, and what is found by a key of its own: heads of buyers' chains that the state forgot, partial returns, options, references, acts.
     pub(crate) items: Vec<Put>,
     /// For each page the SKUs, ascending, of which it accepts orders.
     pub(crate) marks: Vec<(Place, Vec<SkuId>)>,
@@ -122,13 +128,20 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
             EventKind::BuyerForgotten { buyer, latest } => {
                 puts.items.push((buyer_key(*buyer, (latest.index, latest.position)), Slice::default()));
             }
-            EventKind::Noted { order, reference: Some(reference), .. } => {
-                puts.items.push((reference_key(reference_hash(reference), (order.index, order.position)), Slice::default()));
+            EventKind::Noted { order, reference, .. } => puts.items.extend(by_reference(*order, reference.as_deref())),
+            EventKind::Annotated { order, options } | EventKind::Amended { order, options, .. } => {
+                let at = (first.0, event.position);
+                puts.items.extend(by_reference(*order, options.reference()));
+                if matches!(event.kind, EventKind::Amended { .. }) || !follows_acceptance(*order, at) {
+                    puts.items.push((later_key(Later::Options, *order, at), Slice::default()));
+                }
             }
-            EventKind::Reduced { order, .. } => puts.items.push((reduction_key(*order, (first.0, event.position)), Slice::default())),
+            EventKind::Reduced { order, .. } => {
+                puts.items.push((later_key(Later::Reduction, *order, (first.0, event.position)), Slice::default()));
+            }
             EventKind::Acted(_) => puts.items.push((act_key((first.0, event.position)), Slice::default())),
-            EventKind::Noted { .. }
-            | EventKind::Adjusted { .. }
+            EventKind::Adjusted { .. }
+            | EventKind::Restocked { .. }
             | EventKind::SoldOut { .. }
             | EventKind::BackInStock { .. }
             | EventKind::Served { .. }
@@ -141,6 +154,10 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
     if !skus.is_empty() {
         puts.marks.push((first, skus));
     }
+}
+
+fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Put> {
+    reference.map(|text| (reference_key(reference_hash(text), (order.index, order.position)), Slice::default()))
 }
 
 #[cfg(test)]

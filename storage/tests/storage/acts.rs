@@ -75,3 +75,14 @@ fn a_missing_range_ends_the_list_until_a_peer_has_sent_its_pages() {
     late.check().unwrap();
     assert_eq!(all(&late, 9), all(&full, 9));
 }
+
+#[test]
+fn a_page_ends_with_all_acts_of_its_last_entry() {
+    let root = tempfile::tempdir().unwrap();
+    let log = open(root.path());
+    for index in 1..=2 {
+        log.append(LogIndex(index), stamp(index), &[0, 1, 2].map(|position| acted(position, "anna.1"))).unwrap();
+    }
+    let indexes = |before| log.acts(before, 2, &[]).unwrap().unwrap().iter().map(|act| act.index.0).collect::<Vec<_>>();
+    assert_eq!([indexes(None), indexes(Some(LogIndex(2)))], [[2; 3], [1; 3]]);
+}

@@ -39,9 +39,9 @@ fn every_order_is_read_with_its_note_and_found_by_its_reference() {
     append(&log, 3, &noted_orders(3));
     for _ in 0..2 {
         for n in 0..100 {
-            assert_eq!(read(&log, at(3, 2 * n)).note.reference, Some(format!("A-{}", n % 10).into()), "order {n}");
+            assert_eq!(read(&log, at(3, 2 * n)).options.reference(), Some(&*format!("A-{}", n % 10)), "order {n}");
         }
-        assert!(read(&log, at(2, 0)).note.is_empty() && read(&log, at(2, 1)).note.is_empty());
+        assert!(read(&log, at(2, 0)).options.is_empty() && read(&log, at(2, 1)).options.is_empty());
         let expected: Vec<_> = [3, 1].into_iter().flat_map(|index| (0..10).rev().map(move |n| at(index, 2 * (10 * n + 7)))).collect();
         for limit in [1, 3, 100] {
             assert_eq!(of_reference(&log, "A-7", limit).as_ref(), Some(&expected));
@@ -97,7 +97,7 @@ fn pages_of_a_peer_bring_notes_and_older_returns_do_not_replace_newer_ones() {
         late.install(&full.pages(gap.from, gap.through, 1).unwrap().unwrap()).unwrap();
         for n in 0..100 {
             let stored = late.order(at(2, 2 * n)).unwrap();
-            assert!(stored.is_none_or(|stored| !stored.note.is_empty()), "an order without its note is not given");
+            assert!(stored.is_none_or(|stored| !stored.options.is_empty()), "an order without its note is not given");
         }
     }
     assert_eq!(left(&read(&late, first)), [(1, 1)]);

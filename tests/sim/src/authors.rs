@@ -5,11 +5,12 @@
 use std::collections::BTreeSet;
 
 use holdfast_inventory::{
-    Act, ActRefusal, ActResult, Applied, Command, CommandOutcome, Deed, EventKind, Inventory, Level, OperatorCommand, PolicyRefusal,
-    PolicySet, SetPolicy, Who,
+    Act, ActRefusal, ActResult, Applied, Author, Command, CommandOutcome, Deed, EventKind, Inventory, Level, OperatorCommand, Outcome,
+    PolicyRefusal, PolicySet, SetPolicy, Who,
 };
 
 use super::World;
+use super::payments::judged;
 use super::tally::{Operation, Seen, Tally};
 use super::violation::{Checked, hold};
 
@@ -22,7 +23,7 @@ impl World {
         command.by(is_signed.then(|| self.author()))
     }
 
-    fn author(&mut self) -> Who {
+    pub(super) fn author(&mut self) -> Who {
         Who::new(self.random.one(["root", "ann.1", "bob.2"]))
     }
 
@@ -80,7 +81,15 @@ impl Authors {
         let act_of = |kind: &EventKind| if let EventKind::Acted(act) = kind { Some(Act::clone(act)) } else { None };
         let acts: Vec<Act> = applied.events.iter().filter_map(|event| act_of(&event.kind)).collect();
         let Some(Command::By { who, command }) = command else {
-            hold!(ActsRecorded, acts.is_empty(), "entry {} has no author, and history has {acts:?}", applied.index);
+            let returns = judged(command, applied).filter_map(|(request, outcome)| match (request.options().author(), outcome) {
+                (Author::Operator(who), Outcome::Transitioned(step)) if step.changed => Some(who),
+                _ => None,
+            });
+            let is_true = returns.eq(acts.iter().map(|act| &act.who)) && acts.iter().all(|act| act.deed.what.starts_with("order "));
+            hold!(ActsRecorded, is_true, "entry {} is {command:?}, and history has {acts:?}", applied.index);
+            if !acts.is_empty() {
+                tally.saw(Seen::ReturnRecorded);
+            }
             return Ok(());
         };
         let refusal = refusal_in(&applied.outcome);

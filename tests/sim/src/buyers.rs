@@ -40,6 +40,7 @@ impl World {
             }
             Operation::OtherBody => self.other_body(),
             Operation::Confirm | Operation::Release | Operation::Cancel | Operation::Extend => self.step_on(operation),
+            Operation::Pay => self.pay(),
             Operation::Adjust => self.adjust(),
             Operation::Settings => self.patch(),
             Operation::StopSale => {
@@ -159,6 +160,7 @@ impl World {
         let life = self.nodes[at].life;
         let attempt = self.history.begin(wish, (at, life), self.now, time.now, time.now + asked_for, ttl);
         self.history.attempts[attempt].content = content;
+        self.history.attempts[attempt].options = self.options_of(attempt, at);
         let ask = self.history.ask(attempt);
         self.trace.note(self.now, || format!("attempt {attempt} at node {}: {:?}", at + 1, self.history.attempts[attempt].wish));
         self.on_node(at, |desk, records, now| desk.admit(now, time, ask, attempt, records));

@@ -108,6 +108,8 @@ impl World {
         });
         let checked = self.authors.note(command.as_ref().map(|(_, command)| command), &applied, &self.head, &mut self.tally);
         self.check(checked);
+        let checked = self.payments.note(command.as_ref().map(|(_, command)| command), &applied, &self.head, &mut self.tally);
+        self.check(checked);
         let command = command.map(|(stamp, command)| (stamp, unsigned(command)));
         let command = command.as_ref().map(|(stamp, command)| (*stamp, command));
         self.record.feed.push((index, applied.stamp, applied.events.clone()));

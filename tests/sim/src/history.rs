@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Ask, Content, Hashes, Join, KeyHash, Level, Lines, Millis, Moment, Note, OrderRef, OrderRequest, OrderWith, Part, PlaceRef,
+    Answer, Ask, Content, Hashes, Join, KeyHash, Level, Lines, Millis, Moment, OrderOptions, OrderRef, OrderRequest, Part, PlaceRef,
     Refusal, Request, SkuId, Stamp, Transition,
 };
 
@@ -41,8 +41,7 @@ impl LineWish {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Terms {
     pub(super) confirm: bool,
-    pub(super) hold_ttl: Option<Millis>,
-    pub(super) note: Note<'static>,
+    pub(super) options: OrderOptions,
 }
 
 impl Terms {
@@ -64,10 +63,11 @@ impl Wish {
     /// The level that the cluster needs for it.
     pub(super) fn level(&self) -> Level {
         match self {
-            Wish::Order { terms, .. } if terms.hold_ttl.is_some() || !terms.note.is_empty() => Level::SHOPS,
+            Wish::Order { terms, .. } => terms.options.level(),
+            Wish::Step { step: Operation::Pay, .. } => Level::SAFEGUARDS,
             Wish::Part { .. } => Level::SHOPS,
             Wish::Line(_) => Level::LINES,
-            Wish::Order { .. } | Wish::Step { .. } => Level::RELEASED,
+            Wish::Step { .. } => Level::RELEASED,
         }
     }
 }
@@ -78,6 +78,8 @@ pub(super) struct Attempt {
     pub(super) wish: Wish,
     /// The order that it changes, as its node knew it.
     pub(super) content: Option<Content<'static>>,
+    /// What it says beside its wish: its payment, or its author.
+    pub(super) options: OrderOptions,
     pub(super) node: usize,
     /// Life of the node's process that was called.
     pub(super) life: u64,
@@ -131,7 +133,18 @@ impl History {
         self.by_apply_before.insert(apply_before, attempt);
         let deadline = now.after((apply_before - time).min(ttl));
         let (node, life) = at;
-        self.attempts.push(Attempt { wish, content: None, node, life, invoked: now, deadline, apply_before, answer: None, is_lost: false });
+        self.attempts.push(Attempt {
+            wish,
+            content: None,
+            options: OrderOptions::NONE,
+            node,
+            life,
+            invoked: now,
+            deadline,
+            apply_before,
+            answer: None,
+            is_lost: false,
+        });
         attempt
     }
 
@@ -158,7 +171,7 @@ impl History {
 
     /// What the Desk is handed.
     pub(super) fn ask(&self, attempt: usize) -> Ask {
-        let Attempt { wish, content, apply_before, .. } = &self.attempts[attempt];
+        let Attempt { wish, content, options, apply_before, .. } = &self.attempts[attempt];
         let step = |order: &OrderRef| Transition { order: *order, content: content.clone(), apply_before: *apply_before };
         let request = match wish {
             Wish::Order { key, buyer, lines, terms } => {
@@ -170,8 +183,7 @@ impl History {
                     confirm: terms.confirm,
                     apply_before: *apply_before,
                 };
-                let own = OrderWith { order, hold_ttl: terms.hold_ttl, note: terms.note.clone() };
-                if own.is_plain() { Request::Order(own.order) } else { Request::OrderWith(Box::new(own)) }
+                Request::Order(order).with(terms.options.clone())
             }
             Wish::Step { step: Operation::Release, order } => Request::Release(step(order)),
             Wish::Step { step: Operation::Cancel, order } => Request::Cancel(step(order)),
@@ -187,7 +199,7 @@ impl History {
                 if *cancels { Request::CancelPart(part) } else { Request::ReleasePart(part) }
             }
         };
-        Ask::new(request, &self.hashes)
+        Ask::new(if options.is_empty() { request } else { request.with(options.clone()) }, &self.hashes)
     }
 }
 

@@ -333,6 +333,9 @@ impl Ledger {
             | EventKind::BackInStock { .. }
             | EventKind::BuyerForgotten { .. }
             | EventKind::Noted { .. }
+            | EventKind::Annotated { .. }
+            | EventKind::Amended { .. }
+            | EventKind::Restocked { .. }
             | EventKind::Served { .. }
             | EventKind::Drawn { .. }
             | EventKind::Acted(_) => Ok(()),

@@ -51,6 +51,7 @@ mod members;
 mod node;
 mod oracle;
 mod parts;
+mod payments;
 mod plan;
 mod planting;
 mod random;

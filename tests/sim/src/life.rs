@@ -23,7 +23,7 @@ pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, histor
     hold!(Acknowledged, sold.node.0 == attempt.node as u64 + 1, "asked at {}, admitted by {}", attempt.node + 1, sold.node);
     hold!(OneLife, matches!(status, Status::Held { .. } | Status::Confirmed), "{sold:?} begins as {status:?}");
     hold!(OneLife, !terms.confirm || status == Status::Confirmed, "{sold:?} was bought at once");
-    if let Some(ttl) = terms.hold_ttl {
+    if let Some(ttl) = terms.options.hold_ttl() {
         let asked = if ttl == Millis(0) { Status::Confirmed } else { Status::Held { until: sold.created + ttl, extended: false } };
         hold!(OneLife, status == asked, "{sold:?} was to be held for {ttl}");
     }
@@ -33,12 +33,12 @@ pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, histor
 /// Whether the entry that accepted an order notes on it what was asked for, and nothing else.
 pub(super) fn is_noted(order: OrderRef, attempt: &Attempt, events: &[Event]) -> Checked {
     let Wish::Order { terms, .. } = &attempt.wish else { return Ok(()) };
-    let asked = (terms.note.reference.as_deref(), terms.note.metadata.as_deref());
+    let asked = (terms.options.reference(), terms.options.metadata());
     let noted = events.iter().find_map(|event| match &event.kind {
         EventKind::Noted { order: of, reference, metadata } if *of == order => Some((reference.as_deref(), metadata.as_deref())),
         _ => None,
     });
-    let is_asked = noted.map_or(terms.note.is_empty(), |noted| noted == asked && !terms.note.is_empty());
+    let is_asked = noted.map_or(asked == (None, None), |noted| noted == asked && asked != (None, None));
     hold!(Acknowledged, is_asked, "{order} was to have {asked:?} noted, and has {noted:?}");
     Ok(())
 }

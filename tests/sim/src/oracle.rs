@@ -34,6 +34,7 @@ impl World {
         !self.plan.operations.contains(&Operation::Settings)
             && !self.plan.uses_shops()
             && !self.plan.uses_lines()
+            && !self.plan.pays()
             && !self.plan.drift
             && !bends_time.iter().any(|fault| self.plan.faults.contains(fault))
             && self.ledger.forgotten.is_empty()
@@ -150,7 +151,7 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         Refusal::SoldOut { sku, .. } => (ProblemType::SoldOut, Some(sku)),
         Refusal::UnknownOrder => (ProblemType::UnknownOrder, None),
         Refusal::HoldExpired { .. } => (ProblemType::HoldExpired, None),
-        Refusal::OrderState { .. } | Refusal::OrderChanged => (ProblemType::OrderState, None),
+        Refusal::OrderState { .. } | Refusal::OrderChanged | Refusal::OtherPayment => (ProblemType::OrderState, None),
         Refusal::HoldTooLong { sku, .. } | Refusal::MoreThanLeft { sku, .. } => (ProblemType::OrderState, Some(sku)),
         Refusal::InLine { .. }
         | Refusal::NoLine { .. }
@@ -178,6 +179,9 @@ fn ledger_of(feed: &[(LogIndex, Stamp, Vec<Event>)], names: &mut Names) -> Ledge
                 | EventKind::BackInStock { .. }
                 | EventKind::BuyerForgotten { .. }
                 | EventKind::Noted { .. }
+                | EventKind::Annotated { .. }
+                | EventKind::Amended { .. }
+                | EventKind::Restocked { .. }
                 | EventKind::Acted(_)
                 | EventKind::Served { .. }
                 | EventKind::Drawn { .. }

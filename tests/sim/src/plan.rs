@@ -124,7 +124,15 @@ impl Plan {
         if is_new && seed % 5 == 4 {
             plan.operations.extend([Operation::CreateKey, Operation::RevokeKey, Operation::Adjust]);
         }
+        if is_new && seed % 7 < 2 && !seed.is_multiple_of(4) {
+            plan.operations.extend([Operation::Pay, Operation::Pay, Operation::Release]);
+        }
         plan
+    }
+
+    /// Whether confirms name payments, and returns their authors. A fifth of all seeds does.
+    pub(super) fn pays(&self) -> bool {
+        self.operations.contains(&Operation::Pay)
     }
 
     /// Whether operators have names, and change keys. A fifth of all seeds does.

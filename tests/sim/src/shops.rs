@@ -1,7 +1,7 @@
 //! What [`Level::SHOPS`](holdfast_inventory::Level::SHOPS) lets buyers and operators do: orders on terms of their own, partial returns, longer
 //! holds, removed SKUs.
 
-use holdfast_inventory::{Command, Line, Lines, Millis, MoreSettings, Note, OrderRef, PatchSku, SettingsPatch, SkuId, Status};
+use holdfast_inventory::{Command, Line, Lines, Millis, MoreSettings, OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Status};
 
 use super::World;
 use super::buyers::Intent;
@@ -11,10 +11,10 @@ use super::tally::Operation;
 impl World {
     pub(super) fn own_terms(&mut self) -> Terms {
         let hold_ttl = self.random.one([None, None, Some(0), Some(1), Some(20), Some(100), Some(5_000)]).map(Millis);
-        let reference = self.random.one([None, Some("web-1"), Some("web-2")]).map(Into::into);
-        let metadata = self.random.one([None, Some(r#"{"gift":true}"#)]).map(Into::into);
+        let reference = self.random.one([None, Some("web-1"), Some("web-2")]);
+        let metadata = self.random.one([None, Some(r#"{"gift":true}"#)]);
         let confirm = hold_ttl.is_none() && self.random.chance(300);
-        Terms { confirm, hold_ttl, note: Note { reference, metadata } }
+        Terms { confirm, options: OrderOptions::of_order(hold_ttl, reference, metadata) }
     }
 
     /// Some units of an order go back. Sometimes two clerks return some at once, and neither knows of the other.

@@ -42,6 +42,7 @@ counted! {
         LeaveLine = "places to leave",
         CreateKey = "keys to create",
         RevokeKey = "keys to revoke",
+        Pay = "confirms with a payment",
     }
 }
 
@@ -136,6 +137,10 @@ counted! {
         PartReplayed = "a partial return replayed to its key",
         OrderChanged = "a step refused because a part had been returned",
         MoreThanLeft = "more returned than was left",
+        OtherPayment = "a second payment refused",
+        PaymentRepeated = "a payment confirmed again",
+        PaymentAdded = "a payment for an order that was confirmed without one",
+        ReturnRecorded = "a return of an operator recorded",
         ChangeRefused = "a change of members refused by apply",
         Hopeless = "a change of members refused because it could not be completed",
         HandedOver = "a leadership handed over",

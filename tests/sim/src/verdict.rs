@@ -182,6 +182,10 @@ impl Court<'_> {
             }
             Refusal::HoldExpired { .. } => self.had_status(attempt, index, |status| status == Status::Expired),
             Refusal::OrderState { status } => self.had_status(attempt, index, |had| had == status),
+            Refusal::OtherPayment => {
+                hold!(HonestRefusal, judged, "attempt {at} hears of another payment at {index}, where it was not judged");
+                Ok(())
+            }
             Refusal::KeyReused => self.is_reused(attempt, index),
             // Of what apply said the ledger saw at the entry whether the bound was reached.
             Refusal::Capacity { .. } if judged => Ok(()),
@@ -316,7 +320,7 @@ impl Court<'_> {
             return Ok(());
         };
         let longest = self.ledger.offer_at(sku, index).map(|(_, longest)| *longest);
-        let is_true = longest == Some(most) && terms.hold_ttl > Some(most);
+        let is_true = longest == Some(most) && terms.options.hold_ttl() > Some(most);
         hold!(HonestRefusal, is_true, "{terms:?} are refused for {sku} at {index}, which is held for {longest:?} and not {most}");
         Ok(())
     }
@@ -341,6 +345,7 @@ fn seen(refusal: &Refusal, judged: bool) -> Seen {
         Refusal::SoldOut { .. } if judged => Seen::SoldOutJudged,
         Refusal::SoldOut { .. } => Seen::SoldOutProven,
         Refusal::UnknownOrder | Refusal::OrderState { .. } => Seen::WrongState,
+        Refusal::OtherPayment => Seen::OtherPayment,
         Refusal::HoldTooLong { .. } => Seen::HoldTooLong,
         Refusal::OrderChanged => Seen::OrderChanged,
         Refusal::MoreThanLeft { .. } => Seen::MoreThanLeft,

@@ -69,6 +69,8 @@ pub enum Invariant {
     ActsRecorded,
     /// A policy replaces only the one that its author saw, so no revoked key comes back.
     RevokedStays,
+    /// Of all payments of an order only the first is accepted, and history has it once.
+    OnePayment,
     /// The core did not stop itself by an assertion.
     NoPanic,
 }

@@ -19,6 +19,7 @@ use super::losses::MOST_REPLACED;
 use super::members::MOST_JOINED;
 use super::node::{Effects, Node};
 use super::oracle::Record;
+use super::payments::Payments;
 use super::plan::{BEGIN, Plan};
 use super::random::Random;
 use super::roster::Roster;
@@ -88,6 +89,7 @@ pub(super) struct World {
     pub(super) ledger: Ledger,
     pub(super) roster: Roster,
     pub(super) authors: Authors,
+    pub(super) payments: Payments,
     pub(super) record: Record,
     pub(super) tally: Tally,
     pub(super) trace: Trace,
@@ -117,6 +119,7 @@ impl World {
             ledger: Ledger::new(&head),
             roster: Roster::default(),
             authors: Authors::default(),
+            payments: Payments::default(),
             record: Record::default(),
             history: History::new(Hashes::new(*head.secret())),
             log,

@@ -40,6 +40,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::CountLateJoiners => &[Invariant::FairDraw],
         Planted::ForgetActs => &[Invariant::ActsRecorded],
         Planted::OverwritePolicy => &[Invariant::RevokedStays],
+        Planted::KeepBothPayments => &[Invariant::OnePayment],
     }
 }
 

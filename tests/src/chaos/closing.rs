@@ -10,7 +10,7 @@ use holdfast_client::oracle::{Closing, Counters, Ledger, SkuCounters};
 
 use super::limits::{LEDGER_WITHIN, QUIET_WITHIN};
 use super::recorder::Recorder;
-use super::routines::is_about_a_line;
+use super::routines::is_of_a_routine;
 use super::shop::{self, BRIEF, HOT, Ware};
 use super::site::Site;
 use crate::checks;
@@ -62,7 +62,7 @@ async fn audit(admin: SocketAddr, ware: &Ware) -> Result<Audit> {
 pub(super) async fn ledger(admin: SocketAddr, recorder: &Recorder) -> Result<(Ledger, Vec<Event>)> {
     let (mut ledger, mut of_lines) = (Ledger::default(), Vec::new());
     let reading = feed::read_until(admin, THE_END, |event| {
-        if is_about_a_line(event) {
+        if is_of_a_routine(event) {
             of_lines.push(event.clone());
         } else {
             ledger.push(event, &mut recorder.book().history.names);

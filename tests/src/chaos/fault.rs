@@ -71,6 +71,7 @@ kinds! {
     F30 => "sales by line meanwhile",
     F31 => "backups meanwhile, checked and restored",
     F32 => "lasting slowness of all links and disks, and the leader killed",
+    F33 => "two payments for each of some orders meanwhile",
 }
 
 impl fmt::Display for FaultKind {
@@ -115,6 +116,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 32);
+        assert_eq!(FaultKind::ALL.len(), 33);
     }
 }

@@ -140,6 +140,9 @@ pub const BETWEEN_BACKUPS_MS: Range<u64> = 5_000..25_000;
 /// Backups of a round that are restored.
 pub const RESTORED: usize = 2;
 
+/// Pause between two orders that are paid twice, in milliseconds.
+pub const BETWEEN_PAYMENTS_MS: Range<u64> = 0..400;
+
 /// Pause between two sales by line, in milliseconds.
 pub const BETWEEN_LINES_MS: Range<u64> = 0..3_000;
 

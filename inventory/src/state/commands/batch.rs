@@ -81,28 +81,26 @@ impl Inventory {
     }
 
     fn ask_hashes(&self, request: &Request<'_>) -> Option<AskHashes> {
-        let ask = match request {
-            Request::Order(ask) => ask,
-            Request::OrderWith(own) => &own.order,
-            _ => return None,
-        };
+        let Request::Order(ask) = request.bare() else { return None };
         Some(AskHashes { key: self.key_hash(&ask.caller, &ask.buyer, &ask.key), buyer: self.buyer_hash(&ask.buyer) })
     }
 
     fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: Option<AskHashes>) -> Outcome {
-        match (request, hashes) {
+        let (bare, options) = (request.bare(), request.options());
+        match (bare, hashes) {
             // No node proposes it. The level's records would be missing in snapshots.
             _ if request.since() > self.level => Outcome::Refused(Refusal::UnknownOrder),
-            (Request::Order(ask), Some(hashes)) => self.place_order(cx, proposer, ask, None, hashes),
-            (Request::OrderWith(own), Some(hashes)) => self.place_order(cx, proposer, &own.order, Some(own), hashes),
-            (Request::Order(_) | Request::OrderWith(_), None) => unreachable!("every order is hashed"),
-            (Request::Confirm(step), _) => self.confirm(cx, proposer, step),
-            (Request::Release(step), _) => self.release(cx, step),
-            (Request::Cancel(step), _) => self.cancel(cx, step),
+            (Request::Order(ask), Some(hashes)) => self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes),
+            (Request::Order(_), None) => unreachable!("every order is hashed"),
+            (Request::OrderWith(_) | Request::With(_), _) => unreachable!("options do not nest"),
+            _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),
+            (Request::Confirm(step), _) => self.confirm(cx, proposer, step, options),
+            (Request::Release(step), _) => self.release(cx, step, options.author()),
+            (Request::Cancel(step), _) => self.cancel(cx, step, options.author()),
             (Request::Extend(step), _) => self.extend(cx, step),
             (Request::Return { sku, units }, _) => self.return_units(cx, proposer, *sku, *units),
-            (Request::ReleasePart(part), _) => self.return_part(cx, part, Phase::Held),
-            (Request::CancelPart(part), _) => self.return_part(cx, part, Phase::Confirmed),
+            (Request::ReleasePart(part), _) => self.return_part(cx, part, Phase::Held, options.author()),
+            (Request::CancelPart(part), _) => self.return_part(cx, part, Phase::Confirmed, options.author()),
             (Request::Join(join), _) => self.join(cx, join),
             (Request::Leave { place, apply_before }, _) => self.leave(cx, *place, *apply_before),
         }

@@ -7,16 +7,16 @@ use smallvec::SmallVec;
 use super::patch_sku::{patched, settings_in_bounds};
 use crate::state::entry::{EntryContext, Touched};
 use crate::state::{Inventory, Sku};
-use crate::{CreateSku, LateConfirm, LogIndex, Mode, MoreSettings, Settings, SkuDone, SkuId, SkuRefusal, Version};
+use crate::{CreateSku, LateConfirm, LogIndex, Mode, Settings, SkuDone, SkuId, SkuOptions, SkuRefusal, Version};
 
 impl Inventory {
     pub(in crate::state) fn create_sku(
         &mut self,
         cx: &mut EntryContext,
         create: &CreateSku,
-        more: MoreSettings,
+        options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
-        let sku = self.judge_create(cx.index, create, more)?;
+        let sku = self.judge_create(cx.index, create, options)?;
         // Carry out.
         let id = sku.id;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
@@ -26,7 +26,7 @@ impl Inventory {
         Ok(done)
     }
 
-    fn judge_create(&self, index: LogIndex, create: &CreateSku, more: MoreSettings) -> Result<Sku, SkuRefusal> {
+    fn judge_create(&self, index: LogIndex, create: &CreateSku, options: &SkuOptions) -> Result<Sku, SkuRefusal> {
         if self.skus.id(create.name.as_str()).is_some() {
             return Err(SkuRefusal::Exists);
         }
@@ -38,9 +38,9 @@ impl Inventory {
             per_buyer_limit: None,
             hold_ttl: params.default_hold_ttl,
             late_confirm: LateConfirm::default(),
-            max_hold_ttl: None,
+            options: SkuOptions::NONE,
         };
-        let settings = patched(&unset, &create.settings, more);
+        let settings = patched(&unset, &create.settings, options);
         // Removed SKUs count: their records stay.
         let id = self.skus.numbers();
         if id >= params.max_skus || create.stock > params.max_stock || !settings_in_bounds(self.level, params, &settings) {

@@ -49,8 +49,10 @@ impl Inventory {
 
     fn operate(&mut self, cx: &mut EntryContext, command: &OperatorCommand) -> CommandOutcome {
         match command {
-            OperatorCommand::CreateSku { create, more } => CommandOutcome::Sku(self.create_sku(cx, create, *more)),
-            OperatorCommand::PatchSku { patch, more } => CommandOutcome::Sku(self.patch_sku(cx, patch, *more)),
+            OperatorCommand::CreateSku { create, more } => CommandOutcome::Sku(self.create_sku(cx, create, &(*more).into())),
+            OperatorCommand::CreateSkuWith { create, options } => CommandOutcome::Sku(self.create_sku(cx, create, options)),
+            OperatorCommand::PatchSku { patch, more } => CommandOutcome::Sku(self.patch_sku(cx, patch, &(*more).into())),
+            OperatorCommand::PatchSkuWith { patch, options } => CommandOutcome::Sku(self.patch_sku(cx, patch, options)),
             OperatorCommand::AdjustStock(adjust) => CommandOutcome::Sku(self.adjust_stock(cx, adjust)),
             OperatorCommand::SetSale { sku, open } => CommandOutcome::Sku(self.set_sale(cx, *sku, *open)),
             OperatorCommand::RemoveSku { sku, if_version } => CommandOutcome::Sku(self.remove_sku(cx, *sku, *if_version)),
@@ -73,7 +75,7 @@ impl Inventory {
         }
     }
 
-    fn name_of(&self, sku: SkuId) -> String {
+    pub(in crate::state) fn name_of(&self, sku: SkuId) -> String {
         self.sku_or_removed(sku).map_or_else(|| format!("#{sku}"), |sku| sku.name.to_string())
     }
 }
@@ -82,7 +84,9 @@ impl Inventory {
 fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
     match command {
         OperatorCommand::CreateSku { .. }
+        | OperatorCommand::CreateSkuWith { .. }
         | OperatorCommand::PatchSku { .. }
+        | OperatorCommand::PatchSkuWith { .. }
         | OperatorCommand::AdjustStock(_)
         | OperatorCommand::SetSale { .. }
         | OperatorCommand::Line(_)

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use crate::command::RELEASED_TITLE_CHARS;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Level, MAX_TITLE_CHARS, MoreSettings, Params, PatchSku, Settings, SettingsPatch, SkuDone, SkuRefusal, Version};
+use crate::{Level, MAX_TITLE_CHARS, Params, PatchSku, Settings, SettingsPatch, SkuDone, SkuOptions, SkuRefusal, Version};
 
 impl Inventory {
     pub(in crate::state) fn patch_sku(
         &mut self,
         cx: &mut EntryContext,
         patch: &PatchSku,
-        more: MoreSettings,
+        options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
-        let (settings, version) = self.judge_patch(patch, more)?;
+        let (settings, version) = self.judge_patch(patch, options)?;
         // Carry out.
         self.touch(cx, patch.sku, |sku| {
             sku.settings = Arc::new(settings);
@@ -24,9 +24,9 @@ impl Inventory {
         Ok(SkuDone { sku: patch.sku, version, replayed: false, index: cx.index })
     }
 
-    fn judge_patch(&self, patch: &PatchSku, more: MoreSettings) -> Result<(Settings, Version), SkuRefusal> {
+    fn judge_patch(&self, patch: &PatchSku, options: &SkuOptions) -> Result<(Settings, Version), SkuRefusal> {
         let sku = self.skus.get(patch.sku).ok_or(SkuRefusal::Unknown)?;
-        let settings = patched(&sku.settings, &patch.settings, more);
+        let settings = patched(&sku.settings, &patch.settings, options);
         if !settings_in_bounds(self.level, self.params(), &settings) {
             return Err(SkuRefusal::OutOfBounds);
         }
@@ -37,8 +37,8 @@ impl Inventory {
     }
 }
 
-/// `settings` with the changes of `patch` and `more`.
-pub(in crate::state) fn patched(settings: &Settings, patch: &SettingsPatch, more: MoreSettings) -> Settings {
+/// `settings` with the changes of `patch` and `options`.
+pub(in crate::state) fn patched(settings: &Settings, patch: &SettingsPatch, options: &SkuOptions) -> Settings {
     Settings {
         title: patch.title.clone().unwrap_or_else(|| settings.title.clone()),
         opens_at: patch.opens_at.unwrap_or(settings.opens_at),
@@ -46,7 +46,7 @@ pub(in crate::state) fn patched(settings: &Settings, patch: &SettingsPatch, more
         per_buyer_limit: patch.per_buyer_limit.unwrap_or(settings.per_buyer_limit),
         hold_ttl: patch.hold_ttl.unwrap_or(settings.hold_ttl),
         late_confirm: patch.late_confirm.unwrap_or(settings.late_confirm),
-        max_hold_ttl: more.max_hold_ttl.unwrap_or(settings.max_hold_ttl),
+        options: settings.options.changed(options),
     }
 }
 
@@ -56,5 +56,5 @@ pub(in crate::state) fn settings_in_bounds(level: Level, params: &Params, settin
     let hours = settings.opens_at.zip(settings.closes_at).is_none_or(|(opens_at, closes_at)| opens_at < closes_at);
     let title = settings.title.as_ref().is_none_or(|title| title.chars().count() <= most_chars);
     let holds = settings.hold_ttl.max(settings.longest_hold()) <= params.max_hold_ttl;
-    hours && title && holds && settings.per_buyer_limit != Some(0)
+    hours && title && holds && settings.options.is_well_formed() && settings.per_buyer_limit != Some(0)
 }

@@ -10,29 +10,30 @@ use crate::state::entry::EntryContext;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
-use crate::{Outcome, Refusal, Status, Transition};
+use crate::{Author, Outcome, Refusal, Status, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>) -> Outcome {
+    pub(in crate::state) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, by: &Author) -> Outcome {
         let found = match self.find_for_step(cx, step) {
             Ok(found) => found,
             Err(refusal) => return Outcome::Refused(refusal),
         };
         match found.record.phase {
-            Phase::Confirmed => self.cancel_confirmed(cx, step, &found),
-            Phase::Cancelled if planted::is(Planted::CancelTwice) => self.cancel_confirmed(cx, step, &found),
+            Phase::Confirmed => self.cancel_confirmed(cx, step, &found, by),
+            Phase::Cancelled if planted::is(Planted::CancelTwice) => self.cancel_confirmed(cx, step, &found, by),
             Phase::Cancelled => transitioned(step.order, Status::Cancelled, false),
             Phase::Held | Phase::Released | Phase::Expired => Outcome::Refused(wrong_state(&found)),
         }
     }
 
-    fn cancel_confirmed(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found) -> Outcome {
+    fn cancel_confirmed(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found, by: &Author) -> Outcome {
         let too_old = cx.clock >= found.record.since + self.params().cancel_window;
         let Some(order) = self.checked_content(&found.record, step).filter(|_| !too_old).map(Ended::from) else {
             return Outcome::Refused(Refusal::UnknownOrder);
         };
         // Carry out.
         self.return_confirmed(cx, found.at, order);
+        self.record_return(cx, by, Phase::Confirmed, step.order, order.lines);
         transitioned(step.order, Status::Cancelled, true)
     }
 

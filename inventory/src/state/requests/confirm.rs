@@ -3,42 +3,79 @@
 //! After the hold has expired this is a late confirm. It is refused unless the SKU of every line allows it. Then it is judged like a new
 //! order, by the per-buyer limit and the units, but not by opening hours or `max_orders`, as the order is remembered already; and it takes
 //! the units again.
+//!
+//! An order keeps the first payment that a confirm names, and refuses any other. So does an order that was confirmed without one: the shop
+//! may have begun to name payments between two notices of the same payment, and a refusal would refund it. The state has only a fingerprint
+//! of the id, for as long as it remembers the order.
 
 use super::transition::{Ended, Found, transitioned, wrong_state};
 use crate::planted::{self, Planted};
-use crate::state::Inventory;
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
-use crate::{LateConfirm, Outcome, Refusal, Status, Transition};
+use crate::state::{Hashes, Inventory};
+use crate::{EventKind, LateConfirm, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn confirm(&mut self, cx: &mut EntryContext, proposer: Proposer, step: &Transition<'_>) -> Outcome {
-        let found = match self.find_for_step(cx, step) {
-            Ok(found) => found,
-            Err(refusal) => return Outcome::Refused(refusal),
-        };
-        match found.record.phase {
-            Phase::Held => {
-                self.end_hold(cx, found.at, Phase::Confirmed);
-                transitioned(step.order, Status::Confirmed, true)
-            }
-            Phase::Confirmed => transitioned(step.order, Status::Confirmed, false),
-            Phase::Expired => self.confirm_late(cx, proposer, step, &found),
-            Phase::Released | Phase::Cancelled => Outcome::Refused(wrong_state(&found)),
+    pub(in crate::state) fn confirm(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        step: &Transition<'_>,
+        options: &OrderOptions,
+    ) -> Outcome {
+        match self.try_confirm(cx, proposer, step, options) {
+            Ok(changed) => transitioned(step.order, Status::Confirmed, changed),
+            Err(refusal) => Outcome::Refused(refusal),
         }
     }
 
-    fn confirm_late(&mut self, cx: &mut EntryContext, proposer: Proposer, step: &Transition<'_>, found: &Found) -> Outcome {
+    /// Whether the order's status has changed.
+    fn try_confirm(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        step: &Transition<'_>,
+        options: &OrderOptions,
+    ) -> Result<bool, Refusal> {
+        let found = self.find_for_step(cx, step)?;
+        let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id));
+        match found.record.phase {
+            Phase::Held => self.end_hold(cx, found.at, Phase::Confirmed),
+            Phase::Expired => self.confirm_late(cx, proposer, step, &found)?,
+            Phase::Released | Phase::Cancelled => return Err(wrong_state(&found)),
+            Phase::Confirmed => {
+                match (payment, self.payments.get(found.at)) {
+                    (Some(new), Some(kept)) if new != *kept && !planted::is(Planted::KeepBothPayments) => {
+                        return Err(Refusal::OtherPayment);
+                    }
+                    (Some(first), None) => {
+                        self.payments.insert(found.at, first);
+                        cx.record(EventKind::Amended {
+                            order: step.order,
+                            status: Status::Confirmed,
+                            options: options.only(OrderOption::is_kept),
+                        });
+                    }
+                    _ => {}
+                }
+                return Ok(false);
+            }
+        }
+        if let Some(payment) = payment {
+            self.payments.insert(found.at, payment);
+        }
+        cx.annotate(step.order, options);
+        Ok(true)
+    }
+
+    fn confirm_late(&mut self, cx: &mut EntryContext, proposer: Proposer, step: &Transition<'_>, found: &Found) -> Result<(), Refusal> {
         // If this very entry expired the order, its content is at hand. Otherwise the command must carry it.
         let own = found.held.as_ref().map(|held| Ended::from(&*held.order));
-        let Some(order) = own.or_else(|| self.checked_content(&found.record, step).map(Ended::from)) else {
-            return Outcome::Refused(Refusal::HoldExpired { refund_required: true });
-        };
-        if let Err(refusal) = self.judge_late(proposer, order) {
-            return Outcome::Refused(refusal);
-        }
+        let order = own.or_else(|| self.checked_content(&found.record, step).map(Ended::from));
+        let order = order.ok_or(Refusal::HoldExpired { refund_required: true })?;
+        self.judge_late(proposer, order)?;
         // Carry out.
         self.take_units(cx, proposer.session, order.lines, Taken::Confirmed);
         if !planted::is(Planted::LateConfirmUncounted) {
@@ -46,7 +83,7 @@ impl Inventory {
         }
         self.set_phase(cx, found.at, Phase::Confirmed, order);
         self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()));
-        transitioned(step.order, Status::Confirmed, true)
+        Ok(())
     }
 
     /// If other nodes have the units, the caller may try again. Every other refusal requires a refund.

@@ -2,7 +2,7 @@
 //!
 //! Refusals have the precedence of [`Refusal`]'s variants: the key first (a replay, or a reused key), then `apply_before`, the bounds on
 //! remembered orders, and the lines. Among lines the refusal with the lowest precedence is given, of equal ones the first line's. A
-//! malformed request (no line, too many, a SKU twice, a quantity or a note out of bounds) never passes the HTTP interface; here it is
+//! malformed request (no line, too many, a SKU twice, a quantity or an option out of bounds) never passes the HTTP interface; here it is
 //! refused as "unknown SKU".
 
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, OrderRecord, Pha
 use crate::state::tables::sku::{Sku, Taken};
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
-    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Line, Lines, Millis, Note, Order, OrderRef, OrderRequest, OrderWith, Outcome,
+    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Line, Lines, Millis, Order, OrderOptions, OrderRef, OrderRequest, Outcome,
     PlaceRef, Refusal, SaleState, SessionId, SkuId, Stamp, Status,
 };
 
@@ -33,19 +33,20 @@ struct Plan {
 const NO_SKU: SkuId = SkuId(u32::MAX);
 
 impl Inventory {
+    /// `do_fit` says whether an order may have the options.
     pub(in crate::state) fn place_order(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
         ask: &OrderRequest<'_>,
-        own: Option<&OrderWith<'_>>,
+        (options, do_fit): (&OrderOptions, bool),
         hashes: AskHashes,
     ) -> Outcome {
-        match self.judge_order(cx.clock, proposer, ask, own, hashes) {
+        match self.judge_order(cx.clock, proposer, ask, (options, do_fit), hashes) {
             Ok(plan) => {
                 let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, &plan);
-                if let Some(own) = own {
-                    record_note(cx, order, &own.note);
+                if !options.is_empty() {
+                    cx.annotate(order, options);
                 }
                 Outcome::Accepted { order, status }
             }
@@ -76,14 +77,11 @@ impl Inventory {
         clock: Stamp,
         proposer: Proposer,
         ask: &OrderRequest<'_>,
-        own: Option<&OrderWith<'_>>,
+        (options, do_fit): (&OrderOptions, bool),
         hashes: AskHashes,
     ) -> Result<Plan, Outcome> {
         let AskHashes { key, buyer: hash } = hashes;
-        let fingerprint = match own {
-            None => self.fingerprint(&ask.buyer, &ask.lines, ask.confirm),
-            Some(own) => Hashes::new(*self.secret()).fingerprint_with(own),
-        };
+        let fingerprint = Hashes::new(*self.secret()).fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, options);
         if let Some(known) = self.keys.get(key) {
             let same = known.fingerprint == fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
@@ -94,11 +92,11 @@ impl Inventory {
         let buyer = self.buyers.get(hash);
         self.judge_capacity(buyer).map_err(Outcome::Refused)?;
         self.judge_shape(&ask.lines).map_err(Outcome::Refused)?;
-        if own.is_some_and(|own| !own.is_well_formed()) {
+        if !do_fit {
             return Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU }));
         }
         self.judge_lines(Some(clock), proposer.session, buyer, &ask.lines).map_err(Outcome::Refused)?;
-        let hold = match own.and_then(|own| own.hold_ttl) {
+        let hold = match options.hold_ttl() {
             Some(ttl) => self.judge_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
@@ -249,14 +247,6 @@ impl Inventory {
             self.buyers.update(plan.buyer, |buyer| buyer.note(at, &order.lines));
         }
         status
-    }
-}
-
-/// Records what was noted on an order that this entry accepted. The state does not keep it.
-fn record_note(cx: &mut EntryContext, order: OrderRef, note: &Note<'_>) {
-    if !note.is_empty() {
-        let [reference, metadata] = [&note.reference, &note.metadata].map(|text| text.as_deref().map(Box::from));
-        cx.record(EventKind::Noted { order, reference, metadata });
     }
 }
 

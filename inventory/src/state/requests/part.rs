@@ -6,20 +6,25 @@
 //!
 //! The key of a partial return is remembered for `idempotency_ttl`, apart from the keys of orders. A repeated return has no further effect.
 //! A bounded number of these keys is remembered at a time; more returns are refused, so none is ever made twice.
+//!
+//! A buyer with a token has a share of the table. Each of the buyer's returns also takes one of [`MAX_PARTS_OF_BUYER`] keys that are derived
+//! from the buyer's name, and that are forgotten with the return's own. All buyers together get half of the table, so shops keep the rest.
 
 use std::sync::Arc;
 
 use super::transition::{Ended, Found, transitioned, wrong_state};
 use crate::state::entry::EntryContext;
-use crate::state::limits::MAX_PARTS;
+use crate::state::limits::{MAX_PARTS, MAX_PARTS_OF_BUYER};
 use crate::state::tables::records::{PartEntry, Phase};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
-use crate::{Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, Outcome, Part, Refusal, Status};
+use crate::{Author, Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, Outcome, Part, Refusal, Status};
 
 /// The planned changes.
 struct Plan<'a> {
     key: KeyHash,
+    /// The key that counts it towards the share of a buyer.
+    share: Option<KeyHash>,
     fingerprint: Fingerprint,
     found: Found,
     /// The order as it is now.
@@ -29,14 +34,16 @@ struct Plan<'a> {
 
 impl Inventory {
     /// Returns a part of an order that is held or confirmed, as `phase` says.
-    pub(in crate::state) fn return_part(&mut self, cx: &mut EntryContext, part: &Part<'_>, phase: Phase) -> Outcome {
-        let plan = match self.judge_part(cx, part, phase) {
+    pub(in crate::state) fn return_part(&mut self, cx: &mut EntryContext, part: &Part<'_>, phase: Phase, by: &Author) -> Outcome {
+        let plan = match self.judge_part(cx, part, phase, by) {
             Ok(plan) => plan,
             Err(outcome) => return outcome,
         };
         // Carry out.
-        self.parts.add(plan.key, PartEntry { order: plan.found.at, fingerprint: plan.fingerprint });
-        self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, plan.key);
+        for key in [plan.key].into_iter().chain(plan.share) {
+            self.parts.add(key, PartEntry { order: plan.found.at, fingerprint: plan.fingerprint });
+            self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
+        }
         let status = match phase {
             _ if !plan.left.is_empty() => self.reduce(cx, part, plan),
             Phase::Held => {
@@ -48,10 +55,11 @@ impl Inventory {
                 Status::Cancelled
             }
         };
+        self.record_return(cx, by, phase, part.step.order, &part.lines);
         transitioned(part.step.order, status, true)
     }
 
-    fn judge_part<'a>(&mut self, cx: &mut EntryContext, part: &'a Part<'_>, phase: Phase) -> Result<Plan<'a>, Outcome> {
+    fn judge_part<'a>(&mut self, cx: &mut EntryContext, part: &'a Part<'_>, phase: Phase, by: &Author) -> Result<Plan<'a>, Outcome> {
         let Some(content) = &part.step.content else { return Err(Outcome::Refused(Refusal::UnknownOrder)) };
         let hashes = Hashes::new(*self.secret());
         let key = hashes.part_key(&part.caller, &content.buyer, &part.key);
@@ -61,7 +69,17 @@ impl Inventory {
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
         let (found, left) = self.judge_rest(cx, part, content, phase).map_err(Outcome::Refused)?;
-        Ok(Plan { key, fingerprint, found, content, left })
+        let share = (*by == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
+        Ok(Plan { key, share, fingerprint, found, content, left })
+    }
+
+    /// A key of the buyer's share that no remembered return has.
+    fn free_share(&self, hashes: &Hashes, buyer: &str) -> Result<KeyHash, Refusal> {
+        if self.parts.len() >= MAX_PARTS / 2 {
+            return Err(Refusal::Capacity { of_buyer: false });
+        }
+        let mut keys = (0..MAX_PARTS_OF_BUYER).map(|number| hashes.part_share(buyer, number));
+        keys.find(|key| self.parts.get(*key).is_none()).ok_or(Refusal::Capacity { of_buyer: true })
     }
 
     /// The order, and the lines that it keeps.

@@ -10,7 +10,10 @@ use crate::state::hashing;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
-use crate::{Content, EventKind, KeyHash, Level, Line, Order, OrderRef, Outcome, Refusal, Stamp, Status, Transition, Transitioned};
+use crate::{
+    Act, ActResult, Author, Content, Deed, EventKind, KeyHash, Level, Line, Order, OrderRef, Outcome, Refusal, Stamp, Status, Transition,
+    Transitioned, seal,
+};
 
 /// The order of a step.
 pub(in crate::state) struct Found {
@@ -141,6 +144,16 @@ impl Inventory {
     pub(in crate::state) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Arc<Order>>) {
         let Some(status) = self.status_of(at) else { return };
         cx.record(EventKind::Changed { order: at.order(), status, content });
+    }
+
+    /// Records in the log of acts that an operator has returned these units of an order in the phase `from`. All replicas must write the same
+    /// words: changing one needs a new level.
+    pub(in crate::state) fn record_return(&self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
+        let Author::Operator(who) = by else { return };
+        let what = if from == Phase::Held { "order release" } else { "order cancel" };
+        let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
+        let deed = Deed::new(what, &seal(self.secret(), self.epoch, order), &units.join(", "));
+        cx.record(EventKind::Acted(Box::new(Act { who: who.clone(), deed, result: ActResult::Done })));
     }
 
     fn status_of(&self, at: Packed) -> Option<Status> {

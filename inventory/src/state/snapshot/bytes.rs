@@ -3,7 +3,7 @@
 use crate::plain::{Onto, Rest};
 use crate::state::limits::DENSE_PAGE_RECORDS;
 use crate::state::tables::pages::Packed;
-use crate::{BuyerHash, KeyHash};
+use crate::{BuyerHash, Fingerprint, KeyHash};
 
 /// A value with a fixed layout in snapshots: its fields one after the other, without a length or a name.
 ///
@@ -70,7 +70,7 @@ macro_rules! fixed {
     )*};
 }
 
-fixed!(KeyHash(u128), BuyerHash(u128), Packed(u64));
+fixed!(KeyHash(u128), BuyerHash(u128), Packed(u64), Fingerprint(u64));
 
 /// What the tests of all records share.
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The parts of a snapshot, each behind its length.
 //!
 //! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders and holds; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are
+//! of orders, holds and payments; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are
 //! written as they are in memory, records in their order: that order is state, because it decides the bytes of later snapshots. So
 //! nothing is sorted or looked up.
 //!
@@ -10,17 +10,18 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::bytes::{self, SnapshotBytes, read_all};
+use super::singles::{Head, Raised, Shards, Sums};
 use crate::codec::{self, CodecError};
 use crate::plain::{Onto, Rest};
+use crate::state::Sku;
 use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::lines::written::LinePart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
-use crate::state::{Session, Sku};
-use crate::{AcceptedGaps, BuyerHash, Epoch, KeyHash, Level, LogIndex, MemberRecords, Millis, NodeId, Params, Policy, Secret, Stamp};
+use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreSettings, Policy, SkuOptions};
 
 /// First bytes of every snapshot.
 pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
@@ -28,7 +29,7 @@ pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
 /// Bytes of the length before each part.
 pub(in crate::state) const LENGTH_BYTES: usize = 8;
 
-/// Version of the format below [`Level::SHOPS`].
+/// Version of the format below [`Level::SHOPS`](crate::Level::SHOPS).
 pub(in crate::state) const VERSION: u16 = 3;
 
 /// Version of the format from that level on: it adds [`Raised`] behind the numbers of shards, a longer form of the SKUs, and the keys of
@@ -48,6 +49,7 @@ const MEMBER_RECORDS: u8 = 15;
 const POLICY: u8 = 16;
 const LINE: u8 = 17;
 const GAPS: u8 = 18;
+const SKUS_WITH_OPTIONS: u8 = 19;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -57,6 +59,7 @@ const ORDERS_DUE: u8 = 133;
 const ADJUSTMENTS_DUE: u8 = 134;
 const RETURN_KEYS: u8 = 135;
 const RETURN_KEYS_DUE: u8 = 136;
+const PAYMENTS: u8 = 137;
 
 /// A part as it is read.
 #[derive(Debug, PartialEq, Eq)]
@@ -82,6 +85,8 @@ pub(in crate::state) enum Part {
     Policy(Policy),
     Line(LinePart),
     Gaps(AcceptedGaps),
+    SkusWithOptions(Vec<Sku>),
+    Payments(Packed, Vec<(Packed, Fingerprint)>),
 }
 
 /// Appends parts, each behind its length.
@@ -122,8 +127,19 @@ impl PartsOnto<'_> {
 
     /// SKUs with the fields that [`PartsOnto::skus`] skips.
     pub(in crate::state) fn skus_with_more(&mut self, skus: &[Sku]) {
-        let skus: Vec<(&Sku, Option<Millis>, bool)> = skus.iter().map(|sku| (sku, sku.settings.max_hold_ttl, sku.removed)).collect();
+        let skus: Vec<(&Sku, Option<Millis>, bool)> =
+            skus.iter().map(|sku| (sku, sku.settings.options.max_hold_ttl(), sku.removed)).collect();
         self.by_serde(SKUS_WITH_MORE, &skus);
+    }
+
+    /// SKUs with all their options.
+    pub(in crate::state) fn skus_with_options(&mut self, skus: &[Sku]) {
+        let skus: Vec<(&Sku, &SkuOptions, bool)> = skus.iter().map(|sku| (sku, &sku.settings.options, sku.removed)).collect();
+        self.by_serde(SKUS_WITH_OPTIONS, &skus);
+    }
+
+    pub(in crate::state) fn payments(&mut self, first: Packed, records: &[(Packed, Fingerprint)]) {
+        self.page(PAYMENTS, first.0, records);
     }
 
     pub(in crate::state) fn keys(&mut self, records: &[(KeyHash, KeyEntry)]) {
@@ -247,6 +263,7 @@ impl Part {
             POLICY => Self::Policy(codec::decode(rest)?),
             LINE => Self::Line(codec::decode(rest)?),
             SKUS_WITH_MORE => Self::SkusWithMore(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_more).collect()),
+            SKUS_WITH_OPTIONS => Self::SkusWithOptions(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_options).collect()),
             _ => Self::read_records(kind, &mut Rest(rest))
                 .ok_or_else(|| CodecError::Malformed("records are cut off, or of an unknown kind".into()))?,
         })
@@ -258,6 +275,7 @@ impl Part {
             BUYERS => Self::Buyers(read_all(rest)?),
             ADJUSTMENTS => Self::Adjustments(read_counted(rest, |rest| rest.wide().map(KeyHash))?),
             ORDERS => Self::Orders(Packed::read(rest)?, read_all(rest)?),
+            PAYMENTS => Self::Payments(Packed::read(rest)?, read_all(rest)?),
             HELD => Self::Held(Packed(rest.number()?), read_counted(rest, |rest| rest.number().map(Packed))?),
             HOLDS_DUE => Self::HoldsDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             KEYS_DUE => Self::KeysDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
@@ -270,8 +288,12 @@ impl Part {
     }
 }
 
-fn with_more((mut sku, max_hold_ttl, removed): (Sku, Option<Millis>, bool)) -> Sku {
-    Arc::make_mut(&mut sku.settings).max_hold_ttl = max_hold_ttl;
+fn with_more((sku, max_hold_ttl, removed): (Sku, Option<Millis>, bool)) -> Sku {
+    with_options((sku, MoreSettings { max_hold_ttl: max_hold_ttl.map(Some) }.into(), removed))
+}
+
+fn with_options((mut sku, options, removed): (Sku, SkuOptions, bool)) -> Sku {
+    Arc::make_mut(&mut sku.settings).options = options;
     Sku { removed, ..sku }
 }
 
@@ -282,58 +304,6 @@ fn read_counted<K, T: SnapshotBytes>(rest: &mut Rest<'_>, read_key: fn(&mut Rest
         records.push((read_key(rest)?, T::read(rest)?));
     }
     rest.0.is_empty().then_some(records)
-}
-
-/// Numbers of shards of the maps.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::state) struct Shards {
-    pub(in crate::state) keys: usize,
-    pub(in crate::state) buyers: usize,
-    pub(in crate::state) adjustments: usize,
-}
-
-/// What a state has from [`Level::SHOPS`] on. Exists only in snapshots: a new field needs a new kind of part.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::state) struct Raised {
-    pub(in crate::state) level: Level,
-    pub(in crate::state) timeline: Vec<(Stamp, LogIndex)>,
-    pub(in crate::state) return_keys: ReturnKeys,
-}
-
-/// The number of shards and the sum of the keys of partial returns, like those of the other maps in [`Shards`] and [`Sums`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::state) struct ReturnKeys {
-    pub(in crate::state) shards: usize,
-    pub(in crate::state) sum: u128,
-}
-
-/// Everything of which a state has one. Exists only in snapshots: a new field needs a new kind of part.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::state) struct Head {
-    pub(in crate::state) last_index: LogIndex,
-    pub(in crate::state) clock: Stamp,
-    pub(in crate::state) digest: u128,
-    pub(in crate::state) epoch: Epoch,
-    pub(in crate::state) is_bootstrapped: bool,
-    pub(in crate::state) params: Params,
-    pub(in crate::state) secret: Secret,
-    pub(in crate::state) members: Vec<NodeId>,
-    pub(in crate::state) sessions: Vec<Session>,
-    pub(in crate::state) keyless: u64,
-    pub(in crate::state) buyer_cursor: usize,
-}
-
-/// Sums of the keyed hashes of all records, and numbers of SKUs and deadlines. The state that was read must have the same.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::state) struct Sums {
-    pub(in crate::state) skus: u64,
-    pub(in crate::state) keys: u128,
-    /// Includes the lines, so that a state without one ends as it always did.
-    pub(in crate::state) buyers: u128,
-    pub(in crate::state) adjustments: u128,
-    pub(in crate::state) orders: u128,
-    pub(in crate::state) held: u128,
-    pub(in crate::state) deadlines: u64,
 }
 
 #[cfg(test)]

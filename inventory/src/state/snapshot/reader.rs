@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use super::part::{Head, LENGTH_BYTES, MAGIC, Part, Raised, ReturnKeys, Shards, Sums, VERSION, VERSION_WITH_LEVEL};
+use super::part::{LENGTH_BYTES, MAGIC, Part, VERSION, VERSION_WITH_LEVEL};
+use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
 use crate::codec::{CodecError, MAX_DECODED_BYTES};
 use crate::planted::{self, Planted};
 use crate::state::tables::gradual_map::GradualMap;
@@ -209,7 +210,9 @@ impl Inventory {
             Part::OrdersDue(bucket, entries) => self.order_deadlines.push_chunk(bucket, entries),
             Part::AdjustmentsDue(bucket, entries) => self.adjustment_deadlines.push_chunk(bucket, entries),
             Part::SkusWithMore(_) | Part::ReturnKeys(_) | Part::ReturnKeysDue(..) if self.level < Level::SHOPS => false,
-            Part::SkusWithMore(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
+            Part::SkusWithOptions(_) | Part::Payments(..) if self.level < Level::SAFEGUARDS => false,
+            Part::Payments(first, records) => self.payments.push_page(first, records),
+            Part::SkusWithMore(skus) | Part::SkusWithOptions(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
             Part::ReturnKeys(records) => self.parts.push_page(records),
             Part::ReturnKeysDue(bucket, entries) => self.part_deadlines.push_chunk(bucket, entries),
         }

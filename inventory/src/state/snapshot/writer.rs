@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use super::part::{Head, MAGIC, PartsOnto, Raised, ReturnKeys, Shards, Sums, VERSION, VERSION_WITH_LEVEL};
+use super::part::{MAGIC, PartsOnto, VERSION, VERSION_WITH_LEVEL};
+use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
 use crate::Level;
 use crate::planted::{self, Planted};
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
@@ -25,6 +26,7 @@ enum Place {
     Adjustments(usize),
     Orders(Packed),
     Held(Packed),
+    Payments(Packed),
     HoldsDue(u64, usize),
     KeysDue(u64, usize),
     OrdersDue(u64, usize),
@@ -86,6 +88,7 @@ impl Inventory {
         places.extend((0..self.adjustments.pages()).map(Place::Adjustments));
         places.extend(self.orders.page_keys().map(Place::Orders));
         places.extend(self.held.page_keys().map(Place::Held));
+        places.extend(self.payments.page_keys().map(Place::Payments));
         places.extend(chunks_of(&self.hold_deadlines).map(|(bucket, at)| Place::HoldsDue(bucket, at)));
         places.extend(chunks_of(&self.key_deadlines).map(|(bucket, at)| Place::KeysDue(bucket, at)));
         places.extend(chunks_of(&self.order_deadlines).map(|(bucket, at)| Place::OrdersDue(bucket, at)));
@@ -108,6 +111,7 @@ impl Inventory {
             Place::MemberRecords => parts.member_records(&self.member_records),
             Place::Policy => parts.policy(&self.policy),
             Place::Gaps => parts.gaps(&self.gaps),
+            Place::Skus(at) if self.level >= Level::SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
             Place::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),
             Place::Skus(at) => parts.skus(all(self.skus.chunk(at))),
             Place::Keys(_) if planted::is(Planted::ForgetKeysInSnapshot) => parts.keys(&[]),
@@ -116,6 +120,7 @@ impl Inventory {
             Place::Adjustments(at) => parts.adjustments(self.adjustments.page(at)),
             Place::Orders(first) => parts.orders(first, all(self.orders.page(first))),
             Place::Held(first) => parts.held(first, all(self.held.page(first))),
+            Place::Payments(first) => parts.payments(first, all(self.payments.page(first))),
             Place::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.hold_deadlines.chunk(bucket, at))),
             Place::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.key_deadlines.chunk(bucket, at))),
             Place::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.order_deadlines.chunk(bucket, at))),
@@ -143,6 +148,11 @@ impl Inventory {
         }
     }
 
+    /// Includes the payments, so that a state without any has the sum that it always had.
+    pub(in crate::state) fn orders_sum(&self) -> u128 {
+        self.orders.sum().wrapping_add(self.payments.sum())
+    }
+
     pub(in crate::state) fn sums(&self) -> Sums {
         let keys = [&self.key_deadlines, &self.adjustment_deadlines, &self.part_deadlines];
         let due = self.hold_deadlines.len() + self.order_deadlines.len() + keys.iter().map(|keys| keys.len()).sum::<u64>();
@@ -151,7 +161,7 @@ impl Inventory {
             keys: if planted::is(Planted::ForgetKeysInSnapshot) { 0 } else { self.keys.sum() },
             buyers: self.buyers.sum().wrapping_add(self.lines_sum()),
             adjustments: self.adjustments.sum(),
-            orders: self.orders.sum(),
+            orders: self.orders_sum(),
             held: self.held.sum(),
             deadlines: due,
         }

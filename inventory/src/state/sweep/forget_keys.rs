@@ -36,7 +36,7 @@ impl Inventory {
         let Some(record) = record else { return };
         let until = record.since + self.params().cancel_window;
         if record.phase != Phase::Confirmed || until <= cx.clock {
-            self.orders.remove(at);
+            self.forget_order(at);
             return;
         }
         self.orders.update(at, |record| record.keyed = false);

@@ -1,4 +1,4 @@
-//! A map from order to record. Orders arrive in rising order, so a page of records is a sorted list, and most writes touch the last page.
+//! A map from order to record. Most orders arrive in rising order, so a page of records is a sorted list, and most writes touch the last page.
 //!
 //! Clones share pages like the shards of [`GradualMap`](super::gradual_map::GradualMap), and the map keeps the sum of its records' hashes
 //! too.
@@ -74,6 +74,24 @@ impl<V: Clone + StateHash> Pages<V> {
         let mut page = Page::with_capacity(PAGE_RECORDS);
         page.push((at, value));
         self.by_first.insert(at, Arc::new(page));
+    }
+
+    /// Adds a record among the others, or replaces the one of the same order.
+    pub(in crate::state) fn insert(&mut self, at: Packed, value: V) {
+        self.remove(at);
+        self.sum = self.sum.wrapping_add(self.hash(at, &value));
+        self.len += 1;
+        // An order before all pages joins the first one.
+        let key = self.by_first.range(..=at).next_back().or_else(|| self.by_first.first_key_value()).map_or(at, |(first, _)| *first);
+        let mut shared = self.by_first.remove(&key).unwrap_or_default();
+        let page = Arc::make_mut(&mut shared);
+        page.insert(page.partition_point(|(other, _)| *other < at), (at, value));
+        if page.len() > PAGE_RECORDS {
+            let later = page.split_off(page.len() / 2);
+            page.shrink_to_fit();
+            self.by_first.insert(later[0].0, Arc::new(later));
+        }
+        self.by_first.insert(key.min(at), shared);
     }
 
     /// Changes a record; false if there is none.
@@ -173,5 +191,23 @@ mod tests {
         let order = OrderRef { index: LogIndex((1 << 48) - 1), position: 65_535 };
         assert_eq!(Packed::try_new(order).map(Packed::order), Some(order));
         assert_eq!(Packed::try_new(OrderRef { index: LogIndex(1 << 48), position: 0 }), None);
+    }
+
+    #[test]
+    fn records_that_arrive_in_any_order_are_found_and_pages_stay_bounded() {
+        let (mut pages, mut plain) = (Pages::new(Secret([1; 16])), BTreeMap::new());
+        for step in 0..5_000_u64 {
+            let at = Packed((step * 7_919 + 2_000) % 3_001);
+            if step % 5 == 4 {
+                assert_eq!(pages.remove(at), plain.remove(&at));
+            } else {
+                pages.insert(at, step);
+                plain.insert(at, step);
+            }
+        }
+        assert!((0..3_001).map(Packed).all(|at| pages.get(at) == plain.get(&at)));
+        let mut read = Pages::new(Secret([1; 16]));
+        assert!(pages.by_first.iter().all(|(first, page)| page.len() <= PAGE_RECORDS && read.push_page(*first, page.to_vec())));
+        assert_eq!((read.len(), read.sum()), (plain.len(), pages.sum()));
     }
 }

@@ -275,6 +275,7 @@ impl Run {
                 status => status,
             });
             assert_eq!(now, known);
+            assert_eq!(self.state.has_payment(*at), known.is_some() && self.model.payments.contains_key(at));
             let unswept = matches!(status, Status::Held { .. }) && now == Some(Status::Expired);
             assert!(unswept || now.is_none_or(|now| now == *status), "events have {status:?}, the state has {now:?}");
         }

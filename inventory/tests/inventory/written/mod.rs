@@ -7,6 +7,7 @@ mod access;
 mod gaps;
 mod lines;
 mod members;
+mod options;
 mod run;
 mod shops;
 mod values;

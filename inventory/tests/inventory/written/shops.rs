@@ -38,8 +38,7 @@ fn part(order: OrderRef, buyer: &str, created: Stamp, had: Lines, returned: Line
 }
 
 fn own(order: OrderRequest<'static>, hold_ttl: u64) -> Request<'static> {
-    let note = Note { reference: Some("A-1".into()), metadata: Some("{\"gift\":true}".into()) };
-    Request::OrderWith(Box::new(OrderWith { order, hold_ttl: Some(Millis(hold_ttl)), note }))
+    Request::Order(order).with(OrderOptions::of_order(Some(Millis(hold_ttl)), Some("A-1"), Some("{\"gift\":true}")))
 }
 
 fn requests() -> Vec<Written> {

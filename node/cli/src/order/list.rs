@@ -1,7 +1,7 @@
 //! `holdfast order list`: finds orders.
 
 use clap::Args;
-use holdfast_client::api::{Order, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
+use holdfast_client::api::{OrderInfo, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
 use holdfast_client::{Client, IdempotencyKey};
 
 use super::show::lines;
@@ -74,7 +74,7 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     if json {
         return output::json(list);
     }
-    let row = |order: &Order| {
+    let row = |order: &OrderInfo| {
         let (id, status, buyer) = (order.id.clone(), order.status.to_string(), order.buyer.clone());
         [id, status, buyer, lines(&order.lines), order.created_at.to_string()]
     };

@@ -35,13 +35,14 @@ use crate::failure::Failure;
 use crate::list::{self, List};
 use crate::values::read_duration;
 
-const TYPES: [&str; 12] = [
+const TYPES: [&str; 13] = [
     "order-held",
     "order-confirmed",
     "order-released",
     "order-expired",
     "order-cancelled",
     "order-reduced",
+    "order-amended",
     "stock-adjusted",
     "sold-out",
     "back-in-stock",

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use futures_util::{StreamExt as _, stream};
-use holdfast_api::{Change, EventQuery, FeedEvent};
+use holdfast_api::{EventQuery, FeedChange, FeedEvent};
 use holdfast_client::{Client, ClientError, EventStream};
 use tokio::task::JoinSet;
 
@@ -82,7 +82,7 @@ impl Relay {
             self.window.pass(event.id());
             return Ok(None);
         }
-        if matches!(&event, FeedEvent::Change(event) if event.change == Change::Unknown) {
+        if matches!(&event, FeedEvent::Change(event) if event.change == FeedChange::Unknown) {
             return Err(Failure::Failed(format!(
                 "event {} is newer than this program: upgrade it, or choose types with --only",
                 event.id()

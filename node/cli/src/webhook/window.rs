@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 
-use holdfast_api::{Change, EventId, FeedEvent};
+use holdfast_api::{EventId, FeedChange, FeedEvent};
 
 use super::limits::MAX_WAITING_EVENTS;
 
@@ -78,28 +78,23 @@ fn subject(event: &FeedEvent) -> Subject {
         _ => return Subject::Unknown,
     };
     match &event.change {
-        Change::OrderHeld { order }
-        | Change::OrderConfirmed { order }
-        | Change::OrderReleased { order }
-        | Change::OrderExpired { order }
-        | Change::OrderCancelled { order }
-        | Change::OrderReduced { order, .. } => Subject::Order(order.id.clone()),
-        Change::PlaceServed { order_id, .. } => Subject::Order(order_id.clone()),
-        Change::StockAdjusted { sku, .. } | Change::SoldOut { sku } | Change::BackInStock { sku } | Change::LineDrawn { sku, .. } => {
-            Subject::Sku(sku.clone())
-        }
-        Change::Unknown => Subject::Unknown,
+        FeedChange::PlaceServed { order_id, .. } => Subject::Order(order_id.clone()),
+        FeedChange::StockAdjusted { sku, .. }
+        | FeedChange::SoldOut { sku, .. }
+        | FeedChange::BackInStock { sku, .. }
+        | FeedChange::LineDrawn { sku, .. } => Subject::Sku(sku.clone()),
+        other => other.order().map_or(Subject::Unknown, |order| Subject::Order(order.id.clone())),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use holdfast_api::{Event, Time};
+    use holdfast_api::{ChangeEvent, Time};
 
     use super::*;
 
     fn event(position: u16, sku: &str) -> FeedEvent {
-        FeedEvent::Change(Event { index: 7, position, at: Time(0), change: Change::SoldOut { sku: sku.into() } })
+        FeedEvent::Change(ChangeEvent::new(EventId { index: 7, position }, Time(0), FeedChange::sold_out(sku.into())))
     }
 
     #[test]

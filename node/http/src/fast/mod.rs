@@ -31,7 +31,7 @@ use crate::availability::{self, READ_AVAILABILITY};
 use crate::gate::{Caller, Gate, Limited};
 use crate::orders::create::{self, Accepted, Placed, Prepared};
 use crate::orders::order_json::OrderView;
-use crate::orders::transition::{self, Step, Stepped};
+use crate::orders::transition::{self, Said, Step, Stepped};
 use crate::orders::{CREATE_ORDER, reply};
 use crate::port::Port;
 use crate::reply::{NO_STORE, Reply, put_number};
@@ -224,7 +224,7 @@ async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<
 }
 
 async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline: Deadline) -> Result<Kind, Reply> {
-    let stepped = transition::take(caller, order, deadline, step, None).await;
+    let stepped = transition::take(caller, order, deadline, step, &Said::default()).await;
     transition::count(caller, stepped.as_ref());
     let id = caller.seal()?.token(order);
     Ok(Kind::Stepped(stepped?, id))

@@ -4,14 +4,16 @@ use std::io;
 use std::sync::Arc;
 
 use axum::response::sse::Event as Frame;
-use holdfast_api::{Change, Event, EventId, FeedEvent, GapEvent, HistoryGap, Time, hex};
-use holdfast_inventory::{self as core, EventKind, Lines, LogIndex, OrderRef, SkuId, Stamp, Status};
-use holdfast_storage::Place;
+use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, GapEvent, HistoryGap, Time, hex};
+use holdfast_inventory::{self as core, EventKind, Lines, LogIndex, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_storage::{Annotations, Place};
 
+use super::history::after;
 use crate::app::{App, Lacks};
 use crate::orders;
 use crate::port::Port;
 use crate::reply::status_word;
+use crate::skus::state_word;
 
 /// An event that the feed reports.
 pub(super) struct Happened {
@@ -22,21 +24,35 @@ pub(super) struct Happened {
 
 /// What happened.
 pub(super) enum What {
-    /// An order has a new status.
-    Order(Arc<core::Order>, Status),
-    /// A part of an order was returned. The order has the lines that are left.
-    Reduced(Arc<core::Order>, Status, Lines),
+    /// An order has changed. It has the lines that are left.
+    Order(Box<Content>, Status, How),
     /// Stock or a line changed. Only operators see this.
-    Stock(Box<Change>),
+    Stock(Box<FeedChange>),
     /// History is lost. With an order and its new status: the order has changed, and its content was lost. Only operators see that.
     Gap(HistoryGap, Option<(OrderRef, Status)>),
+}
+
+/// An order after an event.
+pub(super) struct Content {
+    order: Arc<core::Order>,
+    options: OrderOptions,
+}
+
+/// How an order has changed.
+pub(super) enum How {
+    /// It has a new status.
+    Status,
+    /// These units were returned.
+    Reduced(Lines),
+    /// It has more options.
+    Amended,
 }
 
 impl Happened {
     /// The buyer whose order it is about.
     pub(super) fn buyer(&self) -> Option<&str> {
         match &self.what {
-            What::Order(order, _) | What::Reduced(order, ..) => Some(&order.buyer),
+            What::Order(content, ..) => Some(&content.order.buyer),
             What::Stock(_) | What::Gap(..) => None,
         }
     }
@@ -57,58 +73,88 @@ pub(super) enum Reported {
 
 /// `lacks` must have been read before the event. A new kind of event about an order must also count for
 /// [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), by which `leap` skips history.
-pub(super) fn reported<P: Port>(app: &App<P>, place: Place, kind: EventKind, lacks: &Lacks) -> io::Result<Reported> {
-    let content = |order, known: Option<_>| known.map_or_else(|| stored(app, order, place, lacks), |known| Ok(Some(known)));
-    let without_content = |order: OrderRef, status| {
-        let accepted = (order.index, order.position);
-        let may_arrive = lacks.awaited().iter().any(|range| range.meets(accepted, place));
-        let lost = lacks.lost_in(accepted, place).filter(|_| !may_arrive);
-        lost.map_or(Reported::ContentMissing, |lost| Reported::Event(What::Gap(lacks.name(&lost), Some((order, status)))))
+pub(super) fn reported<P: Port>(
+    app: &App<P>,
+    place: Place,
+    kind: EventKind,
+    lacks: &Lacks,
+    annotations: &mut Annotations,
+) -> io::Result<Reported> {
+    let mut of_order = |order: OrderRef, known, status, how| {
+        if let Some(content) = content(app, order, known, place, lacks, annotations)? {
+            return Ok(Reported::Event(What::Order(Box::new(content), status, how)));
+        }
+        let (accepted, end) = ((order.index, order.position), after(after(place)));
+        let may_arrive = lacks.awaited().iter().any(|range| range.meets(accepted, end));
+        let lost = lacks.lost_in(accepted, end).filter(|_| !may_arrive);
+        Ok(lost.map_or(Reported::ContentMissing, |lost| Reported::Event(What::Gap(lacks.name(&lost), Some((order, status))))))
     };
-    let what = match kind {
+    let change = match kind {
         // The hold was extended: the feed reports a held order only once.
         EventKind::Changed { status: Status::Held { .. }, .. }
         | EventKind::BuyerForgotten { .. }
         | EventKind::Noted { .. }
+        | EventKind::Annotated { .. }
         | EventKind::Acted(_) => {
             return Ok(Reported::Nothing);
         }
-        EventKind::Accepted { order, status } => What::Order(Arc::new(order), status),
-        EventKind::Changed { order, status, content: known } => match content(order, known)? {
-            Some(order) => What::Order(order, status),
-            None => return Ok(without_content(order, status)),
-        },
-        EventKind::Reduced { order, returned, status, content: known, .. } => match content(order, known)? {
-            Some(order) => What::Reduced(order, status, returned),
-            None => return Ok(without_content(order, status)),
-        },
+        EventKind::Accepted { order, status } => return of_order(order.at, Some(Arc::new(order)), status, How::Status),
+        EventKind::Changed { order, status, content } => return of_order(order, content, status, How::Status),
+        EventKind::Reduced { order, returned, status, content, .. } => return of_order(order, content, status, How::Reduced(returned)),
+        EventKind::Amended { order, status, .. } => return of_order(order, None, status, How::Amended),
         EventKind::Adjusted { sku, delta, stock, reason, reference } => {
-            let (sku, reason, reference) = (name(app, sku), reason.into(), reference.map(Into::into));
-            What::Stock(Box::new(Change::StockAdjusted { sku, delta, stock, reason, reference }))
+            FeedChange::stock_adjusted(name(app, sku), delta, stock, reason.into(), reference.map(Into::into))
         }
-        EventKind::SoldOut { sku } => What::Stock(Box::new(Change::SoldOut { sku: name(app, sku) })),
-        EventKind::BackInStock { sku } => What::Stock(Box::new(Change::BackInStock { sku: name(app, sku) })),
-        EventKind::Drawn { sku, count, seed } => {
-            What::Stock(Box::new(Change::LineDrawn { sku: name(app, sku), drawn: count, seed: hex::encode(&seed) }))
-        }
+        EventKind::SoldOut { sku } => FeedChange::sold_out(name(app, sku)),
+        EventKind::BackInStock { sku } => FeedChange::back_in_stock(name(app, sku), None),
+        EventKind::Restocked { sku, state } => FeedChange::back_in_stock(name(app, sku), Some(state_word(state))),
+        EventKind::Drawn { sku, count, seed } => FeedChange::line_drawn(name(app, sku), count, hex::encode(&seed)),
         EventKind::Served { place: at, order, buyer } => {
             let Ok(seal) = app.seal() else { return Ok(Reported::ContentMissing) };
-            let (place, order_id) = (seal.place_id(at, &buyer), seal.token(order));
-            What::Stock(Box::new(Change::PlaceServed { sku: name(app, at.sku), place, ticket: at.ticket.0, order_id }))
+            FeedChange::place_served(name(app, at.sku), seal.place_id(at, &buyer), at.ticket.0, seal.token(order))
         }
     };
-    Ok(Reported::Event(what))
+    Ok(Reported::Event(What::Stock(Box::new(change))))
 }
 
-/// An order from the order log, with the lines that it had after the event at `place`. None if a missing page may have the order, or
-/// a partial return of it. Lines only shrink, so none had one if the state still has the same lines.
-fn stored<P: Port>(app: &App<P>, order: OrderRef, place: Place, lacks: &Lacks) -> io::Result<Option<Arc<core::Order>>> {
-    let stored = app.port.orders().order_at(order, place)?;
+/// An order after the event at `place`. `known`: what the event has of it, which it has as long as the order is held. None if a missing page
+/// may have a part of it. Options in an accepted gap are left out.
+fn content<P: Port>(
+    app: &App<P>,
+    at: OrderRef,
+    known: Option<Arc<core::Order>>,
+    place: Place,
+    lacks: &Lacks,
+    annotations: &mut Annotations,
+) -> io::Result<Option<Content>> {
+    let mut behind = |place| {
+        let lost = || lacks.lost_in(place, after(after(place))).map(|_| OrderOptions::NONE);
+        annotations.behind(place).map(|options| options.or_else(lost))
+    };
+    let accepted = (at.index, at.position);
+    let before = match known {
+        Some(order) if place == accepted => Some(Content { order, options: OrderOptions::NONE }),
+        Some(order) => behind(accepted)?.map(|options| Content { order, options }),
+        None => stored(app, at, place, lacks)?,
+    };
+    Ok(before.zip(behind(place)?).map(|(mut content, added)| {
+        content.options.extend(added.iter().cloned());
+        content
+    }))
+}
+
+/// An order from the order log, as it was after the event at `place`. None if a missing page may have the order, its payment, or a partial
+/// return of it. Lines only shrink, so none had one if the state still has the same lines.
+fn stored<P: Port>(app: &App<P>, order: OrderRef, place: Place, lacks: &Lacks) -> io::Result<Option<Content>> {
+    let stored = app.port.orders().order_at(order, place)?.map(|stored| Content { order: Arc::new(stored.order), options: stored.options });
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), place)) {
-        return Ok(stored.map(|stored| Arc::new(stored.order)).filter(|order| app.port.inventory().is_current(order) == Some(true)));
+        let inventory = app.port.inventory();
+        let is_whole = |Content { order, options }: &Content| {
+            inventory.is_current(order) == Some(true) && !orders::awaits_payment(&inventory, order.at, options, lacks)
+        };
+        return Ok(stored.filter(is_whole));
     }
-    let stored = stored.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, format!("the order log has no order at {order:?}")))?;
-    Ok(Some(Arc::new(stored.order)))
+    stored.map(Some).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, format!("the order log has no order at {order:?}")))
 }
 
 /// A frame of the feed, and about its size in bytes.
@@ -131,30 +177,24 @@ fn gap_event<P: Port>(app: &App<P>, event: &Happened, gap: HistoryGap, changed: 
 }
 
 /// The contract's struct. None for a gap.
-pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<Event> {
+pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<ChangeEvent> {
     let (index, position) = event.place;
-    Some(Event { index: index.0, position, at: Time(event.at.0), change: change(app, index, &event.what)? })
+    let change = change(app, index, &event.what)?;
+    Some(ChangeEvent::new(EventId { index: index.0, position }, Time(event.at.0), change))
 }
 
-fn change<P: Port>(app: &App<P>, index: LogIndex, what: &What) -> Option<Change> {
-    let told = |order: &core::Order, status| orders::to_api(app, order, status, index).ok();
-    Some(match what {
-        What::Order(order, status) => {
-            let order = told(order, *status)?;
-            match status {
-                Status::Held { .. } => Change::OrderHeld { order },
-                Status::Confirmed => Change::OrderConfirmed { order },
-                Status::Released => Change::OrderReleased { order },
-                Status::Expired => Change::OrderExpired { order },
-                Status::Cancelled => Change::OrderCancelled { order },
-            }
-        }
-        What::Reduced(order, status, returned) => {
-            let line = |line: &core::Line| holdfast_api::Line { sku: name(app, line.sku), quantity: line.units };
-            Change::OrderReduced { order: told(order, *status)?, returned: returned.iter().map(line).collect() }
-        }
-        What::Stock(change) => (**change).clone(),
+fn change<P: Port>(app: &App<P>, index: LogIndex, what: &What) -> Option<FeedChange> {
+    let (content, status, how) = match what {
+        What::Order(content, status, how) => (content, *status, how),
+        What::Stock(change) => return Some((**change).clone()),
         What::Gap(..) => return None,
+    };
+    let order = orders::to_api(app, &content.order, &content.options, status, index).ok()?;
+    let line = |line: &core::Line| holdfast_api::Line { sku: name(app, line.sku), quantity: line.units };
+    Some(match how {
+        How::Status => FeedChange::of_status(order),
+        How::Reduced(returned) => FeedChange::order_reduced(order, returned.iter().map(line).collect()),
+        How::Amended => FeedChange::order_amended(order),
     })
 }
 

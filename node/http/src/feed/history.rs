@@ -50,9 +50,10 @@ pub(super) fn read<P: Port>(app: &App<P>, from: Place) -> io::Result<Chunk> {
         let gap = missing.iter().find(|range| range.through >= from.0).map(|range| range.from);
         chunk.next = gap.map_or(end, |gap| gap.min(end)).max(from);
     }
+    let mut annotations = app.port.orders().annotations();
     for (index, at, event) in read {
         let place = (index, event.position);
-        match reported(app, place, event.kind, &lacks)? {
+        match reported(app, place, event.kind, &lacks, &mut annotations)? {
             Reported::Event(what) => chunk.events.push(Happened { place, at, what }),
             Reported::Nothing => {}
             Reported::ContentMissing => return Ok(Chunk { next: place, rest: Rest::Gap, ..chunk }),

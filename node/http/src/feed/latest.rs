@@ -19,7 +19,7 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<Event>> {
     let mut events = Vec::new();
     for span in LATEST_SPANS {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
-        events.extend(last_between(app, from, before)?.iter().rev().filter_map(|event| happened::to_api(app, event)));
+        events.extend(last_between(app, from, before)?.iter().rev().filter_map(|event| happened::to_api(app, event)).map(Event::from));
         if events.len() >= LATEST_EVENTS {
             break;
         }

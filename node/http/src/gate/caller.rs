@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::response::Response;
 use holdfast_inventory as core;
-use holdfast_node_access::Identity;
+use holdfast_node_access::{Identity, Role};
 use http::request::Parts;
 
 use super::admission::Gate;
@@ -80,6 +80,23 @@ impl<P: Port> Caller<P> {
                 Identity::Nobody | Identity::Buyer { .. } => core::Who::anyone(),
             }),
         }
+    }
+
+    /// The request with its author, if the cluster's level records authors. It does not raise the level: no return should fail because a
+    /// member is down.
+    pub(crate) fn signed<'a>(&self, request: core::Request<'a>) -> core::Request<'a> {
+        let Who::Known(known) = &self.who else { return request };
+        let author = match &known.identity {
+            Identity::Buyer { .. } => core::Author::Buyer,
+            Identity::Key { name, role: Role::Operator } => core::Author::Operator(core::Who::new(name)),
+            Identity::Key { .. } | Identity::Nobody => return request,
+        };
+        if self.port.inventory().level() < core::Level::SAFEGUARDS {
+            return request;
+        }
+        let mut options = request.options().clone();
+        options.set(core::OrderOption::By(author));
+        request.with(options)
     }
 
     /// Whether this node can serve now; otherwise the reason.

@@ -102,7 +102,7 @@ impl Seen {
         let (place, mut order) = (self.place, None);
         if let Some(at) = place.order {
             let found = Box::pin(orders::find_order(caller, at)).await?;
-            order = Some(orders::to_api(caller, &found.order, found.status, found.index)?);
+            order = Some(orders::to_api(caller, &found.order, &holdfast_inventory::OrderOptions::NONE, found.status, found.index)?.into());
         }
         let ticket = place.at.ticket;
         let body = Place {

@@ -185,7 +185,7 @@ impl Page {
                     created: stamp,
                     node: app.port.node(),
                     index,
-                    note: draft.purchase.terms.note(),
+                    options: &draft.purchase.terms.options,
                 };
                 app.metrics.orders_accepted.increment(1);
                 drop(app.names.sold(&draft.lines, || app.port.inventory()));

@@ -166,8 +166,8 @@ impl Accepted {
     /// The order as the answer shows it.
     pub(crate) fn view<'a, P: Port>(&'a self, app: &App<P>, id: &'a str) -> OrderView<'a> {
         let Content { buyer, lines, purchase, .. } = &self.content;
-        let note = purchase.terms.note();
-        OrderView { id, status: self.status, buyer, lines, created: self.stamp, node: app.port.node(), index: self.index, note }
+        let options = &purchase.terms.options;
+        OrderView { id, status: self.status, buyer, lines, created: self.stamp, node: app.port.node(), index: self.index, options }
     }
 
     fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use holdfast_api::ProblemType;
-use holdfast_inventory::{Inventory, Level, Line, Lines, LogIndex, Millis, Note, Order, OrderRef, Stamp, Status};
+use holdfast_inventory::{Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOptions, OrderRef, Stamp, Status};
 use holdfast_storage::{Missing, Place, StoredOrder};
 
+use super::order_json::NO_OPTIONS;
 use crate::app::{App, Lacks};
 use crate::gate::Caller;
 use crate::limits::MAX_LOG_READS;
@@ -26,7 +27,7 @@ pub(crate) struct Found {
 struct History {
     accepted_lines: Lines,
     accepted_hold: Millis,
-    note: Note<'static>,
+    options: OrderOptions,
 }
 
 impl Found {
@@ -40,9 +41,9 @@ impl Found {
         self.history.as_ref().map(|history| history.accepted_hold)
     }
 
-    /// What the shop noted on the order.
-    pub(crate) fn note(&self) -> Option<&Note<'static>> {
-        self.history.as_ref().map(|history| &history.note)
+    /// The options that it has kept. They are complete only if [`find_whole`] found it.
+    pub(crate) fn options(&self) -> &OrderOptions {
+        self.history.as_ref().map_or(&NO_OPTIONS, |history| &history.options)
     }
 
     fn of(stored: StoredOrder, status: Status, index: LogIndex, stamp: Stamp) -> Self {
@@ -50,7 +51,7 @@ impl Found {
             Status::Held { until, .. } => Millis(until.0.saturating_sub(stored.order.created.0)),
             _ => Millis(0),
         };
-        let history = Some(Box::new(History { accepted_lines: stored.accepted_lines, accepted_hold, note: stored.note }));
+        let history = Some(Box::new(History { accepted_lines: stored.accepted_lines, accepted_hold, options: stored.options }));
         Self { order: Arc::new(stored.order), status, index, stamp, history }
     }
 }
@@ -84,14 +85,30 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
     }
 }
 
-/// Finds an order with its note and the lines that were accepted.
+/// Finds an order with its options and the lines that were accepted.
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
-    // Below this level there are no notes, and no units were returned by themselves.
-    if found.history.is_some() || caller.port.inventory().level() < Level::SHOPS {
+    // Below this level there are no options, and no units were returned by themselves.
+    if caller.port.inventory().level() < Level::SHOPS {
         return Ok(found);
     }
-    in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)
+    let mut found = if found.history.is_some() { found } else { in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)? };
+    for _ in 0..MAX_LOG_READS {
+        let lacks = Lacks::of(caller);
+        if !awaits_payment(&caller.port.inventory(), order, found.options(), &lacks) {
+            return Ok(found);
+        }
+        let applied = caller.port.inventory().last_index();
+        caller.port.await_applied(applied).await;
+        found = in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)?;
+    }
+    Err(behind())
+}
+
+/// Whether the order log does not have the payment yet that the state knows of. One that may be in an accepted gap is not awaited.
+pub(crate) fn awaits_payment(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &Lacks) -> bool {
+    let (place, end) = needed(order, None);
+    stored.payment().is_none() && inventory.has_payment(order) && lacks.lost_in(place, end).is_none()
 }
 
 /// Reads the order log, and again if that was still behind a partial return that the state has applied. The state is asked afterwards, so

@@ -11,7 +11,7 @@ use axum::response::Response;
 use bytes::{BufMut, BytesMut};
 use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::{HistoryGap, OrderQuery, OrderStatus, ProblemType, check_key, paths};
-use holdfast_inventory::{LogIndex, Note, Order, OrderRef, Stamp, Status, check_visible};
+use holdfast_inventory::{LogIndex, Order, OrderOption, OrderOptions, OrderRef, Stamp, Status, check_visible};
 use holdfast_storage::{BuyerChain, ListPage, Query};
 use http::header::LINK;
 use http::{HeaderValue, StatusCode};
@@ -120,14 +120,10 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, list
         let found = find::find_whole(caller, order).await?;
         let is_asked = asked.status.is_none_or(|status| status.word() == found.status.word())
             && filter.sku.is_none_or(|sku| found.accepted_lines().iter().any(|line| line.sku == sku))
-            && asked
-                .reference
-                .as_deref()
-                .is_none_or(|reference| found.note().is_some_and(|note| note.reference.as_deref() == Some(reference)));
+            && asked.reference.as_deref().is_none_or(|reference| found.options().reference() == Some(reference));
         (page.index, stamp) = (found.index, found.stamp);
         if is_asked {
-            let note = found.note().cloned().unwrap_or_default();
-            page.orders.push((Order::clone(&found.order), note, found.status));
+            page.orders.push((Order::clone(&found.order), found.options().clone(), found.status));
         }
     }
     let mut response = answer(caller, asked, &page, listed)?;
@@ -135,17 +131,17 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, list
     Ok(response)
 }
 
-/// A page of orders with their notes and current statuses.
+/// A page of orders with their options and current statuses.
 #[derive(Default)]
 struct CurrentPage {
-    orders: Vec<(Order, Note<'static>, Status)>,
+    orders: Vec<(Order, OrderOptions, Status)>,
     /// Orders that may have changed in one of `gaps`, with the last status that the order log has.
-    unknown: Vec<(Order, Note<'static>, Status)>,
+    unknown: Vec<(Order, OrderOptions, Status)>,
     gaps: Vec<HistoryGap>,
     next: Option<OrderRef>,
     /// Log index of the statuses.
     index: LogIndex,
-    /// Whether the order log was still behind a partial return that the state has applied.
+    /// Whether the order log was still behind a partial return or a payment that the state has applied.
     is_old: bool,
 }
 
@@ -163,13 +159,13 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, lacks: &Lacks, wan
         }
         let is_old = inventory.is_current(&stored.order) == Some(false);
         if !find::is_complete(&page.lost, stored.order.at, known.filter(|_| !(is_old && is_last))) {
-            current.unknown.push((stored.order, stored.note, stored.status.status));
+            current.unknown.push((stored.order, stored.options, stored.status.status));
             continue;
         }
-        current.is_old |= is_old;
+        current.is_old |= is_old || find::awaits_payment(&inventory, stored.order.at, &stored.options, lacks);
         let status = known.unwrap_or(stored.status.status);
         if wanted.is_none_or(|word| word == status.word()) {
-            current.orders.push((stored.order, stored.note, status));
+            current.orders.push((stored.order, stored.options, status));
         }
     }
     Some(current)
@@ -206,17 +202,17 @@ fn answer<P: Port>(app: &App<P>, asked: &OrderQuery, page: &CurrentPage, listed:
     let seal = app.seal()?;
     let mut body = BytesMut::with_capacity(page.orders.len() * OrderView::USUAL_BYTES);
     body.put_slice(b"{\"orders\":[");
-    for (place, (order, note, status)) in page.orders.iter().enumerate() {
+    for (place, (order, options, status)) in page.orders.iter().enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });
         let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
-        let is_left_out = note.metadata.as_deref().is_some_and(|metadata| !listed.shows(metadata));
-        let shorter = is_left_out.then(|| Note { reference: note.reference.clone(), metadata: None });
-        OrderView { note: shorter.as_ref().or(Some(note)), ..reply::view(&id, order, *status, page.index) }.write(&mut body, &names);
+        let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
+        let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
+        OrderView { options: shorter.as_ref().unwrap_or(options), ..reply::view(&id, order, *status, page.index) }.write(&mut body, &names);
     }
-    for (place, (order, note, status)) in page.unknown.iter().enumerate() {
+    for (place, (order, options, status)) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
         let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
-        OrderView { note: Some(note), ..reply::view(&id, order, *status, page.index) }.write_unknown(&mut body, &names);
+        OrderView { options, ..reply::view(&id, order, *status, page.index) }.write_unknown(&mut body, &names);
     }
     body.put_u8(b']');
     if !page.gaps.is_empty() {

@@ -13,6 +13,7 @@ mod listed_metadata;
 mod metadata;
 pub(crate) mod order_json;
 mod part;
+mod payment;
 mod postponed;
 mod purchase;
 mod read;
@@ -21,10 +22,10 @@ pub(crate) mod reply;
 mod terms;
 pub(crate) mod transition;
 
-pub(crate) use find::{behind, blocking, find as find_order};
+pub(crate) use find::{awaits_payment, behind, blocking, find as find_order};
 pub(crate) use reply::to_api;
 
-use holdfast_api::{BatchAnswer, CreateOrder, CreateOrders, Order, OrderPage, OrderQuery, ProblemType as P, ReturnUnits};
+use holdfast_api::{BatchAnswer, ConfirmOrder, CreateOrder, CreateOrders, OrderInfo, OrderPage, OrderQuery, ProblemType as P, ReturnUnits};
 
 use crate::gate::endpoints;
 use crate::spec::Listener::Both;
@@ -35,7 +36,7 @@ endpoints! {
     /// Creates an order that holds units or buys them, at most once per key.
     CREATE_ORDER = "createOrder" POST ORDERS => create::create {
         listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<CreateOrder<'_>>(),
-        status: 201, answer: json::<Order>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
+        status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
             P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale, P::OlderMember,
@@ -54,27 +55,27 @@ endpoints! {
     }
     /// Reads an order.
     READ_ORDER = "readOrder" GET ORDER => read::read {
-        listener: Both, may: Permission::ReadOrders, answer: json::<Order>(), sends: &[STAMP],
+        listener: Both, may: Permission::ReadOrders, answer: json::<OrderInfo>(), sends: &[STAMP],
         problems: &[P::UnknownOrder, P::NoLeader, P::Draining, P::Stale],
     }
-    /// Confirms a held order: its units are sold.
+    /// Confirms a held order: its units are sold. It keeps the first payment that is named, and refuses any other.
     CONFIRM_ORDER = "confirmOrder" POST CONFIRM => transition::confirm {
-        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], answer: json::<Order>(), sends: &[STAMP],
-        problems: STEP_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: Body::Optional(Schema::of::<ConfirmOrder>()),
+        answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
     /// Releases a held order, or some of its units: they go back to stock.
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {
         listener: Both, may: Permission::Order, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
-        answer: json::<Order>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
     /// Cancels a confirmed order, or some of its units: they go back to stock.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
         listener: Both, may: Permission::Sell, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
-        answer: json::<Order>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
     /// Extends the hold of an order, once.
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {
-        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<Order>(), sends: &[STAMP],
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<OrderInfo>(), sends: &[STAMP],
         problems: STEP_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
 }
@@ -85,6 +86,12 @@ const PART: Body = Body::Optional(Schema::of::<ReturnUnits<'_>>());
 const PART_PROBLEMS: &[P] = &[
     P::UnknownOrder, P::OrderState, P::UnknownSku, P::MoreThanLeft, P::IdempotencyKeyRequired, P::IdempotencyKeyReused, P::KeyInProgress,
     P::Capacity, P::Stale, P::OlderMember,
+];
+
+#[rustfmt::skip]
+const CONFIRM_PROBLEMS: &[P] = &[
+    P::UnknownOrder, P::OrderState, P::HoldExpired, P::UnknownSku, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Refilling, P::Stale,
+    P::OlderMember,
 ];
 
 #[rustfmt::skip]

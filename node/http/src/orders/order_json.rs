@@ -2,12 +2,15 @@
 //! goes through serde. A test compares the output with the contract's struct.
 
 use bytes::BufMut;
-use holdfast_api::{Order, Time, UnknownOrder};
-use holdfast_inventory::{Line, LogIndex, NodeId, Note, Stamp, Status};
+use holdfast_api::{OrderInfo, Time, UnknownOrder};
+use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, Stamp, Status};
 
 use crate::app::sku_names::Names;
 use crate::reply::put_number;
 use crate::reply::status_word;
+
+/// For an answer that repeats no options.
+pub(crate) static NO_OPTIONS: OrderOptions = OrderOptions::NONE;
 
 /// The fields of an order in an answer.
 #[derive(Clone, Copy)]
@@ -19,7 +22,7 @@ pub(crate) struct OrderView<'a> {
     pub(crate) created: Stamp,
     pub(crate) node: NodeId,
     pub(crate) index: LogIndex,
-    pub(crate) note: Option<&'a Note<'static>>,
+    pub(crate) options: &'a OrderOptions,
 }
 
 impl OrderView<'_> {
@@ -52,55 +55,51 @@ impl OrderView<'_> {
         put_number(out, self.node.0);
         out.put_slice(b",\"index\":");
         put_number(out, self.index.0);
-        if let Some(note) = self.note {
-            put_note(out, note);
-        }
+        put_options(out, self.options);
         out.put_u8(b'}');
     }
 
     /// Appends the order as an [`UnknownOrder`]: without its status.
     pub(crate) fn write_unknown(&self, out: &mut impl BufMut, names: &Names<'_>) {
         // Serializing the contract's structs into memory does not fail.
-        let object = serde_json::to_vec(&UnknownOrder::from(self.to_api(names))).unwrap_or_default();
+        let object = serde_json::to_vec(&UnknownOrder::from(Self { options: &NO_OPTIONS, ..*self }.to_api(names))).unwrap_or_default();
         out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
-        if let Some(note) = self.note {
-            put_note(out, note);
-        }
+        put_options(out, self.options);
         out.put_u8(b'}');
     }
 
-    /// The contract's struct, for answers without the note: its metadata is written as it is stored, and never parsed.
-    pub(crate) fn to_api(self, names: &Names<'_>) -> Order {
+    /// The contract's struct, without the metadata: that is written as it is stored, and never parsed.
+    pub(crate) fn to_api(self, names: &Names<'_>) -> OrderInfo {
         let line = |line: &Line| holdfast_api::Line { sku: names.name(line.sku).to_owned(), quantity: line.units };
-        Order {
-            id: self.id.to_owned(),
-            status: status_word(self.status),
-            buyer: self.buyer.to_owned(),
-            lines: self.lines.iter().map(line).collect(),
-            created_at: Time(self.created.0),
-            expires_at: match self.status {
-                Status::Held { until, .. } => Some(Time(until.0)),
-                _ => None,
-            },
-            node: self.node.0,
-            index: self.index.0,
-            reference: None,
-            metadata: None,
+        let (id, buyer, lines) = (self.id.to_owned(), self.buyer.to_owned(), self.lines.iter().map(line).collect());
+        let mut order = OrderInfo::new(id, status_word(self.status), buyer, lines, Time(self.created.0), self.node.0, self.index.0);
+        if let Status::Held { until, .. } = self.status {
+            order.expires_at = Some(Time(until.0));
+        }
+        order.reference = self.options.reference().map(str::to_owned);
+        order.payment = self.options.payment().map(str::to_owned);
+        order
+    }
+}
+
+fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
+    for option in options.iter() {
+        match option {
+            OrderOption::Reference(text) => put_text(out, b",\"reference\":\"", text),
+            OrderOption::Payment(text) => put_text(out, b",\"payment\":\"", text),
+            OrderOption::Metadata(json) => {
+                out.put_slice(b",\"metadata\":");
+                out.put_slice(json.as_bytes());
+            }
+            OrderOption::HoldTtl(_) | OrderOption::By(_) => {}
         }
     }
 }
 
-fn put_note(out: &mut impl BufMut, note: &Note<'_>) {
-    if let Some(reference) = &note.reference {
-        out.put_slice(b",\"reference\":\"");
-        put_escaped(out, reference);
-        out.put_u8(b'"');
-    }
-    if let Some(metadata) = &note.metadata {
-        out.put_slice(b",\"metadata\":");
-        // It is JSON already.
-        out.put_slice(metadata.as_bytes());
-    }
+fn put_text(out: &mut impl BufMut, start: &[u8], text: &str) {
+    out.put_slice(start);
+    put_escaped(out, text);
+    out.put_u8(b'"');
 }
 
 /// Writes text without control characters: of the characters that JSON escapes, it can have only quotation marks and backslashes.
@@ -144,22 +143,24 @@ mod tests {
             (created, node, index) in any::<(u64, u64, u64)>(),
             reference in proptest::option::of("[^\\x00-\\x1f\\x7f-\\x9f]{1,20}"),
             has_metadata in any::<bool>(),
+            payment in proptest::option::of("[!-~]{1,20}"),
         ) {
             let lines: Vec<Line> = lines.into_iter().map(|(sku, units)| Line { sku: SkuId(sku), units }).collect();
             let empty = RwLock::new(Inventory::new());
             let names = SkuNames::default();
             let names = names.covering(&lines, || empty.read().unwrap());
             let id = "0000000000000000000000000a";
-            let metadata = has_metadata.then(|| r#"{"a":[1.5,null],"b":"\\n\""}"#.into());
-            let note = Note { reference: reference.map(Into::into), metadata };
+            let metadata = has_metadata.then_some(r#"{"a":[1.5,null],"b":"\\n\""}"#);
+            let mut options = OrderOptions::of_order(None, reference.as_deref(), metadata);
+            options.extend(payment.map(|id| OrderOption::Payment(id.into())));
             let view = OrderView {
-                note: Some(&note), id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
+                options: &options, id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
             };
             let mut out = Vec::new();
             view.write(&mut out, &names);
-            let metadata = note.metadata.as_deref().map(|text| holdfast_api::parse_metadata(text).unwrap());
-            let reference = note.reference.as_deref().map(str::to_owned);
-            let serde = serde_json::to_string(&Order { reference, metadata, ..view.to_api(&names) }).unwrap();
+            let mut order = view.to_api(&names);
+            order.metadata = metadata.map(|text| holdfast_api::parse_metadata(text).unwrap());
+            let serde = serde_json::to_string(&order).unwrap();
             prop_assert_eq!(std::str::from_utf8(&out).unwrap(), serde);
         }
     }

@@ -3,12 +3,13 @@
 use axum::response::Response;
 use bytes::BytesMut;
 use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
-use holdfast_inventory::{LogIndex, Order, OrderRef, Stamp, Status};
+use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, Stamp, Status};
 use http::header::LOCATION;
 use http::{HeaderName, HeaderValue, StatusCode};
 
 use super::find::Found;
-use super::order_json::OrderView;
+use super::order_json::{NO_OPTIONS, OrderView};
+use super::transition::Stepped;
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
@@ -17,7 +18,7 @@ const STAMP: HeaderName = HeaderName::from_static(HOLDFAST_STAMP);
 const REPLAYED: HeaderName = HeaderName::from_static(IDEMPOTENCY_REPLAYED);
 const TRUE: HeaderValue = HeaderValue::from_static("true");
 
-/// 200 with the order and its note.
+/// 200 with the order and its options.
 pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
     let id = app.seal()?.token(found.order.at);
     let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(&id, found, found.index)));
@@ -25,12 +26,13 @@ pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Re
     Ok(response)
 }
 
-/// 200 with the order and its status at `index`.
-pub(crate) fn with_status<P: Port>(app: &App<P>, order: &Order, status: Status, index: LogIndex, stamp: Stamp) -> Result<Response, Reply> {
-    let id = app.seal()?.token(order.at);
-    let mut response = json_bytes(StatusCode::OK, json(app, &view(&id, order, status, index)));
-    response.headers_mut().insert(STAMP, HeaderValue::from(stamp.0));
-    Ok(response)
+/// 200 with the order after a step.
+pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Response, Reply> {
+    let id = app.seal()?.token(stepped.order.at);
+    let view = OrderView { options: &stepped.options, ..view(&id, &stepped.order, stepped.status, stepped.index) };
+    let mut response = json_bytes(StatusCode::OK, json(app, &view));
+    response.headers_mut().insert(STAMP, HeaderValue::from(stepped.stamp.0));
+    Ok(if stepped.replayed { marked_replayed(response) } else { response })
 }
 
 /// 201 for a replay: the order with its current status, and the index at which it was accepted.
@@ -41,7 +43,7 @@ pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response,
 }
 
 /// The answer with the header that an earlier request with the same key did what this one asks for.
-pub(crate) fn marked_replayed(mut response: Response) -> Response {
+fn marked_replayed(mut response: Response) -> Response {
     response.headers_mut().insert(REPLAYED, TRUE);
     response
 }
@@ -67,19 +69,34 @@ pub(crate) fn json<P: Port>(app: &App<P>, order: &OrderView<'_>) -> BytesMut {
 
 /// An order and its status as an answer shows them.
 pub(crate) fn view<'a>(id: &'a str, order: &'a Order, status: Status, index: LogIndex) -> OrderView<'a> {
-    OrderView { id, status, buyer: &order.buyer, lines: &order.lines, created: order.created, node: order.node, index, note: None }
+    OrderView {
+        id,
+        status,
+        buyer: &order.buyer,
+        lines: &order.lines,
+        created: order.created,
+        node: order.node,
+        index,
+        options: &NO_OPTIONS,
+    }
 }
 
-/// An order with its note, as an answer shows them.
+/// An order with its options, as an answer shows them.
 pub(crate) fn view_whole<'a>(id: &'a str, found: &'a Found, index: LogIndex) -> OrderView<'a> {
-    OrderView { note: found.note(), ..view(id, &found.order, found.status, index) }
+    OrderView { options: found.options(), ..view(id, &found.order, found.status, index) }
 }
 
 /// The contract's struct of an order.
-pub(crate) fn to_api<P: Port>(app: &App<P>, order: &Order, status: Status, index: LogIndex) -> Result<holdfast_api::Order, Reply> {
+pub(crate) fn to_api<P: Port>(
+    app: &App<P>,
+    order: &Order,
+    options: &OrderOptions,
+    status: Status,
+    index: LogIndex,
+) -> Result<holdfast_api::OrderInfo, Reply> {
     let id = app.seal()?.token(order.at);
     let names = app.names.covering(&order.lines, || app.port.inventory());
-    Ok(view(&id, order, status, index).to_api(&names))
+    Ok(OrderView { options, ..view(&id, order, status, index) }.to_api(&names))
 }
 
 /// The order that a path names.

@@ -8,12 +8,14 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
-use holdfast_inventory::{Answer, Ask, Content, Lines, LogIndex, Order, OrderRef, Refusal, Request, Stamp, Status, Transition};
+use holdfast_inventory::{
+    Answer, Ask, Content, Lines, LogIndex, Order, OrderOptions, OrderRef, Refusal, Request, Stamp, Status, Transition,
+};
 use http::HeaderMap;
 
 use super::find::{self, Found};
 use super::part::{Returned, rest};
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, create, reply};
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, create, payment, reply};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::MAX_STEP_TRIES;
@@ -25,8 +27,9 @@ use crate::request::params::PathParam;
 use crate::spec::Call;
 
 /// Confirms a held order.
-pub(crate) async fn confirm<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
-    respond(&caller, &id, &headers, Body::empty(), Step::Confirm).await
+pub(crate) async fn confirm<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let (head, content) = request.into_parts();
+    respond(&caller, &id, &head.headers, content, Step::Confirm).await
 }
 
 /// Releases a held order, or some of its units.
@@ -101,6 +104,13 @@ impl Step {
     }
 }
 
+/// What the body of a step says.
+#[derive(Default)]
+pub(crate) struct Said {
+    part: Option<Returned>,
+    options: OrderOptions,
+}
+
 /// An order after a step.
 pub(crate) struct Stepped {
     pub(crate) order: Arc<Order>,
@@ -108,7 +118,9 @@ pub(crate) struct Stepped {
     /// Whether the step changed anything.
     pub(crate) changed: bool,
     /// Whether an earlier request with the same key returned these units.
-    replayed: bool,
+    pub(super) replayed: bool,
+    /// The options of the request, which the answer repeats.
+    pub(super) options: OrderOptions,
     pub(crate) index: LogIndex,
     pub(crate) stamp: Stamp,
 }
@@ -126,11 +138,7 @@ pub(crate) fn count<P: Port>(app: &App<P>, outcome: Result<&Stepped, &Reply>) {
 async fn respond<P: Port>(caller: &Caller<P>, id: &PathParam, headers: &HeaderMap, content: Body, step: Step) -> Response {
     let outcome = read_and_take(caller, id, headers, content, step).await;
     count(caller, outcome.as_ref());
-    let response = outcome.and_then(|Stepped { order, status, index, stamp, replayed, .. }| {
-        let response = reply::with_status(caller, &order, status, index, stamp)?;
-        Ok(if replayed { reply::marked_replayed(response) } else { response })
-    });
-    caller.respond(response)
+    caller.respond(outcome.and_then(|stepped| reply::stepped(caller, &stepped)))
 }
 
 async fn read_and_take<P: Port>(
@@ -140,10 +148,13 @@ async fn read_and_take<P: Port>(
     content: Body,
     step: Step,
 ) -> Result<Stepped, Reply> {
-    let part = Returned::read(caller, headers, content).await?;
+    let said = match step {
+        Step::Confirm => Said { part: None, options: payment::read(caller, headers, content).await? },
+        _ => Said { part: Returned::read(caller, headers, content).await?, options: OrderOptions::NONE },
+    };
     let deadline = caller.deadline(body::apply_before(headers))?;
     let order = reply::named(caller, id.text()?)?;
-    take(caller, order, deadline, step, part.as_ref()).await
+    take(caller, order, deadline, step, &said).await
 }
 
 /// Carries out a step on an order, or on a part of it.
@@ -152,8 +163,16 @@ pub(crate) async fn take<P: Port>(
     order: OrderRef,
     deadline: Deadline,
     step: Step,
-    part: Option<&Returned>,
+    said: &Said,
 ) -> Result<Stepped, Reply> {
+    match submit(caller, order, deadline, step, said).await {
+        Err(refusal) if step == Step::Confirm => Err(Box::pin(payment::with_refund(caller, order, said.options.payment(), refusal)).await),
+        outcome => outcome,
+    }
+}
+
+async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, said: &Said) -> Result<Stepped, Reply> {
+    let part = said.part.as_ref();
     for _ in 0..MAX_STEP_TRIES {
         let found = if part.is_some() { find::find_whole(caller, order).await? } else { find::find(caller, order).await? };
         let transition = Transition { order, content: Some(content(&found.order)), apply_before: deadline.apply_before };
@@ -162,12 +181,14 @@ pub(crate) async fn take<P: Port>(
             None => step.request(transition),
             Some((part, lines)) => part.request(step, transition, lines),
         };
+        let request = request.with(said.options.clone());
+        let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
         let ask = Ask::new(request, &caller.seal()?.hashes);
         caller.reach(ask.request.level()).await?;
         match caller.port.submit(ask).await {
             // Units were returned after this node had read the order.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
-            answer => return settled(caller, found, answer, deadline, step, returned).await,
+            answer => return settled(caller, found, answer, deadline, step, returned, said.options.clone()).await,
         }
     }
     Err(find::behind())
@@ -180,20 +201,39 @@ async fn settled<P: Port>(
     deadline: Deadline,
     step: Step,
     returned: Option<Lines>,
+    options: OrderOptions,
 ) -> Result<Stepped, Reply> {
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
             let returned = returned.filter(|_| done.status.is_live());
             let order = returned.map_or(Arc::clone(&found.order), |returned| Arc::new(rest(&found.order, &returned)));
-            return Ok(Stepped { order, status: done.status, changed: done.changed, replayed: false, index, stamp });
+            return Ok(Stepped { order, status: done.status, changed: done.changed, replayed: false, options, index, stamp });
         }
         Answer::Replayed { order } => {
             let Found { order, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
-            return Ok(Stepped { order, status, changed: false, replayed: true, index, stamp });
+            return Ok(Stepped { order, status, changed: false, replayed: true, options, index, stamp });
         }
         Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } => match step.on_forgotten(found.status) {
+            Ok(()) if options.payment().is_some() => {
+                // The state takes no payment any more. So an order that has none is answered as it is.
+                let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
+                let kept = found.options().payment();
+                if kept.is_none_or(|kept| options.payment() == Some(kept)) {
+                    let options = options.only(|_| kept.is_some());
+                    return Ok(Stepped {
+                        order: found.order,
+                        status: found.status,
+                        changed: false,
+                        replayed: false,
+                        options,
+                        index,
+                        stamp,
+                    });
+                }
+                Answer::Refused { refusal: Refusal::OtherPayment, index, stamp }
+            }
             Ok(()) if returned.is_none() => {
-                return Ok(Stepped { order: found.order, status: found.status, changed: false, replayed: false, index, stamp });
+                return Ok(Stepped { order: found.order, status: found.status, changed: false, replayed: false, options, index, stamp });
             }
             Ok(()) => Answer::Refused { refusal: Refusal::OrderState { status: found.status }, index, stamp },
             Err(refusal) => Answer::Refused { refusal, index, stamp },

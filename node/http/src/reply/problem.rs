@@ -1,7 +1,7 @@
 //! Maps the refusals of the state machine and the errors of the port to problems of the contract, so that the mapping can be read and tested
 //! as a table. The gate, the members and the listeners map their own.
 
-use holdfast_api::{ProblemType, Time};
+use holdfast_api::{OrderStatus, ProblemType, Time};
 use holdfast_inventory::desk::Answer;
 use holdfast_inventory::{LogIndex, Refusal, SkuId, SkuRefusal, Stamp};
 
@@ -27,9 +27,10 @@ pub(crate) fn of_refusal(
             ProblemType::Overloaded,
             "The request expired before it was processed and had no effect. Repeat it with the same key.",
         ),
-        Refusal::Capacity { of_buyer: true } => {
-            Reply::new(ProblemType::Capacity, "This buyer has the maximum number of stored orders. Repeat later with the same key.")
-        }
+        Refusal::Capacity { of_buyer: true } => Reply::new(
+            ProblemType::Capacity,
+            "This buyer has the maximum number of stored orders or partial returns. Repeat later with the same key.",
+        ),
         Refusal::Capacity { of_buyer: false } => Reply::new(
             ProblemType::Capacity,
             "The cluster has the maximum number of stored orders or partial returns, or its disks are nearly full. Tell the operator, \
@@ -69,6 +70,8 @@ pub(crate) fn of_refusal(
             format!("The order is {}, which does not allow this step. Read the order before you continue.", status.word()),
         )
         .with(|problem| problem.order_status = Some(status_word(status))),
+        Refusal::OtherPayment => Reply::new(ProblemType::OrderState, "Another payment has confirmed the order. Refund this one.")
+            .with(|problem| (problem.order_status, problem.refund_required) = (Some(OrderStatus::Confirmed), Some(true))),
         Refusal::HoldExpired { refund_required } => hold_expired(refund_required),
         Refusal::HoldTooLong { sku, most } => about(ProblemType::Malformed, sku, &|name| {
             format!("An order with {name} may be held for at most {most}. Ask for a shorter hold.")
@@ -226,6 +229,7 @@ mod tests {
             (Refusal::SoldOut { sku: SKU, is_final: false }, ProblemType::SoldOut),
             (Refusal::UnknownOrder, ProblemType::UnknownOrder),
             (Refusal::OrderState { status: Status::Released }, ProblemType::OrderState),
+            (Refusal::OtherPayment, ProblemType::OrderState),
             (Refusal::HoldExpired { refund_required: true }, ProblemType::HoldExpired),
             (Refusal::HoldTooLong { sku: SKU, most: holdfast_inventory::Millis(5) }, ProblemType::Malformed),
             (Refusal::OrderChanged, ProblemType::Stale),

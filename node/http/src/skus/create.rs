@@ -32,7 +32,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
         (inventory.params().default_hold_ttl, inventory.params().max_hold_ttl)
     };
     let (settings, more) = settings::of_new(&body, max_hold_ttl)?;
-    settings::check_longest(settings.hold_ttl.unwrap_or(default_hold_ttl), more.max_hold_ttl.flatten())?;
+    settings::check_longest(settings.hold_ttl.unwrap_or(default_hold_ttl), more.max_hold_ttl())?;
     let create = Command::create_sku(CreateSku { name, stock: body.stock, settings }, more);
     let done = command::run(caller, &body.sku, create).await?;
     reply::current(caller, done.sku, StatusCode::CREATED)

@@ -13,7 +13,7 @@ mod sale;
 mod settings;
 
 pub(crate) use command::{known as known_sku, run as run_on_sku};
-pub(crate) use reply::sale_state;
+pub(crate) use reply::{sale_state, state_word};
 
 use holdfast_api::{AdjustStock, Audit, CreateSku, PageQuery, PatchSku, ProblemType as P, Sku, SkuList};
 

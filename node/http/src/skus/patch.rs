@@ -30,10 +30,10 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let (settings, more) = settings::of_patch(&body, max_hold_ttl)?;
     let sku = command::named(caller, name).await?;
     if let Some(now) = caller.port.inventory().sku(sku) {
-        let longest = more.max_hold_ttl.unwrap_or(now.settings.max_hold_ttl);
+        let longest = now.settings.options.changed(&more).max_hold_ttl();
         settings::check_longest(settings.hold_ttl.unwrap_or(now.settings.hold_ttl), longest)?;
     }
-    let change = |if_version| Command::patch_sku(PatchSku { sku, if_version, settings: settings.clone() }, more);
+    let change = |if_version| Command::patch_sku(PatchSku { sku, if_version, settings: settings.clone() }, more.clone());
     let done = send(caller, name, sku, &if_match, change).await?;
     reply::current(caller, done.sku, StatusCode::OK)
 }

@@ -76,7 +76,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> hold
         state: sale_state(&sku.view(None), now),
         per_buyer_limit: settings.per_buyer_limit,
         hold_ttl_ms: settings.hold_ttl.0,
-        max_hold_ttl_ms: settings.max_hold_ttl.map(|ttl| ttl.0),
+        max_hold_ttl_ms: settings.options.max_hold_ttl().map(|ttl| ttl.0),
         opens_at: settings.opens_at.map(|stamp| Time(stamp.0)),
         closes_at: settings.closes_at.map(|stamp| Time(stamp.0)),
         late_confirm: match settings.late_confirm {
@@ -90,7 +90,12 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> hold
 
 /// Whether the SKU is on sale at `now`.
 pub(crate) fn sale_state(view: &core::SkuView, now: Stamp) -> SaleState {
-    match view.sale_state(now) {
+    state_word(view.sale_state(now))
+}
+
+/// The contract's word for the state of a sale.
+pub(crate) fn state_word(state: core::SaleState) -> SaleState {
+    match state {
         core::SaleState::Open => SaleState::Open,
         core::SaleState::NotOpen { .. } => SaleState::NotOpen,
         core::SaleState::Closed => SaleState::Closed,

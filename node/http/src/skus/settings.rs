@@ -2,14 +2,14 @@
 
 use holdfast_api::limits::MAX_TITLE_CHARS;
 use holdfast_api::{CreateSku, LateConfirm, PatchSku, Time};
-use holdfast_inventory::{self as core, Millis, MoreSettings, SettingsPatch, Stamp};
+use holdfast_inventory::{self as core, Millis, SettingsPatch, SkuOption, SkuOptions, Stamp};
 
 use crate::reply::Reply;
 
 /// The settings of a new SKU.
-pub(crate) fn of_new(body: &CreateSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, MoreSettings), Reply> {
+pub(crate) fn of_new(body: &CreateSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
     check_hours(body.opens_at, body.closes_at)?;
-    let more = MoreSettings { max_hold_ttl: body.max_hold_ttl_ms.map(|ttl| Some(Millis(ttl))) };
+    let more = body.max_hold_ttl_ms.map(|ttl| SkuOption::MaxHoldTtl(Some(Millis(ttl)))).into_iter().collect();
     checked(
         SettingsPatch {
             title: body.title.as_deref().map(|title| Some(title.into())),
@@ -25,9 +25,9 @@ pub(crate) fn of_new(body: &CreateSku, max_hold_ttl: Millis) -> Result<(Settings
 }
 
 /// The settings that a patch changes.
-pub(crate) fn of_patch(body: &PatchSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, MoreSettings), Reply> {
+pub(crate) fn of_patch(body: &PatchSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
     check_hours(body.opens_at.flatten(), body.closes_at.flatten())?;
-    let more = MoreSettings { max_hold_ttl: body.max_hold_ttl_ms.map(|ttl| ttl.map(Millis)) };
+    let more = body.max_hold_ttl_ms.map(|ttl| SkuOption::MaxHoldTtl(ttl.map(Millis))).into_iter().collect();
     checked(
         SettingsPatch {
             title: body.title.as_ref().map(|title| title.as_deref().map(Into::into)),
@@ -69,14 +69,14 @@ pub(crate) fn check_text(pointer: &str, text: &str, most: usize) -> Result<(), R
     Ok(())
 }
 
-fn checked(settings: SettingsPatch, more: MoreSettings, max_hold_ttl: Millis) -> Result<(SettingsPatch, MoreSettings), Reply> {
+fn checked(settings: SettingsPatch, more: SkuOptions, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
     if let Some(Some(title)) = &settings.title {
         check_text("/title", title, MAX_TITLE_CHARS)?;
     }
     if settings.per_buyer_limit == Some(Some(0)) {
         return Err(Reply::malformed_at("/per_buyer_limit", "The limit must be at least 1. To stop the sale, close the SKU."));
     }
-    for (pointer, ttl) in [("/hold_ttl_ms", settings.hold_ttl), ("/max_hold_ttl_ms", more.max_hold_ttl.flatten())] {
+    for (pointer, ttl) in [("/hold_ttl_ms", settings.hold_ttl), ("/max_hold_ttl_ms", more.max_hold_ttl())] {
         if ttl.is_some_and(|ttl| ttl > max_hold_ttl) {
             return Err(Reply::malformed_at(pointer, format!("The hold time may be at most {max_hold_ttl} on this cluster.")));
         }

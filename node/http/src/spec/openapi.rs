@@ -30,7 +30,7 @@ const IN_PATHS: [(&str, &str, &str); 5] = [
 const PROBLEM: Schema = Schema::of::<holdfast_api::Problem>();
 /// Schemas that no body refers to: those of parameters, and released ones that have a successor.
 const FURTHER_SCHEMAS: [Schema; 3] =
-    [Schema::of::<holdfast_api::Consistency>(), Schema::of::<holdfast_api::Event>(), Schema::of::<holdfast_api::Overview>()];
+    [Schema::of::<holdfast_api::Consistency>(), Schema::of::<holdfast_api::ChangeEvent>(), Schema::of::<holdfast_api::Overview>()];
 
 /// Name of the security scheme.
 const KEY: &str = "key";

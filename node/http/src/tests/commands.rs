@@ -2,7 +2,7 @@
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
 use holdfast_client::api::{Order, OrderStatus};
-use holdfast_inventory::{Ask, Hashes, Level, Line, Note, OrderRequest, OrderWith, Request, SkuId, Stamp};
+use holdfast_inventory::{Ask, Hashes, Level, Line, OrderOptions, OrderRequest, Request, SkuId, Stamp};
 use holdfast_node_cli::Command;
 use holdfast_node_cli::order::list::{self, ListArgs};
 use holdfast_node_listen::{ListenConfig, NoFastPath, Ordinary, bind, serve};
@@ -42,7 +42,7 @@ impl Node {
         command.run().await.unwrap_or_else(|failure| panic!("{line}: {failure}"));
     }
 
-    async fn listed(&self, filter: &str) -> Vec<Order> {
+    async fn listed(&self, filter: &str) -> Vec<holdfast_api::OrderInfo> {
         let args = ListArgs::from_arg_matches(&self.parse(filter, ListArgs::augment_args)).unwrap();
         list::collect(&args.endpoints.client().unwrap(), args).await.unwrap().orders
     }
@@ -95,9 +95,9 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
         let (key, buyer) = ("k".into(), format!("buyer-{number}").into());
         let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
         let order = OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) };
-        let terms = Note { reference: None, metadata: Some(metadata.clone().into()) };
+        let terms = OrderOptions::of_order(None, None, Some(&metadata));
         let hashes = Hashes::new(*node.shop.node.inventory().secret());
-        node.shop.node.judge(Ask::new(Request::OrderWith(Box::new(OrderWith { order, hold_ttl: None, note: terms })), &hashes));
+        node.shop.node.judge(Ask::new(Request::Order(order).with(terms), &hashes));
     }
     let listed = node.listed("").await;
     let texts: Vec<_> = listed.iter().rev().map(|order| serde_json::to_string(&order.metadata).unwrap()).collect();

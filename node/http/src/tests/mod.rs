@@ -23,6 +23,7 @@ mod members;
 mod names;
 mod overview;
 mod pages;
+mod payments;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod roles;

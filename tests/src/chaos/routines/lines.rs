@@ -31,7 +31,7 @@ const PREFIX: &str = "line-";
 const OFFER_MS: u64 = 3_600_000;
 
 /// Whether an event belongs to one of these sales.
-pub fn is_about_a_line(event: &Event) -> bool {
+pub(super) fn is_about_a_line(event: &Event) -> bool {
     match &event.change {
         Change::OrderHeld { order }
         | Change::OrderConfirmed { order }

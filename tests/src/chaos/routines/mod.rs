@@ -1,4 +1,4 @@
-//! F28 to F31: what operators and shops do all the time, beside the faults of a round.
+//! F28 to F31 and F33: what operators and shops do all the time, beside the faults of a round.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
 //! the round. Only then does it count as fired.
@@ -8,6 +8,7 @@ mod certificates;
 mod fairness;
 mod keys;
 mod lines;
+mod payments;
 mod restores;
 
 use std::net::SocketAddr;
@@ -16,12 +17,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use holdfast_client::api::Event;
+use holdfast_client::api::{Change, Event, Order};
 use holdfast_client::oracle::Ledger;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-pub use self::lines::is_about_a_line;
 use super::authority::Authority;
 use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
@@ -32,6 +32,7 @@ use super::tally::Tally;
 use crate::http::{self, Answer, Call};
 use crate::limits::POLL_EVERY;
 use crate::nodes::Node;
+use crate::payments::Paid;
 use crate::turn::Turn;
 
 /// Problems below 500 after which the same request may succeed.
@@ -54,6 +55,7 @@ pub struct Done {
     certificates: Option<Result<Vec<Made>>>,
     lines: Option<Result<Vec<fairness::Sale>>>,
     backups: Option<Result<Vec<backups::Taken>>>,
+    payments: Option<Result<Vec<Paid>>>,
 }
 
 impl Routines {
@@ -65,13 +67,14 @@ impl Routines {
 
     /// Returns when each has completed its last act.
     pub async fn run(&self) -> Done {
-        let (keys, certificates, lines, backups) = tokio::join!(
+        let (keys, certificates, lines, backups, payments) = tokio::join!(
             self.if_planned(FaultKind::F28, keys::come_and_go(self)),
             self.if_planned(FaultKind::F29, certificates::renew(self)),
             self.if_planned(FaultKind::F30, lines::sell(self)),
             self.if_planned(FaultKind::F31, backups::take(self)),
+            self.if_planned(FaultKind::F33, payments::pay(self)),
         );
-        Done { keys, certificates, lines, backups }
+        Done { keys, certificates, lines, backups, payments }
     }
 
     async fn if_planned<T>(&self, kind: FaultKind, routine: impl Future<Output = T>) -> Option<T> {
@@ -109,6 +112,13 @@ impl Routines {
     }
 }
 
+/// Whether an event belongs to a routine that the oracle does not judge.
+pub fn is_of_a_routine(event: &Event) -> bool {
+    let is_payment = |order: &Order| order.lines.iter().any(|line| line.sku == payments::SKU);
+    lines::is_about_a_line(event)
+        || matches!(&event.change, Change::OrderHeld { order } | Change::OrderConfirmed { order } if is_payment(order))
+}
+
 fn is_definite(answer: &Answer) -> bool {
     ![429, 503].contains(&answer.status) && !answer.problem().is_some_and(|problem| PASSING.contains(&&*problem))
 }
@@ -129,13 +139,16 @@ impl Done {
         }
     }
 
-    /// Checks the rest against the whole change feed: `ledger`, and the `events` of the SKUs with a line.
+    /// Checks the rest against the whole change feed: `ledger`, and the `events` that bypass the oracle.
     pub async fn check(self, turn: &Turn, site: &Site, crowd: &Crowd, (ledger, events): (&Ledger, &[Event]), tally: &mut Tally) {
         if let Some(renewed) = self.certificates {
             tally.note_all(FaultKind::F29, renewed);
         }
         if let Some(sales) = self.lines {
             tally.note_all(FaultKind::F30, async { lines::check(&site.nodes.all(), &sales?, events).await }.await);
+        }
+        if let Some(paid) = self.payments {
+            tally.note_all(FaultKind::F33, async { payments::check(&site.nodes.all(), &paid?).await }.await);
         }
         if let Some(taken) = self.backups {
             tally.note_all(FaultKind::F31, async { restores::check(turn, site, &crowd.recorder, &taken?, (ledger, events)).await }.await);

@@ -22,7 +22,7 @@ use crate::options::ClusterOptions;
 use crate::turn::Turn;
 use crate::{checks, operator, wait};
 
-/// The change feed of a cluster: the ledger, and the events of lines.
+/// The change feed of a cluster: the ledger, and the events that bypass it.
 type Feed<'a> = (&'a Ledger, &'a [Event]);
 
 pub(super) async fn check(turn: &Turn, site: &Site, recorder: &Recorder, taken: &[Taken], feed: Feed<'_>) -> Result<Vec<Made>> {
@@ -93,7 +93,7 @@ async fn restore(
     let (new, new_events) = closing::ledger(cluster.admin(3), recorder).await?;
     let entries = same_until(old, &new, index)?;
     let until = |events: &[Event]| events.iter().filter(|event| event.index <= index).cloned().collect::<Vec<_>>();
-    ensure!(until(old_events) == until(&new_events), "the events of the lines differ");
+    ensure!(until(old_events) == until(&new_events), "the events of lines and payments differ");
     if let Some((id, _)) = promised.iter().find(|(id, _)| new.number(*id).is_none()) {
         bail!("the acknowledged order {} is lost", recorder.book().history.names.text(*id));
     }

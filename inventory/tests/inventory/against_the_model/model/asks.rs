@@ -15,10 +15,8 @@ impl Run {
                 Request::Order(OrderRequest { confirm, apply_before, ..order(buyer, key, &lines) })
             }
             Ask::OrderWith { buyer, key, lines, confirm, hold, noted } => {
-                let note = Note { reference: noted.0.then(|| "A-1".into()), metadata: noted.1.then(|| "{}".into()) };
-                let order = OrderRequest { confirm: confirm && hold.is_none(), ..order(buyer, key, &lines) };
-                let own = OrderWith { order, hold_ttl: hold.map(|ttl| Millis(ttl.into())), note };
-                Request::OrderWith(Box::new(own))
+                let options = OrderOptions::of_order(hold.map(|ttl| Millis(ttl.into())), noted.0.then_some("A-1"), noted.1.then_some("{}"));
+                Request::Order(OrderRequest { confirm: confirm && hold.is_none(), ..order(buyer, key, &lines) }).with(options)
             }
             Ask::Part { cancels, pick, key, lines, spoilt } => {
                 let step = self.transition(pick, true, spoilt);
@@ -35,6 +33,9 @@ impl Run {
                 if cancels { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
             }
             Ask::Step { kind, pick, content, spoilt } => self.step(kind, pick, content, spoilt),
+            Ask::Pay { pick, payment } => {
+                Request::Confirm(self.transition(pick, true, false)).with(OrderOption::Payment(payment.to_string().into()).into())
+            }
             Ask::Return { sku, units } => Request::Return { sku: SkuId(u32::from(sku) % 6), units: u64::from(units) },
         }
     }

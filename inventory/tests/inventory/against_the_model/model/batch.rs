@@ -28,7 +28,7 @@ impl Model {
     fn request(&mut self, index: LogIndex, node: NodeId, request: &Request<'_>) -> Outcome {
         let session = self.sessions[&node].id;
         match request {
-            Request::Order(ask) => self.order(index, node, ask, None),
+            Request::Order(ask) => self.order(index, node, ask, &OrderOptions::NONE),
             Request::Confirm(step) => self.step(step, |model, at| model.confirm(session, at, step)),
             Request::Release(step) => self.step(step, |model, at| match model.orders[&at].status {
                 Status::Held { .. } => Ok(Some(Status::Released)),
@@ -61,10 +61,28 @@ impl Model {
                 Outcome::Returned { sku: *sku, units: given }
             }
             _ if self.level < Level::SHOPS => Outcome::Refused(Refusal::UnknownOrder),
-            Request::OrderWith(own) => self.order(index, node, &own.order, Some(own)),
+            Request::With(_) if self.level < Level::SAFEGUARDS => Outcome::Refused(Refusal::UnknownOrder),
+            Request::OrderWith(with) | Request::With(with) => match (&with.request, with.options.payment()) {
+                (Request::Order(ask), None) => self.order(index, node, ask, &with.options),
+                (Request::Confirm(_), Some(payment)) => {
+                    let outcome = self.request(index, node, &with.request);
+                    self.pay(outcome, payment)
+                }
+                other => unreachable!("{other:?} is not drawn"),
+            },
             Request::ReleasePart(part) => self.part(part, false),
             Request::CancelPart(part) => self.part(part, true),
         }
+    }
+
+    /// The outcome of a confirm with a payment, from that of the same confirm without one.
+    fn pay(&mut self, outcome: Outcome, payment: &str) -> Outcome {
+        let Outcome::Transitioned(step) = outcome else { return outcome };
+        let kept = self.payments.entry(step.order).or_insert_with(|| {
+            self.positions += 1;
+            payment.to_owned()
+        });
+        if kept == payment { outcome } else { Outcome::Refused(Refusal::OtherPayment) }
     }
 
     /// The order of a step. Expires it first if that is due.
@@ -199,11 +217,9 @@ impl Model {
         lines.iter().map(|line| self.skus[line.sku.0 as usize].settings.hold_ttl).filter(|ttl| ttl.0 > 0).min()
     }
 
-    fn order(&mut self, index: LogIndex, node: NodeId, ask: &OrderRequest<'_>, own: Option<&OrderWith<'_>>) -> Outcome {
+    fn order(&mut self, index: LogIndex, node: NodeId, ask: &OrderRequest<'_>, options: &OrderOptions) -> Outcome {
         let key = (ask.caller.to_string(), ask.buyer.to_string(), ask.key.to_string());
-        let hold_ttl = own.and_then(|own| own.hold_ttl);
-        let noted = own.map(|own| [&own.note.reference, &own.note.metadata].map(|text| text.as_deref().map(str::to_owned)));
-        let noted = noted.unwrap_or_default();
+        let (hold_ttl, noted) = (options.hold_ttl(), [options.reference(), options.metadata()].map(|text| text.map(str::to_owned)));
         let is_noted = noted.iter().any(Option::is_some);
         let body = (ask.lines.to_vec(), ask.confirm, hold_ttl, noted);
         if let Some((order, known)) = self.keys.get(&key) {

@@ -60,6 +60,7 @@ pub(crate) struct Model {
     pub(crate) keys: BTreeMap<(String, String, String), (OrderRef, Body)>,
     pub(crate) adjustments: BTreeMap<String, (SkuId, i64, SkuDone, Stamp)>,
     pub(crate) returns: BTreeMap<(String, String, String), Returned>,
+    pub(crate) payments: BTreeMap<OrderRef, String>,
     pub(crate) level: Level,
     pub(crate) policy: Policy,
     positions: u16,
@@ -271,7 +272,7 @@ impl Model {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
         sku.version.0 += 1;
-        sku.settings.max_hold_ttl = more.max_hold_ttl.expect("the test sets it");
+        sku.settings.options = more.max_hold_ttl.flatten().map(|ttl| SkuOption::MaxHoldTtl(Some(ttl))).into_iter().collect();
         Ok(SkuDone { sku: patch.sku, version: sku.version, replayed: false, index })
     }
 

@@ -36,6 +36,7 @@ pub(crate) enum Ask {
     OrderWith { buyer: u8, key: u8, lines: Vec<(u8, u8)>, confirm: bool, hold: Option<u16>, noted: (bool, bool) },
     Part { cancels: bool, pick: u8, key: u8, lines: Vec<(u8, u8)>, spoilt: bool },
     Step { kind: u8, pick: u8, content: bool, spoilt: bool },
+    Pay { pick: u8, payment: u8 },
     Return { sku: u8, units: u8 },
 }
 
@@ -45,6 +46,7 @@ fn ask() -> impl Strategy<Value = Ask> {
             .prop_map(|(buyer, key, lines, confirm, late)| Ask::Order { buyer, key, lines, confirm, late }),
         5 => (any::<u8>(), any::<u8>(), prop::bool::weighted(0.8), prop::bool::weighted(0.1))
             .prop_map(|(kind, pick, content, spoilt)| Ask::Step { kind, pick, content, spoilt }),
+        3 => (0_u8..4, 0_u8..2).prop_map(|(pick, payment)| Ask::Pay { pick, payment }),
         1 => (any::<u8>(), 0_u8..8).prop_map(|(sku, units)| Ask::Return { sku, units }),
         2 => (any::<u8>(), 0_u8..24, vec((0_u8..6, 1_u8..5), 1..4), any::<bool>(), prop::option::of(0_u16..4_000), any::<(bool, bool)>())
             .prop_map(|(buyer, key, lines, confirm, hold, noted)| Ask::OrderWith { buyer, key, lines, confirm, hold, noted }),

@@ -10,6 +10,7 @@ const KINDS = {
   "order-held": ["held", "held"],
   "order-confirmed": ["sold", "good"],
   "order-released": ["given back", "quiet"],
+  "order-amended": ["got its payment", "quiet"],
   "order-reduced": ["given back", "quiet"],
   "order-expired": ["not paid in time", "quiet"],
   "order-cancelled": ["cancelled", "quiet"],

@@ -1,4 +1,4 @@
-//! Released types that have a successor. They never change, so that struct literals and exhaustive matches keep compiling.
+//! The released pages of orders and of acts.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -27,13 +27,13 @@ pub struct ActList {
 
 impl From<OrderPage> for OrderList {
     fn from(page: OrderPage) -> Self {
-        Self { orders: page.orders, next: page.next }
+        Self { orders: page.orders.into_iter().map(Into::into).collect(), next: page.next }
     }
 }
 
 impl From<OrderList> for OrderPage {
     fn from(list: OrderList) -> Self {
-        Self { orders: list.orders, next: list.next, ..Self::default() }
+        Self { orders: list.orders.into_iter().map(Into::into).collect(), next: list.next, ..Self::default() }
     }
 }
 

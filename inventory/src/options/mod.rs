@@ -1,0 +1,126 @@
+//! Lists of options: where a new field of an order, a step, a partial return, an event or a SKU goes.
+//!
+//! Entries are positional, so a written struct cannot grow. A list of an enum can: a new field is a variant at the end of [`OrderOption`] or
+//! [`SkuOption`], with its level. Requests, events, snapshots and the digest carry the list without knowing its variants.
+//!
+//! The fields of [`Level::SHOPS`] have older written forms. A list that has only those is still written in them, so that it needs no higher
+//! level. They are converted when they are read, and the code behind sees only lists.
+
+mod order;
+mod sku;
+
+use serde::{Deserialize, Serialize};
+
+pub use order::*;
+pub use sku::*;
+
+use crate::Level;
+
+/// One kind of options.
+pub trait Optional: Clone {
+    /// The number of its variant.
+    fn rank(&self) -> u8;
+
+    /// The level that added its variant.
+    fn level(&self) -> Level;
+
+    /// Whether its value is allowed.
+    fn is_in_bounds(&self) -> bool;
+}
+
+/// At most one option of each variant, in the order of the variants. Written as it is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Options<T>(Vec<T>);
+
+impl<T> Default for Options<T> {
+    fn default() -> Self {
+        Self::NONE
+    }
+}
+
+impl<T> Options<T> {
+    /// The empty list.
+    pub const NONE: Self = Self(Vec::new());
+
+    /// Whether it has no option.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The options, in the order of their variants.
+    pub fn iter(&self) -> impl Iterator<Item = &T> {
+        self.0.iter()
+    }
+}
+
+impl<T: Optional> Options<T> {
+    /// Adds an option, or replaces the one of the same variant.
+    pub fn set(&mut self, option: T) {
+        match self.0.binary_search_by_key(&option.rank(), T::rank) {
+            Ok(at) => self.0[at] = option,
+            Err(at) => self.0.insert(at, option),
+        }
+    }
+
+    /// The options that are `wanted`.
+    #[must_use]
+    pub fn only(&self, wanted: impl Fn(&T) -> bool) -> Self {
+        Self(self.iter().filter(|option| wanted(option)).cloned().collect())
+    }
+
+    /// The level that all of them need.
+    pub fn level(&self) -> Level {
+        self.iter().map(T::level).max().unwrap_or_default()
+    }
+
+    /// Whether the list is in order and its values are allowed. `apply` must ask: any bytes may decode as a list.
+    pub(crate) fn is_well_formed(&self) -> bool {
+        self.0.is_sorted_by(|one, next| one.rank() < next.rank()) && self.iter().all(T::is_in_bounds)
+    }
+}
+
+impl<T: Optional> Extend<T> for Options<T> {
+    fn extend<I: IntoIterator<Item = T>>(&mut self, options: I) {
+        options.into_iter().for_each(|option| self.set(option));
+    }
+}
+
+impl<T: Optional> FromIterator<T> for Options<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(options: I) -> Self {
+        let mut list = Self::NONE;
+        list.extend(options);
+        list
+    }
+}
+
+impl<T> From<T> for Options<T> {
+    fn from(option: T) -> Self {
+        Self(vec![option])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Millis, codec};
+
+    #[test]
+    fn a_list_has_one_written_form_and_any_other_is_malformed() {
+        let [short, long] = [1, 2].map(|ttl| OrderOption::HoldTtl(Millis(ttl)));
+        let reference = OrderOption::Reference("A-1".into());
+        let list: OrderOptions = [reference.clone(), short.clone(), long.clone()].into_iter().collect();
+        assert_eq!(list, Options(vec![long.clone(), reference.clone()]));
+        assert!(list.is_well_formed());
+        for malformed in [vec![reference, long.clone()], vec![short, long], vec![OrderOption::Payment("".into())]] {
+            assert!(!Options(malformed).is_well_formed());
+        }
+    }
+
+    #[test]
+    fn the_rank_of_an_option_is_its_written_number() {
+        let texts = [OrderOption::Reference, OrderOption::Metadata, OrderOption::Payment].map(|option| option("x".into()));
+        for option in [OrderOption::HoldTtl(Millis(1)), OrderOption::By(Author::Buyer)].into_iter().chain(texts) {
+            assert_eq!(codec::encode(&option)[0], option.rank());
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! The options of an order, of its steps and partial returns, and of its events.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Optional, Options};
+use crate::{Level, MAX_WHO_BYTES, Millis, Request, Who};
+
+/// Longest [`OrderOption::Reference`], in characters.
+pub const MAX_REFERENCE_CHARS: usize = 200;
+
+/// Longest [`OrderOption::Metadata`], in bytes.
+pub const MAX_METADATA_BYTES: usize = 1 << 10;
+
+/// Longest [`OrderOption::Payment`], in bytes.
+pub const MAX_PAYMENT_BYTES: usize = 255;
+
+/// An optional field of a request. Written as it is: append variants, never fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OrderOption {
+    /// How long an order is held, at most [`Settings::longest_hold`](crate::Settings::longest_hold) of each of its SKUs. Zero: it is confirmed
+    /// at once. Never together with [`OrderRequest::confirm`](crate::OrderRequest::confirm).
+    HoldTtl(Millis),
+    /// The caller's own number of an order, by which it can be found.
+    Reference(Arc<str>),
+    /// JSON text that the caller notes on an order.
+    Metadata(Arc<str>),
+    /// The id of the payment that confirms an order. An order keeps its first one.
+    Payment(Arc<str>),
+    /// Who gives units or a place back.
+    By(Author),
+}
+
+/// The options of a request or an event.
+pub type OrderOptions = Options<OrderOption>;
+
+/// Who makes a request. Written as it is: append variants, never fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Author {
+    /// The shop's server, and any caller that a request does not name.
+    Shop,
+    /// The buyer, with a token.
+    Buyer,
+    /// An operator.
+    Operator(Who),
+}
+
+impl Optional for OrderOption {
+    fn rank(&self) -> u8 {
+        match self {
+            Self::HoldTtl(_) => 0,
+            Self::Reference(_) => 1,
+            Self::Metadata(_) => 2,
+            Self::Payment(_) => 3,
+            Self::By(_) => 4,
+        }
+    }
+
+    fn level(&self) -> Level {
+        match self {
+            Self::HoldTtl(_) | Self::Reference(_) | Self::Metadata(_) => Level::SHOPS,
+            Self::Payment(_) | Self::By(_) => Level::SAFEGUARDS,
+        }
+    }
+
+    fn is_in_bounds(&self) -> bool {
+        match self {
+            Self::Reference(text) => (1..=MAX_REFERENCE_CHARS).contains(&text.chars().count()),
+            Self::Metadata(text) => (1..=MAX_METADATA_BYTES).contains(&text.len()),
+            Self::Payment(text) => (1..=MAX_PAYMENT_BYTES).contains(&text.len()),
+            Self::By(Author::Operator(who)) => who.as_str().len() <= MAX_WHO_BYTES,
+            Self::HoldTtl(_) | Self::By(_) => true,
+        }
+    }
+}
+
+impl OrderOption {
+    /// Whether history keeps it with the order. The state does not: a kilobyte for each of ten million orders would not fit in memory.
+    pub fn is_kept(&self) -> bool {
+        match self {
+            Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) => true,
+            Self::HoldTtl(_) | Self::By(_) => false,
+        }
+    }
+
+    fn fits(&self, request: &Request<'_>) -> bool {
+        match self {
+            Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
+            Self::Reference(_) | Self::Metadata(_) => matches!(request, Request::Order(_)),
+            Self::Payment(_) => matches!(request, Request::Confirm(_)),
+            Self::By(_) => true,
+        }
+    }
+}
+
+impl OrderOptions {
+    /// The list of the three options that [`Level::SHOPS`] wrote as fields.
+    pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
+        let reference = reference.map(|text| OrderOption::Reference(text.into()));
+        let metadata = metadata.map(|text| OrderOption::Metadata(text.into()));
+        [hold_ttl.map(OrderOption::HoldTtl), reference, metadata].into_iter().flatten().collect()
+    }
+
+    /// See [`OrderOption::HoldTtl`].
+    pub fn hold_ttl(&self) -> Option<Millis> {
+        self.iter().find_map(|option| if let OrderOption::HoldTtl(ttl) = option { Some(*ttl) } else { None })
+    }
+
+    /// See [`OrderOption::Reference`].
+    pub fn reference(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::Metadata`].
+    pub fn metadata(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Metadata(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::Payment`].
+    pub fn payment(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Payment(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::By`].
+    pub fn author(&self) -> &Author {
+        self.iter().find_map(|option| if let OrderOption::By(author) = option { Some(author) } else { None }).unwrap_or(&Author::Shop)
+    }
+
+    /// Whether `request` may have these options.
+    pub(crate) fn fit(&self, request: &Request<'_>) -> bool {
+        self.is_well_formed() && self.iter().all(|option| option.fits(request))
+    }
+}

@@ -1,0 +1,144 @@
+//! A request with options, and its two written forms.
+
+use serde::de::value::{EnumAccessDeserializer, U32Deserializer};
+use serde::de::{DeserializeSeed, EnumAccess, Error, VariantAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+
+use crate::{Level, OrderOptions, Request};
+
+/// Numbers of [`Request::OrderWith`] and [`Request::With`] among the variants.
+pub(crate) const ORDER_WITH: u32 = 6;
+pub(crate) const WITH: u32 = 11;
+
+/// A request and its options. [`Request::with`] makes one. Written as it is: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct With<'a> {
+    /// The request, which has no options of its own.
+    #[serde(borrow, deserialize_with = "bare")]
+    pub request: Request<'a>,
+    /// The options.
+    pub options: OrderOptions,
+}
+
+impl<'a> Request<'a> {
+    /// The request with these options in place of its own, in the oldest written form that can hold them.
+    #[must_use]
+    pub fn with(self, options: OrderOptions) -> Self {
+        match self {
+            Self::OrderWith(with) | Self::With(with) => with.request.with(options),
+            request if options.is_empty() => request,
+            request @ Self::Order(_) if options.level() <= Level::SHOPS => Self::OrderWith(Box::new(With { request, options })),
+            request => Self::With(Box::new(With { request, options })),
+        }
+    }
+
+    /// The request without its options.
+    #[inline]
+    pub fn bare(&self) -> &Request<'a> {
+        match self {
+            Self::OrderWith(with) | Self::With(with) => &with.request,
+            request => request,
+        }
+    }
+
+    /// Its options.
+    #[inline]
+    pub fn options(&self) -> &OrderOptions {
+        static NONE: OrderOptions = OrderOptions::NONE;
+        match self {
+            Self::OrderWith(with) | Self::With(with) => &with.options,
+            _ => &NONE,
+        }
+    }
+}
+
+/// The written form of [`Request::OrderWith`]: the order, its hold time, its reference and its metadata.
+pub(crate) mod three_fields {
+    use serde::ser::Error;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::With;
+    use crate::{Millis, OrderOptions, OrderRequest, Request};
+
+    pub(crate) fn serialize<S: Serializer>(With { request, options }: &With<'_>, serializer: S) -> Result<S::Ok, S::Error> {
+        let Request::Order(order) = request else { return Err(S::Error::custom("only an order has this form")) };
+        (order, options.hold_ttl(), options.reference(), options.metadata()).serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'de: 'a, 'a, D: Deserializer<'de>>(deserializer: D) -> Result<Box<With<'a>>, D::Error> {
+        let (order, hold_ttl, reference, metadata): (OrderRequest<'a>, Option<Millis>, Option<String>, Option<String>) =
+            Deserialize::deserialize(deserializer)?;
+        let options = OrderOptions::of_order(hold_ttl, reference.as_deref(), metadata.as_deref());
+        Ok(Box::new(With { request: Request::Order(order), options }))
+    }
+}
+
+/// Reads a request, and refuses one with options before it reads on: a few bad bytes could nest a million.
+fn bare<'de: 'a, 'a, D: Deserializer<'de>>(deserializer: D) -> Result<Request<'a>, D::Error> {
+    deserializer.deserialize_enum("Request", &[], Bare)
+}
+
+struct Bare;
+
+impl<'de> Visitor<'de> for Bare {
+    type Value = Request<'de>;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a request without options")
+    }
+
+    fn visit_enum<A: EnumAccess<'de>>(self, access: A) -> Result<Request<'de>, A::Error> {
+        match access.variant()? {
+            (ORDER_WITH | WITH, _) => Err(A::Error::custom("a request has two lists of options")),
+            (number, content) => Request::deserialize(EnumAccessDeserializer::new(Begun { number, content })),
+        }
+    }
+}
+
+/// An enum of which the number of the variant has been read.
+struct Begun<V> {
+    number: u32,
+    content: V,
+}
+
+impl<'de, V: VariantAccess<'de>> EnumAccess<'de> for Begun<V> {
+    type Error = V::Error;
+    type Variant = V;
+
+    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, V), V::Error> {
+        Ok((seed.deserialize(U32Deserializer::new(self.number))?, self.content))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Author, Lines, OrderOption, OrderRequest, Stamp, codec};
+
+    fn order() -> Request<'static> {
+        let [caller, key, buyer] = ["", "k", "ann"].map(Into::into);
+        Request::Order(OrderRequest { caller, key, buyer, lines: Lines::new(), confirm: false, apply_before: Stamp(9) })
+    }
+
+    #[test]
+    fn a_request_takes_the_oldest_form_that_holds_its_options_and_reads_back() {
+        let old = OrderOptions::of_order(None, Some("A-1"), None);
+        let new = OrderOptions::from(OrderOption::By(Author::Buyer));
+        for (options, number, level) in
+            [(OrderOptions::NONE, 0, Level::RELEASED), (old, ORDER_WITH, Level::SHOPS), (new, WITH, Level::SAFEGUARDS)]
+        {
+            let request = order().with(options.clone());
+            let bytes = codec::encode(&request);
+            assert_eq!((u32::from(bytes[0]), request.level()), (number, level));
+            let read: Request<'_> = codec::decode_borrowed(&bytes).expect("own bytes");
+            assert_eq!((read.bare(), read.options()), (&order(), &options));
+        }
+    }
+
+    #[test]
+    fn nested_options_are_refused_without_a_descent() {
+        let nested = vec![u8::try_from(WITH).expect("a small number"); 1_000_000];
+        let refused = codec::decode_borrowed::<Request<'_>>(&nested).expect_err("it is nested");
+        assert!(refused.to_string().contains("two lists of options"), "{refused}");
+    }
+}

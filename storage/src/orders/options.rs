@@ -1,0 +1,83 @@
+//! The options that history keeps of orders.
+//!
+//! Those of the order's own request are in the event directly behind its acceptance. For each later event with options the database has an
+//! empty item, under the order's place and that of the event.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use holdfast_inventory::{EventKind, OrderOptions, OrderRef};
+
+use super::core::OrderCore;
+use super::keys::page_key;
+use super::order_log::OrderLog;
+use super::pages::Page;
+use super::place::{Place, after};
+use crate::limits::ANNOTATED_PAGES;
+
+/// Looks up the options behind many events, and keeps the pages that it has read last.
+pub struct Annotations {
+    log: OrderLog,
+    pages: BTreeMap<Place, Page>,
+}
+
+impl OrderLog {
+    /// Looks up the options behind many events.
+    pub fn annotations(&self) -> Annotations {
+        Annotations { log: self.clone(), pages: BTreeMap::new() }
+    }
+}
+
+impl Annotations {
+    /// The options that an order got with the event at `place`. None while a page is missing that may have them.
+    pub fn behind(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {
+        let options = self.read(place);
+        self.log.poison_on_error(options)
+    }
+
+    fn read(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {
+        let core = self.log.core();
+        if let Some((_, page)) = self.pages.range(..=place).next_back()
+            && let Some(at) = page.number_of(place)
+        {
+            return core.options_behind(page, at);
+        }
+        let Some(page) = core.page_of(place)? else { return Ok(None) };
+        let options = page.number_of(place).map_or(Ok(None), |at| core.options_behind(&page, at));
+        if self.pages.len() == ANNOTATED_PAGES {
+            self.pages.pop_first();
+        }
+        self.pages.insert(page.first, page);
+        options
+    }
+}
+
+impl OrderCore {
+    /// The options behind the event at `at` in the list of `page`. They may begin another page; none if that page is missing.
+    pub(crate) fn options_behind(&self, page: &Page, at: usize) -> io::Result<Option<OrderOptions>> {
+        if let Some(next) = page.events.get(at + 1) {
+            return Ok(Some(annotation(&next.kind)));
+        }
+        let next = after((page.first.0, page.events[at].position));
+        // Asked first: a page arrives before its range counts as found.
+        if self.memtable().missing.iter().any(|range| range.meets(next, after(next))) {
+            return Ok(None);
+        }
+        let found = if next.0 == page.first.0 { self.first_in(&page_key(next), &page_key(after(next)))? } else { None };
+        let found = found.map(|(key, value)| Page::read(&key, &value)).transpose()?;
+        Ok(Some(found.and_then(|page| page.events.first().map(|event| annotation(&event.kind))).unwrap_or_default()))
+    }
+}
+
+/// The options that belong to the event before this one.
+fn annotation(kind: &EventKind) -> OrderOptions {
+    match kind {
+        EventKind::Noted { .. } | EventKind::Annotated { .. } => kind.options().map(|(_, options)| options).unwrap_or_default(),
+        _ => OrderOptions::NONE,
+    }
+}
+
+/// Whether the event at `place` is directly behind the acceptance of `order`.
+pub(crate) fn follows_acceptance(order: OrderRef, place: Place) -> bool {
+    after((order.index, order.position)) == place
+}

@@ -1,0 +1,90 @@
+//! Confirms that name a payment, returns that name their author, and an independent record of the payments that orders have kept.
+
+use std::collections::BTreeMap;
+
+use holdfast_inventory::{
+    Applied, Author, BatchApplied, BatchResult, Command, CommandOutcome, Inventory, Level, OrderOption, OrderOptions, OrderRef, Outcome,
+    Refusal, Request,
+};
+
+use super::World;
+use super::history::Wish;
+use super::tally::{Operation, Seen, Tally};
+use super::violation::{Checked, hold};
+
+impl World {
+    /// Notices of payments for one order arrive at the same time, at any nodes.
+    pub(super) fn pay(&mut self) {
+        let Some(order) = self.late_order() else { return };
+        self.tally.did(Operation::Pay);
+        for _ in 0..self.random.one([1, 2, 3]) {
+            let node = self.random.place(self.nodes.len());
+            self.ask(node, Wish::Step { step: Operation::Pay, order });
+        }
+    }
+
+    /// What an attempt at the node `at` says beside its wish.
+    pub(super) fn options_of(&mut self, attempt: usize, at: usize) -> OrderOptions {
+        let names_authors = self.plan.pays() && self.nodes[at].inventory.level() >= Level::SAFEGUARDS;
+        let option = match self.history.attempts[attempt].wish {
+            Wish::Step { step: Operation::Pay, .. } => OrderOption::Payment(self.random.one(["pay-a", "pay-b"]).into()),
+            Wish::Step { step: Operation::Release | Operation::Cancel, .. } | Wish::Part { .. } if names_authors => {
+                match self.random.below(3) {
+                    0 => OrderOption::By(Author::Buyer),
+                    1 => OrderOption::By(Author::Operator(self.author())),
+                    _ => return OrderOptions::NONE,
+                }
+            }
+            _ => return OrderOptions::NONE,
+        };
+        option.into()
+    }
+}
+
+/// The requests that an entry has judged, with their outcomes.
+pub(super) fn judged<'a>(command: Option<&'a Command<'a>>, applied: &'a Applied) -> impl Iterator<Item = (&'a Request<'a>, &'a Outcome)> {
+    let (requests, outcomes): (&[_], &[_]) = match (command, &applied.outcome) {
+        (Some(Command::Batch(batch)), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
+            (&batch.requests, &judged.outcomes)
+        }
+        _ => (&[], &[]),
+    };
+    requests.iter().zip(outcomes)
+}
+
+/// The first payment that was accepted for each order.
+#[derive(Debug, Default)]
+pub(super) struct Payments(BTreeMap<OrderRef, String>);
+
+impl Payments {
+    /// Takes an entry that was applied to the state `head`.
+    pub(super) fn note(&mut self, command: Option<&Command<'_>>, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
+        let mut new = Vec::new();
+        for (request, outcome) in judged(command, applied) {
+            let (Request::Confirm(step), Some(payment)) = (request.bare(), request.options().payment()) else { continue };
+            let (order, kept) = (step.order, self.0.get(&step.order));
+            match (outcome, kept) {
+                (Outcome::Transitioned(_), Some(kept)) => {
+                    hold!(OnePayment, kept == payment, "{order} was paid by {kept}, and accepts {payment} too");
+                    tally.saw(Seen::PaymentRepeated);
+                }
+                (Outcome::Transitioned(done), None) => {
+                    hold!(OnePayment, head.has_payment(order), "{order} accepts {payment}, and the state has none");
+                    if !done.changed {
+                        tally.saw(Seen::PaymentAdded);
+                    }
+                    self.0.insert(order, payment.to_owned());
+                    new.push((order, payment.to_owned()));
+                }
+                (Outcome::Refused(Refusal::OtherPayment), _) => {
+                    hold!(OnePayment, kept.is_some_and(|kept| kept != payment), "{order} refuses {payment}, and was paid by {kept:?}");
+                }
+                _ => {}
+            }
+        }
+        let options = applied.events.iter().filter_map(|event| event.kind.options());
+        let told: Vec<_> = options.filter_map(|(order, options)| Some((order, options.payment()?.to_owned()))).collect();
+        hold!(OnePayment, told == new, "entry {} accepts the payments {new:?}, and history has {told:?}", applied.index);
+        Ok(())
+    }
+}
