@@ -1,7 +1,7 @@
 //! The commands for orders, against a fake node that listens on this machine.
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
-use holdfast_client::api::{Order, OrderStatus};
+use holdfast_client::api::{OrderInfo, OrderStatus};
 use holdfast_inventory::{Ask, Hashes, Level, Line, OrderOptions, OrderRequest, Request, SkuId, Stamp};
 use holdfast_node_cli::Command;
 use holdfast_node_cli::order::list::{self, ListArgs};
@@ -42,7 +42,7 @@ impl Node {
         command.run().await.unwrap_or_else(|failure| panic!("{line}: {failure}"));
     }
 
-    async fn listed(&self, filter: &str) -> Vec<holdfast_api::OrderInfo> {
+    async fn listed(&self, filter: &str) -> Vec<OrderInfo> {
         let args = ListArgs::from_arg_matches(&self.parse(filter, ListArgs::augment_args)).unwrap();
         list::collect(&args.endpoints.client().unwrap(), args).await.unwrap().orders
     }
