@@ -93,3 +93,19 @@ async fn an_export_has_every_line_of_every_page_and_no_formula() -> Result<()> {
     assert_eq!(std::fs::read_to_string(&file)?, "sku,stock");
     cluster.end().await
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_of_a_period_is_a_workbook_that_keeps_its_texts() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    operator::create_sku(cluster.admin(1), "00417", 50).await?;
+    let buy = async |units: &str| ask(&cluster, 1, &["buy", units, "--buyer", "ann", "--json"]).await?.json();
+    let (_, second, third) = (buy("00417:1").await?, buy("00417:2").await?, buy("00417:3").await?);
+    let [since, until] = [&second, &third].map(|order| order["created_at"].as_str().unwrap_or_default());
+
+    let file = cluster.dir().join("orders.xlsx").display().to_string();
+    let said = ask(&cluster, 1, &["order", "export", "--out", &file, "--since", since, "--until", until]).await?;
+    assert!(said.stdout.starts_with("1 order written"), "{said:?}");
+    let read = ask(&cluster, 1, &["sku", "import", &file, "--json"]).await?.json()?;
+    assert_eq!((read["entries"][0]["sku"].as_str(), read["entries"][0]["stock"].as_u64()), (Some("00417"), Some(2)));
+    cluster.end().await
+}

@@ -13,6 +13,7 @@ mod cut_off_node;
 mod damage;
 mod dev;
 mod disk_identity;
+mod everyday;
 mod full_disk;
 mod graceful_stop;
 mod hanging_disk;

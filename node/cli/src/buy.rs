@@ -8,7 +8,7 @@ use holdfast_client::{IdempotencyKey, OrderDraft};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::values::{read_key, read_line};
+use crate::values::{read_key, read_line, read_millis};
 use crate::{order, output};
 
 /// Place an order.
@@ -23,9 +23,9 @@ pub(crate) struct BuyArgs {
     /// Confirm the order at once instead of holding it.
     #[arg(long)]
     confirm: bool,
-    /// How long to hold this order, in milliseconds. 0 confirms it at once. At most the --max-hold-ttl-ms of each of its SKUs. Default: the
-    /// hold of its SKUs.
-    #[arg(long, value_name = "MS", conflicts_with = "confirm")]
+    /// How long to hold this order, in milliseconds or as a time such as 10m. 0 confirms it at once. At most the --max-hold-ttl-ms of each
+    /// of its SKUs. Default: the hold of its SKUs.
+    #[arg(long, value_name = "MS", value_parser = read_millis, conflicts_with = "confirm")]
     hold_ttl_ms: Option<u64>,
     /// Your own number of the order, up to 200 characters. `holdfast order list --reference` finds the order by it.
     #[arg(long, value_name = "TEXT")]

@@ -6,7 +6,7 @@ use holdfast_client::api::{AccessMode, Limits, OrderRate, PatchLimits};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
-use crate::values::read_duration;
+use crate::values::read_seconds;
 
 /// Show and change the limits on new orders.
 ///
@@ -132,8 +132,8 @@ fn fields(limits: &Limits) -> [(&'static str, String); 6] {
 
 fn read_rate(text: &str) -> Result<OrOff<OrderRate>, String> {
     let rate = text.split_once('/').and_then(|(orders, time)| {
-        let time = if time.len() == 1 { read_duration(&format!("1{time}")) } else { read_duration(time) };
-        Some(OrderRate { orders: orders.parse().ok()?, seconds: time.ok()?.as_secs().try_into().ok()? })
+        let time = if time.len() == 1 { read_seconds(&format!("1{time}")) } else { read_seconds(time) };
+        Some(OrderRate { orders: orders.parse().ok()?, seconds: time.ok()?.try_into().ok()? })
     });
     or_off(text, rate, "orders in a time, such as 10/60s")
 }
@@ -160,7 +160,7 @@ mod tests {
             assert_eq!(read_rate(text), Ok(OrOff(Some(OrderRate { orders, seconds }))));
         }
         assert_eq!(read_rate("off"), Ok(OrOff(None)));
-        for bad in ["", "10", "10/", "10/6", "/s", "-1/s", "1.5/s", "1/4000000000d", "on"] {
+        for bad in ["", "10", "10/", "10/6", "/s", "-1/s", "1.5/s", "1/1500ms", "1/4000000000d", "on"] {
             assert!(read_rate(bad).unwrap_err().contains("such as 10/60s"), "{bad}");
         }
     }

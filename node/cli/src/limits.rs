@@ -28,3 +28,19 @@ pub const VERIFY_ORDERS_WITHIN: Duration = Duration::from_secs(5);
 pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
 /// Log indices for which `verify` keeps the reports of the nodes.
 pub const MAX_DIGESTS_COMPARED: usize = 4_096;
+/// Pause between two redraws of a progress line.
+pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
+/// An export writes its text when it has this many bytes.
+pub const EXPORT_BUFFER_BYTES: usize = 64 << 10;
+/// Bytes that are read of a file to see whether it is an earlier export.
+pub const EXPORT_START_BYTES: u64 = 4 << 10;
+/// Most rows that a worksheet can have, with its header. An export continues on the next one.
+pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
+/// How often `sku set` tries if somebody else changes the settings at the same moment.
+pub const PATCH_ATTEMPTS: u32 = 5;
+/// Most orders of one run of `order cancel --sku`, which keeps them in memory.
+pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
+/// Requests that `order cancel --sku` has under way.
+pub const CANCELS_AT_ONCE: usize = 32;
+/// How often `order cancel --sku` tries an order that changes meanwhile.
+pub const CANCEL_ATTEMPTS: u32 = 3;

@@ -1,15 +1,23 @@
-//! Writes results to standard output.
+//! Writes results to standard output, and warnings to standard error.
+//!
+//! Buyers and shops choose some of the text, so everything is [escaped](terminal) here, also if the output is a pipe: it may end on a terminal.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
 
+use holdfast_node_process::terminal;
 use serde::Serialize;
 
 use crate::failure::Failure;
 
 /// Writes one line.
 pub fn line(text: &str) -> Result<(), Failure> {
-    write(|out| writeln!(out, "{text}"))
+    write(|out| writeln!(out, "{}", terminal::lines(text)))
+}
+
+/// Writes one line to standard error. Ignores errors: a command must not fail because it cannot warn.
+pub fn warning(text: &str) {
+    writeln!(io::stderr(), "{}", terminal::lines(text)).ok();
 }
 
 /// Writes a value as JSON, indented.
@@ -31,7 +39,10 @@ pub fn lines(lines: &[String]) -> Result<(), Failure> {
 /// The lines that [`fields`] writes.
 pub(crate) fn field_lines(fields: &[(&str, String)]) -> Vec<String> {
     let width = fields.iter().map(|(name, _)| name.len() + 1).max().unwrap_or(0);
-    fields.iter().map(|(name, value)| format!("{:width$} {value}", format!("{name}:")).trim_end().to_owned()).collect()
+    fields
+        .iter()
+        .map(|(name, value)| format!("{:width$} {}", format!("{name}:"), terminal::one_line(value)).trim_end().to_owned())
+        .collect()
 }
 
 /// Writes a table with a header row. Each column is as wide as its widest cell.
@@ -42,10 +53,10 @@ pub fn table<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Result<()
 /// The lines that [`table`] writes.
 pub(crate) fn table_lines<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
     let head = head.map(String::from);
-    let width = |column: usize| rows.iter().chain([&head]).map(|row| row[column].chars().count()).max().unwrap_or(0);
+    let width = |column: usize| rows.iter().chain([&head]).map(|row| terminal::one_line(&row[column]).chars().count()).max().unwrap_or(0);
     let widths: Vec<usize> = (0..N).map(width).collect();
     let aligned = |row: &[String; N]| {
-        let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{:width$}", terminal::one_line(cell))).collect();
         cells.join("  ").trim_end().to_owned()
     };
     [&head].into_iter().chain(rows).map(aligned).collect()
@@ -78,6 +89,21 @@ fn write(lines: impl FnOnce(&mut io::StdoutLock<'static>) -> io::Result<()>) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_value_can_forge_no_line_and_turn_no_column_around() {
+        let text = "a\n\u{202e}".to_owned();
+        assert_eq!(field_lines(&[("title", text.clone())]), [r"title: a\u000a\u202e"]);
+        assert_eq!(table_lines(["A", "B"], &[[text, "b".into()]]), ["A              B", r"a\u000a\u202e  b"]);
+    }
+
+    #[test]
+    fn escaped_json_has_the_same_value() {
+        let value = serde_json::json!({ "\u{9b}": "ü\n\\\u{202e}\u{7f}" });
+        let text = terminal::lines(&serde_json::to_string_pretty(&value).unwrap()).into_owned();
+        assert_eq!(text, "{\n  \"\\u009b\": \"ü\\n\\\\\\u202e\\u007f\"\n}");
+        assert_eq!(serde_json::from_str::<serde_json::Value>(&text).unwrap(), value);
+    }
 
     #[test]
     fn a_printed_name_can_be_pasted_into_a_shell() {

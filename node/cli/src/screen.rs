@@ -4,6 +4,7 @@
 
 use std::io::{self, Write};
 
+use holdfast_node_process::terminal;
 use rustix::termios::tcgetwinsize;
 
 const CLEAR: &str = "\x1b[2J";
@@ -24,7 +25,8 @@ impl Screen {
     }
 
     /// Shows the next report. Returns false if the reader has closed the pipe.
-    pub(crate) fn show(&mut self, lines: Vec<String>) -> io::Result<bool> {
+    pub(crate) fn show(&mut self, lines: &[String]) -> io::Result<bool> {
+        let lines: Vec<String> = lines.iter().map(|line| terminal::lines(line).into_owned()).collect();
         let size = tcgetwinsize(io::stdout()).ok().filter(|size| size.ws_row > 1 && size.ws_col > 1);
         let text = match size {
             _ if self.is_raw => lines.join("\n") + "\n",

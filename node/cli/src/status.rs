@@ -77,7 +77,7 @@ async fn watch(clients: &(Client, Client), json: bool) -> Result<(), Failure> {
                 vec![if json { serde_json::json!({ "alarms": [alarm] }).to_string() } else { format!("ALARM {alarm}") }]
             }
         };
-        if !screen.show(shown)? {
+        if !screen.show(&shown)? {
             return Ok(());
         }
         tokio::time::sleep(STATUS_WATCH_PAUSE).await;

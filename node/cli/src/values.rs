@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use holdfast_client::IdempotencyKey;
 use holdfast_client::api::Time;
+use jiff::SpanRelativeTo;
+use jiff::fmt::friendly::SpanParser;
 use serde::de::DeserializeOwned;
 use serde::de::IntoDeserializer as _;
 use serde::de::value::Error;
@@ -24,22 +26,40 @@ pub(crate) fn read_key(text: &str) -> Result<IdempotencyKey, String> {
 }
 
 pub(crate) fn read_time(text: &str) -> Result<Time, String> {
-    text.parse().map_err(|_| format!("{text:?} is not a time: write it like 2026-11-20T12:00:00Z"))
+    Time::read(text).map_err(|error| error.to_string())
 }
 
-/// Reads a time such as `90s`, `15m`, `24h` or `7d`.
+/// Reads a time such as `500ms`, `90s`, `1h30m` or `7d`. A day has 24 hours.
 pub(crate) fn read_duration(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("{text:?} is not a time: write a number and its unit, such as 90s, 15m, 24h or 7d");
-    let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(wrong)?;
-    let seconds: u64 = match unit {
-        "s" => 1,
-        "m" => 60,
-        "h" => 3_600,
-        "d" => 86_400,
-        _ => return Err(wrong()),
-    };
-    let number = number.parse::<u32>().map_err(|_| wrong())?;
-    Ok(Duration::from_secs(u64::from(number) * seconds))
+    // `10:00` could be hours or minutes.
+    let span = SpanParser::new().parse_span(text).ok().filter(|_| !text.contains(':'));
+    let duration = span.and_then(|span| Duration::try_from(span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?).ok());
+    let in_whole_millis = duration.filter(|duration| duration.subsec_nanos() % 1_000_000 == 0);
+    in_whole_millis.ok_or_else(|| format!("{text:?} is not a time: write a number and its unit, such as 90s, 15m, 24h or 7d"))
+}
+
+/// Reads a number of milliseconds, or a time with its unit.
+pub(crate) fn read_millis(text: &str) -> Result<u64, String> {
+    text.parse().or_else(|_| u64::try_from(read_duration(text)?.as_millis()).map_err(|error| error.to_string()))
+}
+
+/// Reads a time with its unit, which must be whole seconds.
+pub(crate) fn read_seconds(text: &str) -> Result<u64, String> {
+    let duration = read_duration(text)?;
+    if duration.subsec_nanos() == 0 { Ok(duration.as_secs()) } else { Err(format!("{text:?} is not a whole number of seconds")) }
+}
+
+/// A setting, or the word `none`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct OrNone<T>(pub(crate) Option<T>);
+
+pub(crate) fn or_none<T>(text: &str, read: impl Fn(&str) -> Result<T, String>) -> Result<OrNone<T>, String> {
+    if text.eq_ignore_ascii_case("none") { Ok(OrNone(None)) } else { read(text).map(|value| OrNone(Some(value))) }
+}
+
+/// Reads a limit of units. The cluster refuses 0.
+pub(crate) fn read_limit(text: &str) -> Result<OrNone<u32>, String> {
+    or_none(text, |text| text.parse().map_err(|_| "write a number of units, or `none` for no limit".to_owned()))
 }
 
 /// Reads a word of the contract. The error lists those that it knows.
@@ -53,12 +73,27 @@ mod tests {
 
     #[test]
     fn a_time_has_a_unit() {
-        for (text, seconds) in [("90s", 90), ("15m", 900), ("24h", 86_400), ("7d", 604_800)] {
+        for (text, seconds) in
+            [("90s", 90), ("15m", 900), ("24h", 86_400), ("7d", 604_800), ("1.5h", 5_400), ("1h30m", 5_400), ("10 min", 600)]
+        {
             assert_eq!(read_duration(text), Ok(Duration::from_secs(seconds)));
         }
-        for bad in ["", "h", "24", "-1h", "1.5h", "1 h", "99999999999d", "1µ"] {
+        for bad in ["", "h", "24", "-1h", "1h ago", "1mo", "1M", "1y", "10:00:00", "1us", "99999999999d", "1µ"] {
             assert!(read_duration(bad).unwrap_err().contains("such as 90s"), "{bad}");
         }
+    }
+
+    #[test]
+    fn milliseconds_may_have_another_unit() {
+        assert_eq!(["0", "600000", "10m", "500ms"].map(read_millis), [0, 600_000, 600_000, 500].map(Ok));
+        assert!(read_millis("-1").is_err() && read_millis("1.5").is_err() && read_seconds("1500ms").is_err());
+    }
+
+    #[test]
+    fn a_time_without_an_offset_is_refused_as_in_the_api() {
+        let of_api = serde_json::from_value::<Time>("2026-11-20 12:00".into()).unwrap_err().to_string();
+        assert!(of_api.contains("no offset"));
+        assert_eq!(read_time("2026-11-20 12:00"), Err(of_api));
     }
 
     #[test]

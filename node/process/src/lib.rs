@@ -7,7 +7,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `exit`, `leave`, `stay_down`, `locks` | exit codes; ending after a fault, or waiting instead; locks whose poisoning ends the process |
-//! | `log`, `stop` | the log on standard error; signals |
+//! | `log`, `terminal`, `stop` | the log on standard error; escaping what could manipulate a terminal; signals |
 //! | `bounded_file`, `platform` | reading small files; the limit on open files |
 
 pub mod bounded_file;
@@ -19,6 +19,7 @@ pub mod log;
 mod platform;
 pub mod stay_down;
 pub mod stop;
+pub mod terminal;
 
 pub use leave::leave;
 pub use platform::raise_open_files;

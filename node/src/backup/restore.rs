@@ -1,7 +1,7 @@
 //! `holdfast restore`: makes the data directories of a new cluster from a backup. It talks to no node, and changes no existing directory.
 
 use std::fs::{self, File};
-use std::io::BufReader;
+use std::io::{BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -10,6 +10,7 @@ use holdfast_api::Time;
 use holdfast_inventory::{Millis, NodeId, Stamp};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
+use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::whole_file::{UNFINISHED, folder_of, sync_folder};
 use holdfast_node_server::config::Config;
 use holdfast_node_server::disk_space::free_bytes;
@@ -93,7 +94,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     }
     let time_note = time_note(&backup, now, reset_time);
     let new = |founders| NewCluster { name: config.cluster.name.clone(), founders, policy: Some(access.policy.clone()), now, reset_time };
-    let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&args.file)?, &new(founders)))
+    let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&args.file, "restoring")?, &new(founders)))
         .map_err(|error| Failure::Failed(format!("cannot restore {} into {}: {error}", args.file.display(), out.display())))?;
     let directories = config.members.iter().map(|member| directory(out, member.id).display().to_string()).collect();
     let report = Report {
@@ -126,16 +127,17 @@ fn directory(parent: &Path, node: NodeId) -> PathBuf {
     parent.join(format!("node-{node}"))
 }
 
-fn open(file: &Path) -> Result<BufReader<File>, BackupError> {
+/// Shows how much of the file is read, until the reader is dropped.
+fn open(file: &Path, what: &'static str) -> Result<impl Read + use<>, BackupError> {
     // It is read twice, which a pipe does not allow.
     if !file.metadata()?.is_file() {
         return Err(std::io::Error::other("it is not a regular file").into());
     }
-    Ok(BufReader::new(File::open(file)?))
+    Ok(BufReader::new(Progress::of_bytes(what, Some(file.metadata()?.len())).into_reader(File::open(file)?)))
 }
 
 fn read(file: &Path) -> Result<Backup, Failure> {
-    open(file).and_then(Backup::read).map_err(|error| match error {
+    open(file, "checking the backup").and_then(Backup::read).map_err(|error| match error {
         BackupError::Io(error) => Failure::Failed(format!("cannot read {}: {error}", file.display())),
         error => Failure::Unsound(format!("{} was refused, and nothing was written: {error}", file.display())),
     })

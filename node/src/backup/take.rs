@@ -8,6 +8,7 @@ use holdfast_api::BackupQuery;
 use holdfast_client::ClientError;
 use holdfast_node_cli::endpoints::Endpoints;
 use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::whole_file::{UNFINISHED, folder_of, sync_folder};
 use holdfast_node_process::stop;
 use holdfast_raft::backup::{BackupChunks, Manifest};
@@ -91,6 +92,7 @@ fn copy_stopped(data: &Path, draft: &mut Draft<'_>) -> Result<(), Failure> {
 struct Draft<'a> {
     file: NamedTempFile,
     out: &'a Path,
+    progress: Progress,
 }
 
 impl<'a> Draft<'a> {
@@ -99,10 +101,11 @@ impl<'a> Draft<'a> {
             return Err(Failure::Failed(format!("{} exists already: name a new file", out.display())));
         }
         let file = NamedTempFile::with_prefix_in(UNFINISHED, folder_of(out)).map_err(|error| unwritable(out, &error))?;
-        Ok(Self { file, out })
+        Ok(Self { file, out, progress: Progress::of_bytes("writing the backup", None) })
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        self.progress.add(bytes.len());
         self.file.as_file().write_all(bytes).map_err(|error| unwritable(self.out, &error))
     }
 
@@ -110,7 +113,10 @@ impl<'a> Draft<'a> {
     fn finish(self) -> Result<Manifest, Failure> {
         let failed = |error: io::Error| unwritable(self.out, &error);
         self.file.as_file().sync_all().map_err(failed)?;
-        let manifest = Manifest::of_whole(BufReader::new(self.file.reopen().map_err(failed)?))
+        drop(self.progress);
+        let file = self.file.reopen().map_err(failed)?;
+        let progress = Progress::of_bytes("checking the backup", Some(file.metadata().map_err(failed)?.len()));
+        let manifest = Manifest::of_whole(BufReader::new(progress.into_reader(file)))
             .map_err(|error| Failure::Unsound(format!("the backup was discarded, because {error}")))?;
         self.file.persist_noclobber(self.out).map_err(|error| failed(error.error))?;
         sync_folder(folder_of(self.out)).map_err(failed)?;

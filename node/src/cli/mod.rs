@@ -7,13 +7,14 @@ mod shell_help;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use holdfast_node_cli::endpoints;
 use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::{endpoints, output};
 use holdfast_node_process::exit::Exit;
-use holdfast_node_process::{leave, log};
+use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
 use crate::{backup, dev, serve, verify};
@@ -94,5 +95,12 @@ impl Command {
 
 /// Prints clap's message. Help and version go to standard output and are no error.
 fn print_usage(error: &clap::Error) -> Exit {
+    // Clap repeats a wrong argument as it is, and a script may have taken that from a buyer.
+    if let Cow::Owned(escaped) = terminal::lines(&error.to_string())
+        && error.use_stderr()
+    {
+        output::warning(escaped.trim_end());
+        return Exit::Usage;
+    }
     if error.print().is_err() || error.use_stderr() { Exit::Usage } else { Exit::Done }
 }

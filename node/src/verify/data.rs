@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output::counted;
+use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::verify::report::{Adjusted, Report, SkuReport, by_status};
 use holdfast_node_server::ServeError;
 use holdfast_raft::{History, Replay, ReplayError, SkuLedger, replay};
@@ -18,7 +19,12 @@ use crate::failure::of_node;
 /// Replays a copy of the directory, so that the directory itself is only read. Every log entry passes the assertions of the state machine
 /// and is added to the digest.
 pub(super) fn verify(data: &Path) -> Result<Report, Failure> {
-    on_copy(data, |copy| Ok(report(copy.peek()?.map(|identity| identity.node), &replay(copy)?)))
+    let copying = Progress::of_time("copying the data directory");
+    on_copy(data, |copy| {
+        drop(copying);
+        let _progress = Progress::of_time("replaying the log and checking the orders");
+        Ok(report(copy.peek()?.map(|identity| identity.node), &replay(copy)?))
+    })
 }
 
 /// Does `work` on a temporary copy of the directory. Errors name the original.

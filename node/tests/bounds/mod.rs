@@ -75,6 +75,7 @@ const TOPICS: [(&str, &[Limit]); 4] = [
         "Command line",
         &[
             ("Orders that `order list` prints and `verify --from` compares", "node/cli/src", "MAX_LISTED_ORDERS"),
+            ("Orders in one run of `order cancel --sku`", "node/cli/src", "MAX_CANCELLED_ORDERS"),
             ("Free space that `verify --data` needs in `TMPDIR` beyond the size of the data", "node/src", "VERIFY_SPARE_BYTES"),
             ("Time that `verify --from` waits for a common log index", "node/cli/src", "VERIFY_WITHIN"),
         ],

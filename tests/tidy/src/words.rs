@@ -21,7 +21,7 @@ const NOT_USED: [(&str, &str); 12] = [
 /// Pages that must spell the headings of other programs' exports.
 const QUOTE_OTHERS: [&str; 4] = [
     "node/cli/src/sku/import/source.rs",
-    "node/cli/src/sku/import/tests.rs",
+    "node/cli/src/sku/import/tests/mod.rs",
     "node/cli/src/sku/import/fixtures/",
     "docs/operating/spreadsheets.md",
 ];

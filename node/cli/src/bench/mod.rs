@@ -21,6 +21,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
 use crate::output;
+use crate::values::{read_millis, read_seconds};
 
 /// Measure the throughput and latency of a cluster.
 ///
@@ -49,14 +50,14 @@ enum Action {
 /// The options of every mode.
 #[derive(Clone, Debug, Args)]
 pub struct Common {
-    /// Seconds per measurement.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=MAX_SECONDS))]
+    /// Seconds per measurement, or a time such as 2m.
+    #[arg(long, default_value_t = 3, value_parser = seconds)]
     seconds: u64,
     /// Threads of the load generator.
     #[arg(long, default_value_t = 1, value_parser = threads)]
     threads: usize,
-    /// How long orders are held, in milliseconds. 0 confirms them at once. Default: set by the cluster.
-    #[arg(long, value_name = "MS")]
+    /// How long orders are held, in milliseconds or as a time such as 10m. 0 confirms them at once. Default: set by the cluster.
+    #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ms: Option<u64>,
     /// Process ids of the nodes, to show their processor time and memory. Default: the nodes found on this machine.
     #[arg(long, value_name = "PID", value_parser = pids)]
@@ -298,6 +299,11 @@ impl From<BenchError> for Failure {
 
 fn connections(text: &str) -> Result<usize, String> {
     within(text, MAX_CONNECTIONS)
+}
+
+fn seconds(text: &str) -> Result<u64, String> {
+    let seconds = text.parse().or_else(|_| read_seconds(text))?;
+    if (1..=MAX_SECONDS).contains(&seconds) { Ok(seconds) } else { Err(format!("must be from 1 to {MAX_SECONDS} seconds")) }
 }
 
 fn threads(text: &str) -> Result<usize, String> {

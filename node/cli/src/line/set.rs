@@ -21,7 +21,7 @@ pub(super) struct SetArgs {
     #[arg(long, value_name = "TEXT")]
     beacon: Option<String>,
     /// How long units are held for a buyer whose turn has come, in milliseconds. Default: the hold of the SKU.
-    #[arg(long, value_name = "MS")]
+    #[arg(long, value_name = "MS", value_parser = crate::values::read_millis)]
     offer_ttl_ms: Option<u64>,
     /// Most places to serve in a second. Default: 0, no limit.
     #[arg(long, value_name = "PLACES")]

@@ -123,6 +123,7 @@ struct Progress {
 
 impl Progress {
     fn show(&mut self, text: &str) {
+        let text = &*holdfast_node_process::terminal::one_line(text);
         if io::stderr().is_terminal() {
             write(&format!("\r\x1b[K{text}"));
         } else if reason(&self.shown) != reason(text) {

@@ -1,5 +1,6 @@
 //! `holdfast order`: shows orders and changes their status.
 
+mod cancel_all;
 mod export;
 mod give_back;
 pub mod list;
@@ -8,7 +9,7 @@ mod show;
 use clap::{Args, Subcommand};
 
 use self::export::ExportArgs;
-use self::give_back::GiveBackArgs;
+use self::give_back::{CancelArgs, ReleaseArgs};
 use self::list::ListArgs;
 pub(crate) use self::show::show;
 use crate::endpoints::Endpoints;
@@ -29,14 +30,14 @@ enum OrderCommand {
     /// Confirm a held order.
     Confirm(OneOrder),
     /// Release a held order, or some of its units: they return to sale.
-    Release(GiveBackArgs),
-    /// Cancel a confirmed order, or some of its units: they return to sale.
-    Cancel(GiveBackArgs),
+    Release(ReleaseArgs),
+    /// Cancel a confirmed order, or some of its units: they return to sale. With --sku: all orders of a SKU.
+    Cancel(CancelArgs),
     /// Extend the hold of an order. Possible once per order.
     Extend(OneOrder),
     /// List orders, newest first.
     List(ListArgs),
-    /// Write all orders as CSV, newest first, with a row for each line of an order. With --json: one order on each line.
+    /// Write all orders as CSV or as a workbook, newest first, with a row for each line of an order. With --json: one order on each line.
     Export(ExportArgs),
 }
 
@@ -58,7 +59,8 @@ impl OrderCommand {
     fn endpoints(&self) -> &Endpoints {
         match self {
             Self::Show(one) | Self::Confirm(one) | Self::Extend(one) => &one.endpoints,
-            Self::Release(args) | Self::Cancel(args) => &args.endpoints,
+            Self::Release(args) => &args.endpoints,
+            Self::Cancel(args) => &args.endpoints,
             Self::Export(args) => &args.endpoints,
             Self::List(list) => &list.endpoints,
         }
@@ -72,8 +74,9 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
     let order = match args.command {
         OrderCommand::Show(one) => client.order(&one.id).await?,
         OrderCommand::Confirm(one) => client.confirm(&one.id).await?,
-        OrderCommand::Release(args) => args.release(&client).await?,
-        OrderCommand::Cancel(args) => args.cancel(&client).await?,
+        OrderCommand::Release(args) => args.part.release(&client, &args.id).await?,
+        OrderCommand::Cancel(CancelArgs { id: Some(id), part, .. }) => part.cancel(&client, &id).await?,
+        OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
         OrderCommand::Extend(one) => client.extend(&one.id).await?,
         OrderCommand::Export(args) => return args.run(&client).await,
         OrderCommand::List(args) => return list::show(&list::collect(&client, args).await?, json),

@@ -4,7 +4,7 @@ use clap::Args;
 use holdfast_client::api::{CreateSku, LateConfirm, Time};
 
 use crate::endpoints::Endpoints;
-use crate::values::read_time;
+use crate::values::{OrNone, read_limit, read_millis, read_time};
 
 #[derive(Debug, Args)]
 pub(super) struct CreateArgs {
@@ -25,14 +25,16 @@ pub(super) struct CreateArgs {
 // The settings that an import gives to all its new SKUs alike.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct Terms {
-    /// Most units that one buyer may order. Default: no limit.
-    #[arg(long, value_name = "UNITS")]
-    per_buyer_limit: Option<u32>,
-    /// How long an order is held before it expires, in milliseconds. 0 confirms orders at once. Default: set by the cluster.
-    #[arg(long, value_name = "MS")]
+    /// Most units that one buyer may order. Default: `none`, no limit.
+    #[arg(long, value_name = "UNITS", value_parser = read_limit)]
+    per_buyer_limit: Option<OrNone<u32>>,
+    /// How long an order is held before it expires: milliseconds, or a time such as 10m. 0 confirms orders at once. Default: set by the
+    /// cluster.
+    #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ttl_ms: Option<u64>,
-    /// Longest hold that a single order may ask for, as with `holdfast buy --hold-ttl-ms`, in milliseconds. Default: the hold of the SKU.
-    #[arg(long, value_name = "MS")]
+    /// Longest hold that a single order may ask for, as with `holdfast buy --hold-ttl-ms`: milliseconds, or a time such as 3d. Default: the
+    /// hold of the SKU.
+    #[arg(long, value_name = "MS", value_parser = read_millis)]
     max_hold_ttl_ms: Option<u64>,
     /// Start of the sale, for example 2026-11-20T12:00:00Z. Default: now.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
@@ -48,6 +50,7 @@ pub(super) struct Terms {
 impl Terms {
     pub(super) fn of(&self, sku: String, stock: u64, title: Option<String>) -> CreateSku {
         let Self { per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm } = *self;
+        let per_buyer_limit = per_buyer_limit.and_then(|limit| limit.0);
         let late_confirm = late_confirm.then_some(LateConfirm::Reacquire);
         CreateSku { sku, stock, per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm, title }
     }

@@ -5,10 +5,11 @@ mod audit;
 mod create;
 mod import;
 mod list;
+mod set;
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
-use holdfast_client::api::Sku;
+use holdfast_client::api::{SaleState, Sku};
 
 use self::adjust::AdjustArgs;
 use self::audit::AuditArgs;
@@ -18,6 +19,8 @@ use self::import::ImportArgs;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use self::import::fuzz;
 pub(crate) use self::list::all;
+use self::set::SetArgs;
+pub(crate) use self::set::patch;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash};
@@ -39,11 +42,13 @@ enum SkuCommand {
     List(EndpointsOnly),
     /// Show a SKU.
     Show(OneSku),
+    /// Change the settings of a SKU. Those that you leave out stay as they are.
+    Set(SetArgs),
     /// Add or remove stock.
     Adjust(AdjustArgs),
     /// Stop the sale of a SKU at once. Held orders can still be confirmed.
     Close(OneSku),
-    /// Resume the sale of a SKU.
+    /// Resume the sale of a SKU. Its opening hours still apply.
     Open(OneSku),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of it.
     Remove(OneSku),
@@ -78,6 +83,7 @@ impl SkuCommand {
             Self::Import(args) => &args.endpoints,
             Self::List(args) => &args.endpoints,
             Self::Show(args) | Self::Close(args) | Self::Open(args) | Self::Remove(args) => &args.endpoints,
+            Self::Set(args) => &args.endpoints,
             Self::Adjust(args) => &args.endpoints,
             Self::Audit(args) => &args.endpoints,
         }
@@ -92,7 +98,8 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Create(args) => client.create_sku(&args.into()).await?,
         SkuCommand::Show(args) => client.sku(&args.sku).await?,
         SkuCommand::Close(args) => client.close_sku(&args.sku).await?,
-        SkuCommand::Open(args) => client.open_sku(&args.sku).await?,
+        SkuCommand::Open(args) => return open(&client, &args.sku, json).await,
+        SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
         SkuCommand::Remove(args) => return remove(&client, &args.sku, json).await,
         SkuCommand::Import(args) => return args.run(&client).await,
@@ -100,6 +107,20 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Audit(args) => return args.run(&client).await,
     };
     if json { output::json(&sku) } else { show(&sku) }
+}
+
+/// Opens a SKU, and warns if it is still not on sale.
+async fn open(client: &Client, name: &str, json: bool) -> Result<(), Failure> {
+    let sku = client.open_sku(name).await?;
+    if json { output::json(&sku) } else { show(&sku) }?;
+    let (cause, flag) = match (sku.state, sku.opens_at, sku.closes_at) {
+        (SaleState::NotOpen, Some(opens_at), _) => (format!("opens at {opens_at}"), "--opens-at"),
+        (SaleState::Closed, _, Some(closes_at)) => (format!("ended at {closes_at}"), "--closes-at"),
+        _ => return Ok(()),
+    };
+    let way_out = format!("holdfast sku set {} {flag} none", output::word(&sku.sku));
+    output::warning(&format!("warning: {} is not on sale, because its sale {cause}. To sell now: {way_out}", sku.sku));
+    Ok(())
 }
 
 /// Removes a SKU. The cluster answers without a body, so there is no JSON to print.

@@ -17,14 +17,18 @@ use crate::endpoints::credential;
 use crate::failure::Failure;
 use crate::limits::{MAX_LISTED_ORDERS, VERIFY_ORDERS_WITHIN, VERIFY_PAUSE, VERIFY_WITHIN};
 use crate::output::counted;
+use crate::progress::Progress;
 use crate::{history, sku};
 
 /// Compares the nodes at these admin addresses.
 pub(super) async fn verify(urls: &[String], trust: &Trust) -> Result<Report, Failure> {
     let nodes = try_join_all(urls.iter().map(|url| Node::at(url, trust))).await?;
     ensure_one_cluster(&nodes, urls)?;
+    let progress = Progress::of_time("comparing digests and units");
     let mut reports = Reports::new(&nodes).await?;
     reports.compare_states(&nodes).await?;
+    drop(progress);
+    let _progress = Progress::of_time("comparing orders");
     reports.compare_orders(&nodes).await?;
     reports.report(&nodes.iter().map(|node| node.id).collect::<Vec<_>>())
 }

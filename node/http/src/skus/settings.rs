@@ -6,6 +6,9 @@ use holdfast_inventory::{self as core, Millis, SettingsPatch, SkuOption, SkuOpti
 
 use crate::reply::Reply;
 
+const ZERO_LIMIT: &str = "The limit must be at least 1. For no limit, leave it out or set it to null (`none` on the command line). To stop the \
+                          sale, close the SKU.";
+
 /// The settings of a new SKU.
 pub(crate) fn of_new(body: &CreateSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
     check_hours(body.opens_at, body.closes_at)?;
@@ -74,7 +77,7 @@ fn checked(settings: SettingsPatch, more: SkuOptions, max_hold_ttl: Millis) -> R
         check_text("/title", title, MAX_TITLE_CHARS)?;
     }
     if settings.per_buyer_limit == Some(Some(0)) {
-        return Err(Reply::malformed_at("/per_buyer_limit", "The limit must be at least 1. To stop the sale, close the SKU."));
+        return Err(Reply::malformed_at("/per_buyer_limit", ZERO_LIMIT));
     }
     for (pointer, ttl) in [("/hold_ttl_ms", settings.hold_ttl), ("/max_hold_ttl_ms", more.max_hold_ttl())] {
         if ttl.is_some_and(|ttl| ttl > max_hold_ttl) {

@@ -10,6 +10,7 @@
 //! Known limits: the progress of `holdfast bench` and mistakes on the command line still wait for standard error. If the parent process
 //! made it non-blocking, log lines can be torn.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::{self, Write};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -87,6 +88,11 @@ impl LogLines {
     }
 
     fn put(&self, line: Vec<u8>) {
+        let line = match crate::terminal::colored_lines(&String::from_utf8_lossy(&line)) {
+            Cow::Owned(escaped) => Some(escaped.into_bytes()),
+            Cow::Borrowed(_) => None,
+        }
+        .unwrap_or(line);
         let mut queue = self.queue();
         if queue.lines.len() < LOG_LINES_WAITING {
             queue.lines.push_back(line);

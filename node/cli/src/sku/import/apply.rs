@@ -9,16 +9,19 @@ use sha2::{Digest as _, Sha256};
 use super::limits::MAX_EQUAL_UPDATES;
 use super::plan::{Action, Entry, Plan};
 use crate::failure::Failure;
+use crate::progress::Progress;
 use crate::sku::create::Terms;
 
 /// Stops at the first failure. The plan then shows what was done.
 pub(super) async fn all(client: &Client, plan: &mut Plan, terms: &Terms) -> Result<(), Failure> {
-    for entry in &mut plan.entries {
+    let progress = Progress::of_items("importing", Some(plan.count(Action::New) + plan.count(Action::Update)));
+    for entry in plan.entries.iter_mut().filter(|entry| matches!(entry.action, Action::New | Action::Update)) {
         entry.action = one(client, entry, terms).await.map_err(|failure| {
             let cause = failure.detail();
             let way_out = "The lines before it are done. Repeat the command to continue: it does nothing twice";
             Failure::Failed(format!("line {}, {}: {}. {way_out}", entry.line, entry.sku, cause.trim_end_matches('.')))
         })?;
+        progress.add(1);
     }
     Ok(())
 }

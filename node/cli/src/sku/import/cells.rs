@@ -1,10 +1,56 @@
 //! Reads single cells. What a spreadsheet has damaged, or what has two meanings, is refused.
 
+use clap::ValueEnum;
 use holdfast_api::limits::{MAX_STOCK, MAX_TITLE_CHARS};
 use holdfast_inventory::check_sku_text;
 use unicode_normalization::UnicodeNormalization;
 
+use super::file::encoding::is_decoded_twice;
 use super::limits::MAX_SHOWN_CHARS;
+
+/// What separates the whole part of a number from its fraction. The other sign then separates thousands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum DecimalMark {
+    Point,
+    Comma,
+}
+
+impl DecimalMark {
+    /// The mark of a column in which a program wrote every number with three decimals, if one of them cannot be thousands: `0.000` or
+    /// `1500.000`. In a column that people typed, one number says nothing about another.
+    pub(super) fn of_column<'a>(cells: impl Iterator<Item = &'a str> + Clone) -> Option<Self> {
+        let numbers = cells.map(|cell| unguarded(cell).trim_start_matches('-')).filter(|cell| is_number(cell));
+        [Self::Point, Self::Comma].into_iter().find(|mark| {
+            let mut wholes =
+                numbers.clone().map(|number| number.split_once(mark.sign()).filter(|(_, rest)| rest.len() == 3).map(|parts| parts.0));
+            wholes.clone().all(|whole| whole.is_some()) && wholes.any(|whole| whole.is_some_and(|whole| !may_be_thousands(whole)))
+        })
+    }
+
+    fn sign(self) -> &'static str {
+        if self == Self::Point { "." } else { "," }
+    }
+}
+
+/// In English, German, French and Spanish.
+const FORMULA_ERRORS: [&str; 16] = [
+    "#N/A",
+    "#REF!",
+    "#VALUE!",
+    "#NAME?",
+    "#DIV/0!",
+    "#ERROR!",
+    "#NUM!",
+    "#SPILL!",
+    "#NV",
+    "#BEZUG!",
+    "#WERT!",
+    "#VALEUR!",
+    "#NOM?",
+    "#N/D",
+    "#¡REF!",
+    "#¡VALOR!",
+];
 
 /// The name of a SKU, as the cluster keeps it. It stays text: `00123` keeps its zeros.
 pub(super) fn name(cell: &str) -> Result<String, String> {
@@ -12,7 +58,10 @@ pub(super) fn name(cell: &str) -> Result<String, String> {
     if is_rounded(&name) {
         return Err(format!("{} is a number that the spreadsheet has rounded: format the column as text and enter it again", shown(cell)));
     }
-    if ["#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#ERROR!"].contains(&name.as_str()) {
+    if name.contains(char::REPLACEMENT_CHARACTER) || is_decoded_twice(&name) {
+        return Err(format!("{} is garbled by a wrong encoding: enter it again, or try another --encoding", shown(cell)));
+    }
+    if FORMULA_ERRORS.contains(&name.as_str()) {
         return Err(format!("{name} is the error of a formula, not a SKU"));
     }
     check_sku_text(&name).map_err(|error| format!("the SKU {} {error}", shown(cell)))?;
@@ -25,20 +74,24 @@ pub(super) fn title(cell: &str) -> Option<String> {
     (!words.is_empty()).then(|| words.join(" ").nfc().take(MAX_TITLE_CHARS).collect())
 }
 
-/// A whole number in any country's notation, unless two countries would read it differently.
-pub(super) fn units(cell: &str) -> Result<i64, String> {
+/// A whole number in any country's notation, unless two countries would read it differently and no `decimal_mark` decides.
+pub(super) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64, String> {
     let text = unguarded(cell);
     if text.starts_with('+') {
         return Err(format!("{} looks like a change: write the total, with the units that are sold already", shown(cell)));
+    }
+    if is_rounded(text) {
+        return Err(format!("{} may be rounded: write all its digits", shown(cell)));
     }
     let (sign, number) = text.strip_prefix(['-', '−']).map_or((1, text), |rest| (-1, rest));
     let not_whole = || format!("{} is not a whole number of units", shown(cell));
     let whole = match number.rfind(['.', ',']).map(|at| (&number[..at], &number[at..=at], &number[at + 1..])) {
         Some((before, mark, _)) if before.contains(mark) => number,
-        Some((before, mark, after)) if is_digits(before) && before.len() <= 3 && is_digits(after) && after.len() == 3 => {
+        Some((before, mark, _)) if may_be_thousands(before) && decimal_mark.is_some_and(|decimal| decimal.sign() != mark) => number,
+        Some((before, mark, after)) if may_be_thousands(before) && is_digits(after) && after.len() == 3 && decimal_mark.is_none() => {
             let small = number.trim_end_matches('0').trim_end_matches(mark);
             let mark = if mark == "." { "point" } else { "comma" };
-            return Err(format!("{number} is {before}{after} or {small}: write it without the {mark}"));
+            return Err(format!("{number} is {before}{after} or {small}: write it without the {mark}, or add --decimal-mark"));
         }
         Some((before, _, after)) if after.bytes().all(|digit| digit == b'0') => before,
         Some(_) => return Err(not_whole()),
@@ -52,6 +105,19 @@ pub(super) fn units(cell: &str) -> Result<i64, String> {
     units.map(|units| sign * units).ok_or_else(|| format!("{} is more than a SKU can have: {MAX_STOCK}", shown(cell)))
 }
 
+/// A status or a switch in one spelling: in lower case, and `1` or `0` for yes and no. Programs write `1.0`, spreadsheets `WAHR`.
+pub(super) fn flag(cell: &str) -> String {
+    let word: String = unguarded(cell).nfkc().flat_map(char::to_lowercase).collect();
+    let word =
+        word.split_once(['.', ',']).filter(|(_, rest)| rest.bytes().all(|digit| digit == b'0')).map_or(word.as_str(), |parts| parts.0);
+    match word {
+        "y" | "yes" | "true" | "wahr" | "vrai" | "vero" | "verdadero" | "verdadeiro" | "waar" => "1",
+        "n" | "no" | "false" | "falsch" | "faux" | "falso" | "onwaar" => "0",
+        word => word,
+    }
+    .to_owned()
+}
+
 /// Text of the file for a message: short, in quotes, and harmless to a terminal.
 pub(super) fn shown(text: &str) -> String {
     let start: String = text.chars().take(MAX_SHOWN_CHARS).collect();
@@ -61,6 +127,16 @@ pub(super) fn shown(text: &str) -> String {
 /// Like [`shown`], for several texts.
 pub(super) fn shown_list(texts: &[String], between: &str) -> String {
     shown(&texts[..texts.len().min(MAX_SHOWN_CHARS + 1)].join(between))
+}
+
+/// Whether the text is a number in some notation, whole or not.
+pub(super) fn is_number(text: &str) -> bool {
+    text.contains(|c: char| c.is_ascii_digit()) && text.chars().all(|c| c.is_ascii_digit() || c.is_whitespace() || ".,'’-".contains(c))
+}
+
+/// Whether these digits could be followed by a separator of thousands.
+fn may_be_thousands(digits: &str) -> bool {
+    is_digits(digits) && digits.len() <= 3 && !digits.starts_with('0')
 }
 
 pub(super) fn is_digits(text: &str) -> bool {

@@ -1,94 +1,133 @@
 //! Finds the header of a sheet, and with it the separator, the source and the columns.
 
-use clap::{Args, ValueEnum};
+use clap::ValueEnum;
 use unicode_normalization::UnicodeNormalization;
 
 use super::cells::shown_list;
-use super::limits::{HEADER_WITHIN_ROWS, MAX_COLUMNS};
-use super::source::Source;
-use super::table::{self, Row, SEPARATORS};
-
-// What the user says about a sheet.
-#[derive(Debug, Default, Args)]
-pub(super) struct Hints {
-    /// Heading of the column with the names of the SKUs. Default: SKU, or that of a known export.
-    #[arg(long, value_name = "HEADING")]
-    pub(super) sku_column: Option<String>,
-    /// Heading of the column with the units. Default: Stock, Units, Quantity or Qty, or that of a known export.
-    #[arg(long, value_name = "HEADING")]
-    pub(super) stock_column: Option<String>,
-    /// Heading of the column with the titles. Default: Title or Name, if there is one.
-    #[arg(long, value_name = "HEADING")]
-    pub(super) title_column: Option<String>,
-    /// Take the units of this location only. Required if a Shopify export has several.
-    #[arg(long, value_name = "NAME")]
-    pub(super) location: Option<String>,
-    /// What wrote the file, if its headings do not show it: shopify-products, shopify-inventory, woocommerce, pretix or own.
-    #[arg(long, hide_possible_values = true)]
-    pub(super) source: Option<Source>,
-}
+use super::file::Row;
+use super::hints::Hints;
+use super::limits::MAX_COLUMNS;
+use super::source::{Headings, Rule, Source};
 
 /// The header, and the positions of the columns that [`Layout`](super::source::Layout) explains.
 #[derive(Debug)]
 pub(super) struct Header {
-    pub(super) row: Row,
-    pub(super) separator: u8,
+    pub(super) line: u64,
+    pub(super) headings: Vec<String>,
+    /// The columns up to the last one with a heading.
+    pub(super) width: usize,
+    /// Of a text file.
+    pub(super) separator: Option<u8>,
     pub(super) source: Source,
     pub(super) sku: usize,
     pub(super) stock: usize,
     pub(super) title: Option<usize>,
     pub(super) options: Vec<usize>,
     pub(super) date: Option<usize>,
+    pub(super) event: Option<usize>,
     pub(super) location: Option<usize>,
-    pub(super) tracker: Option<usize>,
+    pub(super) product: Option<usize>,
+    pub(super) variants: Vec<usize>,
     pub(super) backorders: Option<usize>,
+    pub(super) rules: Vec<PlacedRule>,
+}
+
+/// A rule whose column the sheet has.
+#[derive(Debug)]
+pub(super) struct PlacedRule {
+    pub(super) rule: &'static Rule,
+    pub(super) column: usize,
+    pub(super) unless: Option<usize>,
 }
 
 /// Why a row is not the header.
-struct Mismatch {
+#[derive(Debug)]
+pub(super) struct Mismatch {
     /// Columns found, then cells. The user hears about the row that came closest.
-    closeness: (usize, usize),
-    reason: String,
+    pub(super) closeness: (usize, usize),
+    pub(super) reason: String,
 }
 
-/// The first row that names a column of SKUs and one of units, under any separator.
-pub(super) fn find(text: &str, hints: &Hints) -> Result<Header, String> {
-    let mut candidates = SEPARATORS.map(|separator| (table::rows(text, separator).take(HEADER_WITHIN_ROWS).peekable(), separator));
-    // In the order of their lines, and few at a time: each may be as large as the file.
-    let by_line = std::iter::from_fn(|| {
-        let lines = candidates.iter_mut().filter_map(|candidate| Some((candidate.0.peek()?.line, candidate)));
-        let (_, (rows, separator)) = lines.min_by_key(|(line, _)| *line)?;
-        Some((rows.next()?, *separator))
-    });
+impl Header {
+    /// Sheets that were joined repeat the header.
+    pub(super) fn is_repeated_in(&self, row: &Row<'_>) -> bool {
+        (0..self.width).all(|column| row.cell(column).eq_ignore_ascii_case(&self.headings[column]))
+    }
+
+    /// Whether a row that does not repeat the header has its headings of SKUs and units.
+    pub(super) fn is_rearranged_in(&self, row: &Row<'_>) -> bool {
+        [self.sku, self.stock].iter().all(|column| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(&self.headings[*column])))
+    }
+}
+
+/// The first of the rows that names a column of SKUs and one of units.
+pub(super) fn find<'a>(rows: impl Iterator<Item = Row<'a>>, hints: &Hints) -> Result<Header, Mismatch> {
     let mut closest = Mismatch { closeness: (0, 0), reason: "the file is empty".into() };
-    for (row, separator) in by_line {
-        match read(row, separator, hints) {
+    for row in rows {
+        match read(row, hints) {
             Ok(header) => return Ok(header),
             Err(mismatch) if mismatch.closeness > closest.closeness => closest = mismatch,
             Err(_) => {}
         }
     }
-    Err(closest.reason)
+    Err(closest)
 }
 
-fn read(row: Row, separator: u8, hints: &Hints) -> Result<Header, Mismatch> {
-    let headings: Vec<String> = row.cells.iter().map(|cell| folded(cell)).collect();
-    let all = |names: &[&str]| -> Vec<usize> {
-        let names: Vec<String> = names.iter().map(|name| folded(name)).collect();
-        (0..headings.len()).filter(|column| names.contains(&headings[*column])).collect()
-    };
-    let first = |names: &[&str]| all(names).first().copied();
-    let named_or = |hint: Option<&str>, usual: &[&str]| hint.map_or_else(|| all(usual), |hint| all(&[hint]));
+/// The headings of a row, [`folded`].
+struct Columns(Vec<String>);
 
-    let marked = Source::value_variants().iter().copied().find(|source| first(source.layout().marks).is_some());
-    let source = hints.source.or(marked).unwrap_or(Source::Own);
+impl Columns {
+    fn all(&self, names: &[&str]) -> Vec<usize> {
+        let names: Vec<String> = names.iter().map(|name| folded(name)).collect();
+        (0..self.0.len()).filter(|column| names.contains(&self.0[*column])).collect()
+    }
+
+    fn first(&self, names: &[&str]) -> Option<usize> {
+        self.all(names).first().copied()
+    }
+
+    fn named_or(&self, hint: Option<&str>, usual: Headings) -> Vec<usize> {
+        hint.map_or_else(|| self.all(usual), |hint| self.all(&[hint]))
+    }
+
+    fn source(&self) -> Option<Source> {
+        let has_all = |marks: Headings| !marks.is_empty() && marks.iter().all(|mark| self.first(&[mark]).is_some());
+        Source::value_variants()
+            .iter()
+            .copied()
+            .find(|source| self.first(source.layout().marks).is_some() || has_all(source.layout().joint_marks))
+    }
+
+    /// The columns that may have the units. Without a column of locations each location is a column, as in Shopify's short export.
+    fn stocks(&self, source: Source, hints: &Hints) -> Vec<usize> {
+        let layout = source.layout();
+        let location = hints.location.as_deref().filter(|_| self.first(layout.location).is_none());
+        match (layout.stock_at.filter(|_| hints.stock_column.is_none()), location) {
+            (Some(prefix), Some(location)) => self.all(&[&format!("{prefix} {location}")]),
+            (Some(prefix), None) => (0..self.0.len()).filter(|column| self.0[*column].starts_with(&folded(prefix))).collect(),
+            (None, _) => self.named_or(location.or(hints.stock_column.as_deref()), layout.stock),
+        }
+    }
+
+    fn rules(&self, source: Source, stock: usize) -> Vec<PlacedRule> {
+        let layout = source.layout();
+        let location = layout.stock_at.and_then(|prefix| self.0[stock].strip_prefix(&folded(prefix))).unwrap_or_default();
+        let placed = |rule: &'static Rule| {
+            let at_location = format!("{} {location}", rule.column[0]);
+            let column = if rule.is_by_location { self.first(&[&at_location]) } else { self.first(rule.column) }?;
+            Some(PlacedRule { rule, column, unless: self.first(rule.unless) })
+        };
+        layout.rules.iter().filter_map(placed).collect()
+    }
+}
+
+fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
+    let columns = Columns(row.cells.iter().map(|cell| folded(cell)).collect());
+    let source = hints.source.or_else(|| columns.source()).unwrap_or(Source::Own);
     let layout = source.layout();
-    let location = first(layout.location);
-    // Without a column of locations each location is a column, as in Shopify's short export.
-    let location_as_column = hints.location.as_deref().filter(|_| location.is_none());
-    let skus = named_or(hints.sku_column.as_deref(), layout.sku);
-    let stocks = named_or(location_as_column.or(hints.stock_column.as_deref()), layout.stock);
-    let title = named_or(hints.title_column.as_deref(), layout.title).first().copied();
+    let (location, product) = (columns.first(layout.location), columns.first(layout.product));
+    let (skus, stocks) = (columns.named_or(hints.sku_column.as_deref(), layout.sku), columns.stocks(source, hints));
+    let title = columns.named_or(hints.title_column.as_deref(), layout.title).first().copied();
 
     let mismatch = |what: &str| Mismatch {
         closeness: (skus.len() + stocks.len(), row.cells.len()),
@@ -98,18 +137,41 @@ fn read(row: Row, separator: u8, hints: &Hints) -> Result<Header, Mismatch> {
         _ if row.is_too_wide => return Err(mismatch(&format!("more than {MAX_COLUMNS} columns"))),
         ([], []) => return Err(mismatch("no columns of SKUs and units: name them with --sku-column and --stock-column")),
         ([], _) => return Err(mismatch("no column of SKUs: name it with --sku-column")),
-        (_, []) if location_as_column.is_some() => return Err(mismatch("no column for --location")),
+        (_, []) if hints.location.is_some() && location.is_none() => return Err(mismatch("no column for --location")),
         (_, []) if source == Source::ShopifyProducts => {
             return Err(mismatch("no column of units: in Shopify, export the inventory instead"));
         }
         (_, []) => return Err(mismatch("no column of units: name it with --stock-column")),
         _ if title.is_none() && hints.title_column.is_some() => return Err(mismatch("no column for --title-column")),
+        _ if hints.name_by_handle && !(source.is_shopify() && product.is_some()) => {
+            return Err(mismatch("no column of Shopify's handles for --name-by-handle"));
+        }
         ([sku], [stock]) => (*sku, *stock),
+        ([_], several) if layout.stock_at.is_some() => {
+            let headings: Vec<String> = several.iter().map(|column| row.cells[*column].clone()).collect();
+            return Err(mismatch(&format!("the units of several locations, {}: choose one with --location", shown_list(&headings, "; "))));
+        }
         ([_], _) => return Err(mismatch("several columns of units: choose one with --stock-column, or rename the others")),
         _ => return Err(mismatch("several columns of SKUs: choose one with --sku-column, or rename the others")),
     };
-    let (options, date, tracker, backorders) = (all(layout.options), first(layout.date), first(layout.tracker), first(layout.backorders));
-    Ok(Header { row, separator, source, sku, stock, title, options, date, location, tracker, backorders })
+    Ok(Header {
+        line: row.line,
+        separator: row.written.map(|written| written.separator),
+        width: row.cells.iter().rposition(|heading| !heading.is_empty()).unwrap_or(0).max(stock) + 1,
+        headings: row.cells,
+        source,
+        sku,
+        stock,
+        title,
+        options: columns.all(layout.options),
+        date: columns.first(layout.date),
+        event: columns.first(layout.event),
+        location,
+        product,
+        variants: columns.all(layout.variants),
+        backorders: columns.first(layout.backorders),
+        rules: columns.rules(source, stock),
+    })
 }
 
 /// Headings are equal whatever their case, blanks and punctuation.

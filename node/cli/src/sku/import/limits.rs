@@ -16,3 +16,19 @@ pub(super) const HEADER_WITHIN_ROWS: usize = 20;
 pub(super) const MAX_SHOWN_CHARS: usize = 200;
 /// How often imports may change a SKU from the same stock while the cluster remembers the keys.
 pub(super) const MAX_EQUAL_UPDATES: u32 = 1_000;
+/// Most bytes of all parts of a workbook when they are unpacked, and of the rows of its sheet.
+pub(super) const MAX_UNPACKED_BYTES: u64 = 256 << 20;
+/// Most parts of a workbook. Each picture is one.
+pub(super) const MAX_ARCHIVE_PARTS: usize = 20_000;
+/// Most bytes of a workbook's styles, and of its list of sheets and names.
+pub(super) const MAX_SETTINGS_BYTES: u64 = 16 << 20;
+/// Estimate of the memory that a style takes besides its names.
+pub(super) const STYLE_BYTES: u64 = 512;
+/// Most sheets of a workbook that are searched for a header.
+pub(super) const MAX_WORKSHEETS: usize = 100;
+/// Most bytes from which an encoding is guessed.
+pub(super) const MAX_GUESSED_BYTES: usize = 256 << 10;
+/// A guessed encoding is trusted if different words have this many bytes that are not ASCII.
+pub(super) const SURE_GUESS_BYTES: usize = 40;
+/// Most characters of a title in the table of an import.
+pub(super) const MAX_SHOWN_TITLE_CHARS: usize = 40;

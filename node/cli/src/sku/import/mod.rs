@@ -2,17 +2,29 @@
 //!
 //! The number in a sheet is the stock: all units that may ever be sold. If it meant what is left, an old file would put sold units on sale
 //! again. Nothing changes without `--apply`, or while any line is wrong.
+//!
+//! | step | files |
+//! |---|---|
+//! | bytes to rows | `file` |
+//! | the columns, and the program that wrote them | `header`, `source`, `hints` |
+//! | rows to entries, led by `sheet` | `shape`, `draft` and `cells` for one row; `settle` and `sums` across rows |
+//! | entries to changes | `plan`, `apply` |
 
 mod apply;
 mod cells;
+mod draft;
+mod file;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod header;
+mod hints;
 mod limits;
 mod plan;
+mod settle;
+mod shape;
 mod sheet;
 mod source;
-mod table;
+mod sums;
 #[cfg(test)]
 mod tests;
 
@@ -23,17 +35,17 @@ use clap::Args;
 use holdfast_client::Client;
 use holdfast_node_process::bounded_file;
 
-use self::header::Hints;
+use self::hints::Hints;
 use self::limits::MAX_SHEET_BYTES;
-use self::plan::Action;
 use super::create::Terms;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::output::{self, counted};
+use crate::output;
+use crate::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(super) struct ImportArgs {
-    /// The CSV file, or - for standard input.
+    /// The CSV or .xlsx file, or - for standard input.
     file: PathBuf,
     /// Make the changes. Without it the command only shows them.
     #[arg(long)]
@@ -41,6 +53,9 @@ pub(super) struct ImportArgs {
     /// Also set the stock of existing SKUs to the file's number, which includes held and sold units. Their settings stay as they are.
     #[arg(long)]
     update: bool,
+    /// Import the other lines although some are wrong, for example those of a SKU that is repeated with different units.
+    #[arg(long)]
+    skip_wrong_lines: bool,
     #[command(flatten)]
     hints: Hints,
     #[command(flatten)]
@@ -51,17 +66,23 @@ pub(super) struct ImportArgs {
 
 impl ImportArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let read = read_file(&self.file).map_err(|error| error.to_string()).and_then(|bytes| sheet::read(&bytes, &self.hints));
+        let read = read_file(&self.file).map_err(|error| error.to_string()).and_then(|bytes| {
+            let _progress = Progress::of_time("reading the sheet");
+            sheet::read(&bytes, &self.hints)
+        });
         let mut plan = read.map_err(|reason| Failure::Failed(format!("{}: {reason}", self.file.display())))?;
         if self.update && plan.source.is_shop() {
             let reason = "its numbers fall with every sale, so sold units would be taken away twice";
             return Err(Failure::Usage(format!("--update is for your own sheets, not for {}: {reason}", plan.source.layout().name)));
         }
         plan.compare(&super::all(client).await?, self.update);
-        let outcome = match plan.count(Action::Wrong) {
-            0 if self.apply => apply::all(client, &mut plan, &self.terms).await,
-            0 => Ok(()),
-            wrong => Err(Failure::Failed(format!("{} has {}; nothing was changed", self.file.display(), counted(wrong, "wrong line")))),
+        if self.skip_wrong_lines {
+            plan.skip_wrong();
+        }
+        let outcome = match plan.fault() {
+            Some(fault) => Err(Failure::Failed(format!("{} {fault}", self.file.display()))),
+            None if self.apply => apply::all(client, &mut plan, &self.terms).await,
+            None => Ok(()),
         };
         if self.endpoints.json {
             return output::json(&plan).and(outcome);

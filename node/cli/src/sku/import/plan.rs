@@ -2,9 +2,11 @@
 
 use std::collections::HashMap;
 
-use holdfast_api::Sku;
+use holdfast_api::{SaleState, Sku};
 use serde::Serialize;
 
+use super::cells::is_digits;
+use super::limits::MAX_SHOWN_TITLE_CHARS;
 use super::source::Source;
 use crate::failure::Failure;
 use crate::output::{self, counted, or_dash};
@@ -14,12 +16,16 @@ use crate::sku::create::Terms;
 pub(super) struct Plan {
     pub(super) source: Source,
     pub(super) encoding: &'static str,
+    #[serde(rename = "encoding_guessed")]
+    pub(super) is_encoding_guessed: bool,
+    /// The sheet of a workbook.
+    pub(super) sheet: Option<String>,
     pub(super) sku_column: String,
     pub(super) stock_column: String,
     pub(super) entries: Vec<Entry>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub(super) struct Entry {
     pub(super) line: u64,
     pub(super) action: Action,
@@ -31,11 +37,24 @@ pub(super) struct Entry {
     /// The stock in the cluster, if the SKU existed.
     pub(super) stock_before: Option<u64>,
     pub(super) note: String,
+    /// The shop marks the row as not for sale.
+    #[serde(skip)]
+    pub(super) is_off_sale: bool,
+    /// The row is hidden or filtered out in its workbook.
+    #[serde(rename = "hidden")]
+    pub(super) is_hidden: bool,
+    /// The row is wrong in a way that hides or shifts other rows, so skipping it does not help.
+    #[serde(skip)]
+    pub(super) spoils_other_rows: bool,
+    /// What the SKU would be called if no other row had that name.
+    #[serde(skip)]
+    pub(super) shorter_name: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(into = "&str")]
 pub(super) enum Action {
+    #[default]
     New,
     Created,
     Update,
@@ -65,7 +84,7 @@ impl From<Action> for &'static str {
 
 impl Entry {
     pub(super) fn new(line: u64) -> Self {
-        Self { line, action: Action::New, sku: String::new(), title: None, stock: None, stock_before: None, note: String::new() }
+        Self { line, ..Self::default() }
     }
 
     pub(super) fn text_bytes(&self) -> usize {
@@ -75,18 +94,45 @@ impl Entry {
     pub(super) fn with(self, action: Action, note: impl Into<String>) -> Self {
         Self { action, note: note.into(), ..self }
     }
+
+    pub(super) fn add_note(&mut self, note: &str) {
+        self.note = if self.note.is_empty() { note.to_owned() } else { format!("{}; {note}", self.note) };
+    }
+
+    pub(super) fn leave_out(&mut self, action: Action, note: impl Into<String>) {
+        (self.action, self.stock, self.note) = (action, None, note.into());
+    }
+
+    pub(super) fn keep_off_sale(&mut self, reason: &str) {
+        self.leave_out(Action::Skipped, reason);
+        self.is_off_sale = true;
+    }
+
+    fn row(&self) -> [String; 6] {
+        let title = self.title.as_deref().map(|title| match title.char_indices().nth(MAX_SHOWN_TITLE_CHARS) {
+            Some((end, _)) => format!("{}…", &title[..end]),
+            None => title.to_owned(),
+        });
+        let line = format!("{}{}", self.line, if self.is_hidden { " (hidden)" } else { "" });
+        [line, <&str>::from(self.action).to_owned(), self.sku.clone(), or_dash(self.stock), or_dash(title), self.note.clone()]
+    }
 }
 
 impl Plan {
     /// Decides about the SKUs that exist already.
     pub(super) fn compare(&mut self, existing: &[Sku], update: bool) {
-        let spellings: HashMap<String, &str> = existing.iter().map(|sku| (sku.sku.to_lowercase(), sku.sku.as_str())).collect();
+        let spellings: HashMap<String, &str> = existing.iter().map(|sku| (spelling(&sku.sku), sku.sku.as_str())).collect();
         let existing: HashMap<&str, &Sku> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
         for entry in &mut self.entries {
-            let (Some(wanted), Some(sku)) = (entry.stock, existing.get(entry.sku.as_str())) else {
-                if let Some(other) = spellings.get(&entry.sku.to_lowercase()).filter(|_| entry.action == Action::New) {
-                    let and = if entry.note.is_empty() { "" } else { "; " };
-                    entry.note = format!("a second SKU beside {other}{and}{}", entry.note);
+            let sku = existing.get(entry.sku.as_str());
+            if entry.is_off_sale && sku.is_some_and(|sku| sku.state != SaleState::Closed) {
+                entry.add_note("but its sale here goes on until `holdfast sku close`");
+            }
+            let (Some(wanted), Some(sku)) = (entry.stock, sku) else {
+                let other = [Some(&entry.sku), entry.shorter_name.as_ref()].into_iter().find_map(|name| spellings.get(&spelling(name?)));
+                if let Some(other) = other.filter(|_| entry.action == Action::New) {
+                    let cause = if is_digits(other) { ": a spreadsheet may have lost the leading zeros" } else { "" };
+                    entry.add_note(&format!("a second SKU beside {other}{cause}"));
                 }
                 continue;
             };
@@ -114,21 +160,50 @@ impl Plan {
 
     /// Prints a table. Wrong lines come last, so that they stay on the screen.
     pub(super) fn show(&self) -> Result<(), Failure> {
-        let Self { source, encoding, sku_column, stock_column, entries } = self;
-        output::line(&format!("{} in {encoding}: SKUs from {sku_column:?}, units from {stock_column:?}", source.layout().name))?;
+        let Self { source, encoding, sheet, sku_column, stock_column, entries, .. } = self;
+        let file = sheet.as_ref().map_or_else(|| (*encoding).to_owned(), |sheet| format!("a workbook, on {sheet:?}"));
+        output::line(&format!("{} in {file}: SKUs from {sku_column:?}, units from {stock_column:?}", source.layout().name))?;
         let mut entries: Vec<&Entry> = entries.iter().collect();
         entries.sort_by_key(|entry| entry.action == Action::Wrong);
-        let row = |entry: &Entry| {
-            [entry.line.to_string(), <&str>::from(entry.action).to_owned(), entry.sku.clone(), or_dash(entry.stock), entry.note.clone()]
-        };
-        output::table(["LINE", "ACTION", "SKU", "STOCK", "NOTE"], &entries.into_iter().map(row).collect::<Vec<_>>())
+        output::table(["LINE", "ACTION", "SKU", "STOCK", "TITLE", "NOTE"], &entries.into_iter().map(Entry::row).collect::<Vec<_>>())
+    }
+
+    /// Skips the wrong lines whose fault is theirs alone.
+    pub(super) fn skip_wrong(&mut self) {
+        for entry in self.entries.iter_mut().filter(|entry| entry.action == Action::Wrong && !entry.spoils_other_rows) {
+            (entry.action, entry.note) = (Action::Skipped, format!("wrong: {}", entry.note));
+        }
+    }
+
+    /// Why the plan cannot be carried out, in words that follow the name of the file.
+    pub(super) fn fault(&self) -> Option<String> {
+        let (wrong, skipped) = (self.count(Action::Wrong), self.count(Action::Skipped));
+        let has_usable_row = wrong + skipped < self.entries.len() as u64;
+        match wrong {
+            0 if has_usable_row => None,
+            0 => Some(format!("has no row to import{}", self.off_sale_advice().map_or_else(String::new, |advice| format!(": {advice}")))),
+            _ => {
+                let may_skip = has_usable_row && !self.entries.iter().any(|entry| entry.spoils_other_rows);
+                let way_out = if may_skip { ". --skip-wrong-lines imports the others" } else { "" };
+                let guess = if self.is_encoding_guessed { ". If names look garbled, add --encoding" } else { "" };
+                Some(format!("has {}; nothing was changed{way_out}{guess}", counted(wrong, "wrong line")))
+            }
+        }
+    }
+
+    fn off_sale_advice(&self) -> Option<String> {
+        let rows = self.entries.iter().filter(|entry| entry.is_off_sale).count() as u64;
+        (rows > 0).then(|| format!("--include-off-sale imports {} that the shop does not sell", counted(rows, "row")))
     }
 
     /// What the user may not expect.
     pub(super) fn remarks(&self, terms: &Terms) -> Vec<String> {
         let old = self.entries.iter().filter(|entry| entry.stock_before.is_some()).count() as u64;
         let differing = if self.source.is_shop() { 0 } else { self.count(Action::Exists) };
+        let hidden = self.entries.iter().filter(|entry| entry.is_hidden && entry.action != Action::Skipped).count() as u64;
         let remarks = [
+            (hidden > 0, format!("The sheet has {}. Such rows count like the others.", counted(hidden, "hidden or filtered row"))),
+            (self.is_encoding_guessed, format!("{} is a guess: if names or titles look wrong, add --encoding.", self.encoding)),
             (
                 self.count(Action::New) > 0 && terms.opens_at.is_none(),
                 "New SKUs are on sale at once, unless you add --opens-at.".to_owned(),
@@ -136,10 +211,14 @@ impl Plan {
             (differing > 0, format!("The stock of {} differs from the file: add --update to change it.", counted(differing, "SKU"))),
             (
                 old > 0 && *terms != Terms::default(),
-                format!("The settings are not applied to {}: use PATCH /v1/skus/NAME.", counted(old, "existing SKU")),
+                format!("The settings are not applied to {}: use `holdfast sku set`.", counted(old, "existing SKU")),
             ),
         ];
-        remarks.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
+        remarks
+            .into_iter()
+            .filter_map(|(applies, text)| applies.then_some(text))
+            .chain(self.off_sale_advice().map(|advice| advice + "."))
+            .collect()
     }
 
     /// The last line of an import that did not fail.
@@ -153,4 +232,9 @@ impl Plan {
             }
         }
     }
+}
+
+/// What names have in common that differ by a slip: in their case, or by the leading zeros of a number.
+fn spelling(name: &str) -> String {
+    if is_digits(name) { name.trim_start_matches('0').to_owned() } else { name.to_lowercase() }
 }

@@ -1,69 +1,116 @@
-//! What the rows of a sheet ask for. Every row with a SKU or a number gets an entry: none is dropped silently.
+//! From a file to a plan. Every row with a SKU or a number gets an entry: none is dropped silently.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
-use super::cells::{self, shown_list};
-use super::header::{self, Header, Hints};
-use super::limits::{MAX_PLAN_TEXT_BYTES, MAX_SHEET_ROWS};
+use super::cells::{self, shown, shown_list};
+use super::draft::Drafts;
+use super::file::text::{self, SEPARATORS};
+use super::file::workbook::Workbook;
+use super::file::{Row, encoding};
+use super::header::{self, Header, Mismatch};
+use super::hints::Hints;
+use super::limits::{HEADER_WITHIN_ROWS, MAX_PLAN_TEXT_BYTES, MAX_SHEET_ROWS};
 use super::plan::{Action, Entry, Plan};
-use super::source::{BACKORDERS_ALLOWED, UNCOUNTED};
-use super::table::{self, Row};
-
-/// What people write before the sum of a column, in lower case.
-const SUMS: [&str; 8] = ["total", "totals", "subtotal", "grand total", "sum", "summe", "gesamt", "totaal"];
+use super::{settle, shape};
 
 /// The plan for a cluster without SKUs. An error concerns the whole file.
 pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
-    let (text, encoding) = table::decode(bytes)?;
-    let header = header::find(&text, hints)?;
-    let mut reader = Reader { header: &header, product: String::new(), first_lines: HashMap::new() };
-    let (mut entries, mut locations) = (Vec::new(), BTreeSet::new());
-    // Sheets that were joined repeat the header.
-    let rows = table::rows(&text, header.separator).filter(|row| row.line > header.row.line && row.cells != header.row.cells);
-    let mut text_bytes = 0;
-    for (number, row) in rows.enumerate() {
+    match Workbook::open(bytes)? {
+        Some(_) if hints.encoding.is_some() => Err("this is a workbook, and --encoding is for CSV".into()),
+        Some(workbook) => read_workbook(workbook, hints),
+        None if hints.sheet.is_some() => Err("this is CSV, and --sheet is for workbooks".into()),
+        None => read_text(bytes, hints),
+    }
+}
+
+fn read_text(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
+    let decoded = encoding::decode(bytes, hints.encoding)?;
+    let mut candidates = SEPARATORS.map(|separator| text::rows(&decoded.text, separator).take(HEADER_WITHIN_ROWS).peekable());
+    // In the order of their lines, and few at a time: each may be as large as the file.
+    let by_line = std::iter::from_fn(|| {
+        let lines = candidates.iter_mut().filter_map(|rows| Some((rows.peek()?.line, rows)));
+        lines.min_by_key(|(line, _)| *line)?.1.next()
+    });
+    let header = header::find(by_line, hints).map_err(|mismatch| mismatch.reason)?;
+    drop(candidates);
+    let mut plan = plan(text::rows(&decoded.text, header.separator.unwrap_or(b',')).map(Ok), &header, hints)?;
+    if let Some(guess) = decoded.guess {
+        for entry in plan.entries.iter_mut().filter(|entry| entry.action == Action::New) {
+            guess.check(entry.line, &entry.sku)?.inspect(|note| entry.add_note(note));
+        }
+    }
+    Ok(Plan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.guess.is_some(), ..plan })
+}
+
+fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints) -> Result<Plan, String> {
+    let (mut found, mut closest) = (Vec::new(), Mismatch { closeness: (0, 0), reason: "the workbook is empty".into() });
+    for name in workbook.worksheets(hints.sheet.as_deref())? {
+        let mut damage = None;
+        let rows = workbook.rows(&name)?.take(HEADER_WITHIN_ROWS).map_while(|row| row.map_err(|reason| damage = Some(reason)).ok());
+        match header::find(rows, hints) {
+            Ok(header) => found.push((name, header)),
+            Err(Mismatch { closeness, reason }) if closeness > closest.closeness => {
+                closest = Mismatch { closeness, reason: format!("in the sheet {}, {reason}", shown(&name)) };
+            }
+            Err(_) => {}
+        }
+        damage.map_or(Ok(()), Err)?;
+    }
+    match found.as_slice() {
+        [] => Err(closest.reason),
+        [(name, header)] => {
+            let (hidden, mut plan) = (workbook.hidden_rows(name), plan(workbook.rows(name)?, header, hints)?);
+            plan.entries.iter_mut().for_each(|entry| entry.is_hidden = hidden.contains(&entry.line));
+            Ok(Plan { sheet: Some(name.clone()), ..plan })
+        }
+        _ => {
+            let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
+            Err(format!("several sheets have SKUs and units: choose one with --sheet. They are {}", shown_list(&names, "; ")))
+        }
+    }
+}
+
+fn plan<'a>(rows: impl Iterator<Item = Result<Row<'a>, String>>, header: &Header, hints: &Hints) -> Result<Plan, String> {
+    let (mut drafts, mut locations) = (Drafts::new(header, hints), BTreeSet::new());
+    let is_data = |row: &Row<'_>| row.line > header.line && !header.is_repeated_in(row);
+    for (number, row) in rows.filter(|row| row.as_ref().map_or(true, is_data)).enumerate() {
+        let row = row?;
         if number == MAX_SHEET_ROWS {
             return Err(format!("the sheet has more than {MAX_SHEET_ROWS} rows: split it"));
         }
-        if let Err(reason) = check_shape(&row, &header) {
-            entries.push(Entry::new(row.line).with(Action::Wrong, reason));
+        if let Some(entry) = shape::fault(&row, header) {
+            drafts.add_settled(entry);
             continue;
         }
-        reader.note_product(&row);
+        drafts.note_product(&row);
         let location = row.cell(header.location);
-        locations.insert(location.to_owned());
-        if header.location.is_none() || hints.location.as_ref().is_none_or(|wanted| is_same(wanted, location)) {
-            entries.extend(reader.entry(&row).inspect(|entry| text_bytes += entry.text_bytes()));
+        if locations.insert(location.to_owned()) {
+            drafts.text_bytes += location.len();
         }
-        if text_bytes > MAX_PLAN_TEXT_BYTES {
+        match hints.location.as_deref().filter(|_| header.location.is_some()) {
+            // A merged cell has its text in its first row only.
+            Some(_) if location.is_empty() && !row.cell(header.sku).is_empty() => {
+                let action = if header.source.is_shop() { Action::Skipped } else { Action::Wrong };
+                drafts.add_settled(Entry::new(row.line).with(action, "the row has no location"));
+            }
+            Some(wanted) if !is_same(wanted, location) => {}
+            _ => drafts.add(&row),
+        }
+        if drafts.text_bytes > MAX_PLAN_TEXT_BYTES {
             return Err(format!("its names and titles have more than {} MiB: split it", MAX_PLAN_TEXT_BYTES >> 20));
         }
     }
-    check_locations(locations, &header, hints)?;
+    check_locations(locations, header, hints)?;
+    let entries = settle::entries(drafts.finish(), header.source, hints.decimal_mark);
     if entries.is_empty() {
-        return Err(format!("there is no SKU below the header in line {}", header.row.line));
+        return Err(format!("there is no SKU below the header in line {}", header.line));
     }
-    let [sku_column, stock_column] = [header.sku, header.stock].map(|column| header.row.cell(column).to_owned());
-    Ok(Plan { source: header.source, encoding, sku_column, stock_column, entries })
+    let [sku_column, stock_column] = [header.sku, header.stock].map(|column| header.headings[column].clone());
+    Ok(Plan { source: header.source, encoding: "UTF-8", is_encoding_guessed: false, sheet: None, sku_column, stock_column, entries })
 }
 
 fn is_same(one: &str, other: &str) -> bool {
     cells::title(&one.to_lowercase()) == cells::title(&other.to_lowercase())
-}
-
-/// Refuses a row whose cells may not be under their headings.
-fn check_shape(row: &Row, header: &Header) -> Result<(), String> {
-    if row.has_open_quote {
-        return Err("a quotation mark is not closed".into());
-    }
-    let surplus = row.cells.get(header.row.cells.len()..).unwrap_or_default();
-    // `1,200` without quotes is two cells, and what it pushes beyond the last column may be empty.
-    let next = row.cell(header.stock + 1);
-    let may_be_split = next.len() == 3 && cells::is_digits(next);
-    if row.is_too_wide || surplus.iter().any(|cell| may_be_split || !cell.is_empty()) {
-        return Err(format!("more cells than headings: put a cell that contains {:?} in quotation marks", char::from(header.separator)));
-    }
-    Ok(())
 }
 
 fn check_locations(locations: BTreeSet<String>, header: &Header, hints: &Hints) -> Result<(), String> {
@@ -77,75 +124,5 @@ fn check_locations(locations: BTreeSet<String>, header: &Header, hints: &Hints) 
             Err(format!("choose a location with --location. The locations are {all}"))
         }
         _ => Ok(()),
-    }
-}
-
-struct Reader<'a> {
-    header: &'a Header,
-    /// Title of the product that the current row belongs to.
-    product: String,
-    first_lines: HashMap<String, u64>,
-}
-
-impl Reader<'_> {
-    fn note_product(&mut self, row: &Row) {
-        let title = row.cell(self.header.title);
-        if !title.is_empty() || self.header.options.is_empty() {
-            title.clone_into(&mut self.product);
-        }
-    }
-
-    /// `None` for a row about something else, such as a further image.
-    fn entry(&mut self, row: &Row) -> Option<Entry> {
-        let (name, entry) = (row.cell(self.header.sku), Entry::new(row.line));
-        if name.is_empty() {
-            let action = if self.header.source.is_shop() { Action::Skipped } else { Action::Wrong };
-            return (!row.cell(self.header.stock).is_empty()).then(|| entry.with(action, "the row has no SKU"));
-        }
-        Some(match cells::name(format!("{name} {}", row.cell(self.header.date)).trim_end()) {
-            Ok(sku) => self.with_units(row, Entry { sku, title: self.title(row), ..entry }),
-            Err(reason) => entry.with(Action::Wrong, reason),
-        })
-    }
-
-    fn with_units(&mut self, row: &Row, entry: Entry) -> Entry {
-        if let Some(reason) = self.reason_to_skip(row) {
-            return entry.with(Action::Skipped, reason);
-        }
-        let first = *self.first_lines.entry(entry.sku.clone()).or_insert(row.line);
-        if first != row.line {
-            return entry.with(Action::Wrong, format!("line {first} has this SKU too: keep one of the two"));
-        }
-        let has_backorders = BACKORDERS_ALLOWED.contains(&row.cell(self.header.backorders).to_lowercase().as_str());
-        match cells::units(row.cell(self.header.stock)) {
-            Ok(units @ 0..) => {
-                let note = if has_backorders { "the shop allows backorders; Holdfast stops at 0" } else { "" };
-                Entry { stock: Some(units.unsigned_abs()), ..entry }.with(Action::New, note)
-            }
-            Ok(units) if self.header.source.is_shop() => {
-                Entry { stock: Some(0), ..entry }.with(Action::New, format!("the shop has {units}"))
-            }
-            Ok(units) => entry.with(Action::Wrong, format!("{units} is less than 0")),
-            Err(reason) => entry.with(Action::Wrong, reason),
-        }
-    }
-
-    fn reason_to_skip(&self, row: &Row) -> Option<&'static str> {
-        if !self.header.source.is_shop() {
-            return SUMS.contains(&row.cell(self.header.sku).to_lowercase().trim_end_matches(':')).then_some("a sum, not a SKU");
-        }
-        let is_untracked = self.header.tracker.is_some_and(|column| row.cell(column).is_empty());
-        match row.cell(self.header.stock).to_lowercase().as_str() {
-            "parent" => Some("shares the stock of its parent: order that SKU"),
-            "not stocked" => Some("not stocked at this location"),
-            units => (is_untracked || UNCOUNTED.contains(&units)).then_some("the shop does not limit its units"),
-        }
-    }
-
-    fn title(&self, row: &Row) -> Option<String> {
-        let options = self.header.options.iter().map(|column| row.cell(*column));
-        let parts: Vec<&str> =
-            [self.product.as_str()].into_iter().chain(options).filter(|part| !matches!(*part, "" | "Default Title")).collect();
-        cells::title(&parts.join(" / "))
     }
 }

@@ -3,6 +3,8 @@
 use clap::ValueEnum;
 use serde::Serialize;
 
+use super::cells::{flag, is_digits};
+
 /// What wrote a sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
@@ -10,6 +12,9 @@ pub(super) enum Source {
     ShopifyProducts,
     ShopifyInventory,
     Woocommerce,
+    MagentoProducts,
+    MagentoSources,
+    Square,
     Pretix,
     Own,
 }
@@ -22,37 +27,104 @@ pub(super) struct Layout {
     pub(super) name: &'static str,
     /// Any of these shows that a sheet is from this source.
     pub(super) marks: Headings,
+    /// So do all of these together. An own sheet may have some of them.
+    pub(super) joint_marks: Headings,
     pub(super) sku: Headings,
     pub(super) stock: Headings,
+    /// Each location has a column of units, whose heading is this and the location's name.
+    pub(super) stock_at: Option<&'static str>,
     pub(super) title: Headings,
     /// Columns that tell the variants of a product apart. Only a product's first row may have its title.
     pub(super) options: Headings,
     /// Tells equal names of an event series apart.
     pub(super) date: Headings,
+    /// The name of a date in an event series.
+    pub(super) event: Headings,
     pub(super) location: Headings,
-    /// Empty if the shop does not count the product, whatever its number says.
-    pub(super) tracker: Headings,
+    /// Names the product that a variant belongs to.
+    pub(super) product: Headings,
+    /// In the row of a product: what its variants have in the column `product`.
+    pub(super) variants: Headings,
     /// Whether the shop sells more than it has.
     pub(super) backorders: Headings,
+    pub(super) rules: &'static [Rule],
 }
+
+/// Values of a column that keep a row from being imported.
+#[derive(Debug)]
+pub(super) struct Rule {
+    pub(super) column: Headings,
+    /// The heading ends with the name of the location.
+    pub(super) is_by_location: bool,
+    /// As [`flag`] gives them.
+    values: &'static [&'static str],
+    is_for_others: bool,
+    /// The rule does not apply if this column says `1`.
+    pub(super) unless: Headings,
+    pub(super) effect: Effect,
+    pub(super) reason: &'static str,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    /// The row's number means nothing.
+    Uncounted,
+    /// The product is not for sale, and neither are its variants.
+    OffSale,
+    /// The row's units are not for sale.
+    SoldOut,
+    /// The row adds texts to an earlier one.
+    Repeats,
+}
+
+impl Rule {
+    const fn new(column: Headings, values: &'static [&'static str], effect: Effect, reason: &'static str) -> Self {
+        Self { column, is_by_location: false, values, is_for_others: false, unless: &[], effect, reason }
+    }
+
+    /// A rule for every value but these and the empty one. So a status that is not known here keeps a product off sale.
+    const fn other_than(column: Headings, values: &'static [&'static str], effect: Effect, reason: &'static str) -> Self {
+        Self { is_for_others: true, ..Self::new(column, values, effect, reason) }
+    }
+
+    pub(super) fn matches(&self, cell: &str) -> bool {
+        let value = flag(cell);
+        let is_listed = self.values.contains(&value.as_str());
+        if self.is_for_others { !is_listed && !value.is_empty() } else { is_listed }
+    }
+}
+
+pub(super) const UNLIMITED: &str = "the shop does not limit its units";
+const DRAFT: &str = "a draft in the shop";
+const ARCHIVED: &str = "archived in the shop";
+const UNPUBLISHED: &str = "not published in the shop";
+const DISABLED: &str = "disabled in the shop";
+const MARKED_SOLD_OUT: &str = "marked as sold out in the shop";
 
 /// What exports have in place of a number for a product that is not counted, in lower case.
 pub(super) const UNCOUNTED: Headings = &["", "infinite", "unendlich", "infinito", "illimité", "onbeperkt", "oneindig"];
-/// Values of [`Layout::backorders`] that allow them, in lower case.
-pub(super) const BACKORDERS_ALLOWED: Headings = &["continue", "true", "1", "notify"];
+/// Values of [`Layout::backorders`] that allow them, as [`flag`] gives them.
+pub(super) const BACKORDERS_ALLOWED: Headings = &["continue", "1", "2", "notify"];
 
 const OWN: Layout = Layout {
     name: "own sheet",
     marks: &[],
+    joint_marks: &[],
     sku: &["SKU"],
     stock: &["Stock", "Units", "Quantity", "Qty"],
+    stock_at: None,
     title: &["Title", "Name"],
     options: &[],
     date: &[],
+    event: &[],
     location: &["Location"],
-    tracker: &[],
+    product: &[],
+    variants: &[],
     backorders: &[],
+    rules: &[],
 };
+
+const HANDLE: Headings = &["Handle", "URL handle"];
 
 const SHOPIFY_PRODUCTS: Layout = Layout {
     name: "Shopify products",
@@ -60,8 +132,16 @@ const SHOPIFY_PRODUCTS: Layout = Layout {
     sku: &["Variant SKU", "SKU"],
     stock: &["Variant Inventory Qty", "Inventory quantity"],
     options: &["Option1 Value", "Option2 Value", "Option3 Value"],
-    tracker: &["Variant Inventory Tracker", "Inventory tracker"],
+    product: HANDLE,
+    variants: HANDLE,
     backorders: &["Variant Inventory Policy", "Continue selling when out of stock"],
+    rules: &[
+        Rule::new(&["Variant Inventory Tracker", "Inventory tracker"], &[""], Effect::Uncounted, UNLIMITED),
+        Rule::new(&["Status"], &["archived"], Effect::OffSale, ARCHIVED),
+        Rule::new(&["Status"], &["draft"], Effect::OffSale, DRAFT),
+        Rule::other_than(&["Status"], &["active", "unlisted"], Effect::OffSale, "not active in the shop"),
+        Rule::other_than(&["Published", "Published on online store"], &["1"], Effect::OffSale, UNPUBLISHED),
+    ],
     ..OWN
 };
 
@@ -71,6 +151,7 @@ const SHOPIFY_INVENTORY: Layout = Layout {
     // Never `On hand`: it includes units that are sold and not yet shipped.
     stock: &["Available (not editable)", "Available"],
     options: SHOPIFY_PRODUCTS.options,
+    product: HANDLE,
     ..OWN
 };
 
@@ -78,7 +159,57 @@ const WOOCOMMERCE: Layout = Layout {
     name: "WooCommerce products",
     marks: &["Backorders allowed?", "Visibility in catalog", "stock_status"],
     stock: &["Stock"],
+    product: &["Parent"],
+    variants: &["SKU", "ID"],
     backorders: &["Backorders allowed?"],
+    rules: &[
+        Rule::new(&["Published", "post_status"], &["-1", "draft", "pending"], Effect::OffSale, DRAFT),
+        Rule::other_than(&["Published", "post_status"], &["1", "publish", "published"], Effect::OffSale, UNPUBLISHED),
+        Rule::new(&["In stock?", "stock_status"], &["0", "outofstock"], Effect::SoldOut, MARKED_SOLD_OUT),
+    ],
+    ..OWN
+};
+
+const MAGENTO_PRODUCTS: Layout = Layout {
+    name: "Magento products",
+    marks: &["store_view_code", "attribute_set_code", "product_online", "is_in_stock", "use_config_manage_stock"],
+    stock: &["qty"],
+    product: &["sku"],
+    variants: &["configurable_variations"],
+    backorders: &["allow_backorders"],
+    rules: &[
+        Rule::other_than(&["store_view_code", "_store"], &[], Effect::Repeats, "only the texts of a store view"),
+        Rule::new(&["product_type", "_type"], &["configurable", "bundle", "grouped"], Effect::Uncounted, "its parts have the units"),
+        Rule { unless: &["use_config_manage_stock"], ..Rule::new(&["manage_stock"], &["0"], Effect::Uncounted, UNLIMITED) },
+        Rule::other_than(&["product_online", "status"], &["1", "enabled"], Effect::OffSale, DISABLED),
+        Rule::new(&["is_in_stock"], &["0"], Effect::SoldOut, MARKED_SOLD_OUT),
+    ],
+    ..OWN
+};
+
+const MAGENTO_SOURCES: Layout = Layout {
+    name: "Magento stock sources",
+    joint_marks: &["source_code", "quantity"],
+    stock: &["quantity"],
+    location: &["source_code"],
+    rules: &[Rule::other_than(&["status"], &["1", "in stock"], Effect::SoldOut, MARKED_SOLD_OUT)],
+    ..OWN
+};
+
+const SQUARE: Layout = Layout {
+    name: "Square items",
+    marks: &["Square Online Item Visibility"],
+    joint_marks: &["Token", "Variation Name"],
+    stock_at: Some("Current Quantity"),
+    title: &["Item Name"],
+    options: &["Variation Name"],
+    location: &[],
+    rules: &[
+        Rule::new(&["Archived"], &["1"], Effect::OffSale, ARCHIVED),
+        Rule::new(&["Sellable"], &["0"], Effect::OffSale, "not sellable in the shop"),
+        Rule::new(&["Square Online Item Visibility"], &["unavailable"], Effect::OffSale, UNPUBLISHED),
+        Rule { is_by_location: true, ..Rule::new(&["Enabled"], &["0"], Effect::OffSale, "not sold at this location") },
+    ],
     ..OWN
 };
 
@@ -97,6 +228,7 @@ const PRETIX: Layout = Layout {
     sku: &["Quota name", "Bezeichnung", "Nombre de la cuota", "Nom du quota", "Nome quota", "Naam quotum", "Naam van het quotum"],
     stock: PRETIX_STOCK,
     date: &["Start date", "Beginn", "Fecha de inicio", "Date de début", "Data di inizio", "Startdatum", "Begindatum"],
+    event: &["Date", "Termin", "Fecha", "Data", "Datum"],
     ..OWN
 };
 
@@ -106,6 +238,9 @@ impl Source {
             Self::ShopifyProducts => &SHOPIFY_PRODUCTS,
             Self::ShopifyInventory => &SHOPIFY_INVENTORY,
             Self::Woocommerce => &WOOCOMMERCE,
+            Self::MagentoProducts => &MAGENTO_PRODUCTS,
+            Self::MagentoSources => &MAGENTO_SOURCES,
+            Self::Square => &SQUARE,
             Self::Pretix => &PRETIX,
             Self::Own => &OWN,
         }
@@ -114,5 +249,31 @@ impl Source {
     /// A shop exports what is left, and lists products that it does not count too.
     pub(super) fn is_shop(self) -> bool {
         self != Self::Own
+    }
+
+    pub(super) fn is_shopify(self) -> bool {
+        matches!(self, Self::ShopifyProducts | Self::ShopifyInventory)
+    }
+
+    /// Whether rows with equal SKUs are the same article.
+    pub(super) fn repeats_articles(self) -> bool {
+        !matches!(self, Self::Own | Self::Pretix)
+    }
+
+    /// What the only variant of a product is called.
+    pub(super) fn only_variant(self) -> &'static str {
+        if self == Self::Square { "Regular" } else { "Default Title" }
+    }
+
+    /// The names in a cell of [`Layout::variants`].
+    pub(super) fn products_in(self, cell: &str) -> Vec<String> {
+        match self {
+            _ if cell.is_empty() => Vec::new(),
+            // A variation names a parent that has no SKU by its id.
+            Self::Woocommerce if is_digits(&flag(cell)) => vec![cell.to_owned(), format!("id:{}", flag(cell))],
+            // `sku=tee-s,size=S|sku=tee-m,size=M`
+            Self::MagentoProducts => cell.split(['|', ',']).filter_map(|pair| pair.strip_prefix("sku=")).map(str::to_owned).collect(),
+            _ => vec![cell.to_owned()],
+        }
     }
 }

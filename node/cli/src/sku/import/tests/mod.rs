@@ -1,22 +1,31 @@
 //! Sheets are read as they were meant, or the line is named.
 
+mod encodings;
+mod shops;
+mod slips;
+mod workbooks;
+
 use proptest::prelude::*;
 
-use super::header::Hints;
+use super::hints::Hints;
 use super::plan::{Action, Entry};
 use super::source::Source;
 use super::{cells, sheet};
 
-const OWN: &str = include_str!("fixtures/own.csv");
+const OWN: &str = include_str!("../fixtures/own.csv");
 
 fn entries(text: impl AsRef<[u8]>) -> Vec<Entry> {
     sheet::read(text.as_ref(), &Hints::default()).unwrap().entries
 }
 
 /// Line, action, SKU and stock of each entry.
-fn outline(text: &str, hints: &Hints) -> Vec<String> {
+fn outline(text: impl AsRef<[u8]>, hints: &Hints) -> Vec<String> {
     let line = |entry: &Entry| format!("{} {:?} {} {}", entry.line, entry.action, entry.sku, crate::output::or_dash(entry.stock));
-    sheet::read(text.as_bytes(), hints).unwrap().entries.iter().map(line).collect()
+    sheet::read(text.as_ref(), hints).unwrap().entries.iter().map(line).collect()
+}
+
+fn refusal(text: impl AsRef<[u8]>) -> String {
+    sheet::read(text.as_ref(), &Hints::default()).unwrap_err()
 }
 
 fn at(location: &str) -> Hints {
@@ -45,7 +54,7 @@ fn encoding_separator_line_ends_and_a_title_above_the_header_change_nothing() {
 
 #[test]
 fn shopify_inventory_gives_the_available_units_of_one_location() {
-    let text = include_str!("fixtures/shopify-inventory.csv");
+    let text = include_str!("../fixtures/shopify-inventory.csv");
     assert_eq!(outline(text, &at("warehouse")), ["2 New tee-m 480", "4 New cap 0", "6 Skipped  -"]);
     assert_eq!(outline(text, &at("Pop-up")), ["3 New tee-m 30", "5 Skipped cap -"]);
     for hints in [Hints::default(), at("Attic")] {
@@ -56,7 +65,7 @@ fn shopify_inventory_gives_the_available_units_of_one_location() {
 
 #[test]
 fn shopify_variants_get_the_title_of_their_product_and_a_warning_about_backorders() {
-    let old = include_str!("fixtures/shopify-products.csv");
+    let old = include_str!("../fixtures/shopify-products.csv");
     let new = old.replace("Handle", "URL handle").replace("Variant ", "").replace("Qty", "quantity");
     for text in [old, &new.replace("Inventory Policy", "Continue selling when out of stock")] {
         assert_eq!(outline(text, &Hints::default()), ["2 New tee-m 500", "4 New 00124 300", "6 Skipped download -"]);
@@ -68,13 +77,13 @@ fn shopify_variants_get_the_title_of_their_product_and_a_warning_about_backorder
 
 #[test]
 fn woocommerce_counts_shared_stock_once() {
-    let text = include_str!("fixtures/woocommerce.csv");
+    let text = include_str!("../fixtures/woocommerce.csv");
     assert_eq!(outline(text, &Hints::default()), ["2 New tee 800", "3 Skipped tee-m -", "4 New +one 0", "5 Skipped download -"]);
 }
 
 #[test]
 fn pretix_is_read_in_other_languages_and_with_dates() {
-    assert_eq!(outline(include_str!("fixtures/pretix.csv"), &Hints::default()), ["2 New Standing room 1850", "3 Skipped Live stream -"]);
+    assert_eq!(outline(include_str!("../fixtures/pretix.csv"), &Hints::default()), ["2 New Standing room 1850", "3 Skipped Live stream -"]);
     let series = "Bezeichnung;Aktuell verfügbar;Beginn\nSaal;80;2027-01-08 20:00:00\nSaal;Unendlich;2027-01-09 20:00:00";
     assert_eq!(outline(series, &Hints::default()), ["2 New Saal 2027-01-08 20:00:00 80", "3 Skipped Saal 2027-01-09 20:00:00 -"]);
 }
@@ -82,7 +91,7 @@ fn pretix_is_read_in_other_languages_and_with_dates() {
 #[test]
 fn naming_the_columns_does_not_make_an_export_an_own_sheet() {
     let hints = Hints { sku_column: Some("id".into()), stock_column: Some("stock".into()), ..Hints::default() };
-    let plan = sheet::read(include_bytes!("fixtures/woocommerce.csv"), &hints).unwrap();
+    let plan = sheet::read(include_bytes!("../fixtures/woocommerce.csv"), &hints).unwrap();
     assert_eq!((plan.source, plan.entries[0].sku.as_str()), (Source::Woocommerce, "11"));
 }
 
@@ -130,11 +139,11 @@ fn a_file_that_cannot_be_read_says_what_to_do() {
 #[test]
 fn numbers_are_read_only_if_they_have_one_meaning() {
     for text in ["1200", "1200.0", "1200,000", "1 200", "1\u{202f}200", "1'200", "1,200.00", "1.200,00", "=\"1200\""] {
-        assert_eq!(cells::units(text), Ok(1200), "{text}");
+        assert_eq!(cells::units(text, None), Ok(1200), "{text}");
     }
-    assert_eq!(cells::units("1.200.000"), Ok(1_200_000));
+    assert_eq!(cells::units("1.200.000", None), Ok(1_200_000));
     for text in ["1,200", "5.000", "1.5", "12 34", "1.2.2027", "1.2E+3", "12 boxes", "-", ".", "1000000000001", "99999999999999999999"] {
-        assert!(cells::units(text).is_err(), "{text}");
+        assert!(cells::units(text, None).is_err(), "{text}");
     }
 }
 
@@ -168,7 +177,7 @@ proptest! {
         let records = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(text.as_bytes()).into_records();
         let cells = records.map(|record| record.unwrap().iter().map(|cell| cell.trim().to_owned()).collect::<Vec<_>>());
         let expected: Vec<_> = cells.filter(|cells| cells.iter().any(|cell| !cell.is_empty())).collect();
-        prop_assert_eq!(super::table::rows(&text, b',').map(|row| row.cells).collect::<Vec<_>>(), expected);
+        prop_assert_eq!(super::file::text::rows(&text, b',').map(|row| row.cells).collect::<Vec<_>>(), expected);
     }
 
     #[test]

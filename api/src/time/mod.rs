@@ -1,11 +1,15 @@
 //! Times in the contract's format: RFC 3339, UTC, with milliseconds.
 
+mod read;
+
 use std::borrow::Cow;
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use utoipa::ToSchema;
+
+pub use self::read::TimeError;
 
 /// Length of a time as text: `2026-11-20T12:00:00.000Z`.
 pub const TIME_BYTES: usize = 24;
@@ -65,118 +69,13 @@ fn civil_from_days(days: u64) -> (u64, u64, u64) {
     (year_of_era + era * 400 + u64::from(month <= 2), month, day)
 }
 
-/// Days from 0000-03-01 to a later date: the inverse of [`civil_from_days`], with an earlier start.
-fn days_from_year_0(year: u64, month: u64, day: u64) -> u64 {
-    let year = year - u64::from(month <= 2);
-    let era = year / 400;
-    let year_of_era = year % 400;
-    let from_march = if month > 2 { month - 3 } else { month + 9 };
-    let day_of_year = (153 * from_march + 2) / 5 + day - 1;
-    let day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    era * 146_097 + day_of_era
-}
-
-fn days_in_month(year: u64, month: u64) -> u64 {
-    let leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-    match month {
-        4 | 6 | 9 | 11 => 30,
-        2 if leap => 29,
-        2 => 28,
-        _ => 31,
-    }
-}
-
 impl FromStr for Time {
     type Err = NotATime;
 
-    /// Accepts any offset and up to nine fractional digits, and keeps three of them. Refuses leap seconds.
-    ///
-    /// Also accepts what databases and languages print by default: a space for the `T`, no seconds, and offsets like `+02` and `+0200`.
+    /// Like [`Time::read`], whose error names the cause.
     fn from_str(text: &str) -> Result<Self, NotATime> {
-        let mut rest = text.as_bytes();
-        let year = number(&mut rest, 4)?;
-        let month = after(&mut rest, b'-')?;
-        let day = after(&mut rest, b'-')?;
-        if !matches!(take(&mut rest)?, b'T' | b't' | b' ') {
-            return Err(NotATime);
-        }
-        let hour = number(&mut rest, 2)?;
-        let minute = after(&mut rest, b':')?;
-        let has_seconds = rest.first() == Some(&b':');
-        let second = if has_seconds { after(&mut rest, b':')? } else { 0 };
-        // With an offset, the last hours of 1969 can be 1970 in UTC.
-        let in_range = year >= 1969 && (1..=12).contains(&month) && (1..=days_in_month(year, month)).contains(&day);
-        if !in_range || hour > 23 || minute > 59 || second > 59 {
-            return Err(NotATime);
-        }
-        let millis = if has_seconds { fraction(&mut rest)? } else { 0 };
-        let local = days_from_year_0(year, month, day) * DAY_MS + hour * 3_600_000 + minute * 60_000 + second * 1_000 + millis;
-        let utc = local.checked_add_signed(-offset_ms(rest)?).and_then(|ms| ms.checked_sub(DAYS_TO_1970 * DAY_MS)).ok_or(NotATime)?;
-        if utc > LAST_MS { Err(NotATime) } else { Ok(Self(utc)) }
+        Self::read(text).map_err(|_| NotATime)
     }
-}
-
-fn take(rest: &mut &[u8]) -> Result<u8, NotATime> {
-    let (first, tail) = rest.split_first().ok_or(NotATime)?;
-    *rest = tail;
-    Ok(*first)
-}
-
-fn number(rest: &mut &[u8], digits: usize) -> Result<u64, NotATime> {
-    let mut value = 0;
-    for _ in 0..digits {
-        let byte = take(rest)?;
-        if !byte.is_ascii_digit() {
-            return Err(NotATime);
-        }
-        value = value * 10 + u64::from(byte - b'0');
-    }
-    Ok(value)
-}
-
-fn after(rest: &mut &[u8], separator: u8) -> Result<u64, NotATime> {
-    if take(rest)? == separator { number(rest, 2) } else { Err(NotATime) }
-}
-
-/// Milliseconds of an optional fraction. Digits after the third are dropped.
-fn fraction(rest: &mut &[u8]) -> Result<u64, NotATime> {
-    if rest.first() != Some(&b'.') {
-        return Ok(0);
-    }
-    let digits = rest[1..].iter().take_while(|b| b.is_ascii_digit()).count();
-    if !(1..=9).contains(&digits) {
-        return Err(NotATime);
-    }
-    let mut kept = [b'0'; 3];
-    for (slot, digit) in kept.iter_mut().zip(&rest[1..=digits]) {
-        *slot = *digit;
-    }
-    *rest = &rest[1 + digits..];
-    number(&mut &kept[..], 3)
-}
-
-/// Reads the end of a time, `Z` or an offset, as the milliseconds by which local time is ahead of UTC.
-fn offset_ms(mut rest: &[u8]) -> Result<i64, NotATime> {
-    let sign = match take(&mut rest)? {
-        b'Z' | b'z' => 0,
-        b'+' => 1,
-        b'-' => -1,
-        _ => return Err(NotATime),
-    };
-    let mut minutes = 0;
-    if sign != 0 {
-        let hours = number(&mut rest, 2)?;
-        let past = match rest.first() {
-            None => 0,
-            Some(b':') => after(&mut rest, b':')?,
-            Some(_) => number(&mut rest, 2)?,
-        };
-        if hours > 23 || past > 59 {
-            return Err(NotATime);
-        }
-        minutes = i64::try_from(hours * 60 + past).map_err(|_| NotATime)?;
-    }
-    if rest.is_empty() { Ok(sign * minutes * 60_000) } else { Err(NotATime) }
 }
 
 impl fmt::Display for Time {
@@ -204,10 +103,7 @@ impl Serialize for Time {
 impl<'de> Deserialize<'de> for Time {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = Cow::<'de, str>::deserialize(deserializer)?;
-        text.parse().map_err(|error| match format!("{text}Z").parse::<Self>() {
-            Ok(in_utc) => de::Error::custom(format_args!("the time has no offset from UTC: if it is UTC, write \"{in_utc}\"")),
-            Err(_) => de::Error::custom(error),
-        })
+        Self::read(&text).map_err(de::Error::custom)
     }
 }
 
@@ -236,6 +132,7 @@ mod tests {
         assert_eq!(parsed("2001-09-09T03:46:40.5+02:00"), Ok(1_000_000_000_500));
         assert_eq!(parsed("2001-09-08T21:16:40.123456789-04:30"), Ok(1_000_000_000_123));
         assert_eq!(parsed("1969-12-31T23:00:00-01:00"), Ok(0));
+        assert_eq!(parsed("9999-12-31T23:59:59.999Z"), Ok(LAST_MS));
     }
 
     #[test]
@@ -246,6 +143,13 @@ mod tests {
             "2027-10-31T02:30:00+0100",
             "2027-10-31T02:30+01:00",
             "2027-10-31 01:30Z",
+            "2027-10-31t01:30:00z",
+            "2027-10-31 02:30:00 +0100",
+            "2027-10-30 20:30:00.0000000 -05:00",
+            "2027-10-31 01:30:00 UTC",
+            "2027-10-31 02:30:00 +0100 CET",
+            "2027-10-31T03:30:00+02:00[Europe/Helsinki]",
+            "2027-10-31T01:30Z[UTC]",
         ] {
             assert_eq!(text.parse::<Time>().map(|time| time.to_string()).as_deref(), Ok("2027-10-31T01:30:00.000Z"), "{text}");
         }
@@ -253,10 +157,20 @@ mod tests {
 
     #[test]
     fn a_time_without_an_offset_is_refused_by_naming_the_offset() {
-        for text in ["2027-10-31T02:30:00", "2027-10-31 02:30:00.000", "2027-10-31T02:30"] {
+        for text in [
+            "2027-10-31T02:30:00",
+            "2027-10-31 02:30:00.000",
+            "2027-10-31T02:30",
+            "2027-10-31 02:30:00 CET",
+            "2027-10-31T02:30[Europe/Berlin]",
+        ] {
             let error = serde_json::from_value::<Time>(text.into()).unwrap_err().to_string();
-            assert_eq!(error, "the time has no offset from UTC: if it is UTC, write \"2027-10-31T02:30:00.000Z\"", "{text}");
+            assert!(
+                error.starts_with("the time has no offset from UTC") && error.contains("\"2027-10-31T02:30:00+01:00\""),
+                "{text}: {error}"
+            );
         }
+        assert_eq!(Time::read("2027-10-31"), Err(TimeError::NoOffset { local: "2027-10-31T00:00:00".into() }));
         let error = serde_json::from_value::<Time>("soon".into()).unwrap_err().to_string();
         assert_eq!(error, NotATime.to_string());
     }
@@ -289,6 +203,13 @@ mod tests {
             "2026-11-20T12:00:00+24:00",
             "2026-11-20T12:00:00Zx",
             "+026-11-20T12:00:00Z",
+            "2026-11-20T12:00:00 01:00",
+            "2026-11-20T12:00:0 0Z",
+            "2026-11-20T12:00:00 UTC+2",
+            "2026-11-20T12:00:00+02:00 UTC",
+            "2026-11-20T12:00:00+02:00 CEST",
+            "2026-11-20 02:00:00 PM",
+            "2026-11-20T12:00:00+01:00[!Europe/Berlin]",
             "1969-12-31T23:59:59.999Z",
             "1960-01-01T00:00:00Z",
             "0000-01-01T00:00:00Z",
@@ -317,13 +238,6 @@ mod tests {
             if let Ok(ms) = parsed(&text) {
                 prop_assert!(ms <= LAST_MS);
             }
-        }
-
-        #[test]
-        fn days_have_dates(day in 0..=LAST_MS / DAY_MS) {
-            let (year, month, date) = civil_from_days(day);
-            prop_assert!((1..=days_in_month(year, month)).contains(&date));
-            prop_assert_eq!(days_from_year_0(year, month, date), day + DAYS_TO_1970);
         }
     }
 }

@@ -1,0 +1,180 @@
+//! `holdfast order cancel --sku`: returns the units of a SKU from all its orders, as when an event is called off.
+//!
+//! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
+//! two people at once.
+
+mod report;
+
+use clap::Args;
+use futures_util::{StreamExt as _, future, stream};
+use holdfast_client::api::limits::MAX_PAGE;
+use holdfast_client::api::{LateConfirm, Line, OrderQuery, OrderStatus, PatchSku, ProblemType, Sku};
+use holdfast_client::{Client, ClientError};
+use holdfast_node_process::stop;
+use tokio_util::sync::CancellationToken;
+
+use self::report::{Action, Entry, Report};
+use super::give_back::Part;
+use crate::failure::Failure;
+use crate::limits::{CANCEL_ATTEMPTS, CANCELS_AT_ONCE, MAX_CANCELLED_ORDERS};
+use crate::output::counted;
+use crate::progress::Progress;
+use crate::{history, output, sku};
+
+const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
+
+// All orders of a SKU, in place of one order.
+#[derive(Debug, Args)]
+pub(super) struct AllOrders {
+    /// In place of an id: close the sale of this SKU, and return its units from all confirmed and held orders. Shows what it would do until
+    /// you add --apply.
+    #[arg(long, conflicts_with = "key")]
+    sku: Option<String>,
+    /// With --sku: make the changes.
+    #[arg(long)]
+    apply: bool,
+    /// With --sku: also return the units of other SKUs in these orders. Default: the orders go on with them.
+    #[arg(long)]
+    whole_orders: bool,
+}
+
+impl AllOrders {
+    pub(super) async fn run(&self, client: &Client, json: bool) -> Result<(), Failure> {
+        let mut sku = client.sku(self.sku.as_deref().unwrap_or_default()).await?;
+        if self.apply {
+            // First, or the returned units would be sold again.
+            sku = end_sale(client, &sku.sku).await?;
+        }
+        let job = Job { client, sku: &sku.sku, whole_orders: self.whole_orders };
+        let mut report = job.plan().await?;
+        let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
+        report.is_applied = self.apply;
+        if json { output::json(&report) } else { report.show(&sku) }.and(outcome)
+    }
+}
+
+/// A late confirm takes units even from a closed SKU, so that is turned off too.
+async fn end_sale(client: &Client, name: &str) -> Result<Sku, Failure> {
+    let sku = client.close_sku(name).await?;
+    if sku.late_confirm == LateConfirm::Refuse {
+        return Ok(sku);
+    }
+    Ok(sku::patch(client, name, &PatchSku { late_confirm: Some(LateConfirm::Refuse), ..PatchSku::default() }).await?)
+}
+
+struct Job<'a> {
+    client: &'a Client,
+    sku: &'a str,
+    whole_orders: bool,
+}
+
+impl Job<'_> {
+    /// Lists orders of all statuses: with one list for each, an order that is confirmed meanwhile could be in neither.
+    async fn plan(&self) -> Result<Report, Failure> {
+        let progress = Progress::of_items("reading orders", None);
+        let mut query = OrderQuery { sku: Some(self.sku.to_owned()), limit: Some(MAX_PAGE), ..OrderQuery::default() };
+        let mut report = Report { sku: self.sku.to_owned(), ..Report::default() };
+        loop {
+            let page = self.client.order_page(&query).await?;
+            progress.add(page.orders.len());
+            for order in page.orders {
+                let mut entry = Entry::new(order.id, order.buyer, order.reference);
+                entry.payment = order.payment;
+                if self.decide(&mut entry, order.status, &order.lines) {
+                    report.orders.push(entry);
+                }
+            }
+            let unknown = page.unknown.into_iter().map(|order| Entry::new(order.id, order.buyer, order.reference));
+            report.orders.extend(unknown.map(|entry| entry.refused("its status is unknown, because history is lost")));
+            history::gather(&mut report.gaps, page.gaps);
+            query.cursor = page.next;
+            report.has_more = query.cursor.is_some();
+            if !report.has_more || report.orders.len() >= MAX_CANCELLED_ORDERS {
+                return Ok(report);
+            }
+        }
+    }
+
+    /// Notes what to return of an order. False if there is nothing.
+    fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[Line]) -> bool {
+        entry.action = match status {
+            _ if lines.iter().all(|line| line.sku != self.sku) => return false,
+            OrderStatus::Held => Action::Release,
+            OrderStatus::Confirmed => Action::Cancel,
+            OrderStatus::Released | OrderStatus::Expired | OrderStatus::Cancelled => return false,
+        };
+        (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| self.whole_orders || line.sku == self.sku);
+        true
+    }
+
+    /// After a failure or a signal it starts no further request but waits for those under way, so that the report is complete.
+    async fn carry_out(&self, report: &mut Report) -> Result<(), Failure> {
+        let stop: CancellationToken = stop::on_signal()?;
+        let progress = Progress::of_items("cancelling", Some(report.orders.len() as u64));
+        let mut failure = None;
+        let started = stream::iter(&mut report.orders).take_while(|_| future::ready(!stop.is_cancelled()));
+        let mut ended = started.map(|entry| self.return_units(entry)).buffer_unordered(CANCELS_AT_ONCE);
+        while let Some(outcome) = ended.next().await {
+            progress.add(1);
+            if let Err(error) = outcome {
+                failure.get_or_insert(Failure::from(error));
+                stop.cancel();
+            }
+        }
+        drop(ended);
+        match (failure, report.count(Action::Refused)) {
+            (Some(failure), _) => Err(Failure::Failed(format!("{}. {GO_ON}", failure.detail().trim_end_matches('.')))),
+            _ if report.count(Action::Cancel) + report.count(Action::Release) > 0 => {
+                Err(Failure::Interrupted(format!("interrupted. {GO_ON}")))
+            }
+            _ if report.has_more => Err(Failure::Failed(format!("there are more orders than one run takes. {GO_ON}"))),
+            (None, 0) => Ok(()),
+            (None, refused) => Err(Failure::Failed(format!("{} could not be cancelled: see the notes", counted(refused, "order")))),
+        }
+    }
+
+    /// A refusal may mean that the order has changed since it was listed: then it is read and judged again. A partial return names all units
+    /// of the SKU, so a repetition is refused and needs no stable key.
+    async fn return_units(&self, entry: &mut Entry) -> Result<(), ClientError> {
+        for _ in 0..CANCEL_ATTEMPTS {
+            let units = entry.returns.iter().filter(|_| !entry.keeps.is_empty()).map(|line| (line.sku.clone(), line.quantity));
+            let part = Part::of(units.collect());
+            let (outcome, done) = match entry.action {
+                Action::Release => (part.release(self.client, &entry.order).await, Action::Released),
+                Action::Cancel => (part.cancel(self.client, &entry.order).await, Action::Cancelled),
+                _ => return Ok(()),
+            };
+            let problem = match outcome {
+                Ok(order) => {
+                    (entry.action, entry.note) = (if order.status == OrderStatus::Expired { Action::Gone } else { done }, String::new());
+                    return Ok(());
+                }
+                Err(ClientError::Refused(problem)) if concerns_one_order(problem.kind()) => problem,
+                Err(error) => {
+                    if matches!(error, ClientError::Unknown { .. }) {
+                        entry.note = "the outcome is unknown: see `holdfast order show`".into();
+                    }
+                    return Err(error);
+                }
+            };
+            entry.note = problem.detail.to_string();
+            if problem.kind() == Some(ProblemType::UnknownOrder) {
+                entry.note = "it was confirmed longer ago than the cluster's orders.cancel_window".into();
+                break;
+            }
+            let order = self.client.order_info(&entry.order).await?;
+            entry.payment = order.payment;
+            if !self.decide(entry, order.status, &order.lines) {
+                (entry.action, entry.note) = (Action::Gone, format!("its units were returned meanwhile; it is {}", order.status));
+                return Ok(());
+            }
+        }
+        entry.action = Action::Refused;
+        Ok(())
+    }
+}
+
+/// Other refusals, such as that of a key, would be the same for every order.
+fn concerns_one_order(kind: Option<ProblemType>) -> bool {
+    matches!(kind, Some(ProblemType::UnknownOrder | ProblemType::OrderState | ProblemType::HoldExpired | ProblemType::MoreThanLeft))
+}

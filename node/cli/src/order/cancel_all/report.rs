@@ -1,0 +1,107 @@
+//! What `order cancel --sku` does with each order. With `--json` this is its output.
+
+use holdfast_client::api::{HistoryGap, LateConfirm, Line, SaleState, Sku};
+use serde::Serialize;
+
+use crate::failure::Failure;
+use crate::history;
+use crate::order::show::lines;
+use crate::output::{self, counted, or_dash};
+
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Report {
+    pub(super) sku: String,
+    #[serde(rename = "applied")]
+    pub(super) is_applied: bool,
+    pub(super) orders: Vec<Entry>,
+    /// Whether older orders were not read.
+    #[serde(rename = "more")]
+    pub(super) has_more: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) gaps: Vec<HistoryGap>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Entry {
+    pub(super) order: String,
+    pub(super) action: Action,
+    buyer: String,
+    reference: Option<String>,
+    /// What the shop has to refund.
+    pub(super) payment: Option<String>,
+    pub(super) returns: Vec<Line>,
+    pub(super) keeps: Vec<Line>,
+    pub(super) note: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(into = "&str")]
+pub(super) enum Action {
+    Cancel,
+    Cancelled,
+    Release,
+    Released,
+    /// It expired, or somebody else returned the units.
+    Gone,
+    Refused,
+}
+
+impl From<Action> for &'static str {
+    fn from(action: Action) -> Self {
+        match action {
+            Action::Cancel => "cancel",
+            Action::Cancelled => "cancelled",
+            Action::Release => "release",
+            Action::Released => "released",
+            Action::Gone => "gone",
+            Action::Refused => "refused",
+        }
+    }
+}
+
+impl Entry {
+    pub(super) fn new(order: String, buyer: String, reference: Option<String>) -> Self {
+        Self { order, action: Action::Gone, buyer, reference, payment: None, returns: Vec::new(), keeps: Vec::new(), note: String::new() }
+    }
+
+    pub(super) fn refused(self, note: &str) -> Self {
+        Self { action: Action::Refused, note: note.into(), ..self }
+    }
+
+    fn row(&self) -> [String; 8] {
+        let (action, reference) = (<&str>::from(self.action).to_owned(), or_dash(self.reference.as_ref()));
+        let [returns, keeps] = [&self.returns, &self.keeps].map(|part| or_dash((!part.is_empty()).then(|| lines(part))));
+        [self.order.clone(), action, self.buyer.clone(), reference, or_dash(self.payment.as_ref()), returns, keeps, self.note.clone()]
+    }
+}
+
+impl Report {
+    pub(super) fn count(&self, action: Action) -> u64 {
+        self.orders.iter().filter(|entry| entry.action == action).count() as u64
+    }
+
+    /// Prints a table. Refused orders come last, so that they stay on the screen.
+    pub(super) fn show(&self, sku: &Sku) -> Result<(), Failure> {
+        let mut orders: Vec<&Entry> = self.orders.iter().collect();
+        orders.sort_by_key(|entry| entry.action == Action::Refused);
+        let rows: Vec<_> = orders.into_iter().map(Entry::row).collect();
+        output::table(["ORDER", "ACTION", "BUYER", "REFERENCE", "PAYMENT", "RETURNS", "KEEPS", "NOTE"], &rows)?;
+        let remarks = [history::passed(&self.gaps, "orders"), self.has_more.then(|| "There are more orders than one run takes.".into())];
+        output::lines(&remarks.into_iter().flatten().chain(self.summary(sku)).collect::<Vec<_>>())
+    }
+
+    fn summary(&self, sku: &Sku) -> Vec<String> {
+        let name = &self.sku;
+        if self.is_applied {
+            let (cancelled, released) = (counted(self.count(Action::Cancelled), "order"), self.count(Action::Released));
+            return vec![format!("The sale of {name} is closed. {cancelled} cancelled, {released} released. Refunds are up to your shop.")];
+        }
+        let remarks = [
+            (sku.state != SaleState::Closed).then(|| format!("--apply first closes the sale of {name}.")),
+            (sku.late_confirm != LateConfirm::Refuse).then(|| "--apply turns late confirms off.".to_owned()),
+        ];
+        let (cancel, release) = (counted(self.count(Action::Cancel), "order"), self.count(Action::Release));
+        let last = format!("{cancel} to cancel, {release} to release. Nothing was changed: repeat with --apply.");
+        remarks.into_iter().flatten().chain([last]).collect()
+    }
+}

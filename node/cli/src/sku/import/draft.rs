@@ -1,0 +1,168 @@
+//! What each row says by itself. What depends on other rows is left to [`settle`](super::settle).
+
+use std::collections::HashMap;
+
+use super::cells::{self, shown};
+use super::file::{Doubt, Row};
+use super::header::{Header, PlacedRule};
+use super::hints::Hints;
+use super::plan::{Action, Entry};
+use super::source::{BACKORDERS_ALLOWED, Effect, UNCOUNTED, UNLIMITED};
+use super::sums;
+
+const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
+
+/// An entry whose units are not read yet.
+pub(super) struct Draft {
+    pub(super) entry: Entry,
+    /// The cell with the units.
+    pub(super) units: String,
+    /// Tells equal names of an event series apart that begin at the same time.
+    pub(super) event: String,
+    /// The product that the row is a variant of.
+    product: String,
+}
+
+/// The drafts of a sheet, while it is read.
+pub(super) struct Drafts<'a> {
+    header: &'a Header,
+    hints: &'a Hints,
+    all: Vec<Draft>,
+    /// Title of the product that the current row belongs to.
+    title: String,
+    /// Why a product is not for sale. Only one of its rows says so, which need not be the first after sorting.
+    off_sale: HashMap<String, &'static str>,
+    pub(super) text_bytes: usize,
+}
+
+impl<'a> Drafts<'a> {
+    pub(super) fn new(header: &'a Header, hints: &'a Hints) -> Self {
+        Self { header, hints, all: Vec::new(), title: String::new(), off_sale: HashMap::new(), text_bytes: 0 }
+    }
+
+    /// Notes what the row says about other rows.
+    pub(super) fn note_product(&mut self, row: &Row<'_>) {
+        let title = row.cell(self.header.title);
+        if !title.is_empty() || self.header.options.is_empty() {
+            title.clone_into(&mut self.title);
+        }
+        let Some(reason) = self.reason(row, Effect::OffSale).filter(|_| self.reason(row, Effect::Repeats).is_none()) else { return };
+        for name in self.header.variants.iter().flat_map(|column| self.header.source.products_in(row.cell(*column))) {
+            self.text_bytes += name.len() + size_of::<(String, &str)>();
+            self.off_sale.insert(name, reason);
+        }
+    }
+
+    /// Adds an entry that no other row can change.
+    pub(super) fn add_settled(&mut self, entry: Entry) {
+        self.push(Draft { entry, units: String::new(), event: String::new(), product: String::new() });
+    }
+
+    /// Adds nothing for a row about something else, such as a further image.
+    pub(super) fn add(&mut self, row: &Row<'_>) {
+        let Header { stock, event, product, .. } = *self.header;
+        if let Some(entry) = self.entry(row) {
+            self.push(Draft { entry, units: row.cell(stock).into(), event: row.cell(event).into(), product: row.cell(product).into() });
+        }
+    }
+
+    pub(super) fn finish(mut self) -> Vec<Draft> {
+        for draft in self.all.iter_mut().filter(|draft| draft.entry.action == Action::New) {
+            if let Some(reason) = self.off_sale.get(&draft.product) {
+                draft.entry.keep_off_sale(reason);
+            }
+        }
+        self.all
+    }
+
+    fn push(&mut self, draft: Draft) {
+        self.text_bytes += draft.entry.text_bytes() + draft.units.len() + draft.event.len() + draft.product.len();
+        self.all.push(draft);
+    }
+
+    fn entry(&self, row: &Row<'_>) -> Option<Entry> {
+        let (source, entry) = (self.header.source, Entry { title: self.title(row), ..Entry::new(row.line) });
+        let Some(name) = self.name(row) else {
+            let (action, reason) = match source {
+                _ if row.cell(self.header.stock).is_empty() => return None,
+                _ if row.cells.iter().any(|cell| sums::is_label(cell)) => (Action::Skipped, sums::NOTE),
+                _ if source.is_shopify() => (Action::Skipped, "the row has no SKU: --name-by-handle names it"),
+                _ => (if source.is_shop() { Action::Skipped } else { Action::Wrong }, "the row has no SKU"),
+            };
+            return Some(entry.with(action, reason));
+        };
+        Some(match name {
+            Ok(sku) => self.judged(row, Entry { sku, ..entry }),
+            Err(reason) => entry.with(Action::Wrong, reason),
+        })
+    }
+
+    /// `None` if the row has no name.
+    fn name(&self, row: &Row<'_>) -> Option<Result<String, String>> {
+        let name = row.cell(self.header.sku);
+        if name.is_empty() {
+            let handle = row.cell(self.header.product);
+            let is_named = self.hints.name_by_handle && !handle.is_empty() && !row.cell(self.header.stock).is_empty();
+            return is_named.then(|| cells::name(&self.with_options(handle, row, "-")));
+        }
+        let way_out = "format the column as text and enter it again";
+        Some(match row.doubt(self.header.sku) {
+            Some(Doubt::Date) => Err(format!("the spreadsheet has made the date {} of this SKU: {way_out}", shown(name))),
+            Some(Doubt::NumberAsName) => Err(format!("the number {} may not be what the spreadsheet shows: {way_out}", shown(name))),
+            Some(Doubt::Error) => Err(format!("{} is the error of a formula, not a SKU", shown(name))),
+            Some(Doubt::Uncalculated) => Err(UNCALCULATED.into()),
+            None => cells::name(format!("{name} {}", row.cell(self.header.date)).trim_end()),
+        })
+    }
+
+    fn judged(&self, row: &Row<'_>, mut entry: Entry) -> Entry {
+        let units = row.cell(self.header.stock);
+        if let Some(reason) = self.reason(row, Effect::Repeats).filter(|_| units.is_empty()).or_else(|| self.reason_without_units(row)) {
+            return entry.with(Action::Skipped, reason);
+        }
+        // A product without units is marked as sold out. It may get units later.
+        let has_units = cells::units(units, None).map_or(true, |units| units > 0);
+        if let Some(reason) = self.reason(row, Effect::OffSale).or_else(|| self.reason(row, Effect::SoldOut).filter(|_| has_units)) {
+            entry.keep_off_sale(reason);
+        } else if row.doubt(self.header.stock) == Some(Doubt::Uncalculated) {
+            return entry.with(Action::Wrong, UNCALCULATED);
+        } else if BACKORDERS_ALLOWED.contains(&cells::flag(row.cell(self.header.backorders)).as_str()) {
+            entry.add_note("the shop allows backorders; Holdfast stops at 0");
+        }
+        entry
+    }
+
+    fn reason_without_units(&self, row: &Row<'_>) -> Option<&'static str> {
+        let units = row.cell(self.header.stock).to_lowercase();
+        let of_units = match units.as_str() {
+            _ if !self.header.source.is_shop() => None,
+            "parent" => Some("shares the stock of its parent: order that SKU"),
+            "not stocked" => Some("not stocked at this location"),
+            units => UNCOUNTED.contains(&units).then_some(UNLIMITED),
+        };
+        self.reason(row, Effect::Uncounted).or(of_units)
+    }
+
+    /// The reason of the first rule with this effect that applies to the row.
+    fn reason(&self, row: &Row<'_>, effect: Effect) -> Option<&'static str> {
+        let is_waived = self.hints.include_off_sale && matches!(effect, Effect::OffSale | Effect::SoldOut);
+        let applies = |placed: &&PlacedRule| {
+            placed.rule.effect == effect && placed.rule.matches(row.cell(placed.column)) && cells::flag(row.cell(placed.unless)) != "1"
+        };
+        self.header.rules.iter().find(applies).filter(|_| !is_waived).map(|placed| placed.rule.reason)
+    }
+
+    fn title(&self, row: &Row<'_>) -> Option<String> {
+        cells::title(&self.with_options(&self.title, row, " / "))
+    }
+
+    fn with_options(&self, start: &str, row: &Row<'_>, between: &str) -> String {
+        let options = self
+            .header
+            .options
+            .iter()
+            .map(|column| row.cell(*column))
+            .filter(|option| !option.eq_ignore_ascii_case(self.header.source.only_variant()));
+        [start].into_iter().chain(options).filter(|part| !part.is_empty()).collect::<Vec<_>>().join(between)
+    }
+}

@@ -1,0 +1,78 @@
+//! Bounds a workbook before calamine reads it. A workbook is a ZIP archive, which may unpack to a thousand times its size.
+
+use std::io::{self, Cursor, Read};
+
+use quick_xml::events::Event;
+use zip::ZipArchive;
+
+use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_SETTINGS_BYTES, MAX_UNPACKED_BYTES, STYLE_BYTES};
+
+const NO_WORKBOOK: &str = "this is a ZIP archive, but no .xlsx workbook: unpack it, or save the sheet as .xlsx or as \"CSV UTF-8\"";
+
+/// What calamine does not tell about a workbook.
+pub(super) struct Survey {
+    /// A library wrote it and no spreadsheet has saved it since, so its formulas have no results.
+    pub(super) is_uncalculated: bool,
+}
+
+/// Unpacks every part once, because the sizes that an archive states may be false. That also verifies their checksums.
+pub(super) fn survey(bytes: &[u8]) -> Result<Survey, String> {
+    let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(damaged)?;
+    if archive.len() > MAX_ARCHIVE_PARTS {
+        return Err(format!("the workbook has more than {MAX_ARCHIVE_PARTS} parts: copy the sheet into a new one"));
+    }
+    let (mut left, mut survey) = (MAX_UNPACKED_BYTES, None);
+    for index in 0..archive.len() {
+        let part = archive.by_index(index).map_err(damaged)?;
+        let name = part.name().map_err(damaged)?.to_ascii_lowercase();
+        let mut part = part.take(left + 1);
+        if name.ends_with("styles.xml") {
+            check_styles(&settings(&mut part)?)?;
+        } else if name.ends_with("workbook.xml") {
+            let settings = String::from_utf8_lossy(&settings(&mut part)?).into_owned();
+            survey =
+                Some(Survey { is_uncalculated: ["1", "true"].iter().any(|yes| settings.contains(&format!("fullCalcOnLoad=\"{yes}\""))) });
+        } else {
+            io::copy(&mut part, &mut io::sink()).map_err(damaged)?;
+        }
+        left = part.limit().checked_sub(1).ok_or_else(too_large)?;
+    }
+    survey.ok_or_else(|| NO_WORKBOOK.to_owned())
+}
+
+/// A part that calamine keeps in memory, in many times its size.
+fn settings(part: impl Read) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    part.take(MAX_SETTINGS_BYTES + 1).read_to_end(&mut bytes).map_err(damaged)?;
+    if bytes.len() as u64 > MAX_SETTINGS_BYTES { Err(too_many_styles()) } else { Ok(bytes) }
+}
+
+/// Each style gets a copy of the names of its font and its number format.
+fn check_styles(xml: &[u8]) -> Result<(), String> {
+    let mut reader = quick_xml::Reader::from_reader(xml);
+    reader.config_mut().check_end_names = false;
+    let (mut styles, mut longest) = (0, 0);
+    loop {
+        match reader.read_event().map_err(damaged)? {
+            Event::Start(tag) | Event::Empty(tag) => {
+                styles += u64::from(tag.local_name().as_ref() == "xf");
+                longest = longest.max(tag.len() as u64);
+            }
+            Event::Eof => return if styles * (STYLE_BYTES + longest) > MAX_UNPACKED_BYTES { Err(too_many_styles()) } else { Ok(()) },
+            _ => {}
+        }
+    }
+}
+
+fn too_many_styles() -> String {
+    "the workbook has too many styles or names: copy the values into a new one".into()
+}
+
+pub(super) fn too_large() -> String {
+    format!("the workbook unpacks to more than {} MiB: split it", MAX_UNPACKED_BYTES >> 20)
+}
+
+pub(super) fn damaged(error: impl std::fmt::Display) -> String {
+    let cause = super::super::cells::shown(&error.to_string());
+    format!("the workbook cannot be read, {cause}: save it again as .xlsx or as \"CSV UTF-8\"")
+}

@@ -1,0 +1,154 @@
+//! Decodes a text file.
+//!
+//! A byte-order mark, `--encoding` or valid UTF-8 decide. Anything else is a guess, and a guess from a few words is often wrong. A SKU cannot
+//! be renamed, so a name that depends on a weak guess is refused.
+
+use std::collections::HashSet;
+
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{Encoding, MACINTOSH, UTF_8, WINDOWS_1250, WINDOWS_1252, WINDOWS_1257};
+
+use super::super::cells::shown;
+use super::super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
+
+const WAY_OUT: &str = "name its encoding with --encoding, or save the sheet as .xlsx or as \"CSV UTF-8\"";
+/// Signs that Western names have, and that are not letters in a neighboring encoding.
+const WESTERN_SIGNS: &str = "€–—’×°®™©·½²\u{a0}";
+
+/// The text of a file.
+pub(crate) struct Decoded {
+    /// With `\n` at the end of each line.
+    pub(crate) text: String,
+    pub(crate) encoding: &'static Encoding,
+    pub(crate) guess: Option<Guess>,
+}
+
+/// An encoding that only the statistics of the text suggest.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Guess {
+    encoding: &'static Encoding,
+    has_much_text: bool,
+}
+
+/// Reads the value of `--encoding`.
+pub(crate) fn named(label: &str) -> Result<&'static Encoding, String> {
+    // Windows calls Shift_JIS, GBK and the others by their code pages.
+    let label = match label.to_ascii_lowercase().as_str() {
+        "cp932" => "shift_jis",
+        "cp936" => "gbk",
+        "cp949" => "euc-kr",
+        "cp950" => "big5",
+        "macroman" => "macintosh",
+        _ => label,
+    };
+    let unknown = "write a name such as utf-8, utf-16le, windows-1250, windows-1251, windows-1252, macintosh, shift_jis or gbk";
+    Encoding::for_label_no_replacement(label.as_bytes()).ok_or_else(|| unknown.to_owned())
+}
+
+/// With a `named` encoding, bytes that it does not have become U+FFFD, which no name may contain.
+pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Decoded, String> {
+    let known = Encoding::for_bom(bytes).map(|(encoding, _)| encoding).or(named).or_else(|| str::from_utf8(bytes).ok().map(|_| UTF_8));
+    let guess = known.is_none().then(|| Guess::of(bytes)).transpose()?;
+    let (text, encoding, is_damaged) = known.or(guess.map(|guess| guess.encoding)).unwrap_or(UTF_8).decode(bytes);
+    let text = with_line_feeds(text.into_owned());
+    let line_with = |c: char| text.lines().position(|line| line.contains(c)).unwrap_or(0) + 1;
+    if text.contains('\0') {
+        return Err(format!("line {} has a NUL byte, so this is not text in a known encoding: {WAY_OUT}", line_with('\0')));
+    }
+    if is_damaged && named.is_none() {
+        let line = line_with(char::REPLACEMENT_CHARACTER);
+        return Err(format!("line {line} is not text in {}, unlike the start of the file: correct it, or {WAY_OUT}", encoding.name()));
+    }
+    Ok(Decoded { text, encoding, guess })
+}
+
+impl Guess {
+    /// Reads only lines that are not ASCII: the others say nothing.
+    fn of(bytes: &[u8]) -> Result<Self, String> {
+        let lines = || (1_u64..).zip(lines(bytes)).filter(|(_, line)| !line.is_ascii());
+        let first = |is_utf8: bool| lines().find(|(_, line)| str::from_utf8(line).is_ok() == is_utf8).map(|(number, _)| number);
+        if let Some((utf8, other)) = first(true).zip(first(false)) {
+            return Err(format!(
+                "line {utf8} is UTF-8 and line {other} is not, as if two files were joined: correct one of them, or choose with --encoding"
+            ));
+        }
+        let sample: Vec<u8> = lines().flat_map(|(_, line)| line.iter().copied().chain(*b"\n")).take(MAX_GUESSED_BYTES).collect();
+        let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+        detector.feed(&sample, sample.len() < MAX_GUESSED_BYTES);
+        // A word that each row repeats counts once.
+        let words: HashSet<&[u8]> = sample.split(|byte| byte.is_ascii() && !byte.is_ascii_alphabetic()).collect();
+        let evidence = words.into_iter().flatten().filter(|byte| !byte.is_ascii()).count();
+        Ok(Self { encoding: detector.guess(None, Utf8Detection::Deny), has_much_text: evidence >= SURE_GUESS_BYTES })
+    }
+
+    /// Refuses a name that may be garbled. With little text only Western names pass, which are read as in Windows-1252. If their bytes
+    /// also spell a word of a neighboring encoding, as `crème` and `crčme` do, it returns a note with those readings.
+    pub(crate) fn check(self, line: u64, name: &str) -> Result<Option<String>, String> {
+        if name.is_ascii() || (self.has_much_text && !looks_garbled(name)) {
+            return Ok(None);
+        }
+        let bytes = self.encoding.encode(name).0;
+        if looks_garbled(name) || !looks_western(name) || WINDOWS_1252.decode(&bytes).0 != name {
+            let (name, encoding) = (shown(name), self.encoding.name());
+            return Err(format!(
+                "the file is not UTF-8, and its encoding is uncertain. As {encoding}, line {line} has the SKU {name}. If that is right, \
+                 add --encoding {encoding}. If not, {WAY_OUT}"
+            ));
+        }
+        let readings = [WINDOWS_1250, WINDOWS_1257, MACINTOSH].into_iter().filter_map(|other| {
+            let reading = other.decode(&bytes).0;
+            let is_word = reading.chars().all(|c| c.is_ascii() || c.is_lowercase() || c.is_uppercase()) && !looks_garbled(&reading);
+            (is_word && reading != name).then(|| format!("{reading} with --encoding {}", other.name()))
+        });
+        let readings = readings.collect::<Vec<_>>().join(", or ");
+        Ok((!readings.is_empty()).then(|| format!("check the name: it would be {readings}")))
+    }
+}
+
+/// The lines of a file whose encoding agrees with ASCII about their ends.
+fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let end = if bytes.contains(&b'\n') { b'\n' } else { b'\r' };
+    bytes.split(move |byte| *byte == end)
+}
+
+/// Western words have few accents. Other scripts, read as Windows-1252, have nothing else.
+fn looks_western(name: &str) -> bool {
+    let is_letter = |c: char| (('À'..='ÿ').contains(&c) && !"ÐðÝýÞþ÷".contains(c)) || "Œœ".contains(c);
+    let mut runs = name.split(|c: char| c.is_ascii());
+    runs.all(|run| run.chars().count() <= 2 && run.chars().all(|c| is_letter(c) || WESTERN_SIGNS.contains(c)))
+}
+
+/// Whether a Latin word has what a wrong encoding leaves: `mŸtze`, `Gr§e`, `m殳ze`.
+fn looks_garbled(name: &str) -> bool {
+    let is_small_latin = |c: char| c.is_lowercase() && c < '\u{250}';
+    let is_foreign = |c: char| !(c.is_ascii() || WESTERN_SIGNS.contains(c) || is_small_latin(c));
+    name.chars().zip(name.chars().skip(1)).zip(name.chars().skip(2).chain([' '])).any(|((before, c), after)| {
+        let is_inside = is_small_latin(before) && (after.is_ascii_lowercase() || c.is_uppercase());
+        is_foreign(c) && (is_inside || "‚†‡ˆ‰‹›¤¦¨¬¯¸".contains(c))
+    })
+}
+
+/// Whether the text was UTF-8 once, and some program has read it as Windows-1252: `GRÃœN`.
+pub(crate) fn is_decoded_twice(text: &str) -> bool {
+    text.contains(['Ã', 'Â', 'Å', 'Ð', 'â']) && {
+        let (bytes, _, is_lossy) = WINDOWS_1252.encode(text);
+        !is_lossy && str::from_utf8(&bytes).is_ok()
+    }
+}
+
+/// Replaces `\r\n` and `\r` by `\n`, without a copy.
+fn with_line_feeds(text: String) -> String {
+    if !text.contains('\r') {
+        return text;
+    }
+    let (mut bytes, mut follows_return) = (text.into_bytes(), false);
+    bytes.retain_mut(|byte| {
+        let is_second = std::mem::replace(&mut follows_return, *byte == b'\r') && *byte == b'\n';
+        if follows_return {
+            *byte = b'\n';
+        }
+        !is_second
+    });
+    // Only ASCII has changed.
+    String::from_utf8(bytes).unwrap_or_default()
+}

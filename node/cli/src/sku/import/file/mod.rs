@@ -1,0 +1,77 @@
+//! From the bytes of a file to rows of cells.
+//!
+//! | file | purpose |
+//! |---|---|
+//! | `encoding`, `text` | decodes a text file, and splits it |
+//! | `archive`, `workbook`, `hidden` | bounds an `.xlsx` file, reads its cells, and finds its hidden rows |
+
+mod archive;
+pub(super) mod encoding;
+mod hidden;
+pub(super) mod text;
+pub(super) mod workbook;
+
+use super::limits::MAX_CELL_BYTES;
+
+/// A row that is not empty.
+#[derive(Debug, Default)]
+pub(super) struct Row<'a> {
+    /// The line of the file on which it begins, or its number in a worksheet.
+    pub(super) line: u64,
+    /// Without blanks around them.
+    pub(super) cells: Vec<String>,
+    /// It has text beyond [`MAX_COLUMNS`](super::limits::MAX_COLUMNS), which `cells` lacks.
+    pub(super) is_too_wide: bool,
+    /// How it is written in a text file.
+    pub(super) written: Option<Written<'a>>,
+    /// The cells of a worksheet whose value may not be what somebody entered, by column.
+    pub(super) doubts: Vec<(usize, Doubt)>,
+}
+
+/// A row in a text file.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Written<'a> {
+    /// With its line feed, if it has one.
+    pub(super) text: &'a str,
+    pub(super) separator: u8,
+    /// The file ends inside a quotation.
+    pub(super) ends_in_quote: bool,
+}
+
+/// What is suspect about the value of a cell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Doubt {
+    /// A spreadsheet turns `3-12` and `MAR1` into dates.
+    Date,
+    /// A number that lost digits, or is shown with more than its digits.
+    NumberAsName,
+    /// The error of a formula.
+    Error,
+    /// A formula that no spreadsheet has calculated yet.
+    Uncalculated,
+}
+
+impl Row<'_> {
+    /// Empty if the sheet has no such column, or the row ends before it.
+    pub(super) fn cell(&self, column: impl Into<Option<usize>>) -> &str {
+        column.into().and_then(|column| self.cells.get(column)).map_or("", String::as_str)
+    }
+
+    pub(super) fn doubt(&self, column: usize) -> Option<Doubt> {
+        self.doubts.iter().find(|(of, _)| *of == column).map(|(_, doubt)| *doubt)
+    }
+
+    fn is_empty(&self) -> bool {
+        !self.is_too_wide && self.cells.iter().all(String::is_empty)
+    }
+}
+
+/// What is kept of a cell. One that was cut ends with a NUL, so that it is no name and no number.
+fn kept(start: &str, length: usize) -> String {
+    [start, if length > MAX_CELL_BYTES { "\0" } else { "" }].concat()
+}
+
+/// Pasted text brings invisible spaces along.
+fn trimmed(cell: &str) -> &str {
+    cell.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{200b}' | '\u{feff}'))
+}

@@ -1,0 +1,80 @@
+//! Splits a decoded text into rows of cells.
+
+use csv_core::ReadFieldResult;
+
+use super::super::limits::{MAX_CELL_BYTES, MAX_COLUMNS};
+use super::{Row, Written, kept, trimmed};
+
+/// What spreadsheets put between cells.
+pub(crate) const SEPARATORS: [u8; 4] = *b",;\t|";
+
+/// The rows of a decoded text.
+pub(crate) fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row<'_>> {
+    let parser = csv_core::ReaderBuilder::new().delimiter(separator).build();
+    let mut reader = Reader { parser, text, separator, at: 0, buffer: vec![0; 2 * MAX_CELL_BYTES] };
+    std::iter::from_fn(move || reader.row()).filter(|row| !row.is_empty())
+}
+
+/// Reads cell by cell. A reader of whole rows takes memory for each separator.
+struct Reader<'a> {
+    parser: csv_core::Reader,
+    text: &'a str,
+    separator: u8,
+    at: usize,
+    /// The first half takes the start of a cell, the second what is dropped.
+    buffer: Vec<u8>,
+}
+
+impl<'a> Reader<'a> {
+    fn row(&mut self) -> Option<Row<'a>> {
+        let (start, line) = (self.at, self.parser.line());
+        let (mut cells, mut is_too_wide) = (Vec::new(), false);
+        let last_cell_start = loop {
+            let cell_start = self.at;
+            let (cell, is_last) = self.cell()?;
+            if cells.len() < MAX_COLUMNS {
+                cells.push(cell);
+            } else {
+                is_too_wide |= !cell.is_empty();
+            }
+            if is_last {
+                break cell_start;
+            }
+        };
+        let text = self.text.get(start..self.at)?.trim_start_matches('\n');
+        let empty_lines = self.at - start - text.len();
+        let ends_in_quote = self.at == self.text.len() && is_open(self.text.get(last_cell_start..)?.trim_start_matches('\n'));
+        let written = Some(Written { text, separator: self.separator, ends_in_quote });
+        Some(Row { line: line + empty_lines as u64, cells, is_too_wide, written, doubts: Vec::new() })
+    }
+
+    /// The next cell, and whether it ends its row.
+    fn cell(&mut self) -> Option<(String, bool)> {
+        let mut length = 0;
+        let is_last = loop {
+            let room = &mut self.buffer[length.min(MAX_CELL_BYTES)..];
+            let (result, read, written) = self.parser.read_field(&self.text.as_bytes()[self.at..], room);
+            (self.at, length) = (self.at + read, length + written);
+            match result {
+                ReadFieldResult::Field { record_end } => break record_end,
+                ReadFieldResult::End => return None,
+                // The next turn has no input, which tells the parser that the text has ended.
+                ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => {}
+            }
+        };
+        let cell = String::from_utf8_lossy(&self.buffer[..length.min(MAX_CELL_BYTES)]);
+        Some((kept(unquoted(&cell), length), is_last))
+    }
+}
+
+/// Whether a cell, as it is written, opens a quotation and does not close it. The parser accepts that at the end of a file.
+fn is_open(cell: &str) -> bool {
+    cell.strip_prefix('"').is_some_and(|inside| inside.split("\"\"").all(|part| !part.contains('"')))
+}
+
+/// After a blank, as in `a, "b"`, the parser takes quotation marks for text.
+fn unquoted(cell: &str) -> &str {
+    let bare = trimmed(cell);
+    let inside = bare.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+    inside.filter(|_| cell.starts_with(' ')).unwrap_or(bare)
+}

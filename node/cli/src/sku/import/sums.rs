@@ -1,0 +1,81 @@
+//! Finds rows that add up other rows. Imported, such a row would put all units on sale a second time.
+
+use super::cells::{self, DecimalMark};
+use super::draft::Draft;
+use super::plan::Action;
+use super::source::Source;
+
+pub(super) const NOTE: &str = "a sum, not a SKU";
+
+/// What people and spreadsheets write before a sum, in lower case.
+const LABELS: [&str; 39] = [
+    "total",
+    "totals",
+    "subtotal",
+    "grand total",
+    "sum",
+    "total result",
+    "summe",
+    "gesamt",
+    "gesamtsumme",
+    "zwischensumme",
+    "insgesamt",
+    "ergebnis",
+    "gesamtergebnis",
+    "totaal",
+    "eindtotaal",
+    "subtotaal",
+    "total général",
+    "sous-total",
+    "somme",
+    "totale",
+    "totale complessivo",
+    "total general",
+    "total geral",
+    "suma",
+    "razem",
+    "celkem",
+    "summa",
+    "totalt",
+    "i alt",
+    "yhteensä",
+    "összesen",
+    "toplam",
+    "итого",
+    "всего",
+    "σύνολο",
+    "合計",
+    "合计",
+    "总计",
+    "합계",
+];
+
+/// Whether the text is nothing but a label of a sum.
+pub(super) fn is_label(text: &str) -> bool {
+    text.len() < 32 && LABELS.contains(&text.to_lowercase().trim_end_matches([':', ' ']))
+}
+
+/// A name such as `Total units` is a sum only if its number is one: `Total Recall` is a film. So is any name in a shop's export.
+pub(super) fn find(drafts: &mut [Draft], source: Source, mark: Option<DecimalMark>) {
+    let (mut all, mut since_last, mut rows) = (0_i64, 0_i64, 0);
+    let (last, has_titles) = (drafts.len().saturating_sub(1), drafts.iter().any(|draft| draft.entry.title.is_some()));
+    for (at, Draft { entry, units, .. }) in drafts.iter_mut().enumerate() {
+        let units = cells::units(units, mark).ok();
+        let adds_up = rows > 0 && units.is_some_and(|units| units == all || units == since_last);
+        let has_label = is_label(&entry.sku) || entry.sku.split(' ').any(is_label);
+        // pretix lists limits that overlap, and one of them may be called `Total`.
+        let is_sum = (is_label(&entry.sku) && !source.is_shop()) || (has_label && adds_up && source != Source::Pretix);
+        if is_sum || entry.note == NOTE {
+            entry.leave_out(Action::Skipped, NOTE);
+            since_last = 0;
+            continue;
+        }
+        let is_bare_word = !entry.sku.contains(|c: char| c.is_ascii_digit() || "-_/".contains(c)) && entry.title.is_none();
+        let may_be_sum = has_label || (at == last && adds_up && is_bare_word && (rows > 2 || (rows == 2 && has_titles)));
+        if may_be_sum && entry.action == Action::New {
+            entry.add_note("if this row is a sum, delete it");
+        }
+        // A million rows of the most units that a SKU can have do not overflow.
+        (all, since_last, rows) = (all + units.unwrap_or(0), since_last + units.unwrap_or(0), rows + 1);
+    }
+}

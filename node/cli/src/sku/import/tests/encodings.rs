@@ -1,0 +1,91 @@
+//! A name in any encoding is read as it was meant, or refused. Where its bytes spell two words, a note has the other one.
+
+use encoding_rs::{
+    BIG5, EUC_KR, Encoding, GBK, ISO_8859_2, KOI8_R, MACINTOSH, SHIFT_JIS, UTF_8, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253,
+    WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257,
+};
+
+use super::*;
+
+const RUSSIAN: &str = "шарф шапка футболка кружка плакат значок сумка куртка билет открытка";
+const WESTERN: &str = "mütze größe crème café niño SCHAL-GRÜN blå smørrebrød coração Käse-Öl città cœur 20€";
+
+fn file(names: &[&str], encoding: &'static Encoding) -> Vec<u8> {
+    let rows: Vec<String> = names.iter().map(|name| format!("{name};4\r\n")).collect();
+    let text = format!("SKU;Stock\r\n{}", rows.concat());
+    let (bytes, _, is_lossy) = encoding.encode(&text);
+    assert!(!is_lossy, "{names:?}");
+    bytes.into_owned()
+}
+
+fn names(bytes: &[u8], encoding: Option<&'static Encoding>) -> Result<Vec<String>, String> {
+    Ok(sheet::read(bytes, &Hints { encoding, ..Hints::default() })?.entries.into_iter().map(|entry| entry.sku).collect())
+}
+
+#[test]
+fn one_name_or_many_are_never_silently_garbled() {
+    let polish = "koszulka-żółta łódź książka pierścień płyta ręcznik";
+    let mut garbled = Vec::new();
+    for (encoding, words) in [
+        (WINDOWS_1251, RUSSIAN),
+        (KOI8_R, RUSSIAN),
+        (WINDOWS_1250, polish),
+        (ISO_8859_2, polish),
+        (WINDOWS_1250, "čepice tričko šála přívěsek póló fekete-fedő"),
+        (WINDOWS_1253, "μπλούζα καπέλο κούπα αφίσα"),
+        (WINDOWS_1254, "tişört şapka kırmızı düğme"),
+        (WINDOWS_1255, "חולצה כובע ספל"),
+        (WINDOWS_1256, "قميص قبعة كوب"),
+        (WINDOWS_1257, "marškinėliai kepurė krūze"),
+        (SHIFT_JIS, "帽子 シャツ 限定ポスター"),
+        (GBK, "帽子 围巾 限量海报"),
+        (BIG5, "帽子 圍巾 限量海報"),
+        (EUC_KR, "모자 티셔츠 포스터"),
+        (MACINTOSH, "mütze größe crème café niño SCHAL-GRÜN"),
+        (WINDOWS_1252, WESTERN),
+    ] {
+        let words: Vec<&str> = words.split(' ').collect();
+        for meant in words.chunks(1).chain([&words[..]]) {
+            let bytes = file(meant, encoding);
+            assert_eq!(names(&bytes, Some(encoding)).unwrap(), meant);
+            let read = sheet::read(&bytes, &Hints::default()).and_then(|plan| plan.fault().map_or(Ok(plan.entries), Err));
+            match read {
+                Ok(entries) => garbled.extend(entries.into_iter().zip(meant).filter_map(|(entry, meant)| {
+                    let is_noted = entry.note.contains(&format!("{meant} with --encoding"));
+                    (entry.sku != *meant && !is_noted).then_some((encoding.name(), entry.sku))
+                })),
+                Err(error) => assert!(error.contains("--encoding"), "{error}"),
+            }
+        }
+    }
+    assert_eq!(garbled, []);
+}
+
+#[test]
+fn western_names_and_long_texts_need_no_option() {
+    for (encoding, words) in [(WINDOWS_1251, RUSSIAN), (WINDOWS_1252, WESTERN)] {
+        let words: Vec<&str> = words.split(' ').collect();
+        assert_eq!(names(&file(&words, encoding), None).unwrap(), words);
+    }
+    for word in WESTERN.split(' ') {
+        assert_eq!(names(&file(&[word], WINDOWS_1252), None).unwrap(), [word]);
+    }
+    assert_eq!(entries(file(&["größe-café"], WINDOWS_1252))[0].note, "");
+}
+
+#[test]
+fn a_file_of_two_encodings_garbles_no_name() {
+    let mixed = ["sku,title,stock\nmütze,,4\n".as_bytes(), b"cup,Th\xe9,5\n"].concat();
+    assert!(refusal(&mixed).contains("line 2 is UTF-8 and line 3 is not"));
+    assert_eq!(names(&mixed, Some(UTF_8)).unwrap(), ["mütze", "cup"]);
+    let as_western = sheet::read(&mixed, &Hints { encoding: Some(WINDOWS_1252), ..Hints::default() }).unwrap();
+    assert!(as_western.entries[0].action == Action::Wrong && as_western.entries[0].note.contains("garbled"));
+    assert!(refusal([b"\xef\xbb\xbf", &mixed[..]].concat()).contains("line 3 is not text in UTF-8"));
+}
+
+#[test]
+fn utf_16_without_a_mark_is_read_if_it_is_named() {
+    let bytes: Vec<u8> = "sku,stock\nшарф,4".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert!(refusal(&bytes).contains("--encoding"));
+    assert_eq!(names(&bytes, super::super::file::encoding::named("UTF-16LE").ok()).unwrap(), ["шарф"]);
+}

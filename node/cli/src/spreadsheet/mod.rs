@@ -1,0 +1,195 @@
+//! Writes an export: CSV, a workbook or lines of JSON, to a file or to standard output. It keeps no rows in memory.
+//!
+//! | file | purpose |
+//! |---|---|
+//! | `text` | CSV in which no cell is a formula |
+//! | `workbook` | `.xlsx`, in which text stays text |
+
+#[cfg(test)]
+mod tests;
+mod text;
+mod workbook;
+
+use std::fs::File;
+use std::io::{self, BufWriter, IsTerminal as _, Read as _, Write};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use holdfast_api::Time;
+use holdfast_node_process::terminal;
+use serde::Serialize;
+
+use self::workbook::Workbook;
+use crate::failure::Failure;
+use crate::limits::{EXPORT_BUFFER_BYTES, EXPORT_START_BYTES};
+use crate::output::{self, counted};
+use crate::progress::Progress;
+use crate::whole_file::{WholeFile, folder_of};
+
+/// Without it Excel does not read a file as UTF-8.
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+// Where an export goes.
+#[derive(Debug, Default, Args)]
+pub(crate) struct Target {
+    /// Write to this file, which appears only when it is complete. A name that ends with .xlsx gives a workbook. Default: standard output.
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Between the cells of CSV: comma, semicolon or tab. Excel expects semicolons where numbers have a decimal comma. Default: comma.
+    #[arg(long, value_parser = read_separator, conflicts_with = "json")]
+    separator: Option<u8>,
+}
+
+/// A value in a row.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Cell<'a> {
+    Text(&'a str),
+    Number(u64),
+    Time(Time),
+    Empty,
+}
+
+/// An export with `N` columns that is being written. Dropping it leaves no file.
+pub(crate) struct Export<'a, const N: usize> {
+    format: Format,
+    /// `None` for standard output.
+    file: Option<(&'a Path, WholeFile<'a>)>,
+    /// Text that is not written yet. The header waits here, so that an export whose first request fails prints nothing.
+    pending: Vec<u8>,
+    records: u64,
+    is_unread: bool,
+    progress: Progress,
+}
+
+enum Format {
+    Json,
+    Csv { separator: u8 },
+    Workbook(Box<Workbook>),
+}
+
+impl Target {
+    #[cfg(test)]
+    pub(crate) fn file(path: &Path) -> Self {
+        Self { out: Some(path.to_owned()), separator: None }
+    }
+
+    /// Begins an export. With `json` it has one JSON value on each line.
+    pub(crate) fn begin<const N: usize>(&self, headings: &[&'static str; N], json: bool) -> Result<Export<'_, N>, Failure> {
+        let out = self.out.as_deref();
+        self.open(headings, json).map_err(|error| unwritable(out, error))
+    }
+
+    fn open<const N: usize>(&self, headings: &[&'static str; N], json: bool) -> io::Result<Export<'_, N>> {
+        let file = self.out.as_deref().map(|path| WholeFile::create(path).map(|whole| (path, whole))).transpose()?;
+        let ends_with = |end: &str| self.out.as_deref().and_then(Path::extension).is_some_and(|found| found.eq_ignore_ascii_case(end));
+        let format = match &self.out {
+            _ if ends_with("xls") || ends_with("ods") => return Err(io::Error::other("let the name end with .xlsx or .csv")),
+            _ if ends_with("xlsx") && (json || self.separator.is_some()) => {
+                return Err(io::Error::other("--json and --separator are not for a workbook"));
+            }
+            Some(path) if ends_with("xlsx") => Format::Workbook(Box::new(Workbook::new(headings, folder_of(path))?)),
+            _ if json => Format::Json,
+            _ => Format::Csv { separator: self.separator.unwrap_or(b',') },
+        };
+        let mut pending = Vec::new();
+        if let Some(path) = &self.out {
+            refuse_other_file(path, headings[0])?;
+        }
+        if let Format::Csv { separator } = format {
+            pending.extend(if file.is_some() { BYTE_ORDER_MARK } else { "" }.bytes());
+            text::row(&mut pending, &headings.map(Cell::Text), separator);
+        }
+        let fills_terminal = file.is_none() && io::stdout().is_terminal();
+        let progress = if fills_terminal { Progress::hidden() } else { Progress::of_items("exporting", None) };
+        Ok(Export { format, file, pending, records: 0, is_unread: false, progress })
+    }
+}
+
+impl<const N: usize> Export<'_, N> {
+    /// Writes `value` as a line of JSON, or `rows` into the sheet.
+    pub(crate) fn record<'c>(&mut self, value: &impl Serialize, rows: impl IntoIterator<Item = [Cell<'c>; N]>) -> Result<(), Failure> {
+        self.records += 1;
+        self.progress.add(1);
+        let mut rows = rows.into_iter();
+        let added = match &mut self.format {
+            Format::Json => serde_json::to_string(value).map_err(io::Error::from).map(|json| {
+                self.pending.extend(terminal::one_line(&json).bytes().chain(*b"\n"));
+            }),
+            Format::Csv { separator } => {
+                rows.for_each(|row| text::row(&mut self.pending, &row, *separator));
+                Ok(())
+            }
+            Format::Workbook(workbook) => rows.try_for_each(|row| workbook.row(&row)),
+        };
+        let is_due = self.pending.len() >= EXPORT_BUFFER_BYTES;
+        added.and_then(|()| if is_due { self.flush() } else { Ok(()) }).map_err(|error| unwritable(self.path(), error))
+    }
+
+    /// Whether the reader of standard output has seen enough, as `head` does.
+    pub(crate) fn is_unread(&self) -> bool {
+        self.is_unread
+    }
+
+    /// Completes the export. For a file it prints the number of records, which are called `noun`.
+    pub(crate) fn finish(mut self, noun: &str) -> Result<(), Failure> {
+        self.flush().map_err(|error| unwritable(self.path(), error))?;
+        let Self { mut format, file, records, progress, .. } = self;
+        let Some((path, mut whole)) = file else { return Ok(()) };
+        let saved = match &mut format {
+            Format::Workbook(workbook) => workbook.save(BufWriter::new(whole.file())),
+            Format::Json | Format::Csv { .. } => Ok(()),
+        };
+        saved.and_then(|()| whole.finish()).map_err(|error| unwritable(Some(path), error))?;
+        drop(progress);
+        if matches!(format, Format::Json) {
+            return Ok(());
+        }
+        output::line(&format!("{} written to {}", counted(records, noun), path.display()))
+    }
+
+    fn path(&self) -> Option<&Path> {
+        self.file.as_ref().map(|(path, _)| *path)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        let pending = std::mem::take(&mut self.pending);
+        let written = match &mut self.file {
+            Some((_, whole)) => return whole.file().write_all(&pending),
+            // Only there: a program or a spreadsheet must get the text unchanged.
+            None if io::stdout().is_terminal() => io::stdout().write_all(terminal::lines(&String::from_utf8_lossy(&pending)).as_bytes()),
+            None => io::stdout().write_all(&pending),
+        };
+        self.is_unread |= written.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::BrokenPipe);
+        if self.is_unread { Ok(()) } else { written }
+    }
+}
+
+fn unwritable(path: Option<&Path>, error: io::Error) -> Failure {
+    match path {
+        Some(path) => Failure::Failed(format!("cannot write {}: {error}", path.display())),
+        None => error.into(),
+    }
+}
+
+/// A daily export may replace the last one, but a slip must not replace the stock sheet or a backup.
+fn refuse_other_file(path: &Path, first_heading: &str) -> io::Result<()> {
+    let (sheet, mut start) = (format!("{BYTE_ORDER_MARK}\"{first_heading}\""), Vec::new());
+    if path.try_exists()? {
+        File::open(path)?.take(EXPORT_START_BYTES).read_to_end(&mut start)?;
+    }
+    // The JSON of an order begins with its id, that of other records with their first column.
+    let is_json = ["id", first_heading].iter().any(|field| start.starts_with(format!("{{\"{field}\":").as_bytes()));
+    if start.is_empty() || start.starts_with(sheet.as_bytes()) || is_json || workbook::is_export(path, first_heading) {
+        return Ok(());
+    }
+    Err(io::Error::other("it exists, and is not an earlier export: name another file"))
+}
+
+fn read_separator(text: &str) -> Result<u8, String> {
+    match text {
+        "comma" | "," => Ok(b','),
+        "semicolon" | ";" => Ok(b';'),
+        "tab" | "\t" => Ok(b'\t'),
+        _ => Err("must be comma, semicolon or tab".into()),
+    }
+}

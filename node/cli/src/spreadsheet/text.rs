@@ -1,0 +1,53 @@
+//! Writes rows of CSV in which no cell is a formula.
+//!
+//! Buyers choose some of the texts, and a spreadsheet runs a cell that begins like a formula. Quotation marks do not prevent that: to a reader
+//! that splits at semicolons, `"x","a;=1+1;"` has the cell `=1+1`. So an apostrophe goes wherever some reader may see such a cell begin.
+
+use super::Cell;
+
+/// What a reader may take for the end of a cell, besides a space.
+const SEPARATORS: [char; 6] = [',', ';', '\t', '|', '\n', '\r'];
+/// What begins a formula. In East Asian locales the wide forms do too.
+const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
+
+/// Appends a row with every cell in quotation marks.
+pub(super) fn row(out: &mut Vec<u8>, cells: &[Cell<'_>], separator: u8) {
+    for (column, cell) in cells.iter().enumerate() {
+        let text = match cell {
+            Cell::Text(text) => guarded(text).replace('"', "\"\""),
+            Cell::Number(number) => number.to_string(),
+            Cell::Time(time) => time.to_string(),
+            Cell::Empty => String::new(),
+        };
+        out.push(b'"');
+        out.extend(text.bytes());
+        out.extend([b'"', if column + 1 == cells.len() { b'\n' } else { separator }]);
+    }
+}
+
+/// The text with an apostrophe at each start of a cell that could be a formula.
+pub(super) fn guarded(text: &str) -> String {
+    let mut guarded = String::with_capacity(text.len());
+    let mut previous = None;
+    for (at, c) in text.char_indices() {
+        let rest = &text[at..];
+        let is_formula = match previous {
+            None => rest.starts_with(['\t', '\r']) || after_sign(rest).is_some(),
+            Some(previous) if SEPARATORS.contains(&previous) => after_sign(rest).is_some(),
+            // A sign between spaces, as in `Tee - M`, would be a cell by itself. That is no formula.
+            Some(' ') => c != ' ' && after_sign(rest).is_some_and(|rest| !rest.is_empty() && !rest.starts_with(' ')),
+            Some(_) => false,
+        };
+        if is_formula {
+            guarded.push('\'');
+        }
+        guarded.push(c);
+        previous = Some(c);
+    }
+    guarded
+}
+
+/// What follows the sign, if the text begins like a formula. A reader may drop blanks and quotation marks before it.
+fn after_sign(text: &str) -> Option<&str> {
+    text.trim_start_matches(|c: char| c.is_whitespace() || c == '"').strip_prefix(FORMULA_SIGNS)
+}

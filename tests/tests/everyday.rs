@@ -1,0 +1,70 @@
+//! Everyday commands: changing a SKU, and calling an event off.
+
+use anyhow::Result;
+use holdfast_tests::cluster::Cluster;
+use holdfast_tests::command_line::ask;
+use holdfast_tests::operator::{self, Audit};
+use holdfast_tests::sale::{Sale, SalePlan};
+use serde_json::{Value, json};
+
+async fn run(cluster: &Cluster, line: &str) -> Result<Value> {
+    ask(cluster, 1, &line.split(' ').chain(["--json"]).collect::<Vec<_>>()).await?.json()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_setting_is_set_and_removed_and_an_open_sale_that_stays_shut_says_why() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    operator::create_sku(cluster.admin(1), "tee", 5).await?;
+    let settings = |sku: Value| {
+        Value::from_iter(
+            ["title", "per_buyer_limit", "hold_ttl_ms", "max_hold_ttl_ms", "opens_at", "late_confirm"].map(|field| sku[field].clone()),
+        )
+    };
+    let set = "sku set tee --title T\u{202e} --per-buyer-limit 2 --hold-ttl-ms 10m --max-hold-ttl-ms 1h --opens-at 2090-01-01T01:00+01:00";
+    let sku = run(&cluster, &format!("{set} --late-confirm")).await?;
+    assert_eq!(settings(sku), json!(["T\u{202e}", 2, 600_000, 3_600_000, "2090-01-01T00:00:00.000Z", "reacquire"]));
+
+    let said = ask(&cluster, 1, &["sku", "open", "tee"]).await?;
+    assert!(said.code == Some(0) && said.stderr.contains("opens at 2090") && said.stdout.contains(r"T\u202e"), "{said:?}");
+    let said = ask(&cluster, 1, &["sku", "set", "tee", "--per-buyer-limit", "0"]).await?;
+    assert!(said.code == Some(1) && said.stderr.contains("For no limit"), "{said:?}");
+    assert_eq!(ask(&cluster, 1, &["sku", "set", "tee", "--title", "U", "--if-version", "1"]).await?.code, Some(1));
+
+    let sku = run(&cluster, "sku set tee --title= --per-buyer-limit none --max-hold-ttl-ms none --opens-at none").await?;
+    assert_eq!(settings(sku), json!([null, null, 600_000, null, null, "reacquire"]));
+    assert_eq!(ask(&cluster, 1, &["sku", "open", "tee"]).await?.stderr, "");
+    run(&cluster, "sku set tee --closes-at 2001-01-01T00:00Z").await?;
+    assert!(ask(&cluster, 1, &["sku", "open", "tee"]).await?.stderr.contains("ended at 2001"));
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_orders_of_a_sku_are_cancelled_once_even_by_two_people() -> Result<()> {
+    const ORDERS: usize = 1_050;
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    run(&cluster, "sku create gig --stock 5000 --hold-ttl-ms 1h --late-confirm").await?;
+    run(&cluster, "sku create tee --stock 10 --hold-ttl-ms 1h").await?;
+    run(&cluster, "buy gig:2 tee:3 --buyer ann --confirm").await?;
+    run(&cluster, "buy gig:2 tee:1 --buyer bob").await?;
+    run(&cluster, "buy gig --buyer cy").await?;
+    Sale::begin(cluster.apis(), SalePlan::new("gig", ORDERS).at_once(64)).finish().await?;
+    let ordered = async |sku| Audit::of(cluster.admin(1), sku).await.map(|audit| audit.held + audit.confirmed);
+
+    let preview = run(&cluster, "order cancel --sku gig").await?;
+    assert_eq!(preview["orders"].as_array().map(Vec::len), Some(ORDERS + 3));
+    assert_eq!(preview["orders"][ORDERS + 2]["keeps"], json!([{ "sku": "tee", "quantity": 3 }]));
+    assert_eq!((ordered("gig").await?, &run(&cluster, "sku show gig").await?["state"]), (ORDERS as u64 + 5, &json!("open")));
+
+    let apply = "order cancel --sku gig --apply";
+    tokio::try_join!(run(&cluster, apply), run(&cluster, apply))?;
+    assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 4));
+    let sku = run(&cluster, "sku show gig").await?;
+    assert_eq!((&sku["state"], &sku["late_confirm"]), (&json!("closed"), &json!("refuse")));
+    assert_eq!(run(&cluster, apply).await?["orders"], json!([]));
+
+    run(&cluster, "sku open gig").await?;
+    run(&cluster, "buy gig tee:2 --buyer di --confirm").await?;
+    assert_eq!(run(&cluster, &format!("{apply} --whole-orders")).await?["orders"][0]["action"], "cancelled");
+    assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 4));
+    cluster.end().await
+}
