@@ -26,9 +26,9 @@ pub struct KeyedOrder<'a> {
     #[serde(borrow)]
     #[schema(value_type = String, pattern = "^[!-~]{1,255}$")]
     pub idempotency_key: Cow<'a, str>,
-    /// The shop's identifier of the buyer: 1–64 visible ASCII characters.
+    /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
     #[serde(borrow)]
-    #[schema(value_type = String, pattern = "^[!-~]{1,64}$")]
+    #[schema(value_type = String, pattern = "^[!-~]{1,255}$")]
     pub buyer: Cow<'a, str>,
     /// 1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units.
     #[serde(borrow)]

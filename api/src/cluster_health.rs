@@ -15,6 +15,9 @@ pub struct ClusterHealth {
     pub members: Vec<MemberHealth>,
     /// The history that is lost, oldest first: the accepted gaps, and those that no member can fill, if all have answered.
     pub lost: Vec<HistoryGap>,
+    /// What an operator should look at in the sales, as sentences: draws that are overdue, or can serve nobody.
+    #[serde(default)]
+    pub alarms: Vec<String>,
 }
 
 /// What a member says about itself.

@@ -16,7 +16,8 @@
 //! | `problem_type`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability` | stock |
 //! | `order`, `batch`, `order_list`, `event` | orders |
-//! | `line`, `place`, `hex` | lines, and the places of buyers in them |
+//! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
+//! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
 //! | `overview` | what the console shows |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
@@ -37,6 +38,7 @@ mod audit;
 mod availability;
 mod backup;
 mod batch;
+mod beacon_format;
 mod cluster;
 mod cluster_health;
 mod compat;
@@ -51,6 +53,7 @@ pub mod hex;
 mod idempotency_key;
 pub mod limits;
 mod line;
+mod line_record;
 mod members;
 mod order;
 mod order_limits;
@@ -58,6 +61,7 @@ mod order_list;
 mod overview;
 pub mod paths;
 mod place;
+mod place_list;
 mod problem;
 mod problem_reference;
 mod problem_type;
@@ -72,6 +76,7 @@ pub use audit::*;
 pub use availability::*;
 pub use backup::*;
 pub use batch::*;
+pub use beacon_format::*;
 pub use cluster::*;
 pub use cluster_health::*;
 pub use compat::*;
@@ -81,12 +86,14 @@ pub use gap::*;
 pub use health::*;
 pub use idempotency_key::*;
 pub use line::*;
+pub use line_record::*;
 pub use members::*;
 pub use order::*;
 pub use order_limits::*;
 pub use order_list::*;
 pub use overview::*;
 pub use place::*;
+pub use place_list::*;
 pub use problem::*;
 pub use problem_reference::*;
 pub use problem_type::*;

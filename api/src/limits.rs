@@ -2,6 +2,8 @@
 
 /// Longest buyer name, in bytes; the shortest is 1.
 pub const MAX_NAME_BYTES: usize = 64;
+/// Longest buyer id, in bytes; the shortest is 1. One above [`MAX_NAME_BYTES`] needs level 6.
+pub const MAX_BUYER_BYTES: usize = 255;
 /// Longest SKU name, in bytes; the shortest is 1.
 pub const MAX_SKU_BYTES: usize = 128;
 /// Longest idempotency key, in bytes; the shortest is 1.
@@ -22,6 +24,8 @@ pub const MAX_PLACE_QUANTITY: u32 = 16;
 pub const MAX_WAIT_MS: u64 = 30_000;
 /// Longest beacon of a draw, and longest number, in bytes.
 pub const MAX_BEACON_BYTES: usize = 500;
+/// Most numbers in the format of a beacon, and most digits behind its point.
+pub const MAX_FORMAT_NUMBERS: u16 = 100;
 /// Length of a place's receipt, in bytes.
 pub const RECEIPT_BYTES: usize = 16;
 /// Most orders of one batch; the fewest is 1.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{SaleState, Time, whole};
+use crate::{BeaconFormat, SaleState, Time, whole};
 
 /// How a line decides whose turn it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -19,13 +19,16 @@ pub enum LineOrder {
     Draw,
 }
 
-/// Body of `PUT /v1/skus/{sku}/line`. It replaces all settings. `order`, `draw_at` and `beacon` are fixed once somebody has joined.
+/// Body of `PUT /v1/skus/{sku}/line`. It replaces all settings. `order`, `draw_at`, `beacon` and `beacon_format` are fixed once
+/// somebody has joined.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct SetLine {
+#[schema(as = SetLine)]
+#[non_exhaustive]
+pub struct LineSettings {
     /// How the line decides whose turn it is.
     pub order: LineOrder,
-    /// Buyers who join before this time are in the draw. A draw requires it.
+    /// Buyers who join before this time are in the draw. A draw requires it. It must be before the SKU's `closes_at`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draw_at: Option<Time>,
     /// Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that number.
@@ -33,7 +36,13 @@ pub struct SetLine {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 500, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub beacon: Option<String>,
-    /// How long units are held for a buyer whose turn has come, in milliseconds. Default: the SKU's `hold_ttl_ms`.
+    /// The only spelling in which the draw takes the beacon's number: `ascending:N` (N whole numbers, such as `3 11 19`), `decimal:N` (a
+    /// number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "ascending:6", pattern = "^((ascending|decimal):([1-9][0-9]?|100)|decimal:0|(digits|hex):([1-9][0-9]?|[1-4][0-9]{2}|500))$")]
+    pub beacon_format: Option<BeaconFormat>,
+    /// How long units are held for a buyer whose turn has come, in milliseconds. Default: the SKU's `hold_ttl_ms`. From `draw_at` on this
+    /// time cannot fall.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 1)]
     pub offer_ttl_ms: Option<u64>,
@@ -109,6 +118,25 @@ pub struct Board {
     pub as_of_ms: u64,
 }
 
+/// The board of a line: the fields of a [`Board`], and those by which a draw is checked besides.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct LineBoard {
+    /// The line.
+    #[serde(flatten)]
+    pub board: Board,
+    /// The only spelling in which the draw takes its number; absent if it takes any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "ascending:6")]
+    pub beacon_format: Option<BeaconFormat>,
+    /// The shortest time for which an offer of this line was held, in milliseconds; absent before the first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shortest_offer_ms: Option<u64>,
+    /// Places that a shop or an operator has removed; absent if there is none. The roll says which.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub removed: Option<u32>,
+}
+
 /// What is public of a draw. A field that is not `null` never changes once somebody has joined.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Draw {
@@ -158,19 +186,16 @@ pub struct Roll {
     pub next: Option<u32>,
 }
 
-impl Board {
+impl LineBoard {
     /// The settings of the line, to change some and send them back.
-    pub fn settings(&self) -> SetLine {
-        SetLine {
-            order: self.order,
-            draw_at: self.draw.as_ref().map(|draw| draw.draw_at),
-            beacon: self.draw.as_ref().and_then(|draw| draw.beacon.clone()),
-            offer_ttl_ms: self.offer_ttl_ms,
-            per_second: self.per_second,
-            max_quantity: Some(self.max_quantity),
-            max_places: Some(self.max_places),
-            any_name: false,
-        }
+    pub fn settings(&self) -> LineSettings {
+        LineSettings { beacon_format: self.beacon_format, ..self.board.settings().into() }
+    }
+}
+
+impl From<Board> for LineBoard {
+    fn from(board: Board) -> Self {
+        Self { board, beacon_format: None, shortest_offer_ms: None, removed: None }
     }
 }
 

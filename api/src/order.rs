@@ -19,9 +19,9 @@ pub type Metadata = serde_json::Map<String, serde_json::Value>;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateOrder<'a> {
-    /// The shop's identifier of the buyer: 1–64 visible ASCII characters.
+    /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
     #[serde(borrow)]
-    #[schema(value_type = String, example = "buyer-17", pattern = "^[!-~]{1,64}$")]
+    #[schema(value_type = String, example = "buyer-17", pattern = "^[!-~]{1,255}$")]
     pub buyer: Cow<'a, str>,
     /// 1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units.
     #[serde(borrow)]

@@ -16,7 +16,7 @@ pub struct OrderQuery {
     pub sku: Option<String>,
     /// Only this buyer's orders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[param(pattern = "^[!-~]{1,64}$")]
+    #[param(pattern = "^[!-~]{1,255}$")]
     pub buyer: Option<String>,
     /// Only orders with this number of the shop.
     #[serde(default, skip_serializing_if = "Option::is_none")]

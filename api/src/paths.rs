@@ -22,7 +22,9 @@ pub const LINE: &str = "/v1/skus/{sku}/line";
 pub const ROLL: &str = "/v1/skus/{sku}/line/roll";
 /// Draw a line.
 pub const DRAW: &str = "/v1/skus/{sku}/line/draw";
-/// Read and leave a place in a line.
+/// List the places of a line, and remove that of a buyer.
+pub const PLACES: &str = "/v1/skus/{sku}/line/places";
+/// Read, lower and leave a place in a line.
 pub const PLACE: &str = "/v1/places/{place}";
 /// Create and list orders.
 pub const ORDERS: &str = "/v1/orders";

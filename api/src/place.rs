@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{Order, whole};
+use crate::{Order, Party, TicketFate, whole};
 
 /// Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JoinLine {
-    /// The shop's identifier of the buyer: 1–64 visible ASCII characters.
-    #[schema(example = "buyer-17", pattern = "^[!-~]{1,64}$")]
+    /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
+    #[schema(example = "buyer-17", pattern = "^[!-~]{1,255}$")]
     pub buyer: String,
     /// Number of units, which are served together: at most the line's `max_quantity`. Default: 1.
     #[serde(default = "one", deserialize_with = "whole::number")]
@@ -65,6 +65,35 @@ pub struct Place {
     pub index: u64,
 }
 
+/// A place: the fields of a [`Place`], and what the public record says of it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct LinePlace {
+    /// The place.
+    #[serde(flatten)]
+    pub place: Place,
+    /// What became of it. Absent while it waits for its turn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fate: Option<TicketFate>,
+    /// Who caused the fate `returned`, `left` or `removed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<Party>,
+    /// In a list: the id of `order`, which a list leaves out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order_id: Option<String>,
+}
+
+/// Body of `PATCH /v1/places/{place}`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct LowerPlace {
+    /// The new number of units, at most the old one. The place keeps its turn.
+    #[serde(deserialize_with = "whole::number")]
+    #[schema(minimum = 1, maximum = 16)]
+    pub quantity: u32,
+}
+
 /// Status of a place: `waiting → served | left | over_limit`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -73,7 +102,8 @@ pub enum PlaceStatus {
     Waiting,
     /// It got an order.
     Served,
-    /// The buyer left. Joining again before the turn has passed gives the same ticket.
+    /// It ended without an order. If the buyer left, joining again before the turn has passed gives the same ticket. `fate` says whether it
+    /// was removed or refused instead.
     Left,
     /// It was passed over: when its turn came, its order would have exceeded the limit per buyer.
     OverLimit,
@@ -83,6 +113,19 @@ impl JoinLine {
     /// One unit, to be held.
     pub fn new(buyer: impl Into<String>) -> Self {
         Self { buyer: buyer.into(), quantity: one(), confirm: false }
+    }
+}
+
+impl LowerPlace {
+    /// To so many units.
+    pub fn new(quantity: u32) -> Self {
+        Self { quantity }
+    }
+}
+
+impl From<Place> for LinePlace {
+    fn from(place: Place) -> Self {
+        Self { place, fate: None, by: None, order_id: None }
     }
 }
 

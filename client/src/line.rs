@@ -1,19 +1,28 @@
-//! Lines: set, draw and read them; join, wait and leave.
+//! Lines: set, draw and read them; join, wait and leave; list, lower and remove places.
 
 use std::time::Duration;
 
-use holdfast_api::{Board, DrawLine, JoinLine, Place, Roll, SetLine, paths};
+use holdfast_api::{
+    Board, DrawLine, JoinLine, LineBoard, LinePlace, LineSettings, LowerPlace, Place, PlacePage, PlacesQuery, Roll, RollPage, SetLine,
+    paths,
+};
 use http::Method;
 
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
 use crate::limits::LONGEST_POLL;
+use crate::orders::with_query;
 use crate::{Client, ClientError};
 
 impl Client {
     /// Gives a SKU a line, or replaces the settings of its line.
     pub async fn set_line(&self, sku: &str, settings: &SetLine) -> Result<Board, ClientError> {
+        self.put_line(sku, &settings.clone().into()).await.map(|shown| shown.board)
+    }
+
+    /// Like [`set_line`](Self::set_line), with the format of the beacon.
+    pub async fn put_line(&self, sku: &str, settings: &LineSettings) -> Result<LineBoard, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::LINE, sku)).with_body(settings)?;
         call.request.method = Method::PUT;
         self.answer(&call).await
@@ -34,11 +43,21 @@ impl Client {
 
     /// The public board of a line.
     pub async fn board(&self, sku: &str) -> Result<Board, ClientError> {
+        self.line_board(sku).await.map(|shown| shown.board)
+    }
+
+    /// Like [`board`](Self::board), with the format of the beacon and the shortest offer.
+    pub async fn line_board(&self, sku: &str) -> Result<LineBoard, ClientError> {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::LINE, sku))).await
     }
 
     /// One page of receipts. Start at 0, and pass the answer's `next` for the next page.
     pub async fn roll(&self, sku: &str, from: u32) -> Result<Roll, ClientError> {
+        self.roll_page(sku, from).await.map(|page| page.roll)
+    }
+
+    /// Like [`roll`](Self::roll), with what became of each ticket.
+    pub async fn roll_page(&self, sku: &str, from: u32) -> Result<RollPage, ClientError> {
         self.answer(&Call::read(Listener::Api, format!("{}?from={from}", paths::fill(paths::ROLL, sku)))).await
     }
 
@@ -49,6 +68,11 @@ impl Client {
 
     /// A place's current state. While it is waiting, the node delays its answer for up to `wait`, or [`LONGEST_POLL`] if that is shorter.
     pub async fn line_place(&self, id: &str, wait: Duration) -> Result<Place, ClientError> {
+        self.read_place(id, wait).await.map(|shown| shown.place)
+    }
+
+    /// Like [`line_place`](Self::line_place), with what became of the place.
+    pub async fn read_place(&self, id: &str, wait: Duration) -> Result<LinePlace, ClientError> {
         let (path, wait) = (paths::fill(paths::PLACE, id), wait.min(LONGEST_POLL));
         let target = if wait.is_zero() { path } else { format!("{path}?wait_ms={}", wait.as_millis()) };
         self.answer(&Call { wait, ..Call::read(Listener::Api, target) }).await
@@ -57,6 +81,40 @@ impl Client {
     /// Leaves a line. If the turn came first, it is refused with `place-state`: release the order instead.
     pub async fn leave_line(&self, id: &str) -> Result<Place, ClientError> {
         let mut call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE, id));
+        call.request.method = Method::DELETE;
+        self.answer(&call).await
+    }
+
+    /// Lowers the quantity of a waiting place, which keeps its turn. Repeating it changes nothing.
+    pub async fn lower_place(&self, id: &str, quantity: u32) -> Result<LinePlace, ClientError> {
+        let mut call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE, id)).with_body(&LowerPlace::new(quantity))?;
+        call.request.method = Method::PATCH;
+        self.answer(&call).await
+    }
+
+    /// One page of the places of a line. Without a buyer it asks the admin listener. Pass the answer's `next` as `from` for the next page.
+    pub async fn places(&self, sku: &str, query: &PlacesQuery) -> Result<PlacePage, ClientError> {
+        let listener = if query.buyer.is_some() { Listener::Api } else { Listener::Admin };
+        let values = [
+            ("buyer", query.buyer.clone()),
+            ("status", query.status.map(|status| status.to_string())),
+            ("from", query.from.map(|from| from.to_string())),
+            ("limit", query.limit.map(|limit| limit.to_string())),
+        ];
+        self.answer(&Call::read(listener, with_query(&paths::fill(paths::PLACES, sku), &values))).await
+    }
+
+    /// A buyer's latest place in a line, if the buyer has joined it.
+    pub async fn place_of(&self, sku: &str, buyer: &str) -> Result<Option<LinePlace>, ClientError> {
+        let mut query = PlacesQuery::default();
+        query.buyer = Some(buyer.to_owned());
+        Ok(self.places(sku, &query).await?.places.pop())
+    }
+
+    /// Removes a buyer's place for good, which the public record shows. If it has an order, that is refused with `place-state`.
+    pub async fn remove_place(&self, sku: &str, buyer: &str) -> Result<LinePlace, ClientError> {
+        let target = with_query(&paths::fill(paths::PLACES, sku), &[("buyer", Some(buyer.to_owned()))]);
+        let mut call = Call::write(Listener::Api, Effect::Bounded, target);
         call.request.method = Method::DELETE;
         self.answer(&call).await
     }

@@ -143,7 +143,7 @@ impl Command<'_> {
             Self::CreateSkuWith { .. } | Self::PatchSkuWith { .. } | Self::RemoveSku { .. } => true,
             Self::Batch(batch) => return batch.requests.iter().map(Request::level).max().unwrap_or_default(),
             Self::Member(_) => return Level::MEMBERS,
-            Self::Line(_) => return Level::LINES,
+            Self::Line(command) => return command.level(),
             Self::By { command, .. } => return command.level(),
             Self::Operate(command) => return command.level().max(Level::SAFEGUARDS),
             Self::Bootstrap(_)

@@ -5,7 +5,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// Longest buyer name, in bytes.
+/// Longest buyer name, in bytes: the longest `sub` that an identity provider may give.
+pub const MAX_BUYER_BYTES: usize = 255;
+
+/// Longest buyer name below [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS), in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 
 /// Longest SKU name, in bytes.
@@ -101,9 +104,9 @@ pub fn check_sku_text(name: &str) -> Result<(), NameError> {
     if matches!(name, "." | "..") { Err(NameError::Dots) } else { Ok(()) }
 }
 
-/// Checks a buyer's name: 1–64 visible ASCII characters.
+/// Checks a buyer's name: 1–255 visible ASCII characters. Names of more than 64 need [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
 pub fn check_visible(name: &str) -> Result<(), NameError> {
-    check_ascii(name, MAX_NAME_BYTES)
+    check_ascii(name, MAX_BUYER_BYTES)
 }
 
 /// Checks an idempotency key: 1–255 visible ASCII characters. Keys of more than 64 need [`Level::SHOPS`](crate::Level::SHOPS).
@@ -170,9 +173,10 @@ mod tests {
     }
 
     #[test]
-    fn keys_may_be_longer_than_buyers() {
+    fn keys_and_buyers_have_up_to_255_characters() {
         let long = "k".repeat(MAX_KEY_BYTES);
-        assert_eq!((check_key(&long), check_visible(&long)), (Ok(()), Err(NameError::TooLong(64))));
+        assert_eq!((check_key(&long), check_visible(&long)), (Ok(()), Ok(())));
+        assert_eq!(check_visible(&format!("{long}b")), Err(NameError::TooLong(255)));
         assert_eq!(check_key(&format!("{long}k")).unwrap_err().to_string(), "must be at most 255 characters");
     }
 }

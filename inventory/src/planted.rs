@@ -82,6 +82,16 @@ pub enum Planted {
     CountLateJoiners,
     /// A snapshot leaves out the ranks that were set aside.
     ForgetAside,
+    /// A direct order takes units of a draw that nobody has joined yet.
+    SellBeforeTheDraw,
+    /// The time of offers falls after the draw has closed.
+    ShortenOffers,
+    /// The public record says that its buyer gave up a place or an offer, whoever did.
+    BlameTheBuyer,
+    /// A place that was set aside and lowers its quantity stays in the queue of its old quantity.
+    LowerInPlace,
+    /// A buyer gets any number of tickets.
+    TicketsWithoutShare,
     /// History leaves out every third act of an operator.
     ForgetActs,
     /// A policy replaces one that its author has not seen.
@@ -190,7 +200,7 @@ mod switch {
 
     impl Planted {
         /// All of them. The simulated protocol finds each.
-        pub const ALL: [Planted; 41] = [
+        pub const ALL: [Planted; 46] = [
             Planted::AcknowledgeBeforeCommit,
             Planted::SkipSessionCheck,
             Planted::ExpireByWallClock,
@@ -229,6 +239,11 @@ mod switch {
             Planted::ServeLeftPlace,
             Planted::CountLateJoiners,
             Planted::ForgetAside,
+            Planted::SellBeforeTheDraw,
+            Planted::ShortenOffers,
+            Planted::BlameTheBuyer,
+            Planted::LowerInPlace,
+            Planted::TicketsWithoutShare,
             Planted::ForgetActs,
             Planted::OverwritePolicy,
             Planted::KeepBothPayments,

@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{Millis, PlaceRef, SkuId, Stamp, Status, Version};
+use crate::{BeaconFormat, Millis, PlaceRef, SkuId, Stamp, Status, Version};
 
 /// Why a buyer's request was refused. Of several reasons the one with the lowest [`precedence`](Refusal::precedence) is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,7 +92,7 @@ pub enum Refusal {
         /// Its units in the order.
         left: u32,
     },
-    /// Buyers wait in the SKU's line, and nobody buys past them.
+    /// Buyers wait in the SKU's line, and nobody buys past them. Or its units are kept for a draw, which nobody may have joined yet.
     InLine {
         /// The SKU.
         sku: SkuId,
@@ -130,6 +130,18 @@ pub enum Refusal {
     },
     /// Another payment has confirmed the order. The caller must refund this one.
     OtherPayment,
+    /// The buyer has had all the tickets that one buyer gets of this line.
+    TicketsUsed {
+        /// The SKU.
+        sku: SkuId,
+        /// One buyer's share.
+        most: u32,
+    },
+    /// The place cannot be changed: it has ended without an order.
+    PlaceOver {
+        /// The place.
+        place: PlaceRef,
+    },
 }
 
 impl Refusal {
@@ -143,14 +155,14 @@ impl Refusal {
             Refusal::NotOpen { .. } => 4,
             Refusal::Closed { .. } => 5,
             Refusal::BuyerLimit { .. } => 6,
-            Refusal::InLine { .. } | Refusal::LineFull { .. } => 7,
+            Refusal::InLine { .. } | Refusal::LineFull { .. } | Refusal::TicketsUsed { .. } => 7,
             Refusal::Refilling { .. } => 8,
             Refusal::InsufficientStock { .. } => 9,
             Refusal::SoldOut { .. } => 10,
             Refusal::HoldTooLong { .. } => 11,
             Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
             Refusal::OrderChanged => 13,
-            Refusal::OrderState { .. } | Refusal::PlaceServed { .. } | Refusal::OtherPayment => 14,
+            Refusal::OrderState { .. } | Refusal::PlaceServed { .. } | Refusal::PlaceOver { .. } | Refusal::OtherPayment => 14,
             Refusal::HoldExpired { .. } => 15,
             Refusal::MoreThanLeft { .. } => 16,
         }
@@ -216,4 +228,27 @@ pub enum SkuRefusal {
     /// Nobody could join a new draw in time.
     #[error("the time of the draw has passed")]
     DrawPast,
+    /// The SKU cannot be removed: places wait in its line.
+    #[error("{waiting} places wait in its line")]
+    BuyersWait {
+        /// Number of waiting places.
+        waiting: u32,
+    },
+    /// The sale would close before its line is drawn, so that nobody could be served.
+    #[error("the sale would close before its draw")]
+    DrawAfterClose {
+        /// When the draw closes.
+        draw_at: Stamp,
+        /// When the sale closes.
+        closes_at: Stamp,
+    },
+    /// Offers would be held for a shorter time, and the draw has closed.
+    #[error("the time of offers cannot fall once the draw has closed")]
+    OfferShortened,
+    /// The number is not spelled in the format of its beacon.
+    #[error("the number is not in the format {format}")]
+    Misspelled {
+        /// The format.
+        format: BeaconFormat,
+    },
 }

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 
 use crate::name::RELEASED_NAME_BYTES;
-use crate::{Join, Level, Lines, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
+use crate::{ChangePlace, Join, Level, Lines, MAX_NAME_BYTES, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
 
 /// Requests of one session in one entry, judged in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,13 +60,18 @@ pub enum Request<'a> {
     /// Another request, with options. A request without any is read and judged faster.
     #[serde(borrow)]
     With(Box<With<'a>>),
+    /// Remove a place, or lower its quantity.
+    ChangePlace(ChangePlace),
 }
 
 impl Request<'_> {
     /// The level that the cluster needs before a node may propose this request. Nodes of older builds cannot read it, or would refuse a
-    /// retry for the length of its key.
+    /// retry for the length of its key or its buyer.
     pub fn level(&self) -> Level {
         match self {
+            Request::Order(OrderRequest { buyer, .. }) | Request::Join(Join { buyer, .. }) if buyer.len() > MAX_NAME_BYTES => {
+                Level::SAFEGUARDS
+            }
             Request::Order(order) if order.key.len() > RELEASED_NAME_BYTES => Level::SHOPS,
             Request::OrderWith(with) | Request::With(with) => with.request.level().max(self.since()),
             _ => self.since(),
@@ -80,7 +85,9 @@ impl Request<'_> {
             Request::OrderWith(with) | Request::With(with) => with.request.apply_before(),
             Request::Confirm(step) | Request::Release(step) | Request::Cancel(step) | Request::Extend(step) => Some(step.apply_before),
             Request::ReleasePart(part) | Request::CancelPart(part) => Some(part.step.apply_before),
-            Request::Join(Join { apply_before, .. }) | Request::Leave { apply_before, .. } => Some(*apply_before),
+            Request::Join(Join { apply_before, .. })
+            | Request::Leave { apply_before, .. }
+            | Request::ChangePlace(ChangePlace { apply_before, .. }) => Some(*apply_before),
             Request::Return { .. } => None,
         }
     }
@@ -96,6 +103,7 @@ impl Request<'_> {
             | Request::Return { .. } => Level::RELEASED,
             Request::OrderWith(_) | Request::ReleasePart(_) | Request::CancelPart(_) => Level::SHOPS,
             Request::Join(_) | Request::Leave { .. } => Level::LINES,
+            Request::ChangePlace(_) => Level::SAFEGUARDS,
             Request::With(with) => Level::SAFEGUARDS.max(with.request.since()).max(with.options.level()),
         }
     }

@@ -100,7 +100,7 @@ fn buyers_cases() -> Vec<Case> {
         case("SKU with odd characters", keyed(&one("ticket ", json!(1))), 400, "malformed"),
         case("SKU too long", keyed(&one(&"t".repeat(129), json!(1))), 400, "malformed"),
         case("SKU empty", keyed(&one("", json!(1))), 400, "malformed"),
-        case("buyer too long", keyed(&by(&"b".repeat(65))), 400, "malformed"),
+        case("buyer too long", keyed(&by(&"b".repeat(256))), 400, "malformed"),
         case("buyer with a space", keyed(&by("a b")), 400, "malformed"),
         case("buyer not ASCII", keyed(&by("änn")), 400, "malformed"),
         case("buyer empty", keyed(&by("")), 400, "malformed"),

@@ -2,7 +2,8 @@
 
 use crate::{ClusterHealth, ClusterStatus, HistoryGap, MemberHealth, Standing};
 
-/// One alarm for each member that is not ready, whatever its reason is, and for each gap in history that was not accepted.
+/// One alarm for each member that is not ready, whatever its reason is, for each gap in history that was not accepted, and those of the
+/// sales.
 pub fn health_alarms(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<String> {
     let mut alarms: Vec<String> = health.members.iter().flat_map(|member| member_alarms(cluster, health, member)).collect();
     if let Some(lost) = unaccepted(health.lost.iter()) {
@@ -10,6 +11,7 @@ pub fn health_alarms(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<Str
             "no node has the history of orders of {lost}: lists, export and backup that need it fail until `holdfast history accept`"
         ));
     }
+    alarms.extend(health.alarms.iter().cloned());
     alarms
 }
 

@@ -1,9 +1,11 @@
 //! Released types that have a successor. They never change, so that struct literals and exhaustive matches keep compiling.
 
 mod event;
+mod line;
 mod lists;
 mod order;
 
 pub use event::*;
+pub use line::*;
 pub use lists::*;
 pub use order::*;

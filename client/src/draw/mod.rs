@@ -2,8 +2,10 @@
 //!
 //! It shares no code with the nodes, so a mistake in their shuffle does not verify itself.
 
+mod examine;
 mod shuffle;
 mod verify;
 
+pub use examine::{Examined, Examiner, FateCount, Objection};
 pub use shuffle::Shuffle;
 pub use verify::{Flaw, Verified, Verifier, Winner};

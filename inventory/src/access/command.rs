@@ -86,7 +86,7 @@ impl OperatorCommand {
             | Self::RaiseLevel { .. }
             | Self::Member(_)
             | Self::SetPolicy(_) => Level::ACCESS,
-            Self::Line(_) => Level::LINES,
+            Self::Line(command) => command.level(),
             Self::AcceptGaps(_) => Level::REPAIRS,
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
         }
@@ -152,7 +152,7 @@ impl Command<'_> {
             Self::PatchSkuWith { patch, more } => (OperatorCommand::PatchSku { patch: patch.clone(), more: *more }, Level::SHOPS),
             &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::SHOPS),
             Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::MEMBERS),
-            Self::Line(command) => (OperatorCommand::Line(command.clone()), Level::LINES),
+            Self::Line(command) => (OperatorCommand::Line(command.clone()), command.level()),
             Self::Operate(command) => ((**command).clone(), self.level()),
             Self::Bootstrap(_)
             | Self::OpenSession(_)

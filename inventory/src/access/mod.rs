@@ -1,6 +1,7 @@
 //! Who may ask: the policy that the nodes enforce, and the acts of operators.
 //!
-//! The state keeps the policy as bytes that only the nodes read. So their rules may grow without a new level.
+//! The state keeps the policy as bytes that only the nodes read. So their rules may grow without a new level. The one exception is
+//! the list of refused buyers, whom lines pass over.
 //!
 //! Promises:
 //!

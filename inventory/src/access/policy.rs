@@ -1,5 +1,6 @@
 //! The policy, and what changes it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,17 @@ pub struct Policy {
     pub version: u64,
     /// A document that the nodes read.
     pub bytes: Arc<[u8]>,
+}
+
+impl Policy {
+    /// The buyers whom the document refuses. `apply` decides by them, so the name and the form of this field change only with a level.
+    pub(crate) fn refused_buyers(&self) -> BTreeSet<Box<str>> {
+        #[derive(Deserialize)]
+        struct Document {
+            refused_buyers: BTreeSet<Box<str>>,
+        }
+        serde_json::from_slice::<Document>(&self.bytes).map(|document| document.refused_buyers).unwrap_or_default()
+    }
 }
 
 /// The written form of [`Policy`], in snapshots.

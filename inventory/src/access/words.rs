@@ -26,6 +26,7 @@ pub(super) fn of_terms(terms: &LineTerms) -> String {
         terms.offer_ttl.map(|ttl| format!("offer_ttl_ms={}", ttl.0)),
         terms.per_second.map(|pace| format!("per_second={pace}")),
         Some(format!("max_quantity={}, max_places={}", terms.max_quantity, terms.max_places)),
+        terms.order.format().map(|format| format!("beacon_format={format}")),
         terms.order.beacon().map(|beacon| format!("beacon={beacon}")),
     ];
     named.into_iter().flatten().collect::<Vec<_>>().join(", ")

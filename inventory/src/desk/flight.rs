@@ -53,6 +53,7 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
         Request::Return { .. } => 5 + 9,
         Request::Join(join) => LINE + text(&join.buyer) + 1 + STAMP,
         Request::Leave { .. } => 5 + 5 + STAMP,
+        Request::ChangePlace(_) => 5 + 5 + KIND + 5 + STAMP,
         Request::OrderWith(_) | Request::With(_) => codec::length(request),
         Request::ReleasePart(part) | Request::CancelPart(part) => {
             step(&part.step) + text(&part.caller) + text(&part.key) + lines(&part.lines)
@@ -67,8 +68,8 @@ mod tests {
     use super::*;
     use crate::desk::{Ask, ClusterTime, Desk, DeskConfig};
     use crate::{
-        Content, Incarnation, Join, Lines, LogIndex, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_REFERENCE_CHARS, NodeId,
-        OrderOptions, OrderRef, Part, PlaceRef, SkuId, Stamp, Ticket,
+        ChangePlace, Content, Incarnation, Join, Lines, LogIndex, MAX_BUYER_BYTES, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES,
+        MAX_REFERENCE_CHARS, NodeId, OrderOptions, OrderRef, Part, PlaceChange, PlaceRef, SkuId, Stamp, Ticket,
     };
 
     const HUGE: Stamp = Stamp(u64::MAX);
@@ -87,7 +88,7 @@ mod tests {
     }
 
     fn largest(count: u32) -> OrderRequest<'static> {
-        let [caller, buyer] = [text(MAX_NAME_BYTES), text(MAX_NAME_BYTES)];
+        let [caller, buyer] = [text(MAX_NAME_BYTES), text(MAX_BUYER_BYTES)];
         OrderRequest { caller, key: text(MAX_KEY_BYTES), buyer, lines: lines(count), confirm: true, apply_before: HUGE }
     }
 
@@ -106,7 +107,7 @@ mod tests {
     }
 
     fn largest_step() -> Transition<'static> {
-        let content = Content { buyer: text(MAX_NAME_BYTES), lines: lines(16), created: HUGE, node: NodeId(u64::MAX) };
+        let content = Content { buyer: text(MAX_BUYER_BYTES), lines: lines(16), created: HUGE, node: NodeId(u64::MAX) };
         let order = OrderRef { index: LogIndex(u64::MAX), position: u16::MAX };
         Transition { order, content: Some(content), apply_before: HUGE }
     }
@@ -135,9 +136,14 @@ mod tests {
             largest_part(),
             Request::Join(Join {
                 sku: SkuId(u32::MAX),
-                buyer: text(MAX_NAME_BYTES),
+                buyer: text(MAX_BUYER_BYTES),
                 quantity: u32::MAX,
                 confirm: true,
+                apply_before: HUGE,
+            }),
+            Request::ChangePlace(ChangePlace {
+                place: PlaceRef { sku: SkuId(u32::MAX), ticket: Ticket(u32::MAX) },
+                change: PlaceChange::Lower(u32::MAX),
                 apply_before: HUGE,
             }),
             Request::Leave { place: PlaceRef { sku: SkuId(u32::MAX), ticket: Ticket(u32::MAX) }, apply_before: HUGE },

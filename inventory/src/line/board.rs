@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{LineTerms, LogIndex, Rank, Stamp};
+use crate::{LineTerms, LogIndex, Millis, Rank, Stamp};
 
 /// A line at one applied index. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,6 +17,8 @@ pub struct Board {
     pub aside: u32,
     /// Places that got an order.
     pub served: u32,
+    /// Places that were removed.
+    pub removed: u32,
     /// The first rank that has not had its turn.
     pub front: Rank,
     /// The [`draw_commitment`](crate::draw_commitment); none in a line of arrival.
@@ -29,6 +31,8 @@ pub struct Board {
     pub drawn: Option<Drawn>,
     /// Whether an operator has ended it.
     pub ended: bool,
+    /// The shortest time for which an offer was held, of those since [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
+    pub shortest_offer: Option<Millis>,
     /// Free units of the SKU.
     pub available: u64,
     /// Held units of the SKU. They may come back.

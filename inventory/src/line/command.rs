@@ -5,8 +5,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{MAX_BEACON_BYTES, MAX_PER_SECOND, MAX_PLACE_UNITS, MAX_PLACES};
-use crate::{Millis, Params, SkuId, Stamp};
+use super::{
+    BeaconFormat, LEAST_TICKET_SHARE, MAX_BEACON_BYTES, MAX_PER_SECOND, MAX_PLACE_UNITS, MAX_PLACES, MOST_TICKET_SHARE, TICKETS_PER_SHARE,
+};
+use crate::{Level, Millis, Params, PlaceRef, Settings, SkuId, Stamp};
 
 /// An operator's command on a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,6 +63,15 @@ pub enum LineOrder {
         /// Describes a public number that comes out after `at`. Without one the line draws itself at `at`.
         beacon: Option<Box<str>>,
     },
+    /// A [`Draw`](Self::Draw) with a beacon that takes its number in one spelling only.
+    DrawWithFormat {
+        /// First stamp at which a join is too late for the draw.
+        at: Stamp,
+        /// Describes a public number that comes out after `at`.
+        beacon: Box<str>,
+        /// How that number is spelled.
+        format: BeaconFormat,
+    },
 }
 
 /// The cluster's part of the seed, secret until the draw. Prints as `DrawSecret(…)`.
@@ -83,7 +94,35 @@ pub struct Join<'a> {
     pub apply_before: Stamp,
 }
 
+/// A change of a place that waits. It needs no key: repeating it has no further effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangePlace {
+    /// The place.
+    pub place: PlaceRef,
+    /// The change.
+    pub change: PlaceChange,
+    /// First stamp at which the request is refused without effect.
+    pub apply_before: Stamp,
+}
+
+/// The changes of a place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PlaceChange {
+    /// End it for good. Unlike after [`Request::Leave`](crate::Request::Leave), the buyer cannot return to it.
+    Remove,
+    /// Ask for so many units, which must not be more than before. It keeps its turn.
+    Lower(u32),
+}
+
 impl LineCommand {
+    /// The level that it needs.
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Set { terms, .. } => terms.level(),
+            Self::Draw { .. } | Self::End { .. } => Level::LINES,
+        }
+    }
+
     /// The SKU of the line.
     pub fn sku(&self) -> SkuId {
         match *self {
@@ -93,8 +132,23 @@ impl LineCommand {
 }
 
 impl LineTerms {
+    /// Most tickets that one buyer gets, from [`Level::SAFEGUARDS`] on.
+    pub fn ticket_share(&self) -> u32 {
+        (self.max_places / TICKETS_PER_SHARE).clamp(LEAST_TICKET_SHARE, MOST_TICKET_SHARE).min(self.max_places / 2).max(1)
+    }
+
+    /// How long an offer is held under these settings of the SKU. None: it is confirmed at once.
+    pub fn offer_time(&self, settings: &Settings) -> Option<Millis> {
+        self.offer_ttl.or(Some(settings.hold_ttl).filter(|ttl| *ttl > Millis(0)))
+    }
+
+    pub(crate) fn level(&self) -> Level {
+        if self.order.format().is_some() { Level::SAFEGUARDS } else { Level::LINES }
+    }
+
     pub(crate) fn is_in_bounds(&self, params: &Params) -> bool {
         self.order.beacon().is_none_or(is_beacon_text)
+            && self.order.format().is_none_or(BeaconFormat::is_in_bounds)
             && self.offer_ttl.is_none_or(|ttl| (Millis(1)..=params.max_hold_ttl).contains(&ttl))
             && self.per_second.is_none_or(|pace| (1..=MAX_PER_SECOND).contains(&pace))
             && (1..=MAX_PLACE_UNITS.min(params.max_line_units)).contains(&self.max_quantity)
@@ -107,7 +161,7 @@ impl LineOrder {
     pub fn draw_at(&self) -> Option<Stamp> {
         match self {
             Self::Arrival => None,
-            Self::Draw { at, .. } => Some(*at),
+            Self::Draw { at, .. } | Self::DrawWithFormat { at, .. } => Some(*at),
         }
     }
 
@@ -116,6 +170,15 @@ impl LineOrder {
         match self {
             Self::Arrival => None,
             Self::Draw { beacon, .. } => beacon.as_deref(),
+            Self::DrawWithFormat { beacon, .. } => Some(beacon),
+        }
+    }
+
+    /// The format of the beacon's number, if it has one.
+    pub fn format(&self) -> Option<BeaconFormat> {
+        match self {
+            Self::Arrival | Self::Draw { .. } => None,
+            Self::DrawWithFormat { format, .. } => Some(*format),
         }
     }
 }

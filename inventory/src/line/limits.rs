@@ -17,3 +17,15 @@ pub const MAX_BEACON_BYTES: usize = 500;
 
 /// Most places that one entry looks at, in all lines together. A look at a drawn place takes ninety hashes.
 pub const MAX_LOOKS: u32 = 512;
+
+/// Most numbers of a beacon's format, and most digits behind its point.
+pub const MAX_FORMAT_NUMBERS: u16 = 100;
+
+/// One buyer gets at most one in so many tickets of a line, within the next two bounds.
+pub const TICKETS_PER_SHARE: u32 = 100;
+
+/// Tickets that one buyer may get of a short line, unless that is more than half of it.
+pub const LEAST_TICKET_SHARE: u32 = 3;
+
+/// Most tickets that one buyer gets of any line.
+pub const MOST_TICKET_SHARE: u32 = 100;

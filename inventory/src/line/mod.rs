@@ -9,11 +9,15 @@
 //! |---|---|
 //! | `command` | what operators and buyers ask |
 //! | `board`, `place` | what is read of a line, and of one place |
+//! | `fate` | the public record of a ticket |
+//! | `format` | the one spelling of a beacon's number |
 //! | `proof`, `shuffle` | from public data to the seed; from the seed to the order |
 //! | `limits` | the bounds |
 
 mod board;
 mod command;
+mod fate;
+mod format;
 mod limits;
 mod place;
 mod proof;
@@ -21,6 +25,8 @@ mod shuffle;
 
 pub use board::*;
 pub use command::*;
+pub use fate::*;
+pub use format::*;
 pub use limits::*;
 pub use place::*;
 pub use proof::*;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{NodeId, OrderRef, SkuId, Ticket};
+use crate::{Mark, NodeId, OrderRef, SkuId, Ticket};
 
 /// The [`Order::node`](crate::Order::node) of a served place's order. No node admitted it, and no member has this number.
 pub const BY_THE_LINE: NodeId = NodeId(0);
@@ -33,13 +33,15 @@ pub struct Place {
     pub confirm: bool,
     /// Its status.
     pub status: PlaceStatus,
+    /// Its public record.
+    pub mark: Mark,
     /// Its receipt.
     pub receipt: Receipt,
     /// The order of a served place, as long as the state remembers that order's key.
     pub order: Option<OrderRef>,
 }
 
-/// The status of a place. Before its turn it is waiting or left. Snapshots have these numbers.
+/// The status of a place. Snapshots have these numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PlaceStatus {
     /// It waits for its turn.
@@ -50,7 +52,7 @@ pub enum PlaceStatus {
     Served = 2,
     /// The buyer left, and may return to it until its turn.
     Left = 3,
-    /// The buyer left, and its turn is over.
+    /// It ended without an order: the buyer left and its turn is over, it was removed, or its buyer was refused.
     Gone = 4,
     /// It was passed over, because its order would have exceeded a limit of the buyer.
     OverLimit = 5,

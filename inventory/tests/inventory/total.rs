@@ -91,6 +91,11 @@ fn plain_request() -> impl Strategy<Value = Request<'static>> {
             place: PlaceRef { sku: SkuId(sku as u32), ticket: Ticket(ticket as u32) }, apply_before: Stamp(before),
         }),
         1 => step().prop_map(Request::Confirm),
+        2 => (number(), number(), prop::option::of(number())).prop_map(|(sku, ticket, to)| Request::ChangePlace(ChangePlace {
+            place: PlaceRef { sku: SkuId(sku as u32), ticket: Ticket(ticket as u32) },
+            change: to.map_or(PlaceChange::Remove, |to| PlaceChange::Lower(to as u32)),
+            apply_before: Stamp(u64::MAX),
+        })),
         1 => step().prop_map(Request::Release),
         1 => step().prop_map(Request::Cancel),
         1 => step().prop_map(Request::Extend),
@@ -115,7 +120,12 @@ fn terms() -> impl Strategy<Value = LineTerms> {
     let maybe = || prop::option::of(number());
     (maybe(), prop::option::of(".{0,3}"), maybe(), maybe(), 0_u32..18, number()).prop_map(
         |(at, beacon, ttl, pace, max_quantity, places)| LineTerms {
-            order: at.map_or(LineOrder::Arrival, |at| LineOrder::Draw { at: Stamp(at), beacon: beacon.map(Into::into) }),
+            order: at.map_or(LineOrder::Arrival, |at| match beacon {
+                Some(beacon) if at % 2 == 1 => {
+                    LineOrder::DrawWithFormat { at: Stamp(at), beacon: beacon.into(), format: BeaconFormat::Decimal(places as u16) }
+                }
+                _ => LineOrder::Draw { at: Stamp(at), beacon: beacon.map(Into::into) },
+            }),
             offer_ttl: ttl.map(Millis),
             per_second: pace.map(|pace| pace as u32),
             max_quantity,

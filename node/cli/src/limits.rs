@@ -44,3 +44,7 @@ pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 pub const CANCELS_AT_ONCE: usize = 32;
 /// How often `order cancel --sku` tries an order that changes meanwhile.
 pub const CANCEL_ATTEMPTS: u32 = 3;
+/// `line verify` warns if offers have expired and one was held for less than this many milliseconds: no person can take it.
+pub const HASTY_OFFER_MS: u64 = 10_000;
+/// Most places that `line list` prints. `line export` has no limit.
+pub const MAX_LISTED_PLACES: u32 = 100_000;

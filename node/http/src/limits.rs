@@ -93,3 +93,7 @@ pub const PROOF_LOOK: Duration = Duration::from_secs(1);
 pub const SKUS_PER_LOCK: u32 = 1_000;
 /// Most backups that a node sends at a time.
 pub const MAX_BACKUPS: usize = 1;
+/// Most tickets that one page of a list of places looks at.
+pub const TICKETS_PER_LOCK: usize = 65_536;
+/// Most draws that alarms name. One more alarm counts the others.
+pub const MAX_DRAW_ALARMS: usize = 10;

@@ -27,7 +27,7 @@ const TOPICS: [(&str, &[Limit]); 4] = [
         "Orders and SKUs",
         &[
             ("Length of a SKU name", "api/src", "MAX_SKU_BYTES"),
-            ("Length of a buyer id", "api/src", "MAX_NAME_BYTES"),
+            ("Length of a buyer id", "api/src", "MAX_BUYER_BYTES"),
             ("Length of an idempotency key", "api/src", "MAX_KEY_BYTES"),
             ("Length of a SKU's title, in characters", "api/src", "MAX_TITLE_CHARS"),
             ("Length of an order's reference, or of the reason or reference of an adjustment, in characters", "api/src", "MAX_TEXT_CHARS"),

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_client::api::{Board, Change, Event, Order, Place, Roll};
-use holdfast_client::draw::{Shuffle, Verifier};
+use holdfast_client::api::{Change, Event, LineBoard, Order, Party, Place, RollPage, TicketFate};
+use holdfast_client::draw::{Examiner, Shuffle};
 
 use super::{LineSale, SKU};
 use crate::limits::LINE_UNITS;
@@ -21,6 +21,8 @@ pub(super) struct Heard {
 pub(super) enum Fate {
     Stays,
     Left,
+    Removed,
+    /// It may have left, been removed, or lowered its quantity to 1.
     Unknown,
 }
 
@@ -29,6 +31,8 @@ struct Replay<'a> {
     heard: &'a [Heard],
     shuffle: Option<Shuffle>,
     is_serving: bool,
+    /// Whether the units are certainly kept for the draw.
+    is_guarded: bool,
     free: u32,
     served: BTreeSet<u32>,
     /// An order that the line made, until the next event names its place.
@@ -46,17 +50,24 @@ pub(crate) fn is_of_the_line(event: &Event) -> bool {
 
 impl LineSale<'_> {
     /// Gives the number of served places, or the first violation.
-    pub(crate) fn judge(&self, board: &Board, roll: &Roll, feed: &[Event]) -> Result<usize> {
+    pub(crate) fn judge(&self, board: &LineBoard, page: &RollPage, feed: &[Event]) -> Result<usize> {
         let heard = self.heard.borrow();
         ensure!(!heard.is_empty(), "no join was acknowledged");
         if self.is_drawn {
-            let mut verifier = Verifier::new(board)?;
-            verifier.read(roll)?;
-            verifier.finish()?;
+            let mut examiner = Examiner::new(board)?;
+            examiner.read(page)?;
+            examiner.finish()?;
         }
-        let shuffle = board.draw.as_ref().and_then(Shuffle::of);
-        let mut replay =
-            Replay { heard: &heard, shuffle, is_serving: !self.is_drawn, free: LINE_UNITS, served: BTreeSet::new(), offer: None };
+        let shuffle = board.board.draw.as_ref().and_then(Shuffle::of);
+        let mut replay = Replay {
+            heard: &heard,
+            shuffle,
+            is_serving: !self.is_drawn,
+            is_guarded: self.has_format,
+            free: LINE_UNITS,
+            served: BTreeSet::new(),
+            offer: None,
+        };
         for entry in feed.chunk_by(|one, next| one.index == next.index) {
             let index = entry[0].index;
             entry.iter().try_for_each(|event| replay.take(event)).with_context(|| format!("at index {index}"))?;
@@ -64,9 +75,19 @@ impl LineSale<'_> {
             ensure!(idle.is_none(), "{} units are free at index {index}, and {idle:?} waits", replay.free);
         }
         for Heard { place, fate } in heard.iter() {
-            ensure!(roll.receipts.get(place.ticket as usize) == Some(&place.receipt), "the roll has lost {place:?}");
+            ensure!(page.roll.receipts.get(place.ticket as usize) == Some(&place.receipt), "the roll has lost {place:?}");
             let is_served = replay.served.contains(&place.ticket);
-            ensure!(*fate != if is_served { Fate::Left } else { Fate::Stays }, "served: {is_served}, but {fate:?}: {place:?}");
+            ensure!(*fate == Fate::Unknown || is_served == (*fate == Fate::Stays), "served: {is_served}, but {fate:?}: {place:?}");
+            let told = page.record.iter().find(|told| told.ticket == place.ticket).with_context(|| format!("no record of {place:?}"))?;
+            // What happened before the level has no record of its end or of its author.
+            let is_true = match (told.fate, told.by) {
+                (TicketFate::Expired, None) => is_served,
+                (TicketFate::Served, None) => is_served && !self.has_format,
+                (TicketFate::Left, by) => matches!(fate, Fate::Left | Fate::Unknown) && (by.is_some() || !self.has_format),
+                (TicketFate::Removed, Some(Party::Shop | Party::Operator)) => matches!(fate, Fate::Removed | Fate::Unknown),
+                _ => false,
+            };
+            ensure!(is_true, "the record has {told:?} for {place:?}: {fate:?}");
         }
         Ok(replay.served.len())
     }
@@ -88,6 +109,7 @@ impl<'a> Replay<'a> {
                 if order.node == 0 {
                     ensure!(self.is_serving && self.offer.replace(order).is_none(), "an offer before the draw, or without a place");
                 } else {
+                    ensure!(self.is_serving || !self.is_guarded, "{} buys before the draw", order.buyer);
                     let passed = self.waiting(event.index - 1).next();
                     ensure!(passed.is_none(), "{} buys past {passed:?}", order.buyer);
                 }
@@ -103,8 +125,9 @@ impl<'a> Replay<'a> {
 
     fn serve(&mut self, ticket: u32, order: &Order, index: u64) -> Result<()> {
         ensure!(self.served.insert(ticket), "ticket {ticket} is served twice");
-        let mut owners = self.heard.iter().map(|heard| &heard.place).filter(|place| place.ticket == ticket);
-        ensure!(owners.all(|place| place.buyer == order.buyer && place.quantity == units(order)), "ticket {ticket} gets {order:?}");
+        let mut owners = self.heard.iter().filter(|heard| heard.place.ticket == ticket);
+        let has_its_units = |heard: &Heard| heard.place.quantity == units(order) || heard.fate == Fate::Unknown && units(order) == 1;
+        ensure!(owners.all(|heard| heard.place.buyer == order.buyer && has_its_units(heard)), "ticket {ticket} gets {order:?}");
         let rank = |ticket| self.shuffle.as_ref().map_or(ticket, |shuffle| shuffle.rank(ticket));
         let passed = self.waiting(index).find(|place| place.quantity <= self.free + units(order) && rank(place.ticket) < rank(ticket));
         ensure!(passed.is_none(), "ticket {ticket} overtakes {passed:?}");

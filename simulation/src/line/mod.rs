@@ -1,5 +1,5 @@
-//! A sale by line beside the others. Buyers join, some leave, and some try to buy past the line. Nobody pays, so every offer expires and
-//! every buyer who stays must be served in the end.
+//! A sale by line beside the others. Buyers join; some leave, lower their quantity or are removed, and some try to buy past the line.
+//! Nobody pays, so every offer expires and every buyer who stays must be served in the end.
 
 mod judge;
 
@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_client::api::{Board, Place, Roll, Time};
+use holdfast_client::api::{LineBoard, Place, RollPage, TicketFate, Time};
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use serde::de::DeserializeOwned;
@@ -31,6 +31,8 @@ pub(crate) struct LineSale<'a> {
     load: Duration,
     is_drawn: bool,
     has_beacon: bool,
+    /// Whether its beacon has a format. Then the line has had the safeguards from its beginning.
+    has_format: bool,
     random: RefCell<SmallRng>,
     heard: RefCell<Vec<Heard>>,
 }
@@ -39,7 +41,15 @@ impl<'a> LineSale<'a> {
     pub(crate) fn new(directory: &'a Directory, seed: u64, load: Duration) -> Self {
         let mut random = SmallRng::seed_from_u64(!seed);
         let kind = random.random_range(0..4);
-        Self { directory, load, is_drawn: kind > 0, has_beacon: kind > 1, random: random.into(), heard: RefCell::default() }
+        Self {
+            directory,
+            load,
+            is_drawn: kind > 0,
+            has_beacon: kind > 1,
+            has_format: kind > 2,
+            random: random.into(),
+            heard: RefCell::default(),
+        }
     }
 
     /// The request body that creates its SKU.
@@ -48,7 +58,7 @@ impl<'a> LineSale<'a> {
     }
 
     /// Sets the line, which raises the cluster's level.
-    pub(crate) async fn open(&self) -> Option<Board> {
+    pub(crate) async fn open(&self) -> Option<LineBoard> {
         let mut terms = json!({ "order": "arrival", "max_quantity": 3 });
         if self.is_drawn {
             let at = Time((EPOCH + trace::now() + self.load / 3).as_millis().try_into().ok()?);
@@ -56,6 +66,9 @@ impl<'a> LineSale<'a> {
         }
         if self.has_beacon {
             terms["beacon"] = "the lottery".into();
+        }
+        if self.has_format {
+            terms["beacon_format"] = "ascending:3".into();
         }
         self.ask(&Call::put(LINE, &terms).admin()).await.ok()
     }
@@ -70,19 +83,22 @@ impl<'a> LineSale<'a> {
     }
 
     /// Board and roll, once nobody waits and all offers have expired.
-    pub(crate) async fn at_rest(&self) -> Option<(Board, Roll)> {
-        let board: Board = self.ask(&Call::get(LINE)).await.ok()?;
+    pub(crate) async fn at_rest(&self) -> Option<(LineBoard, RollPage)> {
+        let shown: LineBoard = self.ask(&Call::get(LINE)).await.ok()?;
+        let board = &shown.board;
         if board.draw.as_ref().is_some_and(|draw| draw.seed.is_none()) {
             self.draw().await;
             return None;
         }
         let is_current = self.heard.borrow().iter().all(|heard| heard.place.index <= board.index);
         let board = Some(board).filter(|board| is_current && board.waiting == 0 && board.held == 0)?;
-        let roll: Roll = self.ask(&Call::get(format!("{LINE}/roll"))).await.ok()?;
-        (roll.receipts.len() == board.joined as usize).then_some((board, roll))
+        let page: RollPage = self.ask(&Call::get(format!("{LINE}/roll"))).await.ok()?;
+        // Another node may be a moment behind.
+        let is_over = page.record.iter().all(|told| !matches!(told.fate, TicketFate::Held | TicketFate::Aside | TicketFate::Waiting));
+        (is_over && page.record.len() == board.joined as usize).then_some((shown, page))
     }
 
-    async fn draw(&self) -> Option<Board> {
+    async fn draw(&self) -> Option<LineBoard> {
         let call = Call::post(format!("{LINE}/draw"), &json!({ "beacon": "4 8 15" })).admin();
         if self.has_beacon { self.ask(&call).await.ok() } else { None }
     }
@@ -97,11 +113,20 @@ impl<'a> LineSale<'a> {
             // The feed shows what came of it.
             drop(self.ask::<Value>(&order).await);
         }
-        let Some((place, is_only)) = self.join(&buyer, quantity).await else { return };
+        let Some((mut place, is_only)) = self.join(&buyer, quantity).await else { return };
         let fate = if number.is_multiple_of(5) {
             let left = self.ask::<Place>(&Call::delete(format!("/v1/places/{}", place.id))).await;
             // A join that is still under way would bring the buyer back.
             if left.is_ok() && is_only { Fate::Left } else { Fate::Unknown }
+        } else if number % 7 == 2 {
+            let removed = self.ask::<Place>(&Call::delete(format!("{LINE}/places?buyer={buyer}"))).await;
+            if removed.is_ok_and(|removed| removed.ticket == place.ticket) { Fate::Removed } else { Fate::Unknown }
+        } else if number % 4 == 3 && quantity > 1 {
+            let lowered = self.ask::<Place>(&Call::patch(format!("/v1/places/{}", place.id), &json!({ "quantity": 1 }))).await;
+            lowered.map_or(Fate::Unknown, |lowered| {
+                place = lowered;
+                Fate::Stays
+            })
         } else {
             Fate::Stays
         };

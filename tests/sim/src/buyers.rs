@@ -57,7 +57,8 @@ impl World {
             }
             Operation::DrawLine => self.draw_line(),
             Operation::JoinLine => self.join_line(),
-            Operation::LeaveLine => self.leave_line(),
+            Operation::LeaveLine | Operation::ChangePlace => self.change_place(operation),
+            Operation::RefuseBuyers => self.refuse_buyers(),
             Operation::CreateKey | Operation::RevokeKey => self.change_keys(operation),
         }
     }

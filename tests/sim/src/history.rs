@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Ask, Content, Hashes, Join, KeyHash, Level, Lines, Millis, Moment, OrderOptions, OrderRef, OrderRequest, Part, PlaceRef,
-    Refusal, Request, SkuId, Stamp, Transition,
+    Answer, Ask, Author, ChangePlace, Content, Hashes, Join, KeyHash, Level, Lines, Millis, Moment, OrderOption, OrderOptions, OrderRef,
+    OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition,
 };
 
 use super::tally::Operation;
@@ -26,13 +26,24 @@ pub(super) enum Wish {
 /// What a buyer wants of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum LineWish {
-    Join { sku: SkuId, buyer: String, quantity: u32, confirm: bool },
+    Join {
+        sku: SkuId,
+        buyer: String,
+        quantity: u32,
+        confirm: bool,
+    },
     Leave(PlaceRef),
+    /// `is_own`: the buyer asks, not the shop.
+    Change {
+        place: PlaceRef,
+        change: PlaceChange,
+        is_own: bool,
+    },
 }
 
 impl LineWish {
     pub(super) fn sku(&self) -> SkuId {
-        let (Self::Join { sku, .. } | Self::Leave(PlaceRef { sku, .. })) = self;
+        let (Self::Join { sku, .. } | Self::Leave(PlaceRef { sku, .. }) | Self::Change { place: PlaceRef { sku, .. }, .. }) = self;
         *sku
     }
 }
@@ -64,7 +75,7 @@ impl Wish {
     pub(super) fn level(&self) -> Level {
         match self {
             Wish::Order { terms, .. } => terms.options.level(),
-            Wish::Step { step: Operation::Pay, .. } => Level::SAFEGUARDS,
+            Wish::Step { step: Operation::Pay, .. } | Wish::Line(LineWish::Change { .. }) => Level::SAFEGUARDS,
             Wish::Part { .. } => Level::SHOPS,
             Wish::Line(_) => Level::LINES,
             Wish::Step { .. } => Level::RELEASED,
@@ -193,6 +204,10 @@ impl History {
                 Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: *apply_before })
             }
             Wish::Line(LineWish::Leave(place)) => Request::Leave { place: *place, apply_before: *apply_before },
+            &Wish::Line(LineWish::Change { place, change, is_own }) => {
+                let request = Request::ChangePlace(ChangePlace { place, change, apply_before: *apply_before });
+                if is_own { request.with(OrderOption::By(Author::Buyer).into()) } else { request }
+            }
             Wish::Part { key, order, cancels, lines } => {
                 let (caller, key, lines) = (Cow::Borrowed(""), Cow::Owned(key.clone()), lines.clone());
                 let part = Box::new(Part { step: step(order), caller, key, lines });

@@ -298,7 +298,7 @@ impl Ledger {
                 hold!(IdsGrow, self.last_order.is_none_or(|last| last < order.at), "{} after {:?}", order.at, self.last_order);
                 self.last_order = Some(order.at);
                 let sold = Sold::new(order, *status, attempt);
-                super::life::is_as_asked(&sold, *status, &history.attempts[attempt], history)?;
+                super::life::is_as_asked(&sold, *status, &history.attempts[attempt], self.turns.lowered(attempt), history)?;
                 super::life::is_noted(order.at, &history.attempts[attempt], &applied.events)?;
                 if let Some(before) = self.owners.insert(order.key, order.at) {
                     let kept = self.orders[&before].key_kept_until(applied.index, head.params());

@@ -7,10 +7,10 @@ use super::sold::Sold;
 use super::tally::{Seen, Tally};
 use super::violation::{Checked, hold};
 
-/// Whether an order is what the attempt that made it asked for, at its node.
-pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, history: &History) -> Checked {
+/// Whether an order is what the attempt that made it asked for, at its node. `lowered`: the quantity to which its place was lowered since.
+pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, lowered: Option<u32>, history: &History) -> Checked {
     if let &Wish::Line(LineWish::Join { sku, ref buyer, quantity, confirm }) = &attempt.wish {
-        let same = sold.buyer == *buyer && *sold.lines == [Line { sku, units: quantity }] && sold.node == BY_THE_LINE;
+        let same = sold.buyer == *buyer && *sold.lines == [Line { sku, units: lowered.unwrap_or(quantity) }] && sold.node == BY_THE_LINE;
         hold!(Acknowledged, same && status.is_live() && (!confirm || status == Status::Confirmed), "{:?} became {sold:?}", attempt.wish);
         return Ok(());
     }

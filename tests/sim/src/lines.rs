@@ -1,6 +1,10 @@
 //! What [`Level::LINES`](holdfast_inventory::Level::LINES) lets buyers and operators do: set, draw and end lines; join and leave them.
+//! With the safeguards also: remove and lower places, refuse buyers, and give a beacon a format.
 
-use holdfast_inventory::{Command, DrawSecret, LineCommand, LineOrder, LineTerms, Millis, PlaceRef, SkuId, Ticket, codec};
+use holdfast_inventory::{
+    BeaconFormat, Command, Deed, DrawSecret, LineCommand, LineOrder, LineTerms, Millis, PlaceChange, PlaceRef, PlaceStatus, SetPolicy,
+    SkuId, Ticket, Who, codec,
+};
 
 use super::World;
 use super::buyers::Intent;
@@ -21,6 +25,9 @@ impl World {
         let order = match (self.head.board(sku), self.random.below(3)) {
             (Some(board), _) if self.random.chance(800) => board.terms.order,
             (_, 0) => LineOrder::Arrival,
+            (_, 1) if self.plan.guards_lines() && self.random.chance(500) => {
+                LineOrder::DrawWithFormat { at, beacon: "the lottery".into(), format: BeaconFormat::Digits(1) }
+            }
             (_, kind) => LineOrder::Draw { at, beacon: (kind == 1).then(|| "the lottery".into()) },
         };
         let terms = LineTerms {
@@ -35,7 +42,8 @@ impl World {
     }
 
     pub(super) fn draw_line(&mut self) {
-        let (sku, number) = (self.any_sku(), self.random.one(["7", "8"]).into());
+        let other = if self.plan.guards_lines() { "07" } else { "8" };
+        let (sku, number) = (self.any_sku(), self.random.one(["7", other]).into());
         let command = if self.random.chance(20) { LineCommand::End { sku } } else { LineCommand::Draw { sku, number } };
         self.command(Operation::DrawLine, &Command::Line(command));
     }
@@ -46,7 +54,9 @@ impl World {
         if self.head.board(sku).is_none() && self.random.chance(900) {
             return self.set_line(sku);
         }
-        let buyer = format!("buyer-{}", self.random.below(self.plan.buyers + MORE_BUYERS));
+        // One buyer comes back again and again, to use up a share of the tickets.
+        let is_eager = self.plan.guards_lines() && self.random.chance(300);
+        let buyer = format!("buyer-{}", if is_eager { 0 } else { self.random.below(self.plan.buyers + MORE_BUYERS) });
         let join = LineWish::Join { sku, buyer, quantity: self.random.one([1, 1, 1, 2, 3]), confirm: self.random.chance(100) };
         self.intents.push(Intent { wish: Wish::Line(join), tries: 0 });
         self.tally.did(Operation::JoinLine);
@@ -55,13 +65,36 @@ impl World {
         }
     }
 
-    pub(super) fn leave_line(&mut self) {
+    /// Leaves, removes or lowers a place.
+    pub(super) fn change_place(&mut self, operation: Operation) {
         let sku = self.any_sku();
         let Some(board) = self.head.board(sku) else { return };
         let ticket = Ticket(u32::try_from(self.random.between(0, board.joined.into())).unwrap_or_default());
-        self.intents.push(Intent { wish: Wish::Line(LineWish::Leave(PlaceRef { sku, ticket })), tries: 0 });
-        self.tally.did(Operation::LeaveLine);
+        let wish = if operation == Operation::LeaveLine {
+            LineWish::Leave(PlaceRef { sku, ticket })
+        } else {
+            // A place that is set aside has to move to another queue when it lowers its quantity.
+            let aside = self.head.place_statuses(sku, Ticket(0)).find(|(_, status)| *status == PlaceStatus::Aside);
+            let eager = self.head.place_of(sku, "buyer-0").filter(|_| self.random.chance(600));
+            let any = self.random.one([PlaceChange::Remove, PlaceChange::Lower(1), PlaceChange::Lower(1), PlaceChange::Lower(2)]);
+            let (place, change) = match (aside, eager) {
+                (Some((ticket, _)), _) => (PlaceRef { sku, ticket }, any),
+                (None, Some(place)) => (place, PlaceChange::Remove),
+                (None, None) => (PlaceRef { sku, ticket }, any),
+            };
+            LineWish::Change { place, change, is_own: self.random.chance(400) }
+        };
+        self.intents.push(Intent { wish: Wish::Line(wish), tries: 0 });
+        self.tally.did(operation);
         self.try_order(self.intents.len() - 1);
+    }
+
+    /// Replaces the policy by one that refuses two buyers.
+    pub(super) fn refuse_buyers(&mut self) {
+        let [one, other] = [(); 2].map(|()| self.random.below(self.plan.buyers + MORE_BUYERS));
+        let bytes = format!(r#"{{"refused_buyers":["buyer-{one}","buyer-{other}"]}}"#).into_bytes();
+        let set = SetPolicy { if_version: self.head.policy().version, bytes, deed: Deed::new("access refuse", "", "") };
+        self.command(Operation::RefuseBuyers, &set.by(Who::anyone()));
     }
 
     /// After the faults every line is drawn and moves on ticks alone. Then it ends, so that the rest can be bought.

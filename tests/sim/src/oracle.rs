@@ -159,6 +159,8 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::TooManyUnits { .. }
         | Refusal::OtherPlace { .. }
         | Refusal::UnknownPlace
+        | Refusal::TicketsUsed { .. }
+        | Refusal::PlaceOver { .. }
         | Refusal::PlaceServed { .. } => unreachable!("the oracle judges no run with lines"),
     };
     let sku = about.map(|sku| sku_name(sku, names));

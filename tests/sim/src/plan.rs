@@ -118,6 +118,11 @@ impl Plan {
             plan.operations.extend([Operation::JoinLine; 5]);
             plan.operations.push(Operation::DrawLine);
             plan.operations.extend(half_of(random, &[Operation::SetLine, Operation::LeaveLine, Operation::LeaveLine]));
+            if is_new && seed % 16 >= 8 {
+                plan.operations.extend([Operation::ChangePlace; 3]);
+                // Runs with keys keep those in the policy.
+                plan.operations.extend((seed % 5 != 4).then_some(Operation::RefuseBuyers));
+            }
             // A line needs a crowd.
             plan.operate_every = plan.operate_every.min(Millis(5));
         }
@@ -143,6 +148,11 @@ impl Plan {
     /// Whether SKUs get lines.
     pub(super) fn uses_lines(&self) -> bool {
         self.operations.contains(&Operation::JoinLine)
+    }
+
+    /// Whether lines use what [`Level::SAFEGUARDS`] adds. Half of the seeds with lines do.
+    pub(super) fn guards_lines(&self) -> bool {
+        self.operations.contains(&Operation::ChangePlace)
     }
 
     /// Whether members come and go.

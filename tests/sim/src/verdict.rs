@@ -154,7 +154,9 @@ impl Court<'_> {
             }
             Refusal::InLine { sku, waiting } => {
                 self.wanted(at, sku)?;
-                hold!(HonestRefusal, self.ledger.turns.had_waiting(sku, waiting, index), "{waiting} are told to wait for {sku} at {index}");
+                // Only apply keeps units for a draw, and the record of the lines saw at the entry whether it should.
+                let is_true = if waiting == 0 { judged } else { self.ledger.turns.had_waiting(sku, waiting, index) };
+                hold!(HonestRefusal, is_true, "{waiting} are told to wait for {sku} at {index}");
                 self.is_fresh(attempt, sku, index)
             }
             // Only apply gives these, and the record of the lines saw at the entry whether they were true.
@@ -163,6 +165,8 @@ impl Court<'_> {
             | Refusal::TooManyUnits { .. }
             | Refusal::OtherPlace { .. }
             | Refusal::UnknownPlace
+            | Refusal::TicketsUsed { .. }
+            | Refusal::PlaceOver { .. }
             | Refusal::PlaceServed { .. } => {
                 hold!(HonestRefusal, judged && matches!(attempt.wish, Wish::Line(_)), "attempt {at} hears {refusal:?} at {index}");
                 Ok(())
@@ -350,12 +354,15 @@ fn seen(refusal: &Refusal, judged: bool) -> Seen {
         Refusal::OrderChanged => Seen::OrderChanged,
         Refusal::MoreThanLeft { .. } => Seen::MoreThanLeft,
         Refusal::HoldExpired { .. } => Seen::HoldExpired,
+        Refusal::InLine { waiting: 0, .. } => Seen::KeptForDraw,
         Refusal::InLine { .. } => Seen::InLine,
+        Refusal::TicketsUsed { .. } => Seen::TicketsUsed,
         Refusal::NoLine { .. }
         | Refusal::LineFull { .. }
         | Refusal::TooManyUnits { .. }
         | Refusal::OtherPlace { .. }
         | Refusal::UnknownPlace
+        | Refusal::PlaceOver { .. }
         | Refusal::PlaceServed { .. } => Seen::PlaceRefused,
     }
 }

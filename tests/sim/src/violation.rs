@@ -65,6 +65,10 @@ pub enum Invariant {
     OnePlace,
     /// A line is drawn once, among those who joined in time, with the seed that its public data give.
     FairDraw,
+    /// The public record says truly what became of each ticket, and who caused that.
+    TrueRecord,
+    /// No setting closes a sale before its draw, shortens offers after the freeze, or drops waiting buyers with their SKU.
+    LineGuarded,
     /// History has one true act for every command with an author, in its entry, and no other.
     ActsRecorded,
     /// A policy replaces only the one that its author saw, so no revoked key comes back.

@@ -33,6 +33,7 @@ impl Inventory {
         if patch.if_version != sku.version {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
+        self.judge_settings_by_line(sku, &settings)?;
         Ok((settings, Version(sku.version.0 + 1)))
     }
 }

@@ -1,12 +1,12 @@
 //! `RemoveSku`: removes a SKU of which no order has units. What is left in its pool and slices leaves the stock, with an event like that of
-//! an adjustment. Its line goes with it. Its name is free for a new SKU.
+//! an adjustment. Its line goes with it, and from [`Level::SAFEGUARDS`] on nobody may wait in that. Its name is free for a new SKU.
 //!
 //! The record stays, so that the number is never given again and history still finds the name. Nothing else finds the SKU: orders, grants
 //! and adjustments that are under way for it are refused or have no effect, as for a number that no SKU has.
 
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
-use crate::{EventKind, SessionId, SkuDone, SkuId, SkuRefusal, Version};
+use crate::{EventKind, Level, SessionId, SkuDone, SkuId, SkuRefusal, Version};
 
 /// The reason in the event of the removed stock.
 const REASON: &str = "SKU removed";
@@ -46,6 +46,9 @@ impl Inventory {
         if sku.held + sku.confirmed > 0 {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }
-        Ok(sku)
+        match sku.waiting {
+            Some(waiting @ 1..) if self.level >= Level::SAFEGUARDS => Err(SkuRefusal::BuyersWait { waiting }),
+            _ => Ok(sku),
+        }
     }
 }

@@ -1,5 +1,5 @@
 //! The ranks whose turn came when too few units were free: one queue for each quantity, so that the earliest rank that fits is found
-//! without a search. A place that leaves stays in its queue until it is looked at.
+//! without a search. A place that leaves or lowers its quantity stays in its old queue until it is looked at.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -35,6 +35,20 @@ impl Aside {
             Some(chunk) if chunk.len() < PAGE_PLACES => Arc::make_mut(chunk).push_back(rank),
             _ => queue.push_back(Arc::new([rank].into())),
         }
+    }
+
+    /// Adds a rank that may be earlier than others of its quantity.
+    pub(super) fn insert(&mut self, quantity: u8, rank: Rank) {
+        let hash = self.hash(quantity, rank);
+        let queue = self.by_quantity.entry(quantity).or_default();
+        let at = queue.partition_point(|chunk| chunk.back() < Some(&rank));
+        let Some(chunk) = queue.get_mut(at).map(Arc::make_mut) else { return self.push(quantity, rank) };
+        chunk.insert(chunk.partition_point(|earlier| *earlier < rank), rank);
+        if chunk.len() > PAGE_PLACES {
+            let later = chunk.split_off(PAGE_PLACES / 2);
+            queue.insert(at + 1, Arc::new(later));
+        }
+        self.sum = self.sum.wrapping_add(hash);
     }
 
     /// Takes the earliest rank for which `free` units are enough.

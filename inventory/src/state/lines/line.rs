@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::aside::Aside;
 use super::places::{Claim, Places};
+use super::record::Record;
 use crate::planted::{self, Planted};
 use crate::state::Sku;
 use crate::state::hashing::{Keyed, StateHash};
@@ -41,7 +42,7 @@ impl Head {
     pub(super) fn turns(&self) -> Option<Shuffle> {
         match self.terms.order {
             LineOrder::Arrival => Some(Shuffle::default()),
-            LineOrder::Draw { .. } => Some(Shuffle::new(self.drawn.as_ref()?.seed, self.frozen?)),
+            LineOrder::Draw { .. } | LineOrder::DrawWithFormat { .. } => Some(Shuffle::new(self.drawn.as_ref()?.seed, self.frozen?)),
         }
     }
 
@@ -73,21 +74,23 @@ pub(super) struct WaitingLine {
     pub(super) head: Head,
     pub(super) places: Places,
     pub(super) aside: Aside,
+    pub(super) record: Record,
     /// [`Head::turns`], computed once.
     pub(super) turns: Option<Shuffle>,
 }
 
 impl StateHash for WaitingLine {
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { head, places, aside, turns: _ } = self;
+        let Self { head, places, aside, record, turns: _ } = self;
         hash.bytes(&codec::encode(head)).u128(places.sum()).u128(aside.sum());
+        record.hash_into(hash);
     }
 }
 
 impl WaitingLine {
     /// A line without places.
     pub(super) fn new(head: Head, secret: Secret) -> Self {
-        Self { turns: head.turns(), head, places: Places::new(secret), aside: Aside::new(secret) }
+        Self { turns: head.turns(), head, places: Places::new(secret), aside: Aside::new(secret), record: Record::new(secret) }
     }
 
     pub(super) fn push(&mut self, buyer: &str, claim: Claim, receipt: Receipt) {

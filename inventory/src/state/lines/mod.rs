@@ -9,19 +9,25 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `operate`, `join` | the commands of operators; joining and leaving |
+//! | `operate`, `guards` | the commands of operators; what a line demands of its SKU |
+//! | `join`, `change` | joining; leaving, removing and lowering a place |
 //! | `serve` | what every entry does for the lines |
 //! | `read`, `written` | read access; lines in snapshots |
 //! | `line` | one line: its draw, front and pace |
 //! | `places`, `names`, `aside` | its places by ticket; by buyer; those that wait behind the front |
+//! | `record`, `by_ticket` | its public record; a byte for some of its tickets |
 
 mod aside;
+mod by_ticket;
+mod change;
+mod guards;
 mod join;
 mod line;
 mod names;
 mod operate;
 mod places;
 mod read;
+mod record;
 mod serve;
 pub(super) mod written;
 
@@ -45,6 +51,8 @@ pub(super) struct LineTable {
     places: u64,
     /// Places of lines that have ended or were removed, until their memory is freed. No rule reads them, and they are not written.
     discarded: Vec<Places>,
+    /// The buyers whom the policy refused when a line last asked, and the version of that policy. Not written.
+    refused: (u64, Arc<BTreeSet<Box<str>>>),
 }
 
 impl LineTable {

@@ -5,16 +5,17 @@ use std::sync::Arc;
 use super::line::{Head, WaitingLine};
 use crate::line::is_beacon_text;
 use crate::planted::{self, Planted};
-use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{DrawSecret, Drawn, EventKind, LineCommand, LineOrder, LineTerms, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed};
+use crate::state::{Inventory, Sku};
+use crate::{DrawSecret, Drawn, EventKind, LineCommand, LineTerms, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed};
 
 impl Inventory {
     pub(in crate::state) fn operate_line(&mut self, cx: &mut EntryContext, command: &LineCommand) -> Result<SkuDone, SkuRefusal> {
         let sku = command.sku();
-        let version = self.skus.get(sku).ok_or(SkuRefusal::Unknown)?.version;
+        let record = self.skus.get(sku).ok_or(SkuRefusal::Unknown)?;
+        let version = record.version;
         let is_so = match command {
-            LineCommand::Set { terms, .. } => self.judge_terms(cx.clock, sku, terms)?,
+            LineCommand::Set { terms, .. } => self.judge_terms(cx.clock, record, terms)?,
             LineCommand::Draw { number, .. } => self.judge_number(cx.clock, sku, number)?,
             LineCommand::End { .. } => self.lines.get(sku).ok_or(SkuRefusal::NoLine)?.head.ended,
         };
@@ -48,9 +49,9 @@ impl Inventory {
     }
 
     /// True if the line has these terms already.
-    fn judge_terms(&self, clock: Stamp, sku: SkuId, terms: &LineTerms) -> Result<bool, SkuRefusal> {
+    fn judge_terms(&self, clock: Stamp, sku: &Sku, terms: &LineTerms) -> Result<bool, SkuRefusal> {
         // A line that ended before anybody joined has promised nothing.
-        let head = self.lines.get(sku).map(|line| &line.head).filter(|head| !head.ended || head.joined > 0);
+        let head = self.lines.get(sku.id).map(|line| &line.head).filter(|head| !head.ended || head.joined > 0);
         if !terms.is_in_bounds(self.params()) || head.is_none() && self.lines.is_full() {
             return Err(SkuRefusal::OutOfBounds);
         }
@@ -61,6 +62,7 @@ impl Inventory {
         if reorders && terms.order.draw_at().is_some_and(|at| at <= clock) {
             return Err(SkuRefusal::DrawPast);
         }
+        self.judge_together(sku, terms, &sku.settings)?;
         Ok(head.is_some_and(|head| head.terms == *terms))
     }
 
@@ -70,12 +72,15 @@ impl Inventory {
             return Err(SkuRefusal::OutOfBounds);
         }
         let head = &self.lines.running(sku).ok_or(SkuRefusal::NoLine)?.head;
-        let LineOrder::Draw { at, beacon: Some(_) } = head.terms.order else { return Err(SkuRefusal::NoBeacon) };
+        let order = &head.terms.order;
+        let at = order.beacon().and(order.draw_at()).ok_or(SkuRefusal::NoBeacon)?;
         match &head.drawn {
             Some(drawn) if drawn.number.as_deref() == Some(number) => Ok(true),
             Some(_) => Err(SkuRefusal::LineFixed),
             None if clock < at => Err(SkuRefusal::DrawEarly { at }),
-            None => Ok(false),
+            None => {
+                order.format().filter(|format| !format.allows(number)).map_or(Ok(false), |format| Err(SkuRefusal::Misspelled { format }))
+            }
         }
     }
 

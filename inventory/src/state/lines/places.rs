@@ -4,10 +4,16 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::by_ticket::ByTicket;
 use super::names::Names;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::{FREED_PLACES, PAGE_PLACES};
-use crate::{MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus, Secret, Ticket};
+use crate::{Level, MAX_BUYER_BYTES, MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus, Secret, Ticket};
+
+/// Longest name of a place's buyer, in bytes.
+pub(super) fn longest_buyer(level: Level) -> usize {
+    if level >= Level::SAFEGUARDS { MAX_BUYER_BYTES } else { MAX_NAME_BYTES }
+}
 
 /// A place without its buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,29 +41,44 @@ impl Claim {
 pub(in crate::state) struct Page {
     /// All names in a row. Shared once more, so that serving during a snapshot does not copy them.
     names: Arc<String>,
-    /// Where each name ends.
+    /// Where each name ends, modulo 65,536. Only long names get beyond that.
     ends: Vec<u16>,
     claims: Vec<u8>,
+    /// Number of names that end beyond it. Follows from `ends`.
+    #[serde(skip)]
+    beyond: u16,
 }
 
-const _: () = assert!(PAGE_PLACES * MAX_NAME_BYTES <= u16::MAX as usize);
+const _: () = assert!(PAGE_PLACES * MAX_BUYER_BYTES <= 2 * u16::MAX as usize);
 
 impl Page {
     fn get(&self, at: usize) -> Option<(&str, Claim)> {
-        let end = *self.ends.get(at)?;
-        let begin = at.checked_sub(1).map_or(0, |before| self.ends[before]);
-        Some((self.names.get(usize::from(begin)..usize::from(end))?, Claim::of_byte(*self.claims.get(at)?)?))
+        let end =
+            |at: usize| Some(usize::from(*self.ends.get(at)?) + (usize::from(at + usize::from(self.beyond) >= self.ends.len()) << 16));
+        let begin = at.checked_sub(1).map_or(Some(0), end)?;
+        Some((self.names.get(begin..end(at)?)?, Claim::of_byte(*self.claims.get(at)?)?))
     }
 
-    #[allow(clippy::cast_possible_truncation)] // Asserted above.
+    /// All places of a page that was read from a snapshot, where `beyond` is not known. None for a malformed one.
+    fn written_places(&self) -> impl Iterator<Item = Option<(&str, Claim)>> {
+        let (mut rest, mut begin) = (self.names.as_str(), 0);
+        self.ends.iter().enumerate().map(move |(at, &end)| {
+            let (name, later) = rest.split_at_checked(end.wrapping_sub(begin).into())?;
+            (rest, begin) = (later, end);
+            Some((name, Claim::of_byte(*self.claims.get(at)?)?))
+        })
+    }
+
+    #[allow(clippy::cast_possible_truncation)] // See `ends`.
     fn push(&mut self, buyer: &str, claim: Claim) {
         let names = Arc::make_mut(&mut self.names);
         names.push_str(buyer);
         self.ends.push(names.len() as u16);
+        self.beyond += u16::from(names.len() > usize::from(u16::MAX));
         self.claims.push(claim.byte());
         if self.ends.len() == PAGE_PLACES {
             // A copy has no spare room.
-            *self = Self { names: Arc::new(names.clone()), ends: self.ends.clone(), claims: self.claims.clone() };
+            *self = Self { names: Arc::new(names.clone()), ends: self.ends.clone(), claims: self.claims.clone(), beyond: self.beyond };
         }
     }
 }
@@ -66,6 +87,8 @@ impl Page {
 pub(super) struct Places {
     pages: Vec<Arc<Page>>,
     names: Names,
+    /// How many earlier tickets the buyer of each has, up to 255. Follows from the pages.
+    earlier: ByTicket,
     len: u32,
     /// Number of waiting places of each quantity.
     waiting: [u32; MAX_PLACE_UNITS as usize],
@@ -78,7 +101,7 @@ pub(super) struct Places {
 
 impl Places {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { pages: Vec::new(), names: Names::default(), len: 0, waiting: [0; _], aside: 0, sum: 0, secret }
+        Self { pages: Vec::new(), names: Names::default(), earlier: ByTicket::default(), len: 0, waiting: [0; _], aside: 0, sum: 0, secret }
     }
 
     pub(super) fn len(&self) -> u32 {
@@ -115,10 +138,19 @@ impl Places {
         self.find_tagged(self.tag(buyer), buyer)
     }
 
-    /// Gives the next ticket to a buyer, whose name has at most [`MAX_NAME_BYTES`].
+    /// How many tickets the buyer of this one has had, with it.
+    pub(super) fn tickets_up_to(&self, ticket: Ticket) -> u32 {
+        u32::from(self.earlier.get(ticket)) + 1
+    }
+
+    /// Gives the next ticket to a buyer, whose name has at most [`MAX_BUYER_BYTES`].
     pub(super) fn push(&mut self, buyer: &str, claim: Claim) {
         let (ticket, tag) = (Ticket(self.len), self.tag(buyer));
-        self.names.insert(tag, ticket, self.find_tagged(tag, buyer));
+        let latest = self.find_tagged(tag, buyer);
+        self.names.insert(tag, ticket, latest);
+        if let Some(latest) = latest {
+            self.earlier.set(ticket, self.earlier.get(latest).saturating_add(1));
+        }
         let page = ticket.0 as usize / PAGE_PLACES;
         self.pages.resize_with(page + 1, Arc::default);
         Arc::make_mut(&mut self.pages[page]).push(buyer, claim);
@@ -137,8 +169,8 @@ impl Places {
     }
 
     /// Appends the places of a snapshot's page; false if one is malformed.
-    pub(super) fn push_page(&mut self, page: &Page) -> bool {
-        let mut places = (0..page.ends.len()).map(|at| page.get(at).filter(|(buyer, _)| buyer.len() <= MAX_NAME_BYTES));
+    pub(super) fn push_page(&mut self, page: &Page, level: Level) -> bool {
+        let mut places = page.written_places().map(|place| place.filter(|(buyer, _)| buyer.len() <= longest_buyer(level)));
         places.all(|place| place.map(|(buyer, claim)| self.push(buyer, claim)).is_some())
     }
 
@@ -186,6 +218,22 @@ mod tests {
         let rest = places.free_some().unwrap();
         assert_eq!(rest.pages().len(), 1);
         assert!(rest.free_some().is_none());
+    }
+
+    #[test]
+    fn pages_of_long_names_read_back() {
+        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting };
+        // The last fills a page to exactly 65,536 bytes.
+        for length in [MAX_BUYER_BYTES, 200, 128] {
+            let (mut places, mut read) = (Places::new(Secret([1; 16])), Places::new(Secret([1; 16])));
+            let name = |buyer: u32| format!("{buyer:x>length$}");
+            (0..900).for_each(|buyer| places.push(&name(buyer), claim));
+            let pages: Vec<Page> = places.pages().iter().map(|page| Page { beyond: 0, ..Page::clone(page) }).collect();
+            assert!(!read.push_page(&pages[0], Level::REPAIRS));
+            assert!(pages.iter().all(|page| read.push_page(page, Level::SAFEGUARDS)));
+            assert!((0..900).all(|buyer| read.get(Ticket(buyer)) == Some((&*name(buyer), claim)) && read.find(&name(buyer)).is_some()));
+            assert_eq!((read.sum(), read.pages()), (places.sum(), places.pages()));
+        }
     }
 
     #[test]

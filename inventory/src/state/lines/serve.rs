@@ -4,13 +4,15 @@
 //! ticks continue it. The front moves only while the free units are enough for some waiting place: one odd unit does not send it through
 //! a million buyers of pairs.
 
+use std::sync::Arc;
+
 use super::places::Claim;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::limits::LINE_PAUSE;
 use crate::state::requests::order::judge_limit;
-use crate::{EventKind, Line, MAX_LOOKS, Millis, PlaceRef, PlaceStatus, SkuId, Stamp};
+use crate::{EventKind, Fate, Level, Line, MAX_LOOKS, PlaceRef, PlaceStatus, SkuId, Stamp};
 
 impl Inventory {
     pub(in crate::state) fn serve_lines(&mut self, cx: &mut EntryContext) {
@@ -58,10 +60,13 @@ impl Inventory {
         let free = self.skus.get(sku).map_or(0, |sku| sku.pool);
         let Some((rank, ticket)) = self.lines.change(sku, |line| line.take_turn(free)).flatten() else { return };
         let place = PlaceRef { sku, ticket };
+        self.learn_refused();
         let Some((buyer, claim)) = self.claim(place) else { return };
+        let is_refused = claim.status.is_waiting() && self.lines.refused.1.contains(buyer);
         let mut status = match claim.status {
             PlaceStatus::Left if !planted::is(Planted::ServeLeftPlace) => PlaceStatus::Gone,
             PlaceStatus::Served | PlaceStatus::Gone | PlaceStatus::OverLimit => return,
+            _ if is_refused => PlaceStatus::Gone,
             _ if u64::from(claim.quantity) > free => PlaceStatus::Aside,
             _ if self.is_over_limit(sku, buyer, claim) => PlaceStatus::OverLimit,
             _ => PlaceStatus::Served,
@@ -73,6 +78,9 @@ impl Inventory {
                 status = PlaceStatus::Aside;
             }
         }
+        if is_refused {
+            self.change_mark(place, |mark| mark.with(Some(Fate::Refused), None));
+        }
         self.change_line(cx, sku, |line| {
             line.places.set(ticket, Claim { status, ..claim });
             match status {
@@ -83,6 +91,13 @@ impl Inventory {
         });
     }
 
+    /// Reads the refused buyers from the policy, if that has changed. Below the level a line serves them like all others.
+    fn learn_refused(&mut self) {
+        if self.level >= Level::SAFEGUARDS && self.lines.refused.0 != self.policy.version {
+            self.lines.refused = (self.policy.version, Arc::new(self.policy.refused_buyers()));
+        }
+    }
+
     fn is_over_limit(&self, sku: SkuId, buyer: &str, claim: Claim) -> bool {
         let buyer = self.buyers.get(self.buyer_hash(buyer));
         self.judge_capacity(buyer).is_err() || self.skus.get(sku).is_some_and(|sku| judge_limit(sku, buyer, claim.quantity.into()).is_err())
@@ -90,12 +105,12 @@ impl Inventory {
 
     fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, claim: Claim) {
         let units = Line { sku: place.sku, units: claim.quantity.into() };
-        let hold = if claim.confirm { None } else { self.offer_ttl(units) };
+        let line = self.lines.get(place.sku).zip(self.skus.get(place.sku)).filter(|_| !claim.confirm);
+        let hold = line.and_then(|(line, sku)| line.head.terms.offer_time(&sku.settings));
         let order = self.order_for_place(cx, place, &buyer, units, hold);
         cx.record(EventKind::Served { place, order, buyer });
-    }
-
-    fn offer_ttl(&self, units: Line) -> Option<Millis> {
-        self.lines.get(units.sku)?.head.terms.offer_ttl.or_else(|| self.shortest_hold(&[units]))
+        if self.level >= Level::SAFEGUARDS {
+            self.lines.change(place.sku, |line| line.record.offer(order, place.ticket, hold));
+        }
     }
 }

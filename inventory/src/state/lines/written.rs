@@ -1,5 +1,5 @@
-//! Lines in snapshots: for each its head, its pages of places and its chunks of ranks set aside. Everything else follows from these. A
-//! state without a line writes nothing here.
+//! Lines in snapshots: for each its head, its pages of places, its chunks of ranks set aside and its public record. Everything else follows
+//! from these. A state without a line writes nothing here.
 
 use std::sync::Arc;
 
@@ -7,12 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use super::LineTable;
 use super::aside::Chunk;
+use super::by_ticket::BytePage;
 use super::line::{Head, WaitingLine};
 use super::places::Page;
+use super::record::Offers;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::hashing::record_hash;
-use crate::{Level, Mode, SkuId};
+use crate::{Level, Millis, Mode, SkuId, Ticket};
 
 /// A part of a snapshot. Written as it is: append variants, never fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +23,10 @@ pub(in crate::state) enum LinePart {
     Places(SkuId, Arc<Page>),
     /// With the quantity of its places.
     Aside(SkuId, u8, Chunk),
+    /// With the ticket of the first.
+    Marks(SkuId, Ticket, BytePage),
+    Offers(SkuId, Offers),
+    ShortestOffer(SkuId, Millis),
 }
 
 impl LineTable {
@@ -30,7 +36,10 @@ impl LineTable {
             let places = line.places.pages().iter().map(move |page| LinePart::Places(sku, Arc::clone(page)));
             let aside = line.aside.chunks().filter(|_| !planted::is(Planted::ForgetAside));
             let aside = aside.map(move |(quantity, chunk)| LinePart::Aside(sku, quantity, Arc::clone(chunk)));
-            [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(places).chain(aside)
+            let marks = line.record.mark_pages().map(move |(first, page)| LinePart::Marks(sku, first, Arc::clone(page)));
+            let offers = line.record.offers().iter().map(move |offers| LinePart::Offers(sku, Arc::clone(offers)));
+            let record = marks.chain(offers).chain(line.record.shortest_offer.map(|time| LinePart::ShortestOffer(sku, time)));
+            [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(places).chain(aside).chain(record)
         })
     }
 
@@ -49,15 +58,24 @@ impl Inventory {
 
     /// Adds a part of a snapshot; false if it does not belong here.
     pub(in crate::state) fn fill_line(&mut self, part: LinePart) -> bool {
+        let level = self.level;
         match part {
             LinePart::Head(sku, head) => {
-                let is_valid = self.level >= Level::LINES && head.terms.is_in_bounds(self.params());
+                let is_valid = level >= head.terms.level() && head.terms.is_in_bounds(self.params());
                 self.lines.due.extend(head.due.map(|at| (at, sku)));
                 let line = WaitingLine::new(*head, *self.secret());
                 is_valid && self.lines.by_sku.insert(sku, Arc::new(line)).is_none()
             }
-            LinePart::Places(sku, page) => self.lines.change(sku, |line| line.places.push_page(&page)) == Some(true),
+            LinePart::Places(sku, page) => self.lines.change(sku, |line| line.places.push_page(&page, level)) == Some(true),
             LinePart::Aside(sku, quantity, chunk) => self.lines.change(sku, |line| line.aside.push_chunk(quantity, chunk)) == Some(true),
+            LinePart::Marks(..) | LinePart::Offers(..) | LinePart::ShortestOffer(..) if level < Level::SAFEGUARDS => false,
+            LinePart::Marks(sku, first, page) => {
+                self.lines.change(sku, |line| line.record.push_marks(first, &page, line.places.len())) == Some(true)
+            }
+            LinePart::Offers(sku, offers) => {
+                self.lines.change(sku, |line| line.record.push_offers(&offers, line.places.len())) == Some(true)
+            }
+            LinePart::ShortestOffer(sku, time) => self.lines.change(sku, |line| line.record.shortest_offer.replace(time)) == Some(None),
         }
     }
 

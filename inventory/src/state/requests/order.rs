@@ -158,7 +158,8 @@ impl Inventory {
         }
         judge_limit(sku, buyer, line.units)?;
         // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
-        if let Some(waiting @ 1..) = sku.waiting
+        if let Some(waiting) = sku.waiting
+            && (waiting > 0 || self.is_kept_for_draw(sku.id))
             && sku.closed_since(self.clock).is_none()
             && !planted::is(Planted::SellPastTheLine)
         {

@@ -118,6 +118,7 @@ impl Inventory {
             record.since = cx.clock;
             record.keep_key_until(key_kept_until(&founding.params, phase, order.created, cx.clock));
         });
+        self.note_phase_of_offer(at.order(), order.lines, phase);
     }
 
     /// Subtracts an order's units from its buyer's count.
@@ -146,9 +147,10 @@ impl Inventory {
         cx.record(EventKind::Changed { order: at.order(), status, content });
     }
 
-    /// Records in the log of acts that an operator has returned these units of an order in the phase `from`. All replicas must write the same
-    /// words: changing one needs a new level.
-    pub(in crate::state) fn record_return(&self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
+    /// Records who has returned these units of an order in the phase `from`: for a line, and an operator in the log of acts. All replicas
+    /// must write the same words: changing one needs a new level.
+    pub(in crate::state) fn record_return(&mut self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
+        self.note_return_of_offer(order, lines, by);
         let Author::Operator(who) = by else { return };
         let what = if from == Phase::Held { "order release" } else { "order cancel" };
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();

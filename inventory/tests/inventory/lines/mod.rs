@@ -1,6 +1,7 @@
-//! Lines: single cases here, random histories in `model`.
+//! Lines: single cases here and in `safeguards`, random histories in `model`.
 
 mod model;
+mod safeguards;
 
 use holdfast_inventory::*;
 
@@ -32,6 +33,18 @@ fn opens_at(at: u64) -> SettingsPatch {
     SettingsPatch { opens_at: Some(Some(Stamp(at))), ..SettingsPatch::default() }
 }
 
+fn change(ticket: u32, change: PlaceChange) -> Request<'static> {
+    Request::ChangePlace(ChangePlace { place: place(ticket), change, apply_before: NEVER })
+}
+
+fn signed(request: Request<'static>, by: Party) -> Request<'static> {
+    match by {
+        Party::Buyer => request.with(OrderOption::By(Author::Buyer).into()),
+        Party::Shop => request,
+        Party::Operator => request.with(OrderOption::By(Author::Operator(Who::new("olga.1"))).into()),
+    }
+}
+
 impl World {
     fn with_line(params: Params, stock: u64, settings: SettingsPatch, terms: LineTerms) -> Self {
         let mut world = Self::new(params);
@@ -45,6 +58,13 @@ impl World {
     fn operate(&mut self, command: LineCommand) -> Result<bool, SkuRefusal> {
         let CommandOutcome::Sku(result) = self.apply(Command::Line(command)).outcome else { panic!("not the outcome of a SKU") };
         result.map(|done| done.replayed)
+    }
+
+    /// Sets a policy that refuses these buyers and no others.
+    fn refuse(&mut self, buyers: &[String]) {
+        let bytes = format!(r#"{{"mode":"keys","refused_buyers":{buyers:?}}}"#).into_bytes();
+        let set = SetPolicy { if_version: self.state.policy().version, bytes, deed: Deed::new("access refuse", "", "") };
+        assert!(matches!(self.apply(set.by(Who::anyone())).outcome, CommandOutcome::Policy(Ok(_))));
     }
 
     fn crowd(&mut self, sku: SkuId, name: &str, count: u32, quantity: u32) {

@@ -1,15 +1,20 @@
 //! A line against a slow model: one list, searched from its beginning for every unit. It has no queues, index or schedule.
 
+use std::collections::BTreeSet;
+
 use holdfast_inventory::*;
 use proptest::prelude::*;
 
-use super::{ARRIVAL, NEVER, SECRET, SKU, draw, join, place};
+use super::{ARRIVAL, NEVER, SECRET, SKU, change, draw, join, place, signed};
 use crate::world::{World, order};
 
 const LIMIT: u32 = 3;
 /// Times are whole tenths of a second, so a hold of this length is swept by the first entry after its end.
 const HOLD: u64 = 250;
 const DRAW_AT: u64 = 1_500;
+const MAX_PLACES: u32 = 300;
+/// One buyer's share of them.
+const SHARE: u32 = 3;
 
 #[derive(Clone, Copy, Debug)]
 enum Op {
@@ -18,9 +23,14 @@ enum Op {
         quantity: u32,
         confirm: bool,
     },
-    Leave(u32),
+    Leave(u32, Party),
+    Change(u32, PlaceChange, Party),
     /// Releases or cancels an order.
-    Return(prop::sample::Index),
+    Return(prop::sample::Index, Party),
+    Pay(prop::sample::Index),
+    /// Refuses a buyer, or accepts a refused one.
+    Refuse(u8),
+    Raise,
     Buy(u8),
     Restock(u32),
     Open(bool),
@@ -36,6 +46,7 @@ struct Spot {
     confirm: bool,
     status: PlaceStatus,
     sale: Option<usize>,
+    mark: Mark,
 }
 
 struct Sale {
@@ -51,10 +62,19 @@ struct Model {
     stock: u32,
     limit: u32,
     stopped: bool,
+    /// Whether the level is [`Level::SAFEGUARDS`].
+    is_guarded: bool,
+    refused: BTreeSet<u8>,
     /// Tickets by rank, once they are known.
     ranks: Option<Vec<usize>>,
     spots: Vec<Spot>,
     sales: Vec<Sale>,
+}
+
+impl Spot {
+    fn end(&mut self, fate: Fate, by: Option<Party>) {
+        (self.mark.fate, self.mark.by) = (Some(fate), by);
+    }
 }
 
 impl Model {
@@ -79,9 +99,13 @@ impl Model {
             return if is_same { Ok(Outcome::Placed { place, changed: false }) } else { Err(Refusal::OtherPlace { place }) };
         }
         self.allows(new.buyer, new.quantity)?;
-        if let Some((ticket, Spot { status: PlaceStatus::Left, .. })) = latest {
-            self.spots[ticket as usize] = new;
+        if let Some((ticket, old @ Spot { status: PlaceStatus::Left, .. })) = latest {
+            let changer = old.mark.by.filter(|by| *by != Party::Buyer && (old.quantity, old.confirm) != (new.quantity, new.confirm));
+            self.spots[ticket as usize] = Spot { mark: Mark { changed_by: old.mark.changed_by.max(changer), ..Mark::default() }, ..new };
             return Ok(Outcome::Placed { place: place(ticket), changed: true });
+        }
+        if self.is_guarded && self.spots.iter().filter(|spot| spot.buyer == new.buyer).count() >= SHARE as usize {
+            return Err(Refusal::TicketsUsed { sku: SKU, most: SHARE });
         }
         let ticket = self.spots.len();
         self.spots.push(new);
@@ -89,7 +113,7 @@ impl Model {
         Ok(Outcome::Placed { place: place(ticket.try_into().expect("few")), changed: true })
     }
 
-    fn leave(&mut self, place: PlaceRef) -> Result<Outcome, Refusal> {
+    fn leave(&mut self, place: PlaceRef, by: Party) -> Result<Outcome, Refusal> {
         let spot = self.spots.get_mut(place.ticket.0 as usize).ok_or(Refusal::UnknownPlace)?;
         let changed = spot.status.is_waiting();
         match spot.status {
@@ -98,7 +122,53 @@ impl Model {
             PlaceStatus::Aside => spot.status = PlaceStatus::Gone,
             _ => {}
         }
+        if changed && self.is_guarded {
+            spot.end(Fate::Left, Some(by));
+        }
         Ok(Outcome::Placed { place, changed })
+    }
+
+    fn change(&mut self, place: PlaceRef, change: PlaceChange, by: Party) -> Result<Outcome, Refusal> {
+        if !self.is_guarded {
+            return Err(Refusal::UnknownOrder);
+        }
+        let spot = self.spots.get_mut(place.ticket.0 as usize).ok_or(Refusal::UnknownPlace)?;
+        let before = (spot.status, spot.quantity);
+        match (change, spot.status) {
+            (_, PlaceStatus::Served) => return Err(Refusal::PlaceServed { place }),
+            (PlaceChange::Remove, PlaceStatus::Gone | PlaceStatus::OverLimit) => {}
+            (PlaceChange::Remove, _) => {
+                spot.status = PlaceStatus::Gone;
+                spot.end(Fate::Removed, Some(by));
+            }
+            (PlaceChange::Lower(_), status) if !status.is_waiting() => return Err(Refusal::PlaceOver { place }),
+            (PlaceChange::Lower(to), _) if to == 0 || to > spot.quantity => {
+                return Err(Refusal::TooManyUnits { sku: SKU, most: spot.quantity });
+            }
+            (PlaceChange::Lower(to), _) => {
+                spot.mark.changed_by = spot.mark.changed_by.max((to < spot.quantity && by != Party::Buyer).then_some(by));
+                spot.quantity = to;
+            }
+        }
+        Ok(Outcome::Placed { place, changed: before != (spot.status, spot.quantity) })
+    }
+
+    /// Records the fate of a sale that has its units, if a place got it at the level.
+    fn note(&mut self, sale: usize, fate: Fate, by: Option<Party>) {
+        let recorded =
+            self.spots.iter_mut().filter(|spot| spot.sale == Some(sale) && matches!(spot.mark.fate, Some(Fate::Held | Fate::Paid)));
+        recorded.for_each(|spot| spot.end(fate, by));
+    }
+
+    /// Ends a place whose turn has come, if its buyer is refused.
+    fn passes_over(&mut self, ticket: usize) -> bool {
+        let spot = &mut self.spots[ticket];
+        let is_refused = self.is_guarded && self.refused.contains(&spot.buyer);
+        if is_refused {
+            spot.status = PlaceStatus::Gone;
+            spot.end(Fate::Refused, None);
+        }
+        is_refused
     }
 
     fn draw(&mut self, hashes: Hashes) {
@@ -115,16 +185,22 @@ impl Model {
         let fits = |model: &Self, spot: Spot| spot.status.is_waiting() && model.sold(None) + spot.quantity <= model.stock;
         while let Some(rank) = ranks.iter().position(|ticket| fits(self, self.spots[*ticket])) {
             for passed in &ranks[..rank] {
-                self.spots[*passed].status = match self.spots[*passed].status {
+                let status = self.spots[*passed].status;
+                self.spots[*passed].status = match status {
+                    PlaceStatus::Waiting if self.passes_over(*passed) => PlaceStatus::Gone,
                     PlaceStatus::Waiting => PlaceStatus::Aside,
                     PlaceStatus::Left => PlaceStatus::Gone,
                     other => other,
                 };
             }
+            if self.passes_over(ranks[rank]) {
+                continue;
+            }
             let spot @ Spot { buyer, quantity, confirm, .. } = self.spots[ranks[rank]];
             self.spots[ranks[rank]] = if self.allows(buyer, quantity).is_ok() {
                 self.sales.push(Sale { buyer, quantity, until: if confirm { u64::MAX } else { self.clock + HOLD } });
-                Spot { status: PlaceStatus::Served, sale: Some(self.sales.len() - 1), ..spot }
+                let mark = Mark { fate: self.is_guarded.then_some(if confirm { Fate::Paid } else { Fate::Held }), ..spot.mark };
+                Spot { status: PlaceStatus::Served, sale: Some(self.sales.len() - 1), mark, ..spot }
             } else {
                 Spot { status: PlaceStatus::OverLimit, ..spot }
             };
@@ -133,28 +209,54 @@ impl Model {
 
     /// Does the same to the state and to itself.
     fn step(&mut self, world: &mut World, op: Op) {
+        // Below the level no request has an author.
+        let is_guarded = self.is_guarded;
+        let signed = |request, by| if is_guarded { signed(request, by) } else { request };
         match op {
             Op::Join { buyer, quantity, confirm } => {
                 let outcome = world.request(1, Request::Join(Join { confirm, ..join(SKU, &buyer.to_string(), quantity) }));
-                let spot = Spot { buyer, quantity, confirm, status: PlaceStatus::Waiting, sale: None };
+                let spot = Spot { buyer, quantity, confirm, status: PlaceStatus::Waiting, sale: None, mark: Mark::default() };
                 assert_eq!(outcome, self.join(spot).unwrap_or_else(Outcome::Refused));
             }
-            Op::Leave(ticket) => {
-                let outcome = world.request(2, Request::Leave { place: place(ticket), apply_before: NEVER });
-                assert_eq!(outcome, self.leave(place(ticket)).unwrap_or_else(Outcome::Refused));
+            Op::Leave(ticket, by) => {
+                let outcome = world.request(2, signed(Request::Leave { place: place(ticket), apply_before: NEVER }, by));
+                assert_eq!(outcome, self.leave(place(ticket), by).unwrap_or_else(Outcome::Refused));
             }
-            Op::Return(_) if self.sales.is_empty() => {}
-            Op::Return(which) => {
+            Op::Change(ticket, how, by) => {
+                let outcome = world.request(2, signed(change(ticket, how), by));
+                assert_eq!(outcome, self.change(place(ticket), how, by).unwrap_or_else(Outcome::Refused));
+            }
+            Op::Return(..) | Op::Pay(_) if self.sales.is_empty() => {}
+            Op::Pay(which) => {
+                let at = which.index(self.sales.len());
+                world.request(1, Request::Confirm(world.step(*world.contents.keys().nth(at).expect("as many orders"), true)));
+                if self.sales[at].until > self.clock {
+                    self.sales[at].until = u64::MAX;
+                    self.note(at, Fate::Paid, None);
+                }
+            }
+            Op::Refuse(buyer) => {
+                self.refused = &self.refused ^ &BTreeSet::from([buyer]);
+                world.refuse(&self.refused.iter().map(u8::to_string).collect::<Vec<_>>());
+            }
+            Op::Raise => {
+                self.is_guarded = true;
+                world.raise(Level::SAFEGUARDS);
+            }
+            Op::Return(which, by) => {
                 let at = which.index(self.sales.len());
                 let step = world.step(*world.contents.keys().nth(at).expect("as many orders"), true);
                 let was_confirmed = std::mem::take(&mut self.sales[at].until) == u64::MAX;
-                world.request(1, if was_confirmed { Request::Cancel(step) } else { Request::Release(step) });
+                world.request(1, signed(if was_confirmed { Request::Cancel(step) } else { Request::Release(step) }, by));
+                self.note(at, Fate::Returned, Some(by));
             }
             Op::Buy(buyer) => {
                 let outcome = world.request(1, Request::Order(order(&buyer.to_string(), &self.sales.len().to_string(), &[(SKU, 1)])));
                 match self.waiting() {
                     _ if self.stopped || self.allows(buyer, 1).is_err() => {}
-                    0 => self.sales.extend((self.sold(None) < self.stock).then_some(Sale { buyer, quantity: 1, until: self.clock + HOLD })),
+                    0 if !self.is_guarded || self.ranks.is_some() => {
+                        self.sales.extend((self.sold(None) < self.stock).then_some(Sale { buyer, quantity: 1, until: self.clock + HOLD }));
+                    }
                     waiting => assert_eq!(outcome, Outcome::Refused(Refusal::InLine { sku: SKU, waiting })),
                 }
             }
@@ -174,6 +276,11 @@ impl Model {
             Op::Wait(tenths) => {
                 self.clock += tenths * 100;
                 world.tick_at(self.clock);
+                for at in 0..self.sales.len() {
+                    if self.sales[at].until <= self.clock {
+                        self.note(at, Fate::Expired, None);
+                    }
+                }
                 if self.ranks.is_none() && self.clock >= DRAW_AT {
                     self.draw(Hashes::new(*world.state.secret()));
                 }
@@ -192,6 +299,7 @@ impl Model {
         for (ticket, spot) in (0..).zip(&self.spots) {
             let read = world.state.place(place(ticket)).expect("given");
             assert_eq!((read.status, read.order), (spot.status, spot.sale.map(|sale| orders[sale].at)), "{read:?}");
+            assert_eq!((read.quantity, read.mark), (spot.quantity, spot.mark), "{read:?}");
         }
     }
 }
@@ -201,10 +309,16 @@ fn settings(limit: u32) -> SettingsPatch {
 }
 
 fn op() -> impl Strategy<Value = Op> {
+    let by = || prop::sample::select(vec![Party::Buyer, Party::Shop, Party::Operator]);
     prop_oneof![
         12 => (0..14_u8, 1..=3_u32, prop::bool::weighted(0.2)).prop_map(|(buyer, quantity, confirm)| Op::Join { buyer, quantity, confirm }),
-        4 => (0..20_u32).prop_map(Op::Leave),
-        3 => any::<prop::sample::Index>().prop_map(Op::Return),
+        4 => (0..20_u32, by()).prop_map(|(ticket, by)| Op::Leave(ticket, by)),
+        1 => (0..20_u32, by()).prop_map(|(ticket, by)| Op::Change(ticket, PlaceChange::Remove, by)),
+        4 => (0..20_u32, 0..4_u32, by()).prop_map(|(ticket, to, by)| Op::Change(ticket, PlaceChange::Lower(to), by)),
+        3 => (any::<prop::sample::Index>(), by()).prop_map(|(which, by)| Op::Return(which, by)),
+        1 => any::<prop::sample::Index>().prop_map(Op::Pay),
+        1 => (0..14_u8).prop_map(Op::Refuse),
+        1 => Just(Op::Raise),
         2 => (0..14_u8).prop_map(Op::Buy),
         1 => (1..4_u32).prop_map(Op::Restock),
         1 => prop::bool::weighted(0.7).prop_map(Op::Open),
@@ -219,7 +333,7 @@ proptest! {
 
     #[test]
     fn a_line_does_what_the_model_does(is_drawn: bool, stock in 0..6_u32, ops in prop::collection::vec(op(), 0..150)) {
-        let terms = if is_drawn { draw(DRAW_AT, None) } else { ARRIVAL };
+        let terms = LineTerms { max_places: MAX_PLACES, ..if is_drawn { draw(DRAW_AT, None) } else { ARRIVAL } };
         let mut world = World::with_line(Params::default(), stock.into(), settings(LIMIT), terms);
         let mut model = Model { clock: world.clock, stock, limit: LIMIT, ranks: (!is_drawn).then(Vec::new), ..Model::default() };
         for op in ops {

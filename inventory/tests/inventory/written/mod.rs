@@ -5,6 +5,7 @@
 
 mod access;
 mod gaps;
+mod line_record;
 mod lines;
 mod members;
 mod options;

@@ -1,12 +1,15 @@
 //! `holdfast line`: sells a SKU in turn.
 
+mod fates;
+mod list;
+pub(crate) mod remove_sku;
 mod set;
 mod show;
 mod verify;
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
-use holdfast_client::api::{Board, JoinLine, Place, PlaceStatus};
+use holdfast_client::api::{Board, JoinLine, LinePlace, PlaceStatus};
 use holdfast_client::limits::LONGEST_POLL;
 
 use crate::endpoints::Endpoints;
@@ -30,9 +33,17 @@ enum LineCommand {
     Join(JoinArgs),
     /// Leave a line.
     Leave(LeaveArgs),
+    /// Lower the quantity of a waiting place. It keeps its turn.
+    Lower(LowerArgs),
+    /// List the places of a line by ticket, or find that of a buyer.
+    List(list::ListArgs),
+    /// Write the places of a line as a spreadsheet.
+    Export(list::ExportArgs),
+    /// Remove the place of a buyer for good. The public record shows it.
+    Remove(RemoveArgs),
     /// Draw a line with the public number that its beacon names. This cannot be undone.
     Draw(DrawArgs),
-    /// Recompute a draw from public data, and check who was served. Needs only --api, and no key.
+    /// Recompute a draw from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
     Verify(verify::VerifyArgs),
     /// End a line for ever: frees the memory of its places, and the SKU takes direct orders again. Orders stay; `verify` works no more.
     End(EndArgs),
@@ -79,6 +90,28 @@ struct LeaveArgs {
 }
 
 #[derive(Debug, Args)]
+struct LowerArgs {
+    /// Id of the place.
+    place: String,
+    /// The new number of units.
+    #[arg(long, value_name = "UNITS")]
+    quantity: u32,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct RemoveArgs {
+    /// Name of the SKU.
+    sku: String,
+    /// Id of the buyer.
+    #[arg(long)]
+    buyer: String,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
 struct DrawArgs {
     /// Name of the SKU.
     sku: String,
@@ -111,6 +144,10 @@ impl LineArgs {
             LineCommand::Show(args) => &args.endpoints,
             LineCommand::Join(args) => &args.endpoints,
             LineCommand::Leave(args) => &args.endpoints,
+            LineCommand::Lower(args) => &args.endpoints,
+            LineCommand::List(args) => &args.endpoints,
+            LineCommand::Export(args) => &args.endpoints,
+            LineCommand::Remove(args) => &args.endpoints,
             LineCommand::Draw(args) => &args.endpoints,
             LineCommand::Verify(args) => &args.endpoints,
             LineCommand::End(args) => &args.endpoints,
@@ -123,13 +160,17 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
     let (json, client) = (args.json(), args.endpoints().client()?);
     match args.command {
         LineCommand::Set(args) => show::board(&args.send().await.map_err(Failure::of_newer_call)?, json),
-        LineCommand::Show(ShowArgs { place: Some(id), .. }) => show::place(&client.line_place(&id, std::time::Duration::ZERO).await?, json),
-        LineCommand::Show(args) => show::board(&client.board(&args.sku.unwrap_or_default()).await?, json),
+        LineCommand::Show(ShowArgs { place: Some(id), .. }) => show::place(&client.read_place(&id, std::time::Duration::ZERO).await?, json),
+        LineCommand::Show(args) => show::board(&client.line_board(&args.sku.unwrap_or_default()).await?, json),
         LineCommand::Join(args) => show::place(&join(&client, args).await?, json),
-        LineCommand::Leave(args) => show::place(&client.leave_line(&args.place).await?, json),
-        LineCommand::Draw(args) => show::board(&client.draw_line(&args.sku, &args.beacon).await?, json),
+        LineCommand::Leave(args) => show::place(&client.leave_line(&args.place).await?.into(), json),
+        LineCommand::Lower(args) => show::place(&client.lower_place(&args.place, args.quantity).await?, json),
+        LineCommand::List(args) => args.run(&client).await,
+        LineCommand::Export(args) => args.run(&client).await,
+        LineCommand::Remove(args) => show::place(&client.remove_place(&args.sku, &args.buyer).await?, json),
+        LineCommand::Draw(args) => show::board(&client.draw_line(&args.sku, &args.beacon).await?.into(), json),
         LineCommand::Verify(args) => args.run(&client).await,
-        LineCommand::End(args) => show::board(&end(&client, &args).await?, json),
+        LineCommand::End(args) => show::board(&end(&client, &args).await?.into(), json),
     }
 }
 
@@ -137,19 +178,23 @@ async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
     if !args.drop_waiting
         && let waiting @ 1.. = client.board(&args.sku).await?.waiting
     {
-        let buyers = counted(waiting.into(), "buyer");
-        return Err(Failure::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting ends the line")));
+        return Err(would_drop(waiting, "ends the line"));
     }
     Ok(client.end_line(&args.sku).await?)
 }
 
-async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .. }: JoinArgs) -> Result<Place, Failure> {
-    let mut place = client.join_line(&sku, &JoinLine { buyer, quantity, confirm }).await?;
-    while wait && place.status == PlaceStatus::Waiting {
-        let read = client.line_place(&place.id, LONGEST_POLL).await;
-        place = read.map_err(|error| {
-            Failure::Failed(format!("place {} is kept, but cannot be read: {}", place.id, Failure::from(error).detail()))
+fn would_drop(waiting: u32, with_flag: &str) -> Failure {
+    let buyers = counted(waiting.into(), "buyer");
+    Failure::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
+}
+
+async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {
+    let mut shown = LinePlace::from(client.join_line(&sku, &JoinLine { buyer, quantity, confirm }).await?);
+    while wait && shown.place.status == PlaceStatus::Waiting {
+        let read = client.read_place(&shown.place.id, LONGEST_POLL).await;
+        shown = read.map_err(|error| {
+            Failure::Failed(format!("place {} is kept, but cannot be read: {}", shown.place.id, Failure::from(error).detail()))
         })?;
     }
-    Ok(place)
+    Ok(shown)
 }

@@ -1,7 +1,7 @@
 //! `holdfast line set`: creates or changes a line.
 
 use clap::Args;
-use holdfast_client::api::{Board, LineOrder, Problem, ProblemType, SetLine, Time};
+use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Problem, ProblemType, Time};
 use holdfast_client::{Client, ClientConfig, ClientError};
 
 use crate::endpoints::Endpoints;
@@ -20,6 +20,10 @@ pub(super) struct SetArgs {
     /// Names a public number that is due at least ten minutes after --draw-at, and shows how it is spelled. Default: the line draws itself.
     #[arg(long, value_name = "TEXT")]
     beacon: Option<String>,
+    /// Take the beacon's number in one spelling only: ascending:N (N whole numbers), decimal:N (N digits behind the point), digits:N or
+    /// hex:N.
+    #[arg(long, value_name = "FORMAT")]
+    beacon_format: Option<BeaconFormat>,
     /// How long units are held for a buyer whose turn has come, in milliseconds. Default: the hold of the SKU.
     #[arg(long, value_name = "MS", value_parser = crate::values::read_millis)]
     offer_ttl_ms: Option<u64>,
@@ -40,25 +44,24 @@ pub(super) struct SetArgs {
 }
 
 impl SetArgs {
-    pub(super) async fn send(self) -> Result<Board, ClientError> {
+    pub(super) async fn send(self) -> Result<LineBoard, ClientError> {
         // The settings are read where they are written: --api may be a cache, or left at its default.
         let config = self.endpoints.config();
         let client = Client::new(ClientConfig { api: config.admin.clone(), ..config })?;
-        let old = match client.board(&self.sku).await {
-            Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => SetLine::default(),
+        let mut line = match client.line_board(&self.sku).await {
+            Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => LineSettings::default(),
             board => board?.settings(),
         };
-        let order = self.order.or(self.draw_at.map(|_| LineOrder::Draw)).unwrap_or(old.order);
-        let settings = SetLine {
-            order,
-            draw_at: self.draw_at.or(old.draw_at.filter(|_| order == LineOrder::Draw)),
-            beacon: self.beacon.or(old.beacon.filter(|_| order == LineOrder::Draw)),
-            offer_ttl_ms: self.offer_ttl_ms.or(old.offer_ttl_ms),
-            per_second: self.per_second.or(old.per_second).filter(|places| *places > 0),
-            max_quantity: self.max_quantity.or(old.max_quantity),
-            max_places: self.max_places.or(old.max_places),
-            any_name: self.any_name,
-        };
-        client.set_line(&self.sku, &settings).await
+        line.order = self.order.or(self.draw_at.map(|_| LineOrder::Draw)).unwrap_or(line.order);
+        let is_draw = line.order == LineOrder::Draw;
+        line.draw_at = self.draw_at.or(line.draw_at.filter(|_| is_draw));
+        line.beacon = self.beacon.or(line.beacon.take().filter(|_| is_draw));
+        line.beacon_format = self.beacon_format.or(line.beacon_format.filter(|_| is_draw));
+        line.offer_ttl_ms = self.offer_ttl_ms.or(line.offer_ttl_ms);
+        line.per_second = self.per_second.or(line.per_second).filter(|places| *places > 0);
+        line.max_quantity = self.max_quantity.or(line.max_quantity);
+        line.max_places = self.max_places.or(line.max_places);
+        line.any_name = self.any_name;
+        client.put_line(&self.sku, &line).await
     }
 }

@@ -1,15 +1,17 @@
 //! Prints boards and places.
 
-use holdfast_client::api::{Board, Place, SaleState};
+use holdfast_client::api::{Board, LineBoard, LinePlace, PlaceStatus, SaleState, TicketFate};
 
+use super::fates;
 use crate::failure::Failure;
 use crate::order;
 use crate::output::{self, counted, or_dash};
 
-pub(super) fn board(board: &Board, json: bool) -> Result<(), Failure> {
+pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     if json {
-        return output::json(board);
+        return output::json(shown);
     }
+    let board = &shown.board;
     let hold = board.offer_ttl_ms.map_or_else(|| "as the SKU says".to_owned(), |ms| format!("for {ms} ms"));
     let pace = board.per_second.map(|places| format!(", {places} a second")).unwrap_or_default();
     let mut fields = vec![
@@ -25,6 +27,7 @@ pub(super) fn board(board: &Board, json: bool) -> Result<(), Failure> {
         fields.extend([("draw at", draw.draw_at.to_string()), ("commitment", draw.commitment)]);
         let later = [
             ("beacon", draw.beacon),
+            ("format", shown.beacon_format.map(|format| format.to_string())),
             ("drawn", draw.drawn.map(|drawn| counted(drawn.into(), "ticket"))),
             ("roll", draw.roll),
             ("number", draw.number),
@@ -32,14 +35,9 @@ pub(super) fn board(board: &Board, json: bool) -> Result<(), Failure> {
             ("seed", draw.seed),
             ("caveat", draw.caveat),
         ];
-        fields.extend(later.into_iter().filter_map(|(name, value)| Some((name, printable(&value?)))));
+        fields.extend(later.into_iter().filter_map(|(name, value)| Some((name, value?))));
     }
     output::fields(&fields)
-}
-
-/// A board may be that of a stranger's shop, and must not steer the terminal.
-pub(super) fn printable(text: &str) -> String {
-    text.replace(char::is_control, "\u{fffd}")
 }
 
 /// What the line waits for.
@@ -58,11 +56,21 @@ fn moment(board: &Board) -> String {
     }
 }
 
-pub(super) fn place(place: &Place, json: bool) -> Result<(), Failure> {
-    if json {
-        return output::json(place);
+/// The status of a place, and what became of it if that says more.
+pub(super) fn status(shown: &LinePlace) -> String {
+    let status = shown.place.status;
+    match shown.fate.filter(|fate| *fate != TicketFate::Served && status != PlaceStatus::OverLimit) {
+        Some(fate) => format!("{status} ({})", fates::words(fate, shown.by)),
+        None => status.to_string(),
     }
-    output::fields(&[
+}
+
+pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
+    if json {
+        return output::json(shown);
+    }
+    let place = &shown.place;
+    let mut fields = vec![
         ("place", place.id.clone()),
         ("status", place.status.to_string()),
         ("buyer", place.buyer.clone()),
@@ -70,6 +78,8 @@ pub(super) fn place(place: &Place, json: bool) -> Result<(), Failure> {
         ("ticket", place.ticket.to_string()),
         ("receipt", place.receipt.clone()),
         ("rank", or_dash(place.rank)),
-    ])?;
+    ];
+    fields.extend(shown.fate.map(|fate| ("record", fates::words(fate, shown.by))));
+    output::fields(&fields)?;
     place.order.as_ref().map_or(Ok(()), |order| output::line("").and_then(|()| order::show(order)))
 }

@@ -4,16 +4,15 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use holdfast_client::Client;
-use holdfast_client::api::Board;
-use holdfast_client::draw::{Flaw, Verified, Verifier};
+use holdfast_client::api::LineBoard;
+use holdfast_client::draw::{Examined, Examiner, Flaw, Objection, Verified};
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use serde::Serialize;
 
-use super::show::printable;
+use super::fates;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::limits::WINNERS_SHOWN;
 use crate::output::{self, counted};
 
 #[derive(Debug, Args)]
@@ -36,43 +35,51 @@ pub(super) struct VerifyArgs {
 #[derive(Serialize)]
 struct Report {
     #[serde(flatten)]
-    verified: Verified,
+    examined: Examined,
     /// Of `--ticket`.
     rank: Option<u32>,
+    warnings: Vec<String>,
 }
 
 impl VerifyArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let mut verifier = Verifier::new(&client.board(&self.sku).await?)?;
+        let mut examiner = Examiner::new(&client.line_board(&self.sku).await?)?;
         if let Some(file) = &self.frozen {
-            verifier.compare(&saved(file)?)?;
+            examiner.compare(&saved(file)?)?;
         }
-        let (mut next, mut found) = (Some(0), None);
+        let (mut next, mut receipt) = (Some(0), None);
         while let Some(from) = next {
-            let page = client.roll(&self.sku, from).await?;
-            verifier.read(&page)?;
-            found = found.or_else(|| page.receipts.get(self.ticket?.checked_sub(page.from)? as usize).cloned());
+            let page = client.roll_page(&self.sku, from).await?;
+            examiner.read(&page)?;
+            let page = page.roll;
+            receipt = receipt.or_else(|| page.receipts.get(self.ticket?.checked_sub(page.from)? as usize).cloned());
             next = page.next.filter(|next| *next > from);
         }
-        if found != self.receipt.as_deref().map(str::to_lowercase) {
+        if receipt != self.receipt.as_deref().map(str::to_lowercase) {
             return Err(Failure::Unsound("the roll does not have your receipt at your ticket".into()));
         }
-        let report = Report { rank: self.ticket.map(|ticket| verifier.shuffle().rank(ticket)), verified: verifier.finish()? };
+        let (rank, found) = (self.ticket.map(|ticket| examiner.shuffle().rank(ticket)), examiner.finish()?);
+        let report = Report { rank, warnings: fates::warnings(&found), examined: found };
         if self.endpoints.json { output::json(&report) } else { self.show(report) }
     }
 
-    fn show(&self, Report { verified: Verified { draw, winners, passed_over }, rank }: Report) -> Result<(), Failure> {
+    fn show(&self, Report { examined, rank, warnings }: Report) -> Result<(), Failure> {
+        let Verified { draw, winners, passed_over } = &examined.verified;
         let tickets = counted(draw.drawn.unwrap_or(0).into(), "ticket");
-        let mut first: Vec<_> = winners.iter().take(WINNERS_SHOWN).map(|winner| winner.ticket.to_string()).collect();
-        first.extend((winners.len() > WINNERS_SHOWN).then(|| "… (--json lists all)".to_owned()));
         let mut fields = vec![
             ("verified", format!("the order of {tickets} follows from the public data")),
             ("served", format!("{}, none before its turn; {passed_over} passed over", winners.len())),
-            ("winners", if first.is_empty() { "-".into() } else { format!("tickets {}", first.join(" ")) }),
+            ("winners", fates::tickets(winners.iter().map(|winner| winner.ticket))),
         ];
+        fields.extend(fates::counts(&examined));
+        fields.extend(warnings.into_iter().map(|warning| ("warning", warning)));
         fields.extend(rank.map(|rank| ("yours", format!("the roll has your receipt, and your rank is {rank}"))));
-        if let Some((number, beacon)) = draw.number.zip(draw.beacon) {
-            fields.push(("look up", printable(&format!("that \"{number}\" is, in exactly this spelling: {beacon}"))));
+        if let Some((number, beacon)) = draw.number.as_ref().zip(draw.beacon.as_ref()) {
+            fields.push(("look up", format!("that \"{number}\" is, in exactly this spelling: {beacon}")));
+            fields.push(match examined.beacon_format {
+                Some(format) => ("format", format!("{format}, so the number has no other spelling")),
+                None => ("not proved", "that the shop did not choose among spellings of the number: no format was fixed".into()),
+            });
             fields.push(match self.frozen {
                 Some(_) => ("frozen", "the saved board has the same roll".into()),
                 None => ("not proved", "that the roll is older than the number: that needs --frozen".into()),
@@ -84,13 +91,17 @@ impl VerifyArgs {
     }
 }
 
-fn saved(file: &Path) -> Result<Board, Failure> {
+fn saved(file: &Path) -> Result<LineBoard, Failure> {
     let read = bounded_file::read(file, MAX_SMALL_FILE_BYTES).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
     read.map_err(|error| Failure::Failed(format!("cannot read a board from {}: {error}", file.display())))
 }
 
-impl From<Flaw> for Failure {
-    fn from(flaw: Flaw) -> Self {
-        if matches!(flaw, Flaw::NotDrawn | Flaw::NotFrozen) { Self::Failed(flaw.to_string()) } else { Self::Unsound(flaw.to_string()) }
+impl From<Objection> for Failure {
+    fn from(flaw: Objection) -> Self {
+        if matches!(flaw, Objection::Flaw(Flaw::NotDrawn | Flaw::NotFrozen)) {
+            Self::Failed(flaw.to_string())
+        } else {
+            Self::Unsound(flaw.to_string())
+        }
     }
 }

@@ -23,6 +23,7 @@ use self::set::SetArgs;
 pub(crate) use self::set::patch;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::line::remove_sku::RemoveSkuArgs;
 use crate::output::{self, or_dash};
 
 /// Create, show, change and remove SKUs.
@@ -50,8 +51,9 @@ enum SkuCommand {
     Close(OneSku),
     /// Resume the sale of a SKU. Its opening hours still apply.
     Open(OneSku),
-    /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of it.
-    Remove(OneSku),
+    /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
+    /// it, or buyers wait in its line.
+    Remove(RemoveSkuArgs),
     /// Show where every unit of a SKU is and check that they add up. Without a name: of all SKUs.
     Audit(AuditArgs),
 }
@@ -82,7 +84,8 @@ impl SkuCommand {
             Self::Create(args) => &args.endpoints,
             Self::Import(args) => &args.endpoints,
             Self::List(args) => &args.endpoints,
-            Self::Show(args) | Self::Close(args) | Self::Open(args) | Self::Remove(args) => &args.endpoints,
+            Self::Show(args) | Self::Close(args) | Self::Open(args) => &args.endpoints,
+            Self::Remove(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
             Self::Adjust(args) => &args.endpoints,
             Self::Audit(args) => &args.endpoints,
@@ -101,7 +104,7 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Open(args) => return open(&client, &args.sku, json).await,
         SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
-        SkuCommand::Remove(args) => return remove(&client, &args.sku, json).await,
+        SkuCommand::Remove(args) => return args.run(&client).await,
         SkuCommand::Import(args) => return args.run(&client).await,
         SkuCommand::List(_) => return list::show(&all(&client).await?, json),
         SkuCommand::Audit(args) => return args.run(&client).await,
@@ -121,12 +124,6 @@ async fn open(client: &Client, name: &str, json: bool) -> Result<(), Failure> {
     let way_out = format!("holdfast sku set {} {flag} none", output::word(&sku.sku));
     output::warning(&format!("warning: {} is not on sale, because its sale {cause}. To sell now: {way_out}", sku.sku));
     Ok(())
-}
-
-/// Removes a SKU. The cluster answers without a body, so there is no JSON to print.
-async fn remove(client: &Client, sku: &str, json: bool) -> Result<(), Failure> {
-    client.remove_sku(sku).await?;
-    if json { Ok(()) } else { output::line(&format!("{sku} was removed")) }
 }
 
 fn show(sku: &Sku) -> Result<(), Failure> {

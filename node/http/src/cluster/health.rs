@@ -1,4 +1,4 @@
-//! `GET /v1/cluster/health`: what each member says about itself, and which history is lost.
+//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, and which draws are overdue.
 
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
@@ -26,6 +26,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.node = app.port.node().0;
     health.lost = accepted.iter().map(|(gap, _)| gap).chain(lost).map(|gap| gap_to_api(gap, &accepted)).collect();
     health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
+    health.alarms = crate::line::alarms::of_draws(app);
     health.members = heard.into_iter().map(|(node, heard)| member(node, heard, &accepted)).collect();
     health
 }

@@ -4,7 +4,7 @@
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
-use holdfast_api::{Board, Draw, LineOrder, Roll, RollQuery, Time, hex};
+use holdfast_api::{BeaconFormat, Board, Draw, LineBoard, LineOrder, Roll, RollPage, RollQuery, Time, hex};
 use holdfast_inventory::{self as core, Inventory, PlaceRef, Sku, SkuId, Stamp, Ticket};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
@@ -66,13 +66,13 @@ pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
     inventory.board(sku.id).is_some_and(|board| board.frozen.is_some() && board.drawn.is_none() && !board.ended)
 }
 
-pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<Board, Reply> {
+pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply> {
     // The proof is read before the state: a later one would not cover it.
     let (now, proven) = (app.port.time().now, app.port.fresh_as_of());
     let inventory = app.port.inventory();
     let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;
     let draw = draw(&board);
-    Ok(Board {
+    let mut shown = LineBoard::from(Board {
         sku: sku.name.as_str().to_owned(),
         order: if draw.is_some() { LineOrder::Draw } else { LineOrder::Arrival },
         state: sale_state(&sku.view(None), now),
@@ -93,15 +93,24 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<Board, Reply> {
         draw,
         index: inventory.last_index().0,
         as_of_ms: proven.unwrap_or_default().max(inventory.clock()).0,
-    })
+    });
+    shown.beacon_format = board.terms.order.format().map(|format| match format {
+        core::BeaconFormat::Ascending(count) => BeaconFormat::Ascending(count),
+        core::BeaconFormat::Decimal(places) => BeaconFormat::Decimal(places),
+        core::BeaconFormat::Digits(count) => BeaconFormat::Digits(count),
+        core::BeaconFormat::Hex(count) => BeaconFormat::Hex(count),
+    });
+    shown.shortest_offer_ms = board.shortest_offer.map(|time| time.0);
+    shown.removed = Some(board.removed).filter(|removed| *removed > 0);
+    Ok(shown)
 }
 
 fn draw(board: &core::Board) -> Option<Draw> {
-    let core::LineOrder::Draw { at, beacon } = &board.terms.order else { return None };
+    let (at, beacon) = (board.terms.order.draw_at()?, board.terms.order.beacon());
     let drawn = board.drawn.as_ref();
     Some(Draw {
         draw_at: Time(at.0),
-        beacon: beacon.as_deref().map(str::to_owned),
+        beacon: beacon.map(str::to_owned),
         commitment: hex::encode(&board.commitment?),
         drawn: board.frozen,
         roll: board.frozen.map(|_| hex::encode(&board.roll)),
@@ -112,23 +121,24 @@ fn draw(board: &core::Board) -> Option<Draw> {
     })
 }
 
-fn page<P: Port>(app: &App<P>, sku: SkuId, from: u32) -> Result<Roll, Reply> {
+fn page<P: Port>(app: &App<P>, sku: SkuId, from: u32) -> Result<RollPage, Reply> {
     let inventory = app.port.inventory();
     let board = inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?;
     let end = from.saturating_add(MAX_PAGE).min(board.joined);
     let places: Vec<_> = (from..end).filter_map(|ticket| inventory.place(PlaceRef { sku, ticket: Ticket(ticket) })).collect();
     drop(inventory);
-    Ok(Roll {
+    let roll = Roll {
         from,
         receipts: places.iter().map(|place| hex::encode(&place.receipt.0)).collect(),
         served: places.iter().filter(|place| place.status == core::PlaceStatus::Served).map(|place| place.at.ticket.0).collect(),
         front: board.front.0,
         next: (end < board.joined).then_some(end),
-    })
+    };
+    Ok(RollPage::new(roll, places.iter().filter_map(super::record::of).collect()))
 }
 
-pub(super) fn answer(board: &Board) -> Response {
-    super::place::stamped(json_answer(StatusCode::OK, board), Stamp(board.as_of_ms))
+pub(super) fn answer(board: &LineBoard) -> Response {
+    super::place::stamped(json_answer(StatusCode::OK, board), Stamp(board.board.as_of_ms))
 }
 
 fn cacheable(mut response: Response) -> Response {

@@ -1,13 +1,13 @@
-//! `POST /v1/skus/{sku}/line` and `DELETE /v1/places/{place}`: joins and leaves a line.
+//! `POST /v1/skus/{sku}/line`: joins a line.
 //!
-//! Both go through the Desk and the log like an order, and are as durable. Both may be repeated, so they have no key.
+//! A join goes through the Desk and the log like an order, and is as durable. It may be repeated, so it has no key.
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::JoinLine;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
 use holdfast_inventory::{Answer, Ask, Join, Line, PlaceRef, Refusal, Request, SkuId, check_visible};
-use http::{HeaderMap, StatusCode};
+use http::StatusCode;
 
 use super::board::with_line;
 use super::place::Seen;
@@ -37,6 +37,8 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let sku = with_line(caller, name.text()?).await?;
     let JoinLine { ref buyer, quantity, confirm } = asked;
     caller.may_place(buyer, confirm, false)?;
+    let join = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
+    caller.reach(join.level()).await?;
     let pass = match caller.admit_join(limited.as_deref(), buyer, Line { sku, units: quantity }) {
         Ok(pass) => pass,
         Err(refused) => {
@@ -44,8 +46,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
             return Ok((Seen::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));
         }
     };
-    let join = Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before };
-    let answer = caller.port.submit(Ask::new(Request::Join(join), &caller.seal()?.hashes)).await;
+    let answer = caller.port.submit(Ask::new(join, &caller.seal()?.hashes)).await;
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let placed = match answer {
         Answer::Placed { place, changed, .. } => Some((place, changed)),
@@ -84,23 +85,13 @@ async fn earlier<P: Port>(app: &App<P>, sku: SkuId, asked: &JoinLine) -> Option<
     find()
 }
 
-/// Leaves a line.
-pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
-    let outcome = async {
-        let deadline = caller.deadline(body::apply_before(&headers))?;
-        let place = Seen::named(&caller, id.text()?).await?.place;
-        let leave = Request::Leave { place: place.at, apply_before: deadline.apply_before };
-        match caller.port.submit(Ask::new(leave, &caller.seal()?.hashes)).await {
-            Answer::Placed { place, .. } => Seen::read(&caller, place)?.answer(&caller, StatusCode::OK).await,
-            answer => Err(deadline.explain(refused(&caller, &answer, place.at.sku, &place.buyer))),
-        }
-    };
-    caller.respond(outcome.await.map_err(problems::without_key))
-}
-
-fn refused<P: Port>(app: &App<P>, answer: &Answer, sku: SkuId, buyer: &str) -> Reply {
+pub(super) fn refused<P: Port>(app: &App<P>, answer: &Answer, sku: SkuId, buyer: &str) -> Reply {
     create::refused(app, answer, &[Line { sku, units: 1 }]).with(|problem| {
-        if let Answer::Refused { refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place }, .. } = *answer {
+        if let Answer::Refused {
+            refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place } | Refusal::PlaceOver { place },
+            ..
+        } = *answer
+        {
             problem.place = app.seal().ok().map(|seal| seal.place_id(place, buyer));
         }
     })

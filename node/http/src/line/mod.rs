@@ -3,12 +3,19 @@
 //! A node holds a few thousand connections, and a line may have millions of places. So waiting buyers read the board, which is the same for
 //! all and which caches may serve. Only joining and fetching an offer need a node.
 
+pub(crate) mod alarms;
 pub(crate) mod board;
+mod change;
 mod join;
+mod list;
 mod operate;
 mod place;
+mod record;
 
-use holdfast_api::{Board, DrawLine, JoinLine, Place, PlaceQuery, ProblemType as P, Roll, RollQuery, SetLine};
+use holdfast_api::{
+    DrawLine, JoinLine, LineBoard, LinePlace, LineSettings, LowerPlace, PlacePage, PlaceQuery, PlacesQuery, ProblemType as P,
+    RemovePlaceQuery, RollPage, RollQuery,
+};
 
 use crate::gate::endpoints;
 use crate::spec::Listener::Both;
@@ -18,41 +25,59 @@ use crate::spec::{Header, Permission, json, query, takes};
 endpoints! {
     /// Gives a SKU a line, or replaces the settings of its line.
     SET_LINE = "setLine" PUT LINE => operate::set {
-        body: takes::<SetLine>(), answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::LineFixed, P::OlderMember],
+        body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
+        problems: &[P::UnknownSku, P::LineFixed, P::OlderMember],
     }
     /// Draws a line with the public number that its beacon names.
     DRAW_LINE = "drawLine" POST DRAW => operate::draw {
-        body: takes::<DrawLine>(), answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::LineFixed],
+        body: takes::<DrawLine>(), answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::LineFixed],
     }
     /// Ends a line for ever and forgets its places. Orders stay.
-    END_LINE = "endLine" DELETE LINE => operate::end { answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine] }
+    END_LINE = "endLine" DELETE LINE => operate::end {
+        answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
+    }
     /// Reads the public board of a line. Caches may keep it for a second.
     READ_BOARD = "readBoard" GET LINE => board::board {
-        listener: Both, may: Permission::Anyone, answer: json::<Board>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
+        listener: Both, may: Permission::Anyone, answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
     }
-    /// Lists the receipts of a line by ticket.
+    /// Lists the receipts of a line by ticket, and what became of each ticket.
     READ_ROLL = "readRoll" GET ROLL => board::roll {
-        listener: Both, may: Permission::Anyone, query: query::<RollQuery>(), answer: json::<Roll>(),
+        listener: Both, may: Permission::Anyone, query: query::<RollQuery>(), answer: json::<RollPage>(),
         problems: &[P::UnknownSku, P::NoLine, P::Overloaded],
     }
     /// Joins a line. A buyer who has a place gets that place again.
     JOIN_LINE = "joinLine" POST LINE => join::join {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore, Header::Solution], body: takes::<JoinLine>(),
-        status: 202, answer: json::<Place>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
+        status: 202, answer: json::<LinePlace>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
         problems: &[
             P::UnknownSku, P::NoLine, P::LineFull, P::PlaceState, P::Closed, P::BuyerLimit, P::KeyInProgress, P::RateLimited, P::OneAtATime,
-            P::Capacity,
+            P::Capacity, P::OlderMember,
         ],
         counter: Some(|metrics| &metrics.joins),
     }
     /// Reads a place, at once or when it waits no more.
     READ_PLACE = "readPlace" GET PLACE => place::read {
-        listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<Place>(), sends: &[STAMP],
+        listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<LinePlace>(), sends: &[STAMP],
         problems: &[P::UnknownPlace, P::NoLeader, P::Overloaded, P::Draining],
     }
     /// Leaves a line.
-    LEAVE_LINE = "leaveLine" DELETE PLACE => join::leave {
-        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<Place>(), sends: &[STAMP],
+    LEAVE_LINE = "leaveLine" DELETE PLACE => change::leave {
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<LinePlace>(), sends: &[STAMP],
         problems: &[P::UnknownPlace, P::PlaceState],
+    }
+    /// Lowers the quantity of a waiting place, which keeps its turn.
+    LOWER_PLACE = "lowerPlace" PATCH PLACE => change::lower {
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<LowerPlace>(), answer: json::<LinePlace>(),
+        sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::OlderMember],
+    }
+    /// Lists the places of a line by ticket, or finds that of a buyer.
+    LIST_PLACES = "listPlaces" GET PLACES => list::all | on api list::own {
+        listener: Both, may: Permission::ReadOrders, query: query::<PlacesQuery>(), answer: json::<PlacePage>(), sends: &[STAMP],
+        problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
+    }
+    /// Removes the place of a buyer for good. The public record shows it.
+    REMOVE_PLACE = "removePlace" DELETE PLACES => change::remove {
+        listener: Both, may: Permission::Sell, query: query::<RemovePlaceQuery>(), headers: &[Header::ApplyBefore],
+        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::UnknownPlace, P::PlaceState, P::OlderMember],
     }
 }

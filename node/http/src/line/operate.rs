@@ -2,9 +2,11 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::limits::{DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_PLACE_QUANTITY, MAX_PLACES, RECEIPT_BYTES};
-use holdfast_api::{DrawLine, LineOrder, SetLine};
-use holdfast_inventory::{self as core, Command, LineCommand, LineTerms, Millis, Params, SkuId, Stamp};
+use holdfast_api::limits::{
+    DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_BUYER_BYTES, MAX_FORMAT_NUMBERS, MAX_PLACE_QUANTITY, MAX_PLACES, RECEIPT_BYTES,
+};
+use holdfast_api::{BeaconFormat, DrawLine, LineOrder, LineSettings};
+use holdfast_inventory::{self as core, Command, Inventory, LineCommand, LineTerms, Millis, SkuId, Stamp};
 use holdfast_node_access::Mode;
 
 use super::board::{self, with_line};
@@ -17,15 +19,18 @@ use crate::skus::{known_sku, run_on_sku};
 
 const _: () = assert!(MAX_PLACES == core::MAX_PLACES && MAX_PLACE_QUANTITY == core::MAX_PLACE_UNITS);
 const _: () = assert!(MAX_BEACON_BYTES == core::MAX_BEACON_BYTES && RECEIPT_BYTES == size_of::<core::Receipt>());
+const _: () = assert!(MAX_BUYER_BYTES == core::MAX_BUYER_BYTES && MAX_FORMAT_NUMBERS == core::MAX_FORMAT_NUMBERS);
 
 /// Creates a line or replaces its settings.
 pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = async {
-        let asked: SetLine = json::parse(&body::receive(request, caller.limits.max_body_bytes).await?.1)?;
+        let asked: LineSettings = json::parse(&body::receive(request, caller.limits.max_body_bytes).await?.1)?;
         let sku = known_sku(&caller, name.text()?, "path").await?;
-        let terms = terms(&asked, caller.port.inventory().params())?;
-        if let Some(at) = asked.draw_at {
+        if asked.draw_at.is_some() {
             caller.prove_fresh().await?;
+        }
+        let terms = terms(&asked, &caller.port.inventory(), sku)?;
+        if let Some(at) = asked.draw_at {
             check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
         }
         run(&caller, &name, LineCommand::Set { sku, terms, secret: holdfast_raft::draw_secret() }).await
@@ -70,14 +75,24 @@ fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: 
     Err(Reply::malformed_at("/any_name", detail))
 }
 
-fn terms(asked: &SetLine, params: &Params) -> Result<LineTerms, Reply> {
+fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId) -> Result<LineTerms, Reply> {
+    if asked.beacon_format.is_some() && asked.beacon.is_none() {
+        return Err(Reply::malformed_at("/beacon_format", "Only a draw with a beacon has a beacon_format."));
+    }
+    // A program that does not know of formats sends the settings back without one.
+    let kept = inventory.board(sku).map(|board| board.terms.order).filter(|order| order.beacon() == asked.beacon.as_deref());
+    let format = asked.beacon_format.map(format).transpose()?.or(kept.and_then(|order| order.format()));
+    let params = inventory.params();
     let order = match (asked.order, asked.draw_at, asked.beacon.as_deref()) {
         (LineOrder::Arrival, None, None) => core::LineOrder::Arrival,
         (LineOrder::Arrival, ..) => {
             return Err(Reply::malformed_at("/order", "Only a draw has draw_at and a beacon, and it needs draw_at."));
         }
         (LineOrder::Draw, None, _) => return Err(Reply::malformed_at("/draw_at", "A draw needs draw_at: until when buyers can join it.")),
-        (LineOrder::Draw, Some(at), text) => core::LineOrder::Draw { at: Stamp(at.0), beacon: text.map(beacon).transpose()? },
+        (LineOrder::Draw, Some(at), text) => match (text.map(beacon).transpose()?, format) {
+            (Some(beacon), Some(format)) => core::LineOrder::DrawWithFormat { at: Stamp(at.0), beacon, format },
+            (beacon, _) => core::LineOrder::Draw { at: Stamp(at.0), beacon },
+        },
     };
     Ok(LineTerms {
         order,
@@ -85,6 +100,16 @@ fn terms(asked: &SetLine, params: &Params) -> Result<LineTerms, Reply> {
         per_second: within("per_second", asked.per_second, core::MAX_PER_SECOND)?,
         max_quantity: within("max_quantity", asked.max_quantity, MAX_PLACE_QUANTITY.min(params.max_line_units))?.unwrap_or(1),
         max_places: within("max_places", asked.max_places, MAX_PLACES)?.unwrap_or(DEFAULT_PLACES),
+    })
+}
+
+fn format(format: BeaconFormat) -> Result<core::BeaconFormat, Reply> {
+    Ok(match format {
+        BeaconFormat::Ascending(count) => core::BeaconFormat::Ascending(count),
+        BeaconFormat::Decimal(places) => core::BeaconFormat::Decimal(places),
+        BeaconFormat::Digits(count) => core::BeaconFormat::Digits(count),
+        BeaconFormat::Hex(count) => core::BeaconFormat::Hex(count),
+        _ => return Err(Reply::malformed_at("/beacon_format", "This node does not know that format.")),
     })
 }
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::limits::MAX_WAIT_MS;
-use holdfast_api::{Place, PlaceQuery, PlaceStatus, ProblemType, hex, paths};
-use holdfast_inventory::{self as core, LogIndex, PlaceRef, Shuffle, Stamp};
+use holdfast_api::{LinePlace, Place, PlaceQuery, ProblemType, TicketFate, hex, paths};
+use holdfast_inventory::{self as core, Inventory, LogIndex, PlaceRef, Shuffle, Stamp};
 use http::header::{AUTHORIZATION, LOCATION};
 use http::{HeaderMap, HeaderValue, StatusCode};
 use tokio::time::sleep;
 
-use super::READ_PLACE;
+use super::{READ_PLACE, record};
 use crate::app::{App, OpenStream};
 use crate::gate::Caller;
 use crate::limits::{EVENT_PACE, MAX_PLACE_POLLS, POLL_PAUSE_EACH};
@@ -91,41 +91,47 @@ impl Seen {
     }
 
     pub(super) fn read<P: Port>(app: &App<P>, at: PlaceRef) -> Result<Self, Reply> {
-        let inventory = app.port.inventory();
+        Self::in_state(&app.port.inventory(), at)
+    }
+
+    pub(super) fn in_state(inventory: &Inventory, at: PlaceRef) -> Result<Self, Reply> {
         let (index, stamp) = (inventory.last_index(), inventory.clock());
         let (place, sku) = inventory.place(at).zip(inventory.sku(at.sku)).ok_or_else(|| unknown_place().at(index, stamp))?;
         let is_late = inventory.board(at.sku).and_then(|board| board.frozen).is_some_and(|drawn| at.ticket.0 >= drawn);
         Ok(Self { place, sku: sku.name.as_str().to_owned(), turns: inventory.turns(at.sku), is_late, index, stamp })
     }
 
-    pub(super) async fn answer<P: Port>(self, caller: &Caller<P>, status: StatusCode) -> Result<Response, Reply> {
-        let (place, mut order) = (self.place, None);
-        if let Some(at) = place.order {
-            let found = Box::pin(orders::find_order(caller, at)).await?;
-            order = Some(orders::to_api(caller, &found.order, &holdfast_inventory::OrderOptions::NONE, found.status, found.index)?.into());
-        }
-        let ticket = place.at.ticket;
-        let body = Place {
-            id: caller.seal()?.place_id(place.at, &place.buyer),
-            status: match place.status {
-                core::PlaceStatus::Waiting | core::PlaceStatus::Aside => PlaceStatus::Waiting,
-                core::PlaceStatus::Served => PlaceStatus::Served,
-                core::PlaceStatus::Left | core::PlaceStatus::Gone => PlaceStatus::Left,
-                core::PlaceStatus::OverLimit => PlaceStatus::OverLimit,
-            },
-            sku: self.sku,
-            buyer: place.buyer.into(),
+    /// The place without its order.
+    pub(super) fn to_api<P: Port>(&self, app: &App<P>) -> Result<LinePlace, Reply> {
+        let (place, ticket) = (&self.place, self.place.at.ticket);
+        let mut shown = LinePlace::from(Place {
+            id: app.seal()?.place_id(place.at, &place.buyer),
+            status: record::status(place.status),
+            sku: self.sku.clone(),
+            buyer: place.buyer.to_string(),
             quantity: place.quantity,
             confirm: place.confirm,
             ticket: ticket.0,
             receipt: hex::encode(&place.receipt.0),
-            rank: self.turns.map(|turns| turns.rank(ticket).0).or(self.is_late.then_some(ticket.0)),
-            order,
+            rank: self.turns.as_ref().map(|turns| turns.rank(ticket).0).or(self.is_late.then_some(ticket.0)),
+            order: None,
             index: self.index.0,
-        };
+        });
+        if let Some(record) = record::of(place).filter(|record| record.fate != TicketFate::Waiting) {
+            (shown.fate, shown.by) = (Some(record.fate), record.by);
+        }
+        Ok(shown)
+    }
+
+    pub(super) async fn answer<P: Port>(self, caller: &Caller<P>, status: StatusCode) -> Result<Response, Reply> {
+        let mut body = self.to_api(caller)?;
+        if let Some(at) = self.place.order {
+            let found = Box::pin(orders::find_order(caller, at)).await?;
+            body.place.order = Some(orders::to_api(caller, &found.order, &core::OrderOptions::NONE, found.status, found.index)?.into());
+        }
         let mut response = stamped(json_answer(status, &body), self.stamp);
         if status == StatusCode::ACCEPTED
-            && let Ok(location) = HeaderValue::try_from(paths::fill(paths::PLACE, &body.id))
+            && let Ok(location) = HeaderValue::try_from(paths::fill(paths::PLACE, &body.place.id))
         {
             response.headers_mut().insert(LOCATION, location);
         }

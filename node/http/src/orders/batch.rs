@@ -80,7 +80,8 @@ async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitte
 async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
     let level = |draft: &Result<(Draft, Ask), Reply>| draft.as_ref().map_or(Level::RELEASED, |(_, ask)| ask.request.level());
     if let Err(reply) = app.reach(drafts.iter().map(level).max().unwrap_or_default()).await {
-        drafts.iter_mut().filter(|draft| level(draft) > Level::RELEASED).for_each(|draft| *draft = Err(reply.clone()));
+        let reached = app.port.inventory().level();
+        drafts.iter_mut().filter(|draft| level(draft) > reached).for_each(|draft| *draft = Err(reply.clone()));
     }
 }
 

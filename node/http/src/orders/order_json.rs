@@ -137,7 +137,7 @@ mod tests {
     proptest! {
         #[test]
         fn the_json_equals_that_of_serde(
-            buyer in "[!-~]{1,64}",
+            buyer in "[!-~]{1,255}",
             status in status(),
             lines in proptest::collection::vec((0_u32..9, 1_u32..=1_000), 1..=16),
             (created, node, index) in any::<(u64, u64, u64)>(),

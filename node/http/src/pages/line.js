@@ -19,7 +19,9 @@
  * @property {Record<string, (problem: any) => string>} REFUSALS
  */
 
-const JOIN_TRIES = 6, LONGEST_PAUSE_MS = 10000, ROUNDS = 90;
+const JOIN_TRIES = 6, LONGEST_PAUSE_MS = 10000, ROUNDS = 90, ROLL_PAGE = 1000;
+
+const ENDED_BY_SHOP = ["removed", "refused"];
 
 const number = (count = 0) => count.toLocaleString("en");
 const counted = (count = 0, one = "", many = `${one}s`) => `${number(count)} ${count == 1 ? one : many}`;
@@ -31,6 +33,8 @@ let page;
 let board;
 /** The board's numbers when the place was last read. */
 let readAt = "";
+/** The board's count of removed places at the last look, and when the roll was last searched for this one. */
+let removedSeen = 0, removedChecked = 0;
 
 const path = () => `skus/${encodeURIComponent(page.sku)}/line`;
 /** @type {(next?: unknown) => any} */
@@ -48,6 +52,7 @@ export async function look(lent) {
   // Browsers have SHA-256 only with https. Without it a node tells the rank.
   const rank = mine.rank ?? (seed && crypto.subtle ? await rankOf(mine.ticket, board.draw.drawn, seed) : undefined);
   if (place().index == mine.index) place({ ...mine, rank });
+  if (await isRemoved(mine.ticket)) return void (await take(await page.call(`places/${mine.id}`)));
   const numbers = `${mine.id} ${board.joined} ${board.waiting}`;
   // A ticket that the board lacks is that of a removed SKU, or was lost in a restore.
   const mayBeLost = board.index >= mine.index && mine.ticket >= board.joined;
@@ -57,6 +62,17 @@ export async function look(lent) {
   await take(answer);
 }
 
+/** Searches the roll, which a cache serves too. It waits for one look after a removal, because the cached roll may be older than the board. */
+async function isRemoved(ticket = 0) {
+  const removed = board.removed ?? 0, isDue = removed == removedSeen && removed != removedChecked;
+  removedSeen = removed;
+  if (!isDue) return false;
+  const { status, body } = await page.call(`${path()}/roll?from=${ticket - (ticket % ROLL_PAGE)}`);
+  const isMine = (/** @type {any} */ told) => told.ticket == ticket && told.fate == "removed", found = body.record?.some(isMine);
+  if (status == 200 && !found) removedChecked = removed;
+  return found;
+}
+
 /** Keeps a place, and hands its order to the page. Returns whether the answer was definite. @param {Answer} answer @returns {Promise<boolean>} */
 async function take({ status, kind, body }) {
   if (kind == "place-state") return take(await page.call(`places/${body.place}`));
@@ -64,7 +80,7 @@ async function take({ status, kind, body }) {
   else if (status != 200 && status != 202) return false;
   else if (body.index < place().index) return true;
   place(body.status == "waiting" ? body : {});
-  if (body.status == "left") page.say("You are not in line any more.");
+  if (body.status == "left") page.say(ENDED_BY_SHOP.includes(body.fate) ? "The shop has ended your place." : "You are not in line any more.");
   if (body.status == "over_limit") page.say("Your turn came, but you had reached the limit a person.");
   if (body.status == "served" && !body.order) page.say("Your turn came earlier. The shop has your order.");
   if (body.order) page.purchase({ order: body.order });
@@ -82,7 +98,7 @@ async function join() {
     const wait = body.retry_after_ms ?? 250 * 2 ** tries;
     page.say("");
     if (await take(answer)) return;
-    if (kind == "line-full") return page.say("The line is full.");
+    if (kind == "line-full") return page.say(body.limit ? "You have joined this line as often as one person may." : "The line is full.");
     if (status == 429 && wait > LONGEST_PAUSE_MS) return page.say(`Too many requests. Try again in about ${span(wait)}.`);
     if (status >= 400 && status < 500 && status != 429 && !body.retry_after_ms) return page.say(page.REFUSALS[kind]?.(body) ?? "The shop refused this.");
     page.say("No answer yet. Asking again.");

@@ -1,7 +1,7 @@
 //! The texts of the problems that only lines have.
 
-use holdfast_api::ProblemType;
-use holdfast_inventory::{Inventory, SkuId};
+use holdfast_api::{self as api, ProblemType, Time};
+use holdfast_inventory::{BeaconFormat, Inventory, SkuId, Stamp};
 
 use super::Reply;
 
@@ -19,12 +19,20 @@ pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId) -> Reply {
 }
 
 pub(crate) fn in_line(name: &str, waiting: u32) -> Reply {
-    about(ProblemType::InLine, name, format!("Units of {name} go to its line, which has {waiting} waiting. Join the line instead."))
-        .with(|problem| problem.waiting = Some(waiting))
+    let detail = match waiting {
+        0 => format!("Units of {name} are kept for its draw. Join the line instead."),
+        _ => format!("Units of {name} go to its line, which has {waiting} waiting. Join the line instead."),
+    };
+    about(ProblemType::InLine, name, detail).with(|problem| problem.waiting = Some(waiting))
 }
 
 pub(crate) fn full(name: &str) -> Reply {
     about(ProblemType::LineFull, name, format!("The line of {name} has no tickets left. Only the operator can make room."))
+}
+
+pub(crate) fn tickets_used(name: &str, most: u32) -> Reply {
+    let detail = format!("This buyer has had all the tickets of the line of {name} that one buyer gets: {most}.");
+    about(ProblemType::LineFull, name, detail).with(|problem| problem.limit = Some(most.into()))
 }
 
 pub(crate) fn too_many_units(most: u32) -> Reply {
@@ -33,7 +41,8 @@ pub(crate) fn too_many_units(most: u32) -> Reply {
 }
 
 pub(crate) fn other_place() -> Reply {
-    let detail = "The buyer has a place with another quantity or confirm. To change a waiting place, leave it and join again.";
+    let detail =
+        "The buyer has a place with another quantity or confirm. Lower the quantity of a waiting place, or leave it and join again.";
     Reply::new(ProblemType::PlaceState, detail)
 }
 
@@ -41,18 +50,49 @@ pub(crate) fn served() -> Reply {
     Reply::new(ProblemType::PlaceState, "The place has an order already. Read the place, and release its order.")
 }
 
+pub(crate) fn over() -> Reply {
+    Reply::new(ProblemType::PlaceState, "The place does not wait any more. Join the line again.")
+}
+
+pub(crate) fn never_joined() -> Reply {
+    Reply::new(ProblemType::UnknownPlace, "This buyer has no place in the line. Check the buyer's id.")
+}
+
 pub(crate) fn unknown_place() -> Reply {
     Reply::new(ProblemType::UnknownPlace, "This place does not exist, or its line has ended. Check the id.")
 }
 
 pub(crate) fn fixed() -> Reply {
-    let detail = "Once somebody has joined, order, draw_at and beacon stay, and max_quantity cannot fall. A line is drawn only once, and an \
-                  ended one stays so. For other terms, create a new SKU.";
+    let detail = "Once somebody has joined, order, draw_at, beacon and beacon_format stay, and max_quantity cannot fall. A line is drawn \
+                  only once, and an ended one stays so. For other terms, create a new SKU.";
     Reply::new(ProblemType::LineFixed, detail)
 }
 
 pub(crate) fn draw_past() -> Reply {
     Reply::malformed_at("/draw_at", "draw_at has passed, so nobody could join the draw. Check its date and its time zone.")
+}
+
+pub(crate) fn draw_after_close(draw_at: Stamp, closes_at: Stamp) -> Reply {
+    let (draw_at, closes_at) = (Time(draw_at.0), Time(closes_at.0));
+    let detail =
+        format!("The sale would close at {closes_at}, so its draw at {draw_at} could serve nobody. closes_at must be after draw_at.");
+    Reply::malformed_at("", detail)
+}
+
+pub(crate) fn offer_shortened() -> Reply {
+    let detail = "From draw_at on, the time for which an offer is held cannot fall. That is the line's offer_ttl_ms, or without one \
+                  the SKU's hold_ttl_ms.";
+    Reply::new(ProblemType::LineFixed, detail)
+}
+
+pub(crate) fn misspelled(format: BeaconFormat) -> Reply {
+    let words = format.to_string().parse().map_or_else(|_| format.to_string(), api::BeaconFormat::in_words);
+    Reply::malformed_at("/beacon", format!("The number must be {words}. The line is not drawn."))
+}
+
+pub(crate) fn buyers_wait(name: &str, waiting: u32) -> Reply {
+    let detail = format!("The line of {name} has {waiting} waiting, who would lose their places. End the line first.");
+    about(ProblemType::SkuInUse, name, detail).with(|problem| problem.waiting = Some(waiting))
 }
 
 /// Joining and leaving share the problems of orders, but have no key to repeat.

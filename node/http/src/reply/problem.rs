@@ -62,6 +62,8 @@ pub(crate) fn of_refusal(
         Refusal::OtherPlace { .. } => line::other_place(),
         Refusal::UnknownPlace => line::unknown_place(),
         Refusal::PlaceServed { .. } => line::served(),
+        Refusal::TicketsUsed { sku, most } => line::tickets_used(&name(sku), most),
+        Refusal::PlaceOver { .. } => line::over(),
         Refusal::UnknownOrder => {
             Reply::new(ProblemType::UnknownOrder, "This order does not exist, or it is too old to change. Check the id.")
         }
@@ -187,6 +189,10 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, index: LogIndex, s
             Reply::new(ProblemType::LineFixed, format!("Buyers can join the draw until {}. Enter the number after that.", Time(at.0)))
         }
         SkuRefusal::DrawPast => line::draw_past(),
+        SkuRefusal::BuyersWait { waiting } => line::buyers_wait(name, waiting),
+        SkuRefusal::DrawAfterClose { draw_at, closes_at } => line::draw_after_close(draw_at, closes_at),
+        SkuRefusal::OfferShortened => line::offer_shortened(),
+        SkuRefusal::Misspelled { format } => line::misspelled(format),
         SkuRefusal::InUse { held, confirmed } => Reply::new(
             ProblemType::SkuInUse,
             format!("Orders hold {held} units of {name} and have bought {confirmed}. Close the SKU, or remove it when all have come back."),

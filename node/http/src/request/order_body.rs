@@ -115,7 +115,7 @@ mod tests {
 
     #[test]
     fn each_violation_has_its_pointer() {
-        let long = "x".repeat(65);
+        let long = "x".repeat(256);
         let malformed = |pointer: &str| (ProblemType::Malformed, Some(pointer.to_owned()));
         assert_eq!(refused("", &[("a", 1)]), malformed("/buyer"));
         assert_eq!(refused(&long, &[("a", 1)]), malformed("/buyer"));

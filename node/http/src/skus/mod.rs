@@ -39,9 +39,9 @@ endpoints! {
     /// Changes the settings of a SKU if they still have the version in If-Match.
     PATCH_SKU = "patchSku" PATCH SKU => patch::patch {
         headers: &[Header::IfMatch], body: takes::<PatchSku>(), answer: json::<Sku>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::OlderMember],
+        problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::LineFixed, P::OlderMember],
     }
-    /// Removes a SKU of which no order has units. Its name is free again.
+    /// Removes a SKU of which no order has units, and for which nobody waits in line. Its name is free again.
     REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {
         headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
         problems: &[P::UnknownSku, P::Stale, P::VersionStale, P::SkuInUse, P::OlderMember],

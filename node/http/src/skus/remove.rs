@@ -1,8 +1,8 @@
-//! `DELETE /v1/skus/{sku}`: removes a SKU of which no order has units.
+//! `DELETE /v1/skus/{sku}`: removes a SKU of which no order has units, and for which nobody waits in line.
 
 use axum::response::{IntoResponse, Response};
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_inventory::Command;
+use holdfast_inventory::{Command, Level, SkuId};
 use http::header::{CACHE_CONTROL, IF_MATCH};
 use http::{HeaderMap, HeaderValue, StatusCode};
 
@@ -10,7 +10,7 @@ use super::if_match::IfMatch;
 use super::{command, patch};
 use crate::gate::Caller;
 use crate::port::Port;
-use crate::reply::{NO_STORE, Reply};
+use crate::reply::{NO_STORE, Reply, line_problems};
 use crate::request::params::PathParam;
 
 /// Removes a SKU. `If-Match` is optional: what is removed was never sold, or was given back.
@@ -23,6 +23,7 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     let name = name.text()?;
     let if_match = headers.contains_key(IF_MATCH).then(|| IfMatch::read(headers)).transpose()?;
     let sku = command::named(app, name).await?;
+    spare_line(app, name, sku).await?;
     match if_match {
         None | Some(IfMatch::Any) => command::run(app, name, Command::RemoveSku { sku, if_version: None }).await?,
         Some(versions) => {
@@ -34,4 +35,17 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     let mut response = (StatusCode::NO_CONTENT, [(CACHE_CONTROL, NO_STORE)]).into_response();
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
     Ok(response)
+}
+
+/// Below the level the state removes a SKU although buyers wait. This look protects them there, except those who join at this moment.
+async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
+    if app.port.inventory().level() >= Level::SAFEGUARDS {
+        return Ok(());
+    }
+    app.prove_fresh().await?;
+    let inventory = app.port.inventory();
+    match inventory.sku(sku).filter(|sku| sku.held + sku.confirmed == 0).and_then(|sku| sku.waiting) {
+        Some(waiting @ 1..) => Err(line_problems::buyers_wait(name, waiting).at(inventory.last_index(), inventory.clock())),
+        _ => Ok(()),
+    }
 }

@@ -32,7 +32,7 @@ async fn malformed_orders_are_refused_where_they_are_wrong() {
         (ORDER.replace("tee", &long.repeat(2)), "/lines/0/sku"),
         (ORDER.replace("tee", "t\\te"), "/lines/0/sku"),
         (ORDER.replace("ann", ""), "/buyer"),
-        (ORDER.replace("ann", &long), "/buyer"),
+        (ORDER.replace("ann", &"x".repeat(256)), "/buyer"),
         (ORDER.replace("ann", "a b"), "/buyer"),
         (ORDER.replace("ann", "ä"), "/buyer"),
         (ORDER.replace("ann", "a\\u0000"), "/buyer"),

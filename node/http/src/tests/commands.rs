@@ -115,3 +115,27 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let exported = std::fs::read_to_string(&file).unwrap();
     assert!(stored.iter().all(|metadata| exported.contains(metadata)));
 }
+
+#[tokio::test]
+async fn places_are_lowered_removed_and_exported_and_their_sku_goes_only_when_told_to() {
+    let (node, folder) = (Node::start().await, tempfile::tempdir().unwrap());
+    node.run("sku create boots --stock 0").await;
+    node.run("line set boots --max-quantity 2").await;
+    for buyer in ["ann", "=1+1", "eve"] {
+        node.run(&format!("line join boots --buyer {buyer} --quantity 2")).await;
+    }
+    let ann = node.shop.get("/v1/skus/boots/line/places?buyer=ann").await.body["places"][0]["id"].as_str().unwrap().to_owned();
+    node.run(&format!("line lower {ann} --quantity 1")).await;
+    node.run("line remove boots --buyer eve").await;
+    node.run("line list boots --limit 2").await;
+    let file = folder.path().join("waiting.csv");
+    node.run(&format!("line export boots --status waiting --out {}", file.display())).await;
+    let sheet = std::fs::read_to_string(file).unwrap().replace('"', "");
+    let rows: Vec<_> = sheet.lines().skip(1).map(|row| row.split_once(',').unwrap().1).collect();
+    assert_eq!(rows, ["waiting,ann,boots,1,0,0,,,", "waiting,'=1+1,boots,2,1,1,,,"]);
+
+    let remove = Command::from_arg_matches(&node.parse("sku remove boots", Command::augment_subcommands)).unwrap();
+    assert!(remove.run().await.unwrap_err().to_string().starts_with("2 buyers would lose a place"));
+    node.run("sku remove boots --drop-waiting").await;
+    assert_eq!(node.shop.get("/v1/skus/boots").await.status, 404);
+}

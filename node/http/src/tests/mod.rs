@@ -18,6 +18,7 @@ mod level;
 mod limited;
 mod line;
 mod line_draw;
+mod line_record;
 mod listing;
 mod members;
 mod names;

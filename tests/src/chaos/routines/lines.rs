@@ -1,4 +1,5 @@
 //! F30: one sale by line after another, by arrival and by draw in turn. Buyers join, some leave, and some give their offer back.
+//! A draw has a format, which raises the level; the shop removes some of its places, and its public record is checked.
 //!
 //! The oracle knows only orders that a buyer placed. So the events of these SKUs bypass it, and [`fairness`](super::fairness) judges them.
 
@@ -6,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{Board, Change, Event, Place, PlaceStatus, Roll, Time};
-use holdfast_client::draw::Verifier;
+use holdfast_client::api::{Board, Change, Event, LineBoard, OrderStatus, Party, Place, PlaceStatus, RollPage, TicketFate, Time};
+use holdfast_client::draw::Examiner;
 use hyper::Method;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -62,7 +63,7 @@ struct Seller<'a> {
 impl Seller<'_> {
     async fn sell(&self, is_draw: bool) -> Result<Sale> {
         self.open(is_draw).await?;
-        let buyers = try_join_all((0..LINE_BUYERS).map(|number| self.join(number))).await?;
+        let buyers = try_join_all((0..LINE_BUYERS).map(|number| self.join(number, is_draw))).await?;
         let frozen = if is_draw { Some(self.draw().await?) } else { None };
         self.board_when("all units are offered", |board| board.served >= LINE_UNITS).await?;
         let returned = self.give_back(&buyers).await?;
@@ -88,6 +89,7 @@ impl Seller<'_> {
                 line["order"] = "draw".into();
                 line["draw_at"] = json!(Time(now + DRAWN_AFTER_MS));
                 line["beacon"] = "a number of the test".into();
+                line["beacon_format"] = "decimal:0".into();
                 line["any_name"] = true.into();
             }
             let (set, is_first) = self.routines.insist_counting(admin, &Call::new(Method::PUT, self.path()).json(&line)).await?;
@@ -101,7 +103,7 @@ impl Seller<'_> {
     }
 
     /// Joins, and asks for the same place again. Every other buyer has a token, if the round has keys.
-    async fn join(&self, number: u32) -> Result<Joined> {
+    async fn join(&self, number: u32, is_draw: bool) -> Result<Joined> {
         sleep(Duration::from_millis(rand::random_range(JOINED_WITHIN_MS))).await;
         let (crowd, buyer) = (&self.routines.crowd, format!("{}-buyer-{number}", self.sku));
         let token = crowd.shop_key.as_ref().filter(|_| number.is_multiple_of(2)).and_then(|key| token(key, &buyer));
@@ -114,7 +116,11 @@ impl Seller<'_> {
         ensure!((&again.id, again.ticket) == (&place.id, place.ticket), "{buyer} has two places: {place:?} and {again:?}");
         let mut joined = Joined { place, began_us, ended_us, has_left: false, is_settled: is_first && is_first_again };
         if joined.is_settled && number % LINE_LEAVES_EVERY == 1 {
-            let leave = Call::new(Method::DELETE, format!("/v1/places/{}", joined.place.id)).key_if(token.as_deref());
+            let leave = if is_draw && is_removed(&buyer) {
+                Call::new(Method::DELETE, format!("{}/places?buyer={buyer}", self.path()))
+            } else {
+                Call::new(Method::DELETE, format!("/v1/places/{}", joined.place.id)).key_if(token.as_deref())
+            };
             let left = self.routines.insist(api, &leave).await?;
             joined.has_left = left.status < 300;
             ensure!(joined.has_left || left.problem().as_deref() == Some("place-state"), "{buyer} cannot leave: {left:?}");
@@ -161,6 +167,11 @@ impl Seller<'_> {
     }
 }
 
+/// Whether the shop removes this buyer from a draw, instead of the buyer leaving it.
+fn is_removed(buyer: &str) -> bool {
+    buyer.ends_with('1')
+}
+
 fn read<T: serde::de::DeserializeOwned>(body: Value) -> Result<T> {
     Ok(serde_json::from_value(body)?)
 }
@@ -180,15 +191,16 @@ pub(super) async fn check(nodes: &[Node], sales: &[Sale], events: &[Event]) -> R
 
 async fn check_at(node: Node, sale: &Sale, events: &[Event]) -> Result<Made> {
     let (mut connection, path) = (Connection::to(node.api), format!("/v1/skus/{}/line", sale.sku));
-    let board: Board = read(http::read(&mut connection, &path).await?)?;
-    let roll: Roll = read(http::read(&mut connection, &format!("{path}/roll")).await?)?;
+    let shown: LineBoard = read(http::read(&mut connection, &path).await?)?;
+    let page: RollPage = read(http::read(&mut connection, &format!("{path}/roll")).await?)?;
+    let (board, roll) = (&shown.board, &page.roll);
     let mut ranks: Vec<u32> = (0..board.joined).collect();
     if let Some(frozen) = &sale.frozen {
-        let mut verifier = Verifier::new(&board)?;
-        verifier.compare(frozen)?;
-        verifier.read(&roll)?;
-        ranks = ranks.into_iter().map(|rank| verifier.shuffle().ticket(rank)).collect();
-        verifier.finish()?;
+        let mut examiner = Examiner::new(&shown)?;
+        examiner.compare(&frozen.clone().into())?;
+        examiner.read(&page)?;
+        ranks = ranks.into_iter().map(|rank| examiner.shuffle().ticket(rank)).collect();
+        examiner.finish()?;
     }
     let winners = sale.judge(&ranks, events)?;
     let counts = (board.joined as usize, board.served as usize, board.held, board.available);
@@ -200,10 +212,21 @@ async fn check_at(node: Node, sale: &Sale, events: &[Event]) -> Result<Made> {
         let is_same = (place.ticket, &place.receipt, &place.buyer, place.status) == (known.ticket, &known.receipt, &known.buyer, status);
         ensure!(is_same, "I6: {known:?} should be {status}, and is {place:?}");
         ensure!(roll.receipts.get(known.ticket as usize) == Some(&known.receipt), "I6: the roll lacks the receipt of {known:?}");
+        let fate = match status {
+            PlaceStatus::Served if place.order.is_some_and(|order| order.status == OrderStatus::Held) => Some(TicketFate::Held),
+            PlaceStatus::Served => Some(TicketFate::Returned),
+            PlaceStatus::Left => Some(if is_removed(&known.buyer) { TicketFate::Removed } else { TicketFate::Left }),
+            _ => None,
+        };
+        let told = page.record.iter().find(|told| told.ticket == known.ticket);
+        // Only a buyer who leaves may have used a token.
+        let is_by_another = told.is_none_or(|told| told.fate == TicketFate::Left || told.by != Some(Party::Buyer));
+        let is_true = told.map(|told| told.fate) == fate && is_by_another;
+        ensure!(is_true || sale.frozen.is_none(), "I6: {known:?} should be {fate:?}, and the record has {told:?}");
     }
     let left = sale.buyers.iter().filter(|joined| joined.has_left).count();
     let told = format!("{}: {} joined, {left} left, {} gave back; served {winners:?}", sale.sku, board.joined, sale.returned.len());
-    Ok(match board.draw.and_then(|draw| draw.drawn) {
+    Ok(match board.draw.as_ref().and_then(|draw| draw.drawn) {
         None => Made::fired("first come", told),
         Some(drawn) if drawn > 1 => Made::fired("a draw", format!("{told}, of {drawn} in the draw")),
         Some(_) => Made::not_run(format!("a fault kept the buyers out of the draw of {told}")),

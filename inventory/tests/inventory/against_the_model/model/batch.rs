@@ -51,7 +51,7 @@ impl Model {
                 Status::Expired => Err(Refusal::HoldExpired { refund_required: false }),
                 status => Err(Refusal::OrderState { status }),
             }),
-            Request::Join(_) | Request::Leave { .. } => unreachable!("lines have a model of their own"),
+            Request::Join(_) | Request::Leave { .. } | Request::ChangePlace(_) => unreachable!("lines have a model of their own"),
             Request::Return { sku, units } => {
                 let Ok(known) = self.live(*sku) else { return Outcome::Returned { sku: *sku, units: 0 } };
                 let had = known.slices.get(&session).copied().unwrap_or_default();

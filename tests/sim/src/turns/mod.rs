@@ -1,14 +1,18 @@
 //! An independent record of the lines: a plain list of places, in an order that the client's shuffle gives. After every entry it checks who
 //! was served, and who was not.
 
+mod guards;
+
 use std::collections::BTreeMap;
 
 use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
-    Applied, BatchApplied, BatchResult, Command, CommandOutcome, EMPTY_ROLL, EventKind, Hashes, Inventory, LineCommand, LineTerms,
-    LogIndex, Millis, Mode, OrderRef, Outcome, PlaceRef, PlaceStatus, Refusal, SaleState, Sku, SkuId, Stamp, Ticket, draw_seed, next_roll,
+    Applied, BatchApplied, BatchResult, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level, LineCommand,
+    LineTerms, LogIndex, Mark, Millis, Mode, OrderRef, Outcome, Party, PlaceChange, PlaceRef, PlaceStatus, Refusal, Request, SaleState,
+    Sku, SkuId, Stamp, Ticket, draw_seed, next_roll,
 };
 
+use self::guards::{Times, fate_of, party};
 use super::history::{History, LineWish, Wish};
 use super::sold::values_at;
 use super::tally::{Seen, Tally};
@@ -21,6 +25,8 @@ const PAUSE: Millis = Millis(1_000);
 #[derive(Debug, Default)]
 pub(super) struct Turns {
     lines: BTreeMap<SkuId, Queue>,
+    /// Whether the level is [`Level::SAFEGUARDS`].
+    is_guarded: bool,
 }
 
 #[derive(Debug)]
@@ -37,9 +43,12 @@ struct Queue {
     rests_until: Stamp,
     /// Every number of waiting places that it had.
     waited: Vec<(LogIndex, usize)>,
+    /// As of the entry before.
+    times: Option<Times>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "separate facts, each checked by itself")]
 struct Spot {
     buyer: String,
     /// Quantity, and whether to confirm at once.
@@ -49,6 +58,13 @@ struct Spot {
     attempt: usize,
     waits: bool,
     served: bool,
+    is_aside: bool,
+    lowered: Option<u32>,
+    /// Removed or passed over: its buyer cannot return to it.
+    is_over: bool,
+    /// Its order, if the public record follows that.
+    offer: Option<OrderRef>,
+    mark: Mark,
 }
 
 impl Turns {
@@ -72,15 +88,24 @@ impl Turns {
         history: &History,
         tally: &mut Tally,
     ) -> Checked {
+        self.is_guarded = head.level() >= Level::SAFEGUARDS;
+        self.note_fates(applied, tally);
         match (command, &applied.outcome) {
             (Command::Line(command), CommandOutcome::Sku(Ok(_))) => self.note_command(command, applied.stamp)?,
             (Command::RemoveSku { sku, .. }, CommandOutcome::Sku(Ok(_))) => {
+                let waiting = self.lines.get(sku).map_or(0, Queue::waiting);
+                hold!(LineGuarded, waiting == 0 || !self.is_guarded, "{sku} is removed while {waiting} wait");
                 self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?;
             }
             (Command::Batch(batch), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
                 for (request, outcome) in batch.requests.iter().zip(&judged.outcomes) {
+                    if matches!(request.bare(), Request::Release(_) | Request::Cancel(_) | Request::ReleasePart(_) | Request::CancelPart(_))
+                    {
+                        self.note_return(*outcome, request.options().author());
+                    }
                     let Some(attempt) = history.attempt_of(request) else { continue };
-                    self.note_outcome(attempt, &history.attempts[attempt].wish, *outcome, applied)?;
+                    let asked = (attempt, &history.attempts[attempt].wish, party(request.options().author()));
+                    self.note_outcome(asked, *outcome, applied.index, applied.stamp, tally)?;
                 }
             }
             _ => {}
@@ -89,8 +114,9 @@ impl Turns {
             if let Some(sku) = head.sku(*id) {
                 line.note_draw(*id, applied, head, tally)?;
                 line.note_passed_over(sku, head, tally)?;
-                line.note_served(sku, applied, tally)?;
+                line.note_served(sku, applied, head, tally)?;
                 line.compare(sku, head)?;
+                line.compare_guarded(sku, head)?;
             }
             line.count(applied.index);
         }
@@ -114,6 +140,7 @@ impl Turns {
             }
             (LineCommand::Draw { sku, number }, Some(line)) => {
                 let is_first = line.number.get_or_insert_with(|| number.clone()) == number;
+                hold!(FairDraw, line.terms.order.format().is_none() || number.len() == 1, "{sku} takes {number}, which is not one digit");
                 hold!(
                     FairDraw,
                     is_first && line.terms.order.draw_at() <= Some(stamp),
@@ -126,11 +153,23 @@ impl Turns {
         Ok(())
     }
 
-    fn note_outcome(&mut self, attempt: usize, wish: &Wish, outcome: Outcome, applied: &Applied) -> Checked {
+    fn note_outcome(
+        &mut self,
+        (attempt, wish, by): (usize, &Wish, Party),
+        outcome: Outcome,
+        index: LogIndex,
+        stamp: Stamp,
+        tally: &mut Tally,
+    ) -> Checked {
+        let is_guarded = self.is_guarded;
         match (wish, outcome) {
             (Wish::Order { lines, .. }, Outcome::Accepted { order, .. }) => {
-                let passed = lines.iter().find(|units| self.lines.get(&units.sku).is_some_and(|line| line.waiting() > 0));
+                let is_kept = |line: &Queue| line.waiting() > 0 || is_guarded && line.keeps_units(stamp);
+                let passed = lines.iter().find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
                 hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");
+            }
+            (Wish::Order { .. }, Outcome::Refused(Refusal::InLine { sku, waiting: 0 })) => {
+                hold!(HonestRefusal, is_guarded && self.lines.get(&sku).is_some_and(Queue::is_pending), "{sku} has no draw to come");
             }
             (Wish::Line(wish), Outcome::Placed { place, changed }) => {
                 let line = self.lines.get_mut(&place.sku).filter(|line| !line.ended && wish.sku() == place.sku);
@@ -138,13 +177,21 @@ impl Turns {
                 let Some(line) = line else { return Ok(()) };
                 let ticket = place.ticket.0 as usize;
                 if let LineWish::Join { buyer, quantity, confirm, .. } = wish {
+                    let is_beyond = is_guarded && ticket == line.places.len() && line.is_share_used(buyer);
+                    hold!(Bounded, !is_beyond, "{buyer} gets {place:?} beyond a share");
                     let (buyer, wants) = (buyer.clone(), (*quantity, *confirm));
-                    line.note_join(ticket, changed, Spot { buyer, wants, joined: applied.stamp, attempt, waits: true, served: false })?;
+                    line.note_join(ticket, changed, Spot { buyer, wants, joined: stamp, attempt, waits: true, ..Spot::default() })?;
+                } else if let LineWish::Change { place: asked, change, .. } = wish {
+                    hold!(OnePlace, *asked == place, "{wish:?} comes to {outcome:?}");
+                    line.note_change(ticket, *change, by, changed, tally)?;
                 } else {
                     let waited = line.places.get_mut(ticket).filter(|spot| !spot.served).map(|spot| std::mem::take(&mut spot.waits));
                     hold!(OnePlace, *wish == LineWish::Leave(place) && waited == Some(changed), "{wish:?} comes to {outcome:?}");
+                    if changed && is_guarded {
+                        (line.places[ticket].mark.fate, line.places[ticket].mark.by) = (Some(Fate::Left), Some(by));
+                    }
                 }
-                line.count(applied.index);
+                line.count(index);
             }
             (Wish::Line(wish), Outcome::Refused(refusal)) => {
                 hold!(HonestRefusal, self.is_true(wish, refusal), "{wish:?} hears {refusal:?}");
@@ -166,8 +213,19 @@ impl Turns {
             (LineWish::Join { buyer, quantity, confirm, .. }, Refusal::OtherPlace { place }) => self
                 .spot(place)
                 .is_some_and(|spot| spot.buyer == *buyer && (spot.waits || spot.served) && spot.wants != (*quantity, *confirm)),
-            (LineWish::Leave(place), Refusal::UnknownPlace) => self.spot(*place).is_none(),
-            (LineWish::Leave(place), Refusal::PlaceServed { .. }) => self.spot(*place).is_some_and(|spot| spot.served),
+            (LineWish::Join { buyer, .. }, Refusal::TicketsUsed { .. }) => {
+                self.is_guarded && line.is_some_and(|line| line.is_share_used(buyer))
+            }
+            (LineWish::Leave(place) | LineWish::Change { place, .. }, Refusal::UnknownPlace) => self.spot(*place).is_none(),
+            (LineWish::Leave(place) | LineWish::Change { place, .. }, Refusal::PlaceServed { .. }) => {
+                self.spot(*place).is_some_and(|spot| spot.served)
+            }
+            (LineWish::Change { place, .. }, Refusal::PlaceOver { .. }) => {
+                self.spot(*place).is_some_and(|spot| !spot.waits && !spot.served)
+            }
+            (LineWish::Change { place, change: PlaceChange::Lower(to), .. }, Refusal::TooManyUnits { most, .. }) => {
+                *to > most && self.spot(*place).is_some_and(|spot| spot.wants.0 == most)
+            }
             _ => matches!(refusal, Refusal::TooLate | Refusal::UnknownSku { .. } | Refusal::Closed { .. } | Refusal::BuyerLimit { .. }),
         }
     }
@@ -176,7 +234,17 @@ impl Turns {
 impl Queue {
     fn new(terms: LineTerms, secret: [u8; 32]) -> Self {
         let drawn = terms.order.draw_at().is_none().then(Vec::new);
-        Self { terms, secret, number: None, places: Vec::new(), drawn, ended: false, rests_until: Stamp(0), waited: Vec::new() }
+        Self {
+            terms,
+            secret,
+            number: None,
+            places: Vec::new(),
+            drawn,
+            ended: false,
+            rests_until: Stamp(0),
+            waited: Vec::new(),
+            times: None,
+        }
     }
 
     fn waiting(&self) -> usize {
@@ -205,8 +273,12 @@ impl Queue {
         hold!(OnePlace, latest == Some(ticket), "{new:?} gets ticket {ticket} and has {latest:?}");
         let old = &mut self.places[ticket];
         hold!(OnePlace, changed != (old.waits || old.served) && (changed || old.wants == new.wants), "{new:?} finds {old:?}");
+        hold!(OnePlace, !old.is_over, "{new:?} returns to {old:?}");
         if changed {
-            *old = Spot { joined: old.joined, ..new };
+            if let Some(by) = old.mark.by.filter(|_| old.wants != new.wants) {
+                old.note_changer(by);
+            }
+            *old = Spot { joined: old.joined, mark: Mark { changed_by: old.mark.changed_by, ..Mark::default() }, ..new };
         }
         Ok(())
     }
@@ -249,16 +321,24 @@ impl Queue {
                     let is_over = sku.settings.per_buyer_limit.is_some_and(|limit| head.buyer_units(buyer, sku.id) + spot.wants.0 > limit);
                     let is_full = head.has_room(Some(buyer)) == Err(Refusal::Capacity { of_buyer: true });
                     hold!(InTurn, is_over || is_full, "{spot:?} is passed over");
-                    spot.waits = false;
+                    (spot.waits, spot.is_over) = (false, true);
                 }
-                Some(PlaceStatus::Aside) => tally.saw(Seen::SetAside),
+                Some(PlaceStatus::Gone) => {
+                    hold!(InTurn, spot.is_refused(head), "{spot:?} is passed over");
+                    (spot.waits, spot.is_over, spot.mark.fate) = (false, true, Some(Fate::Refused));
+                    tally.saw(Seen::BuyerPassedOver);
+                }
+                Some(PlaceStatus::Aside) => {
+                    spot.is_aside = true;
+                    tally.saw(Seen::SetAside);
+                }
                 _ => {}
             }
         }
         Ok(())
     }
 
-    fn note_served(&mut self, sku: &Sku, applied: &Applied, tally: &mut Tally) -> Checked {
+    fn note_served(&mut self, sku: &Sku, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
         let tickets = || served(applied).filter(|(place, _)| place.sku == sku.id).map(|(place, _)| place.ticket.0 as usize);
         let mut free = sku.pool + tickets().filter_map(|ticket| self.places.get(ticket)).map(|spot| u64::from(spot.wants.0)).sum::<u64>();
         for ticket in tickets() {
@@ -267,7 +347,13 @@ impl Queue {
             hold!(InTurn, next == Some(ticket), "ticket {ticket} of {} is served before {next:?}", sku.id);
             hold!(InTurn, is_open(sku, applied.stamp), "{sku:?} serves at {}", applied.stamp);
             let spot = &mut self.places[ticket];
+            hold!(InTurn, !spot.is_refused(head), "{spot:?} is refused, and served");
             (spot.waits, spot.served) = (false, true);
+            if head.level() >= Level::SAFEGUARDS {
+                spot.offer =
+                    served(applied).find(|(place, _)| place.sku == sku.id && place.ticket.0 as usize == ticket).map(|(_, order)| order);
+                spot.mark.fate = spot.offer.and_then(|order| head.order(order)).map(|order| fate_of(order.status.status));
+            }
             free -= u64::from(spot.wants.0);
             let gap = self.terms.per_second.map_or(0, |pace| 1_000_u64.div_ceil(pace.into()));
             self.rests_until = self.rests_until.max(applied.stamp + Millis(gap));

@@ -1,0 +1,146 @@
+//! Checks a draw like the [`Verifier`], and also reads its public record: a right order of turns says nothing of how the turns ended. Pure.
+
+use std::collections::BTreeMap;
+
+use holdfast_api::{BeaconFormat, LineBoard, Party, RollPage, TicketFate, TicketRecord};
+use serde::Serialize;
+use thiserror::Error;
+
+use super::{Flaw, Shuffle, Verified, Verifier};
+
+/// Why a draw does not pass.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum Objection {
+    /// Its order does not follow from the public data.
+    #[error(transparent)]
+    Flaw(#[from] Flaw),
+    /// Another spelling of the number gave another order.
+    #[error("the number is not spelled in the format of its beacon")]
+    Misspelled,
+    /// The format differs from the saved one.
+    #[error("the format of the beacon differs from the saved board")]
+    FormatChanged,
+    /// The line could be run down to any rank.
+    #[error("an offer was held for a shorter time than the saved board promises")]
+    OfferShortened,
+    /// The record says something else of this ticket than the list of served tickets, or has it twice.
+    #[error("the record of ticket {0} contradicts the roll")]
+    Record(u32),
+}
+
+/// A draw that follows from its public data, and what became of its tickets.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Examined {
+    /// The order, and who was served.
+    #[serde(flatten)]
+    pub verified: Verified,
+    /// The one spelling that the number could have, if the beacon has a format, and has it on the saved board too.
+    pub beacon_format: Option<BeaconFormat>,
+    /// The shortest time for which an offer was held, in milliseconds.
+    pub shortest_offer_ms: Option<u64>,
+    /// How the offers ended. The counts add up to the number of winners.
+    pub offers: Vec<FateCount>,
+    /// Why ranks were passed over. The counts add up to `passed_over`; the fate is `unknown` where the record gives no reason.
+    pub passes: Vec<FateCount>,
+    /// The tickets whose place or offer a shop or an operator has ended or changed, also those whose turn has not come.
+    pub interventions: Vec<TicketRecord>,
+}
+
+/// How many tickets share a fate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct FateCount {
+    /// The fate.
+    pub fate: TicketFate,
+    /// Who caused it.
+    pub by: Option<Party>,
+    /// Number of tickets.
+    pub tickets: usize,
+}
+
+type Counts = BTreeMap<(TicketFate, Option<Party>), usize>;
+
+/// A check in progress. Give it every page of the roll, in order.
+#[derive(Clone, Debug)]
+pub struct Examiner {
+    verifier: Verifier,
+    board: LineBoard,
+    offers: Counts,
+    passes: Counts,
+    interventions: Vec<TicketRecord>,
+}
+
+impl Examiner {
+    /// Checks secret, seed and the spelling of the number.
+    pub fn new(board: &LineBoard) -> Result<Self, Objection> {
+        let verifier = Verifier::new(&board.board)?;
+        let number = board.board.draw.as_ref().and_then(|draw| draw.number.as_deref());
+        if board.beacon_format.is_some_and(|format| !format.allows(number.unwrap_or_default())) {
+            return Err(Objection::Misspelled);
+        }
+        Ok(Self { verifier, board: board.clone(), offers: Counts::new(), passes: Counts::new(), interventions: Vec::new() })
+    }
+
+    /// The order that the board's seed gives.
+    pub fn shuffle(&self) -> &Shuffle {
+        self.verifier.shuffle()
+    }
+
+    /// Checks that the line has kept the terms of `saved`, a board from after `draw_at` and before the number was known.
+    pub fn compare(&mut self, saved: &LineBoard) -> Result<(), Objection> {
+        self.verifier.compare(&saved.board)?;
+        if saved.beacon_format.is_some_and(|format| Some(format) != self.board.beacon_format) {
+            return Err(Objection::FormatChanged);
+        }
+        // The client of release 0.2.0 saves a board without its format. Then nothing shows that the format is older than the number.
+        self.board.beacon_format = saved.beacon_format;
+        match self.board.shortest_offer_ms.zip(saved.board.offer_ttl_ms) {
+            Some((shortest, promised)) if shortest < promised => Err(Objection::OfferShortened),
+            _ => Ok(()),
+        }
+    }
+
+    /// Takes the next page.
+    pub fn read(&mut self, RollPage { roll, record, .. }: &RollPage) -> Result<(), Objection> {
+        self.verifier.read(roll)?;
+        let mut next = u64::from(roll.from);
+        for told in record {
+            let is_on_page = (next..u64::from(roll.from) + roll.receipts.len() as u64).contains(&told.ticket.into());
+            let is_served = roll.served.contains(&told.ticket);
+            if !is_on_page || told.fate != TicketFate::Unknown && told.fate.has_order() != is_served {
+                return Err(Objection::Record(told.ticket));
+            }
+            next = u64::from(told.ticket) + 1;
+            if is_served {
+                *self.offers.entry((told.fate, told.by)).or_default() += 1;
+            } else if told.fate != TicketFate::Waiting && self.shuffle().rank(told.ticket) < self.board.board.front {
+                *self.passes.entry((told.fate, told.by)).or_default() += 1;
+            }
+            self.interventions.extend(told.is_intervention().then_some(*told));
+        }
+        Ok(())
+    }
+
+    /// Checks the chain of all receipts.
+    pub fn finish(self) -> Result<Examined, Objection> {
+        let verified = self.verifier.finish()?;
+        Ok(Examined {
+            beacon_format: self.board.beacon_format,
+            shortest_offer_ms: self.board.shortest_offer_ms,
+            offers: filled(self.offers, verified.winners.len(), TicketFate::Served),
+            passes: filled(self.passes, verified.passed_over, TicketFate::Unknown),
+            interventions: self.interventions,
+            verified,
+        })
+    }
+}
+
+/// The counts, with `rest` as the fate of what they lack of `total`. So a record that leaves tickets out hides nothing.
+fn filled(mut counts: Counts, total: usize, rest: TicketFate) -> Vec<FateCount> {
+    if let lacking @ 1.. = total.saturating_sub(counts.values().sum()) {
+        *counts.entry((rest, None)).or_default() += lacking;
+    }
+    counts.into_iter().map(|((fate, by), tickets)| FateCount { fate, by, tickets }).collect()
+}

@@ -1,0 +1,80 @@
+//! `Leave`, `ChangePlace`: a place is given up, removed, or asks for fewer units. Each may be repeated.
+
+use super::places::Claim;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::{Act, ActResult, Author, ChangePlace, Deed, EventKind, Fate, Outcome, PlaceChange, PlaceRef, PlaceStatus, Refusal, Stamp};
+
+impl Inventory {
+    pub(in crate::state) fn leave(&mut self, cx: &mut EntryContext, place: PlaceRef, apply_before: Stamp, by: &Author) -> Outcome {
+        let judged = self.unserved(cx.clock, place, apply_before).map(|claim| match claim.status {
+            PlaceStatus::Waiting => Some(Claim { status: PlaceStatus::Left, ..claim }),
+            PlaceStatus::Aside => Some(Claim { status: PlaceStatus::Gone, ..claim }),
+            _ => None,
+        });
+        self.carry_out_change(cx, place, judged, Some(Fate::Left), by)
+    }
+
+    pub(in crate::state) fn change_place(&mut self, cx: &mut EntryContext, ask: &ChangePlace, by: &Author) -> Outcome {
+        let fate = (ask.change == PlaceChange::Remove).then_some(Fate::Removed);
+        self.carry_out_change(cx, ask.place, self.judge_change(cx.clock, ask), fate, by)
+    }
+
+    fn unserved(&self, clock: Stamp, place: PlaceRef, apply_before: Stamp) -> Result<Claim, Refusal> {
+        if clock >= apply_before {
+            return Err(Refusal::TooLate);
+        }
+        let (_, claim) = self.claim(place).ok_or(Refusal::UnknownPlace)?;
+        if claim.status == PlaceStatus::Served { Err(Refusal::PlaceServed { place }) } else { Ok(claim) }
+    }
+
+    /// The place after the change; none if it is so already.
+    fn judge_change(&self, clock: Stamp, ask: &ChangePlace) -> Result<Option<Claim>, Refusal> {
+        let claim = self.unserved(clock, ask.place, ask.apply_before)?;
+        let next = match ask.change {
+            PlaceChange::Remove if claim.status == PlaceStatus::OverLimit => claim,
+            PlaceChange::Remove => Claim { status: PlaceStatus::Gone, ..claim },
+            PlaceChange::Lower(_) if !claim.status.is_waiting() => return Err(Refusal::PlaceOver { place: ask.place }),
+            PlaceChange::Lower(quantity) => {
+                let lower = u8::try_from(quantity).ok().filter(|quantity| (1..=claim.quantity).contains(quantity));
+                Claim { quantity: lower.ok_or(Refusal::TooManyUnits { sku: ask.place.sku, most: claim.quantity.into() })?, ..claim }
+            }
+        };
+        Ok(Some(next).filter(|next| *next != claim))
+    }
+
+    /// `fate`: none if the place goes on waiting. All replicas must write the same words into the log of acts: changing one needs a new
+    /// level.
+    fn carry_out_change(
+        &mut self,
+        cx: &mut EntryContext,
+        place: PlaceRef,
+        judged: Result<Option<Claim>, Refusal>,
+        fate: Option<Fate>,
+        by: &Author,
+    ) -> Outcome {
+        let claim = match judged {
+            Ok(Some(claim)) => claim,
+            Ok(None) => return Outcome::Placed { place, changed: false },
+            Err(refusal) => return Outcome::Refused(refusal),
+        };
+        self.change_line(cx, place.sku, |line| {
+            line.places.set(place.ticket, claim);
+            if let Some(turns) = line.turns.as_ref().filter(|_| claim.status == PlaceStatus::Aside && !planted::is(Planted::LowerInPlace)) {
+                line.aside.insert(claim.quantity, turns.rank(place.ticket));
+            }
+        });
+        self.change_mark(place, |mark| if fate.is_some() { mark.with(fate, Some(by.into())) } else { mark.changed(Some(by.into())) });
+        if let Author::Operator(who) = by {
+            let what = match fate {
+                Some(Fate::Left) => "line leave",
+                Some(_) => "line remove",
+                None => "line lower",
+            };
+            let deed = Deed::new(what, &self.name_of(place.sku), &format!("ticket={}, quantity={}", place.ticket.0, claim.quantity));
+            cx.record(EventKind::Acted(Box::new(Act { who: who.clone(), deed, result: ActResult::Done })));
+        }
+        Outcome::Placed { place, changed: true }
+    }
+}

@@ -1,0 +1,40 @@
+//! What a line demands of its SKU from [`Level::SAFEGUARDS`] on, whichever of the two is changed last.
+
+use crate::planted::{self, Planted};
+use crate::state::{Inventory, Sku};
+use crate::{Level, LineTerms, Millis, Settings, SkuId, SkuRefusal, Stamp};
+
+impl Inventory {
+    /// Whether the SKU's units are kept for a draw to come, also while nobody waits.
+    pub(in crate::state) fn is_kept_for_draw(&self, sku: SkuId) -> bool {
+        let is_pending = self.lines.running(sku).is_some_and(|line| line.turns.is_none());
+        is_pending && self.level >= Level::SAFEGUARDS && !planted::is(Planted::SellBeforeTheDraw)
+    }
+
+    /// Judges new settings of a SKU by its line, if it has one.
+    pub(in crate::state) fn judge_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
+        self.lines.running(sku.id).map_or(Ok(()), |line| self.judge_together(sku, &line.head.terms, settings))
+    }
+
+    /// Judges the terms and the settings that a SKU would have. It refuses only what changes: an older level may have allowed the rest.
+    pub(super) fn judge_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
+        if self.level < Level::SAFEGUARDS {
+            return Ok(());
+        }
+        let head = self.lines.running(sku.id).map(|line| &line.head).filter(|head| head.terms.order == terms.order);
+        let moves_a_time = head.is_none_or(|head| head.drawn.is_none() && settings.closes_at != sku.settings.closes_at);
+        if let Some((draw_at, closes_at)) = terms.order.draw_at().zip(settings.closes_at)
+            && moves_a_time
+            && closes_at <= draw_at
+        {
+            return Err(SkuRefusal::DrawAfterClose { draw_at, closes_at });
+        }
+        // With offers of a millisecond, an operator could run the line down to any rank.
+        let time = |terms: &LineTerms, settings| terms.offer_time(settings).unwrap_or(Millis(u64::MAX));
+        let has_closed = |at: Stamp| at <= self.clock && !planted::is(Planted::ShortenOffers);
+        match head.filter(|head| head.joined > 0 && terms.order.draw_at().is_some_and(has_closed)) {
+            Some(head) if time(terms, settings) < time(&head.terms, &sku.settings) => Err(SkuRefusal::OfferShortened),
+            _ => Ok(()),
+        }
+    }
+}

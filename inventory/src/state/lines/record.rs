@@ -1,0 +1,150 @@
+//! The public record of one line: a [`Mark`] for each ticket, and the ticket of each order that the line made.
+//!
+//! The key of an order leads to its place too, but is forgotten while the order can still be cancelled. Empty below [`Level::SAFEGUARDS`].
+
+use std::sync::Arc;
+
+use super::by_ticket::{ByTicket, BytePage};
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::hashing::{Domain, Keyed};
+use crate::state::limits::PAGE_PLACES;
+use crate::state::tables::records::Phase;
+use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, Ticket};
+
+/// Rising orders; never empty. Clones of the state share it.
+pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
+
+#[derive(Clone)]
+pub(super) struct Record {
+    marks: ByTicket,
+    offers: Vec<Offers>,
+    pub(super) shortest_offer: Option<Millis>,
+    /// Number of removed places. Follows from the marks.
+    pub(super) removed: u32,
+    /// Sum of the hashes of all marks and offers.
+    sum: u128,
+    secret: Secret,
+}
+
+impl Record {
+    pub(super) fn new(secret: Secret) -> Self {
+        Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, sum: 0, secret }
+    }
+
+    /// Adds nothing while it is empty.
+    pub(super) fn hash_into(&self, hash: &mut Keyed) {
+        if self.sum != 0 || self.shortest_offer.is_some() {
+            hash.u128(self.sum).u64(self.shortest_offer.map_or(0, |time| time.0));
+        }
+    }
+
+    pub(super) fn mark(&self, ticket: Ticket) -> Mark {
+        Mark::of_byte(self.marks.get(ticket))
+    }
+
+    /// `hold`: how long the order is held, if it is.
+    pub(super) fn offer(&mut self, order: OrderRef, ticket: Ticket, hold: Option<Millis>) {
+        self.push_offer(order, ticket);
+        self.shortest_offer = self.shortest_offer.into_iter().chain(hold).min();
+        self.set(ticket, self.mark(ticket).with(Some(if hold.is_some() { Fate::Held } else { Fate::Paid }), None));
+    }
+
+    pub(super) fn mark_pages(&self) -> impl Iterator<Item = (Ticket, &BytePage)> {
+        self.marks.pages()
+    }
+
+    pub(super) fn offers(&self) -> &[Offers] {
+        &self.offers
+    }
+
+    /// Adds the marks of a snapshot to a line of `places` places; false if they are malformed.
+    pub(super) fn push_marks(&mut self, first: Ticket, page: &[u8], places: u32) -> bool {
+        let mut marks = (first.0..=u32::MAX).map(Ticket).zip(page).filter(|(_, byte)| **byte != 0);
+        marks.all(|(ticket, &byte)| {
+            let is_valid = ticket.0 < places && Mark::of_byte(byte).byte() == byte;
+            if is_valid {
+                self.set(ticket, Mark::of_byte(byte));
+            }
+            is_valid
+        })
+    }
+
+    /// Appends the offers of a snapshot to a line of `places` places; false if they are out of order.
+    pub(super) fn push_offers(&mut self, offers: &[(OrderRef, Ticket)], places: u32) -> bool {
+        offers.iter().all(|&(order, ticket)| {
+            let follows = self.offers.last().and_then(|chunk| chunk.last()).is_none_or(|(last, _)| *last < order);
+            self.push_offer(order, ticket);
+            follows && ticket.0 < places
+        })
+    }
+
+    fn ticket_of(&self, order: OrderRef) -> Option<Ticket> {
+        let chunk = self.offers.get(self.offers.partition_point(|chunk| chunk[0].0 <= order).checked_sub(1)?)?;
+        chunk.binary_search_by_key(&order, |(order, _)| *order).ok().map(|at| chunk[at].1)
+    }
+
+    fn set(&mut self, ticket: Ticket, mark: Mark) {
+        let (before, byte) = (self.marks.get(ticket), mark.byte());
+        if before != byte {
+            self.sum = self.sum.wrapping_sub(self.hash_mark(ticket, before)).wrapping_add(self.hash_mark(ticket, byte));
+            self.marks.set(ticket, byte);
+            // A removal is final.
+            self.removed += u32::from(mark.fate == Some(Fate::Removed));
+        }
+    }
+
+    fn push_offer(&mut self, order: OrderRef, ticket: Ticket) {
+        let hash = Keyed::new(&self.secret, Domain::Record).u64(order.index.0).u64(order.position.into()).u64(ticket.0.into()).wide();
+        self.sum = self.sum.wrapping_add(hash);
+        match self.offers.last_mut() {
+            Some(chunk) if chunk.len() < PAGE_PLACES => Arc::make_mut(chunk).push((order, ticket)),
+            _ => self.offers.push(Arc::new(vec![(order, ticket)])),
+        }
+    }
+
+    fn hash_mark(&self, ticket: Ticket, byte: u8) -> u128 {
+        if byte == 0 { 0 } else { Keyed::new(&self.secret, Domain::Record).u64(u64::from(ticket.0) << 8 | u64::from(byte)).wide() }
+    }
+}
+
+impl Inventory {
+    /// Records that an order has a new phase, if a line made it. The entry must touch its SKU, so that the digest covers the record.
+    pub(in crate::state) fn note_phase_of_offer(&mut self, order: OrderRef, lines: &[Line], phase: Phase) {
+        let Some(place) = self.place_of_offer(order, lines) else { return };
+        let fate = match phase {
+            Phase::Held => Fate::Held,
+            Phase::Confirmed => Fate::Paid,
+            Phase::Expired => Fate::Expired,
+            Phase::Released | Phase::Cancelled => Fate::Returned,
+        };
+        self.change_mark(place, |mark| mark.with(Some(fate), None));
+    }
+
+    /// Records who has just returned an order or a part of it, if a line made it.
+    pub(in crate::state) fn note_return_of_offer(&mut self, order: OrderRef, lines: &[Line], by: &Author) {
+        if let Some(place) = self.place_of_offer(order, lines) {
+            let by = Some(by.into());
+            self.change_mark(place, |mark| if mark.fate == Some(Fate::Returned) { Mark { by, ..mark } } else { mark.changed(by) });
+        }
+    }
+
+    /// Has no effect below the level. The entry must touch the SKU.
+    pub(super) fn change_mark(&mut self, place: PlaceRef, change: impl FnOnce(Mark) -> Mark) {
+        if self.level < Level::SAFEGUARDS {
+            return;
+        }
+        self.lines.change(place.sku, |line| {
+            let mut mark = change(line.record.mark(place.ticket));
+            if planted::is(Planted::BlameTheBuyer) {
+                mark.by = mark.by.and(Some(Party::Buyer));
+            }
+            line.record.set(place.ticket, mark);
+        });
+    }
+
+    fn place_of_offer(&self, order: OrderRef, lines: &[Line]) -> Option<PlaceRef> {
+        let &[Line { sku, .. }] = lines else { return None };
+        Some(PlaceRef { sku, ticket: self.lines.get(sku)?.record.ticket_of(order)? })
+    }
+}

@@ -1,0 +1,63 @@
+//! The public record of a line in words.
+
+use holdfast_client::api::{Party, TicketFate};
+use holdfast_client::draw::{Examined, FateCount};
+
+use crate::limits::{HASTY_OFFER_MS, WINNERS_SHOWN};
+use crate::output::counted;
+
+/// What became of a ticket, as it reads behind a count.
+pub(super) fn words(fate: TicketFate, by: Option<Party>) -> String {
+    let who = match by {
+        Some(Party::Buyer) => "the buyer",
+        Some(Party::Shop) => "the shop",
+        Some(Party::Operator) => "an operator",
+        _ => "somebody unrecorded",
+    };
+    match fate {
+        TicketFate::Returned | TicketFate::Left if by == Some(Party::Buyer) => format!("given back by {who}"),
+        TicketFate::Returned | TicketFate::Left => format!("ended by {who}"),
+        TicketFate::Removed => format!("removed by {who}"),
+        TicketFate::Refused => "refused by an operator".into(),
+        TicketFate::Aside => "waiting for several units".into(),
+        TicketFate::OverLimit => "over a limit per buyer".into(),
+        TicketFate::Served | TicketFate::Unknown => "not recorded".into(),
+        other => other.to_string(),
+    }
+}
+
+/// The first few tickets.
+pub(super) fn tickets(mut all: impl Iterator<Item = u32>) -> String {
+    let mut first: Vec<_> = all.by_ref().take(WINNERS_SHOWN).map(|ticket| ticket.to_string()).collect();
+    first.extend(all.next().map(|_| "… (--json lists all)".to_owned()));
+    if first.is_empty() { "-".into() } else { format!("tickets {}", first.join(" ")) }
+}
+
+/// How offers ended, and why ranks were passed over.
+pub(super) fn counts(examined: &Examined) -> Vec<(&'static str, String)> {
+    let listed = |counts: &[FateCount]| {
+        let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by))).collect();
+        (!each.is_empty()).then(|| each.join(", "))
+    };
+    let shortest = examined.shortest_offer_ms.map(|ms| format!("; each could wait at least {ms} ms")).unwrap_or_default();
+    let offers = listed(&examined.offers).map(|offers| ("offers", offers + &shortest));
+    offers.into_iter().chain(listed(&examined.passes).map(|passes| ("passed", passes))).collect()
+}
+
+/// What may have steered the draw, although nobody was served before their turn.
+pub(super) fn warnings(examined: &Examined) -> Vec<String> {
+    let count =
+        |counts: &[FateCount], fate| counts.iter().filter(|count| count.fate == fate).map(|count| count.tickets as u64).sum::<u64>();
+    let mut warnings = Vec::new();
+    if !examined.interventions.is_empty() {
+        let (many, which) = (examined.interventions.len() as u64, tickets(examined.interventions.iter().map(|told| told.ticket)));
+        warnings.push(format!("the shop or an operator ended or changed {}, which helps later ranks: {which}", counted(many, "turn")));
+    }
+    if let (expired @ 1.., Some(ms @ ..HASTY_OFFER_MS)) = (count(&examined.offers, TicketFate::Expired), examined.shortest_offer_ms) {
+        warnings.push(format!("{} expired, and the shortest was held for only {ms} ms", counted(expired, "offer")));
+    }
+    if let unrecorded @ 1.. = count(&examined.offers, TicketFate::Served) + count(&examined.passes, TicketFate::Unknown) {
+        warnings.push(format!("the record does not say how {} ended", counted(unrecorded, "turn")));
+    }
+    warnings
+}

@@ -1,0 +1,41 @@
+//! The alarms about draws: a line that waits for its number serves nobody, and nothing else makes an operator look.
+
+use holdfast_api::Time;
+use holdfast_inventory::{Inventory, Sku, Stamp};
+
+use crate::app::App;
+use crate::limits::MAX_DRAW_ALARMS;
+use crate::port::Port;
+
+/// One sentence for each draw that is overdue or can serve nobody.
+pub(crate) fn of_draws<P: Port>(app: &App<P>) -> Vec<String> {
+    let (now, inventory) = (app.port.time().now, app.port.inventory());
+    let mut late = inventory.pending_draws().filter(|&(sku, at)| closes_first(sku, at).is_some() || is_overdue(&inventory, sku, now));
+    let mut alarms: Vec<String> = late.by_ref().take(MAX_DRAW_ALARMS).map(|(sku, at)| sentence(sku, at)).collect();
+    if let more @ 1.. = late.count() {
+        alarms.push(format!("further draws that are overdue or can serve nobody: {more}"));
+    }
+    alarms
+}
+
+/// Only levels below 6 allow it.
+fn closes_first(sku: &Sku, draw_at: Stamp) -> Option<Stamp> {
+    sku.settings.closes_at.filter(|closes_at| *closes_at <= draw_at)
+}
+
+/// The number is due before the opening: from then on buyers wait for the operator.
+fn is_overdue(inventory: &Inventory, sku: &Sku, now: Stamp) -> bool {
+    sku.settings.opens_at.is_none_or(|opens_at| opens_at <= now) && super::board::awaits_number(inventory, sku)
+}
+
+fn sentence(sku: &Sku, draw_at: Stamp) -> String {
+    let (name, at) = (&sku.name, Time(draw_at.0));
+    match closes_first(sku, draw_at) {
+        Some(closes_at) => {
+            format!("the draw of {name} at {at} can serve nobody, because the sale closes at {}: move closes_at", Time(closes_at.0))
+        }
+        None => {
+            format!("the draw of {name} is overdue: it closed at {at}, and nobody is served until `holdfast line draw` enters its number")
+        }
+    }
+}

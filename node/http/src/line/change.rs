@@ -1,0 +1,83 @@
+//! `DELETE` and `PATCH /v1/places/{place}`, `DELETE /v1/skus/{sku}/line/places`: leaves, lowers and removes a place.
+//!
+//! Each goes through the Desk and the log like an order, with its author for the public record. Each may be repeated, so it has no key.
+
+use axum::extract::Request as HttpRequest;
+use axum::response::Response;
+use holdfast_api::limits::MAX_PLACE_QUANTITY;
+use holdfast_api::{LowerPlace, RemovePlaceQuery};
+use holdfast_inventory::{self as core, Answer, Ask, ChangePlace, PlaceChange, Request, Stamp};
+use http::{HeaderMap, StatusCode};
+
+use super::board::with_line;
+use super::join::refused;
+use super::list::named_buyer;
+use super::place::Seen;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, line_problems as problems};
+use crate::request::deadline::Deadline;
+use crate::request::params::{PathParam, QueryOf};
+use crate::request::{body, json};
+
+/// Leaves a line.
+pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
+    let outcome = async {
+        let deadline = caller.deadline(body::apply_before(&headers))?;
+        let place = Seen::named(&caller, id.text()?).await?.place;
+        submit(&caller, &place, deadline, Request::Leave { place: place.at, apply_before: deadline.apply_before }).await
+    };
+    caller.respond(outcome.await.map_err(problems::without_key))
+}
+
+/// Lowers the quantity of a place.
+pub(crate) async fn lower<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let outcome = async {
+        let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+        let deadline = caller.deadline(body::apply_before(&headers))?;
+        let quantity = json::parse::<LowerPlace>(&bytes)?.quantity;
+        if !(1..=MAX_PLACE_QUANTITY).contains(&quantity) {
+            return Err(problems::too_many_units(MAX_PLACE_QUANTITY));
+        }
+        let place = Seen::named(&caller, id.text()?).await?.place;
+        submit(&caller, &place, deadline, change(&place, PlaceChange::Lower(quantity), deadline.apply_before)).await
+    };
+    caller.respond(outcome.await.map_err(problems::without_key))
+}
+
+/// Removes the latest place of a buyer.
+pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<RemovePlaceQuery>, headers: HeaderMap) -> Response {
+    let outcome = async {
+        let (query, deadline) = (query.get()?, caller.deadline(body::apply_before(&headers))?);
+        let buyer = named_buyer(query.buyer.as_deref())?;
+        let sku = with_line(&caller, name.text()?).await?;
+        // The buyer may just have joined at another node.
+        caller.port.linearize().await.map_err(of_unavailable)?;
+        let place = {
+            let inventory = caller.port.inventory();
+            inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| problems::no_line_in(&inventory, sku))?;
+            let place = inventory.place_of(sku, buyer).and_then(|at| inventory.place(at));
+            place.ok_or_else(|| problems::never_joined().at(inventory.last_index(), inventory.clock()))?
+        };
+        submit(&caller, &place, deadline, change(&place, PlaceChange::Remove, deadline.apply_before)).await
+    };
+    caller.respond(outcome.await.map_err(problems::without_key))
+}
+
+fn change(place: &core::Place, change: PlaceChange, apply_before: Stamp) -> Request<'static> {
+    Request::ChangePlace(ChangePlace { place: place.at, change, apply_before })
+}
+
+async fn submit<P: Port>(
+    caller: &Caller<P>,
+    place: &core::Place,
+    deadline: Deadline,
+    request: Request<'static>,
+) -> Result<Response, Reply> {
+    caller.reach(request.level()).await?;
+    match caller.port.submit(Ask::new(caller.signed(request), &caller.seal()?.hashes)).await {
+        Answer::Placed { place, .. } => Seen::read(caller, place)?.answer(caller, StatusCode::OK).await,
+        answer => Err(deadline.explain(refused(caller, &answer, place.at.sku, &place.buyer))),
+    }
+}

@@ -1,0 +1,86 @@
+//! `GET /v1/skus/{sku}/line/places`: lists the places of a line by ticket, or finds that of a buyer.
+
+use std::sync::Arc;
+
+use axum::response::Response;
+use holdfast_api::{PlacePage, PlacesQuery};
+use holdfast_inventory::{Inventory, PlaceRef, SkuId, Ticket, check_visible};
+use http::StatusCode;
+
+use super::board::with_line;
+use super::place::{Seen, stamped};
+use super::record;
+use crate::app::App;
+use crate::gate::Caller;
+use crate::limits::TICKETS_PER_LOCK;
+use crate::port::Port;
+use crate::reply::line_problems::no_line_in;
+use crate::reply::{Reply, json_answer};
+use crate::request::paging::page_limit;
+use crate::request::params::{PathParam, QueryOf};
+
+/// Lists the places of all buyers: on the admin listener.
+pub(crate) async fn all<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<PlacesQuery>) -> Response {
+    caller.respond(run(&caller, &name, query, true).await)
+}
+
+/// Finds one buyer's place.
+pub(crate) async fn own<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<PlacesQuery>) -> Response {
+    caller.respond(run(&caller, &name, query, false).await)
+}
+
+/// The parameter `buyer`, which must be there.
+pub(super) fn named_buyer(buyer: Option<&str>) -> Result<&str, Reply> {
+    let buyer = buyer.ok_or_else(|| Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL."))?;
+    check_visible(buyer).map(|()| buyer).map_err(|error| Reply::malformed_at("query/buyer", format!("The buyer {error}.")))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<PlacesQuery>, lists_all: bool) -> Result<Response, Reply> {
+    let mut query = query.get()?;
+    query.buyer = caller.shown_buyer(query.buyer.take())?;
+    if query.buyer.is_some() || !lists_all {
+        named_buyer(query.buyer.as_deref())?;
+    }
+    let limit = page_limit(query.limit)?;
+    caller.admit_list()?;
+    caller.require_fresh().await?;
+    let sku = with_line(caller, name.text()?).await?;
+    // The ranks of a page take up to ninety thousand hashes.
+    let app: Arc<App<P>> = Arc::clone(caller);
+    holdfast_raft::blocking(move || page(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())?
+}
+
+fn page<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Response, Reply> {
+    let inventory = app.port.inventory();
+    inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?;
+    let (tickets, next) = choose(&inventory, sku, query, limit);
+    let seen = tickets.into_iter().map(|ticket| Seen::in_state(&inventory, PlaceRef { sku, ticket })).collect::<Result<Vec<_>, _>>()?;
+    let stamp = inventory.clock();
+    drop(inventory);
+    let mut page = PlacePage::default();
+    page.next = next.map(|ticket| ticket.0);
+    for seen in seen {
+        let order_id = seen.place.order.map(|order| app.seal().map(|seal| seal.token(order))).transpose()?;
+        let mut place = seen.to_api(app)?;
+        place.order_id = order_id;
+        page.places.push(place);
+    }
+    Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
+}
+
+/// The tickets of a page, and the first that it has not looked at.
+fn choose(inventory: &Inventory, sku: SkuId, query: &PlacesQuery, limit: usize) -> (Vec<Ticket>, Option<Ticket>) {
+    let from = Ticket(query.from.unwrap_or(0));
+    let is_wanted = |status| query.status.is_none_or(|wanted| wanted == record::status(status));
+    if let Some(buyer) = &query.buyer {
+        let place = inventory.place_of(sku, buyer).and_then(|at| inventory.place(at));
+        return (
+            place.filter(|place| place.at.ticket >= from && is_wanted(place.status)).map(|place| place.at.ticket).into_iter().collect(),
+            None,
+        );
+    }
+    let mut places = inventory.place_statuses(sku, from);
+    let wanted = places.by_ref().take(TICKETS_PER_LOCK).filter(|(_, status)| is_wanted(*status));
+    let tickets = wanted.take(limit).map(|(ticket, _)| ticket).collect();
+    (tickets, places.next().map(|(ticket, _)| ticket))
+}
