@@ -12,6 +12,8 @@ use crate::failure::Failure;
 use crate::output::{self, counted, or_dash};
 use crate::sku::create::Terms;
 
+pub(super) const NO_SKU_IN_SHOPIFY: &str = "the row has no SKU: --name-by-handle names it";
+
 #[derive(Debug, Serialize)]
 pub(super) struct Plan {
     pub(super) source: Source,
@@ -181,6 +183,9 @@ impl Plan {
         let has_usable_row = wrong + skipped < self.entries.len() as u64;
         match wrong {
             0 if has_usable_row => None,
+            0 if self.entries.iter().any(|entry| entry.note == NO_SKU_IN_SHOPIFY) => {
+                Some("has no row to import: --name-by-handle names the variants that have no SKU".into())
+            }
             0 => Some(format!("has no row to import{}", self.off_sale_advice().map_or_else(String::new, |advice| format!(": {advice}")))),
             _ => {
                 let may_skip = has_usable_row && !self.entries.iter().any(|entry| entry.spoils_other_rows);

@@ -120,7 +120,7 @@ fn check_locations(locations: BTreeSet<String>, header: &Header, hints: &Hints) 
         Some(wanted) if header.location.is_some() && !locations.iter().any(|location| is_same(wanted, location)) => {
             Err(format!("no row has the location {wanted:?}. The locations are {all}"))
         }
-        None if header.source.is_shop() && locations.len() > 1 => {
+        None if header.source.is_shop() && locations.iter().any(|location| !is_same(location, &locations[0])) => {
             Err(format!("choose a location with --location. The locations are {all}"))
         }
         _ => Ok(()),

@@ -27,6 +27,7 @@ fn magento_sources_and_square_give_the_units_of_one_location() {
     for text in [magento, square] {
         assert!(refusal(text).contains("--location"));
     }
+    assert_eq!(outline("source_code,sku,quantity\nhall,a,1\nHALL,b,2\n", &Hints::default()), ["2 New a 1", "3 New b 2"]);
     let titles: Vec<_> = sheet::read(square.as_bytes(), &at("Hall")).unwrap().entries.into_iter().filter_map(|entry| entry.title).collect();
     assert_eq!(titles[..2], ["Tour shirt / M", "Cap"]);
 }
@@ -67,7 +68,7 @@ fn repeats_count_once_if_they_agree_and_are_all_wrong_if_not() {
 fn variants_without_a_sku_are_named_on_request() {
     let text = format!("{SHOPIFY}tee,Tee,S,,4,active,\ntee,,M,,9,,\ntee,,,,,,\ncap,Cap,Default Title,,2,active,\n");
     assert!(notes(&text).iter().all(|note| note.contains("--name-by-handle")));
-    assert!(sheet::read(text.as_bytes(), &Hints::default()).unwrap().fault().unwrap().contains("no row to import"));
+    assert!(sheet::read(text.as_bytes(), &Hints::default()).unwrap().fault().unwrap().contains("no row to import: --name-by-handle"));
     assert_eq!(outline(&text, &Hints { name_by_handle: true, ..Hints::default() }), ["2 New tee-S 4", "3 New tee-M 9", "5 New cap 2"]);
 }
 
