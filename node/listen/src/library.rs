@@ -7,7 +7,8 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use axum::body::Body;
-use http::header::CONNECTION;
+use holdfast_api::headers::EVENT_STREAM;
+use http::header::{CONNECTION, CONTENT_TYPE};
 use http::{HeaderValue, Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -19,7 +20,7 @@ use crate::phase::Phase;
 use crate::requests::HandOver;
 use crate::signal::SignalReceiver;
 use crate::stream::TimedStream;
-use crate::{ListenConfig, body, plain};
+use crate::{ListenConfig, body, plain, refusal};
 
 /// Serves the rest of a connection. `finish` closes it after the request in progress, `cut` immediately.
 pub(crate) async fn serve<T: Stream, S: Ordinary>(
@@ -38,7 +39,8 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
         phase.request_began();
         // The first request is why the library has this connection. After a later one that the loop could serve, the client shall go back.
         let goes_back = is_later.replace(true) && plain::is_plain(&request, &config);
-        let (given, router, phase) = (given.take(), router.clone(), phase.clone());
+        let given = given.take().or_else(|| refusal::of_coding(request.headers()).map(Box::new));
+        let (router, phase) = (router.clone(), phase.clone());
         let claim = Arc::new(config.memory.claim());
         let request = request.map(|incoming| body::bounded(incoming, &claim, &config));
         async move {
@@ -51,11 +53,16 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
             if goes_back {
                 answer.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
             }
+            if answer.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == EVENT_STREAM) {
+                phase.watch_client();
+            }
             Ok::<_, Infallible>(answer.map(|content| body::announced(content, phase)))
         }
     });
     // The limit of 100 headers is the library's default. With any other value it allocates for each request.
-    let connection = http1::Builder::new().header_read_timeout(None).max_buf_size(max_head_bytes).serve_connection(io, service);
+    // A client that has closed its sending side still gets its answer. `TimedStream` notices when that of an event stream has gone.
+    let connection =
+        http1::Builder::new().half_close(true).header_read_timeout(None).max_buf_size(max_head_bytes).serve_connection(io, service);
     let mut connection = pin!(connection);
     let ended = tokio::select! {
         biased;

@@ -1,7 +1,7 @@
 //! The phase of a connection. Its requests set it, and its stream chooses the timeout by it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// What a connection waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,20 +15,25 @@ pub(crate) enum Waiting {
 }
 
 /// Shared by a connection's stream and its requests. All of them run in one task, so relaxed ordering is enough.
-///
-/// The number grows by one with each change, and its remainder modulo 3 is the phase. Two equal reads mean that nothing changed in between.
 #[derive(Clone)]
-pub(crate) struct Phase(Arc<AtomicU64>);
+pub(crate) struct Phase(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    /// Grows by one with each change, and its remainder modulo 3 is the phase. Two equal reads mean that nothing changed in between.
+    count: AtomicU64,
+    is_watched: AtomicBool,
+}
 
 impl Phase {
     /// The phase of a new connection.
     pub(crate) fn new() -> Self {
-        Self(Arc::new(AtomicU64::new(0)))
+        Self(Arc::default())
     }
 
     /// What the connection waits for, and a number that changes with it.
     pub(crate) fn now(&self) -> (Waiting, u64) {
-        let count = self.0.load(Ordering::Relaxed);
+        let count = self.0.count.load(Ordering::Relaxed);
         let waiting = match count % 3 {
             0 => Waiting::Head,
             1 => Waiting::Busy,
@@ -49,14 +54,25 @@ impl Phase {
         self.advance_from(Waiting::Head);
     }
 
+    /// The answer has no end of its own, so it must end when the client closes its sending side.
+    pub(crate) fn watch_client(&self) {
+        self.0.is_watched.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether such an answer is being sent.
+    pub(crate) fn is_watched(&self) -> bool {
+        self.0.is_watched.load(Ordering::Relaxed)
+    }
+
     /// The request's answer is complete.
     pub(crate) fn request_ended(&self) {
+        self.0.is_watched.store(false, Ordering::Relaxed);
         self.advance_from(Waiting::Busy);
     }
 
     fn advance_from(&self, from: Waiting) {
         if self.now().0 == from {
-            self.0.fetch_add(1, Ordering::Relaxed);
+            self.0.count.fetch_add(1, Ordering::Relaxed);
         }
     }
 }

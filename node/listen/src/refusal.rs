@@ -2,7 +2,10 @@
 
 use std::fmt::Write as _;
 
+use axum::body::Body;
 use holdfast_api::{Problem, ProblemType, headers};
+use http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE, TRANSFER_ENCODING};
+use http::{HeaderMap, HeaderValue, Response, StatusCode};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -39,6 +42,32 @@ pub(crate) async fn send<T: Stream>(stream: &mut T, refusal: Refusal) {
     }
 }
 
+/// The answer to a request with another transfer coding than `chunked` (RFC 9112, section 6.1). The HTTP library would pass the coded bytes on.
+pub(crate) fn of_coding(fields: &HeaderMap) -> Option<Response<Body>> {
+    let codings = fields.get_all(TRANSFER_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    // The library has checked that the last one is `chunked`.
+    codings.map(<[u8]>::trim_ascii).filter(|coding| !coding.is_empty() && !coding.eq_ignore_ascii_case(b"identity")).nth(1)?;
+    let problem = Problem {
+        urn: "about:blank".into(),
+        title: "Not Implemented".into(),
+        status: StatusCode::NOT_IMPLEMENTED.as_u16(),
+        detail: "The only supported Transfer-Encoding is chunked. Send the body without another one.".into(),
+        pointer: Some("header/transfer-encoding".to_owned()),
+        ..Problem::default()
+    };
+    let mut answer = Response::new(Body::from(body(problem)));
+    *answer.status_mut() = StatusCode::NOT_IMPLEMENTED;
+    for (name, value) in [(CONTENT_TYPE, headers::PROBLEM_JSON), (CACHE_CONTROL, "no-store"), (CONNECTION, "close")] {
+        answer.headers_mut().insert(name, HeaderValue::from_static(value));
+    }
+    Some(answer)
+}
+
+fn body(problem: Problem) -> String {
+    // Writing text and numbers into memory cannot fail.
+    serde_json::to_string(&Problem { request_id: Some(format!("{:016x}", rand::random::<u64>())), ..problem }).unwrap_or_default()
+}
+
 fn answer(refusal: Refusal) -> String {
     let problem = match refusal {
         Refusal::TooManyConnections => Problem::new(
@@ -49,13 +78,11 @@ fn answer(refusal: Refusal) -> String {
         // No redirect: a client that followed it would keep sending its key in the clear first.
         Refusal::NotTls => Problem::new(ProblemType::Malformed, "This node takes only TLS. Call it with https:// at the same port."),
     };
-    let problem = Problem { request_id: Some(format!("{:016x}", rand::random::<u64>())), ..problem };
     let mut answer = match refusal {
         Refusal::NotTls => "HTTP/1.1 400 Bad Request".to_owned(),
         _ => format!("HTTP/1.1 503 Service Unavailable\r\nretry-after: {}", rand::random_range(1..=3)),
     };
-    // Writing text and numbers into memory cannot fail.
-    let body = serde_json::to_string(&problem).unwrap_or_default();
+    let body = body(problem);
     let _infallible = write!(
         answer,
         "\r\ncontent-type: {}\r\ncache-control: no-store\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",

@@ -9,7 +9,7 @@
 //!
 //! * requests that are not [`plain`](super::plain), above all bodies of unknown length or of megabytes. They are read and refused piece by
 //!   piece, and a request that stays incomplete is one of them;
-//! * answers of unknown length, such as the event feed. While they run, the library notices that the client has gone.
+//! * answers of unknown length, such as the event feed. It notices when the client of a feed has gone.
 //!
 //! It cannot give a connection back: the unread rest of a refused body would look like the next request. Instead it closes the connection
 //! after the next plain request, and the client's new connection starts in the loop.

@@ -22,7 +22,7 @@ use crate::phase::{Phase, Waiting};
 /// A stream whose reads fail with `TimedOut` if the client takes too long, and also if there is no memory to wait for the rest of a head.
 pub(crate) struct TimedStream<T> {
     stream: T,
-    /// Bytes that the loop has read. They are read again first.
+    /// Bytes that the loop or `check_client` has read. They are read again first.
     first: Bytes,
     phase: Phase,
     /// Bytes read since the start of the last head. `claim` has them while the stream waits for its rest.
@@ -52,6 +52,21 @@ impl<T: Stream> TimedStream<T> {
         self.head_bytes = earlier + bytes;
         self.claim.shrink(0);
         self.phase.head_began();
+    }
+
+    /// Fails if the client of an event stream has gone. The library reads nothing during an answer, but flushes whenever its task wakes.
+    /// A client that has sent its next request is not watched any more.
+    fn check_client(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
+        if !self.phase.is_watched() || !self.first.is_empty() {
+            return Ok(());
+        }
+        let mut byte = [0];
+        let mut read = ReadBuf::new(&mut byte);
+        if Pin::new(&mut self.stream).poll_read(cx, &mut read)?.is_pending() {
+            return Ok(());
+        }
+        self.first = Bytes::copy_from_slice(read.filled());
+        if self.first.is_empty() { Err(io::ErrorKind::UnexpectedEof.into()) } else { Ok(()) }
     }
 
     fn poll_late(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -112,7 +127,8 @@ impl<T: Stream> AsyncWrite for TimedStream<T> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
+        ready!(Pin::new(&mut self.stream).poll_flush(cx))?;
+        Poll::Ready(self.check_client(cx))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

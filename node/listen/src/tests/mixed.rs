@@ -17,12 +17,17 @@ const CHUNKED: &str = "POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chun
 
 fn router() -> Router {
     let stream = async || Body::from_stream(futures_util::stream::iter([Ok::<_, std::io::Error>(Bytes::from_static(b"tick "))]));
+    let slow = async |body: Bytes| {
+        tokio::task::yield_now().await;
+        body
+    };
     Router::new()
         .route("/hello", get(async || "hello"))
         .route("/echo", post(async |body: Bytes| body))
         .route("/nothing", get(async || StatusCode::NO_CONTENT))
         .route("/large", get(async || "~".repeat(3 << 20)))
         .route("/stream", get(stream))
+        .route("/slow", post(slow))
 }
 
 /// Sends a request and reads one answer that ends with `end`.
@@ -94,10 +99,52 @@ async fn an_answer_without_a_known_length_is_streamed_and_its_connection_can_be_
 
 #[tokio::test]
 async fn a_client_that_closes_its_sending_side_gets_its_answers() {
-    let mut client = connect(router(), NoFastPath);
-    client.write_all(HELLO.as_bytes()).await.unwrap();
-    client.shutdown().await.unwrap();
-    assert!(rest(&mut client).await.ends_with("hello"));
+    let (slow, stream) = (CHUNKED.replace("/echo", "/slow"), HELLO.replace("/hello", "/stream"));
+    for (request, end) in [(HELLO, "hello"), (CHUNKED, "\r\n\r\nhi"), (&slow, "\r\n\r\nhi"), (&stream, "tick \r\n0\r\n\r\n")] {
+        let mut client = connect(router(), NoFastPath);
+        client.write_all(request.as_bytes()).await.unwrap();
+        client.shutdown().await.unwrap();
+        let answer = rest(&mut client).await;
+        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.ends_with(end), "{request}: {answer}");
+    }
+}
+
+#[tokio::test]
+async fn a_silent_event_stream_ends_when_its_client_has_gone() {
+    let (alive, mut streams) = tokio::sync::mpsc::unbounded_channel();
+    let events = async move || {
+        let (held, dropped) = tokio::sync::oneshot::channel::<()>();
+        alive.send(dropped).unwrap();
+        let silence = futures_util::stream::once(async move {
+            let _held = held;
+            std::future::pending::<Result<Bytes, std::io::Error>>().await
+        });
+        ([("content-type", "text/event-stream")], Body::from_stream(silence))
+    };
+    let mut client = connect(Router::new().route("/hello", get(events)), NoFastPath);
+    ask(&mut client, HELLO, "\r\n\r\n").await;
+    let mut dropped = streams.recv().await.unwrap();
+    assert_eq!(dropped.try_recv(), Err(tokio::sync::oneshot::error::TryRecvError::Empty));
+    drop(client);
+    assert!(timeout(SOON, dropped).await.expect("the stream is dropped").is_err());
+}
+
+#[tokio::test]
+async fn another_transfer_coding_than_chunked_is_not_implemented() {
+    for (codings, status) in [
+        ("gzip, chunked", 501),
+        ("gzip\r\nTransfer-Encoding: chunked", 501),
+        ("chunked, chunked", 501),
+        ("gzip", 400),
+        ("identity, Chunked", 200),
+    ] {
+        let mut client = connect(router(), NoFastPath);
+        client.write_all(CHUNKED.replace("chunked", codings).as_bytes()).await.unwrap();
+        client.shutdown().await.unwrap();
+        let answer = rest(&mut client).await;
+        assert!(answer.starts_with(&format!("HTTP/1.1 {status} ")), "{codings}: {answer}");
+        assert_eq!(answer.contains("header/transfer-encoding"), status == 501, "{answer}");
+    }
 }
 
 /// Besides this future, a waiting connection has a timer and a place in the signals.
