@@ -4,8 +4,10 @@
 //! |---|---|
 //! | `call`, `permission`, `response_headers` | the row of an endpoint |
 //! | `openapi`, `table` | the `OpenAPI` document; the table of endpoints in the manual |
+//! | `for_generators` | forms of schemas that generators of clients can use |
 
 mod call;
+mod for_generators;
 pub(crate) mod openapi;
 mod permission;
 pub(crate) mod response_headers;

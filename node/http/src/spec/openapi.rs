@@ -3,12 +3,13 @@
 use holdfast_api::headers;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, PathItem, PathsBuilder};
 use utoipa::openapi::request_body::RequestBodyBuilder;
+use utoipa::openapi::schema::{AdditionalProperties, KnownFormat, SchemaFormat};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{
     ComponentsBuilder, Content, InfoBuilder, LicenseBuilder, ObjectBuilder, OpenApi, Ref, Required, ResponseBuilder, Type,
 };
 
-use super::{Answer, Body, Call, Header, Listener, Permission, Schema, response_headers};
+use super::{Answer, Body, Call, Header, Listener, Permission, Schema, for_generators, response_headers};
 
 /// Pattern of SKU names.
 const SKU: &str = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$";
@@ -50,6 +51,7 @@ pub(crate) fn document(calls: &[&Call]) -> String {
     bodies.chain([PROBLEM]).chain(FURTHER_SCHEMAS).for_each(|schema| (schema.collect)(&mut schemas));
     let bearer = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(ABOUT_KEYS)).build();
     let mut components = ComponentsBuilder::new().schemas_from_iter(schemas).security_scheme(KEY, SecurityScheme::Http(bearer)).build();
+    for_generators::rewrite(&mut components.schemas);
     components.headers = response_headers::components();
     let mut document = OpenApi::new(info.build(), paths);
     document.components = Some(components);
@@ -97,10 +99,16 @@ fn responses(operation: OperationBuilder, call: &Call) -> OperationBuilder {
     let success = match call.answer {
         Answer::Nothing => success,
         Answer::Json(answer) => success.content(headers::JSON, schema(answer)),
-        Answer::Object => success.content(headers::JSON, Content::new(Some(ObjectBuilder::new()))),
+        Answer::Object => {
+            let any = ObjectBuilder::new().additional_properties(Some(AdditionalProperties::FreeForm(true)));
+            success.content(headers::JSON, Content::new(Some(any)))
+        }
         Answer::Events(event) => success.content(headers::EVENT_STREAM, schema(event)),
         Answer::Text => success.content("text/plain", Content::new(Some(ObjectBuilder::new().schema_type(Type::String)))),
-        Answer::Backup => success.content(headers::BACKUP, Content::default()),
+        Answer::Backup => {
+            let bytes = ObjectBuilder::new().schema_type(Type::String).format(Some(SchemaFormat::KnownFormat(KnownFormat::Binary)));
+            success.content(headers::BACKUP, Content::new(Some(bytes)))
+        }
     };
     let mut operation = operation.response(call.status.to_string(), success.build());
     let problems = call.all_problems();

@@ -22,6 +22,16 @@ fn every_reference_in_it_leads_somewhere() {
     assert!(found.contains("#/components/schemas/Order"));
 }
 
+#[test]
+fn metadata_is_open_and_an_event_is_a_union_of_whole_objects() {
+    let document: Value = serde_json::from_str(&openapi_document()).unwrap();
+    let schemas = &document["components"]["schemas"];
+    assert_eq!(schemas["CreateOrder"]["properties"]["metadata"]["additionalProperties"], true);
+    assert_eq!(schemas["Event"]["oneOf"][0]["$ref"], "#/components/schemas/EventOrderHeld");
+    assert_eq!(schemas["EventOrderHeld"]["required"], serde_json::json!(["order", "type", "index", "position", "at"]));
+    assert!(document["paths"]["/v1/cluster/leader"]["post"]["responses"]["404"].is_object());
+}
+
 fn collect(value: &Value, found: &mut BTreeSet<String>) {
     match value {
         Value::Object(map) => {

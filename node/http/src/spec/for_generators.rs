@@ -1,0 +1,64 @@
+//! Rewrites derived schemas into equivalent ones from which generators make usable clients. `tests/api/clients.py` runs two of them.
+
+use std::collections::BTreeMap;
+
+use utoipa::openapi::schema::{AdditionalProperties, AllOf, Object, OneOf, SchemaType};
+use utoipa::openapi::{Ref, RefOr, Schema, Type};
+
+type Schemas = BTreeMap<String, RefOr<Schema>>;
+
+/// Rewrites the schemas of a document.
+pub(super) fn rewrite(schemas: &mut Schemas) {
+    let unions: Vec<_> = schemas.iter().filter_map(|(name, schema)| as_union(name, schema, schemas)).flatten().collect();
+    schemas.extend(unions);
+    schemas.values_mut().for_each(open_objects);
+}
+
+/// A struct with a flattened enum, as a union of one named object for each variant. openapi-python-client drops an `allOf` with a `oneOf` in
+/// it, and every schema that refers to that.
+fn as_union(name: &str, schema: &RefOr<Schema>, all: &Schemas) -> Option<Schemas> {
+    let RefOr::T(Schema::AllOf(AllOf { items, description, .. })) = schema else { return None };
+    let [RefOr::Ref(flattened), RefOr::T(Schema::Object(common))] = items.as_slice() else { return None };
+    let RefOr::T(Schema::OneOf(variants)) = all.get(flattened.ref_location.rsplit('/').next()?)? else { return None };
+    let (mut union, mut named) = (OneOf { description: description.clone(), ..OneOf::default() }, Schemas::new());
+    for variant in &variants.items {
+        let RefOr::T(Schema::Object(variant)) = variant else { return None };
+        let (own_name, mut whole) = (format!("{name}{}", capitalized(tag(variant)?)), variant.clone());
+        whole.properties.extend(common.properties.clone());
+        whole.required.extend(common.required.clone());
+        union.items.push(Ref::from_schema_name(&own_name).into());
+        named.insert(own_name, Schema::Object(whole).into());
+    }
+    named.insert(name.to_owned(), Schema::OneOf(union).into());
+    Some(named)
+}
+
+/// The only value of a variant's `type`.
+fn tag(variant: &Object) -> Option<&str> {
+    let RefOr::T(Schema::Object(tag)) = variant.properties.get("type")? else { return None };
+    tag.enum_values.as_ref()?.first()?.as_str()
+}
+
+/// `OrderHeld` for `order-held`.
+fn capitalized(tag: &str) -> String {
+    tag.split('-').filter_map(|word| word.split_at_checked(1)).map(|(first, rest)| first.to_uppercase() + rest).collect()
+}
+
+/// Says that an object without properties may have any. That is the default, but openapi-typescript takes it for an empty one.
+fn open_objects(schema: &mut RefOr<Schema>) {
+    match schema {
+        RefOr::T(Schema::Object(object)) => {
+            let is_object = match &object.schema_type {
+                SchemaType::Type(kind) => *kind == Type::Object,
+                SchemaType::Array(kinds) => kinds.contains(&Type::Object),
+                SchemaType::AnyValue => false,
+            };
+            if is_object && object.properties.is_empty() {
+                object.additional_properties.get_or_insert_with(|| Box::new(AdditionalProperties::FreeForm(true)));
+            }
+            object.properties.values_mut().for_each(open_objects);
+        }
+        RefOr::T(Schema::OneOf(OneOf { items, .. }) | Schema::AllOf(AllOf { items, .. })) => items.iter_mut().for_each(open_objects),
+        _ => {}
+    }
+}
