@@ -22,6 +22,8 @@ pub const CONTENT_DIGEST: &str = "content-digest";
 pub const RATE_LIMIT: &str = "ratelimit";
 /// Answer: orders and seconds of that limit: `"buyer";q=10;w=60`.
 pub const RATE_LIMIT_POLICY: &str = "ratelimit-policy";
+/// Answer of the change feed: id of the cluster whose events it has.
+pub const HOLDFAST_CLUSTER: &str = "holdfast-cluster";
 /// Request of the change feed: id of the last event that the client received.
 pub const LAST_EVENT_ID: &str = "last-event-id";
 

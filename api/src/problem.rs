@@ -84,7 +84,7 @@ pub struct Problem {
     /// body; or `header/<name>`, `path`, `query` or `query/<name>`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
-    /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing` or `delay`.
+    /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
     /// `rate-limited`: work that takes this order past the limit, if the operator allows that.

@@ -3,15 +3,15 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use http::Method;
+use http::{HeaderMap, Method};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use holdfast_api::{Event, EventId, EventQuery, FeedEvent, headers, paths};
 
-use crate::call::{Call, give_up, read_problem};
-use crate::endpoints::Listener;
+use crate::call::{Call, give_up, read_body, read_problem};
+use crate::endpoints::{Authority, Listener};
 use crate::fate::Fate;
 use crate::limits::FEED_SILENCE;
 use crate::orders::with_query;
@@ -27,6 +27,11 @@ pub struct EventStream {
     listener: Listener,
     target: String,
     last: Option<EventId>,
+    /// Where to continue before the first event.
+    start: Option<EventId>,
+    /// The cluster of the newest connection.
+    cluster_id: Option<String>,
+    needs_cluster_id: bool,
     connection: Option<Connection>,
     ready: VecDeque<FeedEvent>,
     /// The last connection delivered no event: pause before the next one.
@@ -40,18 +45,46 @@ struct Connection {
     reader: FeedReader,
 }
 
+/// What the feed needs of a cluster's status.
+#[derive(serde::Deserialize)]
+struct Named {
+    cluster_id: String,
+}
+
 impl Client {
-    /// The change feed from `query.from` on. Without `from` it starts when the first connection is open; events are missed if that
-    /// connection breaks before its first event. Without a buyer it needs the admin listener.
+    /// The change feed from `query.from` on. Without `from` it starts when the first connection is open. Without a buyer it needs the admin listener.
     pub fn events(&self, query: &EventQuery) -> EventStream {
         let listener = if query.buyer.is_some() { Listener::Api } else { Listener::Admin };
         let target = with_query(paths::EVENTS, &[("from", query.from.map(|from| from.to_string())), ("buyer", query.buyer.clone())]);
         let client = self.clone();
-        EventStream { client, listener, target, last: None, connection: None, ready: VecDeque::new(), was_silent: false }
+        EventStream {
+            client,
+            listener,
+            target,
+            last: None,
+            start: None,
+            cluster_id: None,
+            needs_cluster_id: false,
+            connection: None,
+            ready: VecDeque::new(),
+            was_silent: false,
+        }
     }
 }
 
 impl EventStream {
+    /// Makes sure that every event has a [`cluster_id`](Self::cluster_id). Nodes of release 0.2.0 do not name their cluster in the feed, so
+    /// they are asked for it, which needs the admin listener.
+    #[must_use]
+    pub fn with_cluster_id(self) -> Self {
+        Self { needs_cluster_id: true, ..self }
+    }
+
+    /// The cluster of the event that was returned last, until the next call for one. It changes if a restored cluster takes the addresses.
+    pub fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+
     /// Waits for the next event, however long that takes. Cancel safe: dropping the future loses no event.
     ///
     /// Fails if no node serves the feed for `retry_for`, or if a node refuses it. It can be called again.
@@ -72,6 +105,7 @@ impl EventStream {
                 None => self.connect().await?,
                 Some(connection) => match connection.read().await {
                     Ok(Some(events)) => {
+                        self.start = self.start.or(connection.reader.start);
                         self.was_silent &= events.is_empty();
                         self.ready.extend(events);
                     }
@@ -105,14 +139,14 @@ impl EventStream {
         let mut call = Call::read(self.listener, self.target.clone()).with_header("accept", headers::EVENT_STREAM.to_owned());
         call.request.method = Method::GET;
         call.request.authorization.clone_from(&self.client.authorization);
-        if let Some(last) = self.last {
+        if let Some(last) = self.last.or(self.start) {
             call = call.with_header(headers::LAST_EVENT_ID, last.to_string());
         }
         let mut pace = Pace::start(&shared.config, &shared.budget);
         loop {
             let (wait, problem, detail) = match self.open(&call, pace.attempt_deadline()).await? {
-                Ok(connection) => {
-                    (self.connection, self.was_silent) = (Some(connection), true);
+                Ok((connection, cluster_id)) => {
+                    (self.connection, self.cluster_id, self.was_silent) = (Some(connection), cluster_id, true);
                     return Ok(());
                 }
                 Err(OpenError::Fault(detail)) => (None, None, detail),
@@ -131,15 +165,17 @@ impl EventStream {
         }
     }
 
-    async fn open(&self, call: &Call, deadline: Instant) -> Result<Result<Connection, OpenError>, ClientError> {
+    /// A connection, and the id of its cluster.
+    async fn open(&self, call: &Call, deadline: Instant) -> Result<Result<(Connection, Option<String>), OpenError>, ClientError> {
         let endpoints = self.client.shared.endpoints(self.listener);
         let Some((place, node)) = endpoints.current() else {
             return Err(ClientError::Usage { detail: "no address is configured for this feed".into() });
         };
         let error = match timeout_at(deadline, self.client.shared.transport.open(node, &call.request)).await {
-            Ok(Ok(answer)) if answer.status().is_success() => {
-                return Ok(Ok(Connection { place, body: answer.into_body(), reader: FeedReader::default() }));
-            }
+            Ok(Ok(answer)) if answer.status().is_success() => match self.cluster_of(node, answer.headers(), deadline).await {
+                Ok(id) => return Ok(Ok((Connection { place, body: answer.into_body(), reader: FeedReader::default() }, id))),
+                Err(error) => error,
+            },
             Ok(Ok(answer)) => read_refusal(answer, deadline).await,
             Ok(Err(Fault::NotSent(detail) | Fault::NoAnswer(detail))) => OpenError::Fault(detail),
             Err(_) => OpenError::Fault(format!("{node} did not answer in time")),
@@ -148,6 +184,24 @@ impl EventStream {
             endpoints.fail_over(place);
         }
         Ok(Err(error))
+    }
+
+    /// The cluster of a feed that `node` has begun with these headers. The feed is open first, so a node that is replaced meanwhile cannot
+    /// lend it the id of the earlier cluster.
+    async fn cluster_of(&self, node: &Authority, head: &HeaderMap, deadline: Instant) -> Result<Option<String>, OpenError> {
+        let named = head.get(headers::HOLDFAST_CLUSTER).and_then(|id| id.to_str().ok());
+        if named.is_some() || !self.needs_cluster_id {
+            return Ok(named.map(str::to_owned));
+        }
+        let mut request = Call::read(Listener::Admin, paths::CLUSTER.to_owned()).request;
+        request.authorization.clone_from(&self.client.authorization);
+        match self.client.shared.transport.send(node, &request, deadline).await {
+            Ok(reply) if reply.status.is_success() => {
+                read_body(&reply).map(|cluster: Named| Some(cluster.cluster_id)).map_err(|error| OpenError::Fault(error.to_string()))
+            }
+            Ok(reply) => Err(OpenError::Reply(reply)),
+            Err(Fault::NotSent(detail) | Fault::NoAnswer(detail)) => Err(OpenError::Fault(detail)),
+        }
     }
 }
 

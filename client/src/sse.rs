@@ -1,15 +1,21 @@
 //! Parses the server-sent events of the change feed. Pure.
 
+use holdfast_api::EventId;
+
 use crate::limits::MAX_FEED_LINE_BYTES;
 
-/// Parses a feed that arrives in chunks of any size. Lines end with LF or CRLF. Comments, event names and ids are skipped: the data repeats
-/// the names and ids.
+/// Parses a feed that arrives in chunks of any size. Lines end with LF or CRLF. Comments and event names are skipped. The data repeats
+/// the name and the id of an event, so only an id without data is kept.
 #[derive(Debug, Default)]
 pub(crate) struct FeedReader {
     /// The current incomplete line.
     line: Vec<u8>,
     /// Data of the current incomplete event.
     data: Option<Vec<u8>>,
+    /// Id of the current incomplete event.
+    id: Option<EventId>,
+    /// The id after which the feed begins. A node sends it first.
+    pub(crate) start: Option<EventId>,
 }
 
 /// A line or an event is longer than [`MAX_FEED_LINE_BYTES`].
@@ -33,7 +39,10 @@ impl FeedReader {
 
     fn take_line(&mut self, line: &[u8], events: &mut Vec<Vec<u8>>) -> Result<(), TooLong> {
         if line.is_empty() {
+            self.start = self.start.or(self.id.take().filter(|_| self.data.is_none()));
             events.extend(self.data.take());
+        } else if let Some(id) = line.strip_prefix(b"id:") {
+            self.id = str::from_utf8(id).ok().and_then(|id| id.trim().parse().ok());
         } else if let Some(data) = line.strip_prefix(b"data:") {
             let data = data.strip_prefix(b" ").unwrap_or(data);
             match &mut self.data {

@@ -92,7 +92,7 @@ fn batches() -> Vec<Vec<u8>> {
 fn forwarded_for(bytes: &[u8]) {
     let trusted = [Network::try_from("10.0.0.0/24".to_owned()).expect("a network")];
     let (proxy, stranger) = (IpAddr::from([10, 0, 0, 1]), IpAddr::from([192, 0, 2, 1]));
-    let caller = |peer, lines: &[u8]| caller_address(&trusted, peer, lines.split(|byte| *byte == b'\n'));
+    let caller = |peer, lines: &[u8]| caller_address(&trusted, peer, lines.split(|byte| *byte == b'\n'), || ());
     assert_eq!(caller(stranger, bytes), stranger);
     assert_eq!(caller(proxy, &[bytes, b", 192.0.2.1, 10.0.0.2"].concat()), stranger);
     if let IpAddr::V6(network) = caller(proxy, bytes) {

@@ -8,7 +8,7 @@ use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Answer, Call};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{files, keys, operator, program, wait};
+use holdfast_tests::{command_line, files, keys, operator, program, wait};
 use hyper::Method;
 
 const SECRET: &str = "6f0d9a1c2b3e4f5061728394a5b6c7d8e9fa0b1c2d3e4f5061728394a5b6c7d8\n";
@@ -107,5 +107,31 @@ async fn a_node_that_missed_the_change_to_keys_does_not_serve_everybody() -> Res
     let listed = |key: &str| Call::get("/v1/skus").key(key);
     ensure!(http::call(cluster.admin(late), &listed("")).await?.status == 401);
     ensure!(http::call(cluster.admin(late), &listed(&ops)).await?.status == 200);
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replaced_secret_opens_nothing_at_the_nodes_that_still_have_it() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = start(&turn).await?;
+    let old = keys::root(program!(), cluster.dir()).await?;
+    keys::set_mode(cluster.admin(1), &old, "keys").await?;
+    fs::write(cluster.dir().join("access.secret"), "b".repeat(64))?;
+    let new = keys::root(program!(), cluster.dir()).await?;
+    cluster.stop(1).await?;
+    cluster.spawn(1)?;
+    let renew = Call::new(Method::PATCH, "/v1/access").json(&serde_json::json!({ "new_secret": true }));
+    let renewed = async || http::call(cluster.admin(1), &renew.clone().key(&new)).await.ok().filter(|answer| answer.status == 200);
+    wait::until("the new secret", APPLIED_WITHIN, renewed).await?;
+
+    for id in [2, 3] {
+        for line in ["backup --out stolen", "access open", "access new-secret", "key create eve --role operator"] {
+            let said = command_line::enter(&cluster, id, &old, line).await?;
+            ensure!(said.code == Some(1) && said.stderr.contains("secret that was replaced"), "node {id}, {line}: {said:?}");
+        }
+    }
+    // Mode `open` lets everybody change the policy, but not back to that secret.
+    keys::set_mode(cluster.admin(1), &new, "open").await?;
+    ensure!(http::call(cluster.admin(2), &renew).await?.problem().as_deref() == Some("no-access-secret"));
     cluster.end().await
 }

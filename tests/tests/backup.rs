@@ -188,6 +188,55 @@ async fn a_restore_names_the_keys_that_it_revives_and_replaces_a_lost_secret() -
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn two_restores_of_one_file_give_different_keys() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(1).set("access", "secret_file", "secret"))?;
+    fs::write(cluster.dir().join("secret"), "a".repeat(64))?;
+    cluster.start_all().await?;
+    let root = run(&cluster, "", "key root --secret-file secret").await?.stdout.trim().to_owned();
+    let create = async |cluster: &Cluster, name: &str| {
+        text(&run(cluster, &root, &format!("key create {name} --role viewer --json")).await?.json()?["key"])
+    };
+    // The first backup has no policy, and the second has one.
+    for name in ["ann", "bob"] {
+        run(&cluster, "", "backup --out saved --json").await?.json()?;
+        let mut keys = BTreeSet::from([create(&cluster, name).await?]);
+        for _ in 0..2 {
+            restore(&mut cluster).await?;
+            ensure!(keys.insert(create(&cluster, name).await?), "{name} got a key of another cluster");
+        }
+        fs::remove_file(cluster.dir().join("saved"))?;
+    }
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_names_the_sales_that_it_stops_and_the_draws_that_it_may_change() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    for sku in ["plain", "queue", "raffle", "stopped", "ended"] {
+        operator::create_sku(cluster.admin(1), sku, 3).await?;
+    }
+    let (arrival, draw) = (json!({ "order": "arrival" }), json!({ "order": "draw", "draw_at": "2099-01-01T00:00:00.000Z" }));
+    for (sku, terms) in [("queue", &arrival), ("raffle", &draw), ("stopped", &arrival), ("ended", &draw)] {
+        http::call(cluster.admin(1), &Call::new(hyper::Method::PUT, format!("/v1/skus/{sku}/line")).json(terms)).await?.expect(200)?;
+    }
+    http::call(cluster.admin(1), &Call::new(hyper::Method::DELETE, "/v1/skus/ended/line")).await?.expect(200)?;
+    http::call(cluster.api(1), &Call::post("/v1/skus/raffle/line", &json!({ "buyer": "ann" }))).await?.expect(202)?;
+    run(&cluster, "", "sku close stopped --json").await?.json()?;
+    run(&cluster, "", "backup --out saved --json").await?.json()?;
+
+    let said = run(&cluster, "", "restore saved --out trial").await?.stdout;
+    ensure!(said.contains("`holdfast sku open queue`") && said.contains("raffle at 2099-01-01T00:00:00.000Z, with 1 ticket:"), "{said}");
+    let lines = restore(&mut cluster).await?["lines"].take();
+    let pending = json!([{ "sku": "raffle", "draw_at": "2099-01-01T00:00:00.000Z", "tickets": 1, "frozen": false }]);
+    ensure!(lines == json!({ "stopped_sales": ["queue", "raffle"], "pending_draws": pending }), "{lines}");
+    for (sku, state) in [("plain", "open"), ("queue", "closed"), ("raffle", "closed"), ("ended", "open")] {
+        ensure!(http::call(cluster.admin(1), &Call::get(format!("/v1/skus/{sku}"))).await?.expect(200)?["state"] == state, "{sku}");
+    }
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn time_that_a_wrong_clock_has_put_a_year_ahead_is_named_and_a_restore_sets_it_back() -> Result<()> {
     const YEAR_MS: u64 = 365 * 86_400_000;
     let turn = Turn::share().await?;

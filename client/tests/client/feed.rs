@@ -4,7 +4,7 @@ use holdfast_client::ClientError;
 use holdfast_client::api::{Change, EventId, EventQuery, ProblemType, headers};
 
 use crate::client;
-use crate::script::{Node, answer, problem};
+use crate::script::{Node, Step, answer, problem};
 
 fn event(index: u64, position: u16) -> String {
     format!(
@@ -27,6 +27,26 @@ async fn a_feed_goes_on_at_the_next_node_after_the_last_event() {
     assert_eq!(feed.last_id(), Some(EventId { index: 8, position: 0 }));
     assert_eq!((first.seen()[0].target.as_str(), first.seen()[0].header(headers::LAST_EVENT_ID)), ("/v1/events?from=5", ""));
     assert!(second.seen().iter().all(|seen| seen.header(headers::LAST_EVENT_ID) == "7-1"));
+}
+
+#[tokio::test]
+async fn a_feed_that_breaks_before_its_first_event_goes_on_where_it_began() {
+    let first = Node::start([answer(200, "retry: 1000\nid: 6-65535\n\nid: 7-0\ndata: {\"unfin")]).await;
+    let second = Node::start([answer(200, &event(7, 0))]).await;
+    let mut feed = client(&[&first, &second]).events(&EventQuery::default());
+    assert_eq!(feed.next().await.unwrap().index, 7);
+    assert_eq!(second.seen()[0].header(headers::LAST_EVENT_ID), "6-65535");
+}
+
+#[tokio::test]
+async fn each_event_has_the_cluster_of_its_connection() {
+    let named = Step::Answer { status: 200, headers: vec![(headers::HOLDFAST_CLUSTER, "a".into())], body: event(7, 0) };
+    let (first, older) = (Node::start([named]).await, Node::start([answer(200, &event(8, 0)), answer(200, r#"{"cluster_id":"b"}"#)]).await);
+    let mut feed = client(&[&first, &older]).events(&EventQuery::default()).with_cluster_id();
+    for (index, cluster) in [(7, "a"), (8, "b")] {
+        assert_eq!((feed.next().await.unwrap().index, feed.cluster_id()), (index, Some(cluster)));
+    }
+    assert_eq!((first.seen().len(), older.seen()[1].target.as_str()), (1, "/v1/cluster"));
 }
 
 #[tokio::test]

@@ -48,8 +48,9 @@ pub fn signature(bytes: &[u8]) {
     let Ok(request) = headers.fold(request, |request, (name, value)| request.header(name, value)).body(()) else { return };
     let (head, ()) = request.into_parts();
     assert!(check_digest(&head.headers, b"a body that no input knows").is_err());
-    if let Ok(signature) = Signature::read(&head, NOW_MS) {
-        assert!(shop().1.signer(&signature).is_err());
+    let (_, keyring, _) = shop();
+    if let Ok(signature) = Signature::read(&head, &keyring, NOW_MS) {
+        assert!(keyring.signer(&signature).is_err());
     }
 }
 

@@ -10,6 +10,7 @@ use crate::key_name::ROOT;
 use crate::limits::MAX_CREDENTIAL_BYTES;
 use crate::policy::{KeyEntry, PolicyDoc};
 use crate::proof::{self, Proof, Prover};
+use crate::token::Token;
 use crate::{BadSignature, Mode, Refused, Role, Root, Signature, token};
 
 /// Who sends a request.
@@ -35,11 +36,16 @@ pub enum Identity {
     },
 }
 
+/// An identity, and the time at which its credential ends.
+type Judged = (Identity, Option<u64>);
+
 /// Knows every key. Its `Debug` output has no secrets.
 pub struct Keyring {
     mode: Mode,
     secret: AccessSecret,
     root: Option<Root>,
+    /// Whether the cluster has replaced `root`.
+    is_replaced: bool,
     root_name: Arc<str>,
     /// By name and number.
     keys: HashMap<Arc<str>, HeldKey>,
@@ -70,6 +76,7 @@ impl Keyring {
             mode: policy.mode(),
             secret,
             root: root.cloned(),
+            is_replaced: root.is_some_and(|root| policy.has_replaced(root)),
             root_name: ROOT.into(),
             keys: keys.unwrap_or_default(),
             refused_buyers: policy.refused_buyers.clone(),
@@ -91,10 +98,23 @@ impl Keyring {
         self.secret
     }
 
+    /// Whether this node's secret is one that the cluster has replaced. It accepts no credential then.
+    pub fn is_replaced(&self) -> bool {
+        self.is_replaced
+    }
+
     /// Who sends a request with this `Authorization` header at `now_ms` of cluster time.
     pub fn identify(&self, authorization: Option<&[u8]>, now_ms: u64) -> Result<Identity, Refused> {
-        let Some(header) = authorization else { return Ok(Identity::Nobody) };
-        let credential = bearer(header).ok_or(Refused::Malformed)?;
+        authorization.map_or(Ok(Identity::Nobody), |header| Ok(self.judge(header, now_ms)?.0))
+    }
+
+    /// When the credential of this header stops being valid, if it is valid at `now_ms` and has an end.
+    pub fn ends_ms(&self, authorization: &[u8], now_ms: u64) -> Option<u64> {
+        self.judge(authorization, now_ms).ok()?.1
+    }
+
+    fn judge(&self, header: &[u8], now_ms: u64) -> Result<Judged, Refused> {
+        let credential = bearer(header)?;
         let (name, proof) = credential.rsplit_once('.').ok_or(Refused::Malformed)?;
         let (holder, number) = name.split_once('.').ok_or(Refused::Malformed)?;
         if !is_key(number) {
@@ -104,11 +124,25 @@ impl Keyring {
         if holder == ROOT { self.root_key(name, number, &proof, now_ms) } else { self.key(name, &proof, now_ms) }
     }
 
+    /// Whether `key_id` of a signature names a key of this cluster, or a token that one has signed.
+    pub fn knows(&self, key_id: &str) -> bool {
+        key_id.split_once('.').is_some_and(|(first, second)| {
+            if is_key(second) {
+                first == ROOT || self.keys.contains_key(key_id)
+            } else {
+                token::signer(first).is_ok_and(|shop| self.keys.contains_key(shop.as_str()))
+            }
+        })
+    }
+
     /// The credential whose last part made `signature`. [`identify`](Self::identify) says whether it is valid.
     ///
     /// Operators cannot sign: a signed request can be replayed for some seconds, and a replayed `open` would resume a stopped sale.
     pub fn signer(&self, signature: &Signature) -> Result<Credential, BadSignature> {
         let name = signature.key_id.as_str();
+        if name.len() > MAX_CREDENTIAL_BYTES {
+            return Err(Refused::TooLarge.into());
+        }
         let (first, second) = name.split_once('.').ok_or(Refused::UnknownKey)?;
         if first == ROOT {
             return Err(BadSignature::Role);
@@ -125,29 +159,33 @@ impl Keyring {
         if key.role == Some(Role::Shop) { Ok(Credential::new(&format!("{name}.{secret}"))) } else { Err(BadSignature::Role) }
     }
 
-    fn key(&self, name: &str, proof: &Proof, now_ms: u64) -> Result<Identity, Refused> {
+    fn key(&self, name: &str, proof: &Proof, now_ms: u64) -> Result<Judged, Refused> {
         let key = self.held(name)?;
         if key.proof != *proof {
             return Err(Refused::BadProof);
         }
         key.check_valid(now_ms)?;
-        Ok(Identity::Key { name: Arc::clone(&key.name), role: key.role.ok_or(Refused::UnknownKey)? })
+        Ok((Identity::Key { name: Arc::clone(&key.name), role: key.role.ok_or(Refused::UnknownKey)? }, key.entry.ends_ms))
     }
 
-    /// The policy does not name this key: whoever has the secret file has it, and nobody is locked out. So it needs no right secret either.
-    fn root_key(&self, name: &str, until: &str, proof: &Proof, now_ms: u64) -> Result<Identity, Refused> {
+    /// The policy does not name this key: whoever has the secret file has it, and nobody is locked out. So it needs no right secret either,
+    /// only one that was not replaced: with it an operator tells the cluster of a new one.
+    fn root_key(&self, name: &str, until: &str, proof: &Proof, now_ms: u64) -> Result<Judged, Refused> {
         let root = self.root.as_ref().ok_or(Refused::NoSecret)?;
         if root.prove(name.as_bytes()) != *proof {
             return Err(if self.secret == AccessSecret::Right { Refused::BadProof } else { Refused::NoSecret });
+        }
+        if self.is_replaced {
+            return Err(Refused::ReplacedSecret);
         }
         let until: u64 = until.parse().map_err(|_| Refused::Malformed)?;
         if now_ms / 1_000 >= until {
             return Err(Refused::Expired);
         }
-        Ok(Identity::Key { name: Arc::clone(&self.root_name), role: Role::Operator })
+        Ok((Identity::Key { name: Arc::clone(&self.root_name), role: Role::Operator }, until.checked_mul(1_000)))
     }
 
-    fn buyer(&self, signed: &str, signature: &str, now_ms: u64) -> Result<Identity, Refused> {
+    fn buyer(&self, signed: &str, signature: &str, now_ms: u64) -> Result<Judged, Refused> {
         let (head, claims) = signed.split_once('.').ok_or(Refused::Malformed)?;
         let key = self.held(&token::signer(head)?)?;
         if key.role != Some(Role::Shop) {
@@ -158,11 +196,12 @@ impl Keyring {
             return Err(Refused::BadProof);
         }
         key.check_valid(now_ms)?;
-        let (buyer, standing) = token::buyer(claims, now_ms)?;
+        let Token { buyer, standing, ends_ms } = token::buyer(claims, now_ms)?;
         if self.refused_buyers.contains(&buyer) {
             return Err(Refused::Unwanted);
         }
-        Ok(Identity::Buyer { shop: Arc::clone(&key.name), buyer, standing })
+        let ends_ms = key.entry.ends_ms.map_or(ends_ms, |of_key| of_key.min(ends_ms));
+        Ok((Identity::Buyer { shop: Arc::clone(&key.name), buyer, standing }, Some(ends_ms)))
     }
 
     fn held(&self, name: &str) -> Result<&HeldKey, Refused> {
@@ -191,10 +230,11 @@ fn is_key(between: &str) -> bool {
 }
 
 /// The credential of an `Authorization` header.
-fn bearer(header: &[u8]) -> Option<&str> {
-    let text = std::str::from_utf8(header).ok().filter(|text| text.len() <= MAX_CREDENTIAL_BYTES)?;
-    let (scheme, credential) = text.trim_ascii().split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| credential.trim_ascii_start())
+fn bearer(header: &[u8]) -> Result<&str, Refused> {
+    let text = std::str::from_utf8(header).map_err(|_| Refused::Malformed)?;
+    let (_, credential) =
+        text.trim_ascii().split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).ok_or(Refused::Malformed)?;
+    Some(credential.trim_ascii_start()).filter(|credential| credential.len() <= MAX_CREDENTIAL_BYTES).ok_or(Refused::TooLarge)
 }
 
 impl fmt::Debug for Keyring {

@@ -6,8 +6,12 @@ use std::time::Duration;
 pub const MAX_KEYS: usize = 128;
 /// Ended keys that the policy still names, so that a repeated revocation is answered like the first.
 pub const MAX_ENDED_KEYS: usize = 16;
-/// Most buyers whose tokens are refused. Each takes up to 67 bytes.
+/// Most buyers whose tokens are refused. Each takes its id and 3 bytes.
 pub const MAX_REFUSED_BUYERS: usize = 500;
+/// Most bytes of their ids together. More would leave no room in the policy for keys.
+pub const MAX_REFUSED_BYTES: usize = 32_000;
+/// Replaced access secrets that the policy remembers. Each takes 19 bytes.
+pub const MAX_REPLACED_SECRETS: usize = 32;
 /// Longest name of a key's holder.
 pub const MAX_HOLDER_BYTES: usize = 32;
 /// Longest time for which a replaced key stays valid.
@@ -25,6 +29,8 @@ pub const MAX_SIGNATURE_AGE_SECONDS: u64 = 30;
 pub const MAX_SIGNED_COMPONENTS: usize = 32;
 /// Most parameters of a signature. The standard defines six.
 pub const MAX_SIGNATURE_PARAMETERS: usize = 64;
+/// Most blanks, commas and semicolons in a header with signatures or digests. Each may begin a value that the parser builds.
+pub const MAX_FIELD_SEPARATORS: usize = 512;
 
 /// Default lifetime of the key of `holdfast key root`.
 pub const ROOT_KEY_LIFE: Duration = Duration::from_hours(1);
@@ -33,3 +39,5 @@ pub const MAX_ROOT_KEY_LIFE: Duration = Duration::from_hours(24);
 
 /// A restore skips so many numbers of keys: the old cluster may have given them out after the backup.
 pub const RESTORE_SKIPS_KEYS: u64 = 1_000;
+/// It also skips a random count below this. After 2,000 restores in a row, JavaScript still reads every number exactly.
+pub const RESTORE_SKIPS_AT_RANDOM: u64 = 1 << 42;

@@ -13,7 +13,7 @@ use thiserror::Error;
 
 use crate::key_name::{BadName, KeyName};
 use crate::order_limits::LimitsEntry;
-use crate::{Mode, Role};
+use crate::{Mode, Role, Root};
 
 /// Who may ask. [`Default`] is the policy of a cluster that never had one: everybody.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -24,6 +24,9 @@ pub struct PolicyDoc {
     /// The check value of the access secret from which the keys are made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret_check: Option<String>,
+    /// The check values of the secrets before it, oldest first. They tell a node whose secret was replaced from one that has the next.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaced_checks: Vec<String>,
     /// The highest number that a key has had.
     #[serde(default)]
     pub last_number: u64,
@@ -91,6 +94,11 @@ impl PolicyDoc {
     /// Whether callers need a key.
     pub fn mode(&self) -> Mode {
         self.mode.known().unwrap_or(Mode::Keys)
+    }
+
+    /// Whether `root` was the cluster's secret, and was replaced.
+    pub fn has_replaced(&self, root: &Root) -> bool {
+        self.replaced_checks.contains(&root.check_value())
     }
 
     /// The policy for operators. What only the answering node knows stays at its default.

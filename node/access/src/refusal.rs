@@ -1,12 +1,12 @@
 //! Why a change of the policy is refused.
 
 use holdfast_api::ProblemType;
-use holdfast_api::limits::{MAX_PUZZLE_BITS, MAX_RATE_ORDERS, MAX_RATE_SECONDS, MAX_STANDING_SKUS};
+use holdfast_api::limits::{MAX_BUYER_BYTES, MAX_PUZZLE_BITS, MAX_RATE_ORDERS, MAX_RATE_SECONDS, MAX_STANDING_SKUS};
 use thiserror::Error;
 
 use crate::Role;
 use crate::key_name::BadName;
-use crate::limits::{MAX_GRACE, MAX_KEYS, MAX_REFUSED_BUYERS};
+use crate::limits::{MAX_GRACE, MAX_KEYS, MAX_REFUSED_BUYERS, MAX_REFUSED_BYTES};
 
 /// Why a change of the policy is refused. The texts are for people.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -16,6 +16,8 @@ pub enum PolicyRefusal {
     NoSecret,
     #[error("This node has another access secret than the cluster. Copy the file from another node.")]
     OtherSecret,
+    #[error("This node has an access secret that was replaced, and such a one is never taken again. Ask a node that has a new one.")]
+    ReplacedSecret,
     #[error("The name is not valid: {0}.")]
     Name(#[from] BadName),
     #[error("\"root\" is the name of the keys that `holdfast key root` makes. Choose another one.")]
@@ -28,9 +30,11 @@ pub enum PolicyRefusal {
     TooManyKeys,
     #[error("A replaced key may stay valid for {} days at most.", MAX_GRACE.as_secs() / 86_400)]
     Grace,
-    #[error("A buyer's id has 1 to 64 visible ASCII characters.")]
+    #[error("A buyer's id has 1 to {MAX_BUYER_BYTES} visible ASCII characters.")]
     Buyer,
-    #[error("The tokens of {MAX_REFUSED_BUYERS} buyers are refused, which is the most. Accept some again first.")]
+    #[error(
+        "At most {MAX_REFUSED_BUYERS} buyers can be refused, whose ids have {MAX_REFUSED_BYTES} bytes together. Accept some again first."
+    )]
     TooManyBuyers,
     #[error("A rate has 1 to {MAX_RATE_ORDERS} orders in 1 to {MAX_RATE_SECONDS} seconds.")]
     Rate { at: &'static str },
@@ -44,7 +48,7 @@ impl PolicyRefusal {
     /// The problem type of the answer.
     pub fn kind(&self) -> ProblemType {
         match self {
-            Self::NoSecret | Self::OtherSecret => ProblemType::NoAccessSecret,
+            Self::NoSecret | Self::OtherSecret | Self::ReplacedSecret => ProblemType::NoAccessSecret,
             Self::Exists { .. } => ProblemType::KeyExists,
             Self::Unknown { .. } => ProblemType::UnknownKey,
             _ => ProblemType::Malformed,
@@ -61,7 +65,7 @@ impl PolicyRefusal {
             Self::Puzzle => Some("/puzzle_bits"),
             Self::TooManyStandings => Some("/standing"),
             Self::TooManyKeys => Some(""),
-            Self::NoSecret | Self::OtherSecret | Self::Exists { .. } | Self::Unknown { .. } => None,
+            Self::NoSecret | Self::OtherSecret | Self::ReplacedSecret | Self::Exists { .. } | Self::Unknown { .. } => None,
         }
     }
 }

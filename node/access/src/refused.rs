@@ -1,6 +1,9 @@
 //! Why a credential is refused.
 
+use holdfast_api::limits::MAX_BUYER_BYTES;
 use thiserror::Error;
+
+use crate::limits::MAX_CREDENTIAL_BYTES;
 
 /// Why a credential is refused. The texts are for people and never repeat the credential.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -8,6 +11,14 @@ use thiserror::Error;
 pub enum Refused {
     #[error("The header Authorization must be `Bearer` and a key or a token.")]
     Malformed,
+    #[error("A key or a token may have {MAX_CREDENTIAL_BYTES} bytes. Sign a token with fewer claims.")]
+    TooLarge,
+    #[error("The token is no JSON Web Token: its first two parts must be JSON objects in base64url without padding, the first with `alg`.")]
+    Unreadable,
+    #[error("The header of the token has `crit`. No extension is supported, so leave it out.")]
+    Critical,
+    #[error("This key was made from an access secret that was replaced. Make one from the new secret.")]
+    ReplacedSecret,
     #[error("No key has this name. Check that it has its number, as in `shop-web.1`, and was made for this cluster.")]
     UnknownKey,
     #[error("This key was revoked or replaced. Ask an operator for a new one.")]
@@ -30,9 +41,11 @@ pub enum Refused {
     NotYet,
     #[error("The token is for another audience. Leave out `aud`, or write \"holdfast\".")]
     Audience,
-    #[error("`sub` of the token must be the buyer's id: 1 to 64 visible ASCII characters.")]
+    #[error("`sub` of the token must be the buyer's id: 1 to {MAX_BUYER_BYTES} visible ASCII characters.")]
     NoBuyer,
-    #[error("A claim of the token has the wrong type: `sub` must be a string, `exp` and `nbf` numbers, and `standing` an integer from 0.")]
+    #[error(
+        "A claim of the token has the wrong type: `sub` must be a string, `aud` one or a list, `exp` and `nbf` numbers, and `standing` a whole number from 0 to 4294967295."
+    )]
     ClaimType,
     #[error("The tokens of this buyer are refused.")]
     Unwanted,

@@ -1,25 +1,26 @@
 //! Reads the signature of a request (RFC 9421, `hmac-sha256`) and checks its `Content-Digest` (RFC 9530).
 //!
-//! A request has one signature. Its parameters are signed as they were sent, so they must be in the canonical form of structured fields, as
-//! libraries write them. `@target-uri` and `@scheme` are not supported: a node behind a proxy cannot know them.
+//! A request has one signature whose `keyid` is of this cluster. Others, such as that of a proxy, are passed over. `@target-uri` and `@scheme`
+//! are not supported: a node behind a proxy cannot know them.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use holdfast_api::headers::{CONTENT_DIGEST, IDEMPOTENCY_KEY, SIGNATURE, SIGNATURE_INPUT};
 use http::HeaderMap;
 use http::request::Parts;
+use sfv::{Dictionary, InnerList, KeyRef, ListEntry, ListSerializer, Parser};
 use sha2::{Digest as _, Sha256, Sha512};
 use thiserror::Error;
 
-use crate::Refused;
-use crate::limits::{MAX_CREDENTIAL_BYTES, MAX_SIGNATURE_AGE_SECONDS, MAX_SIGNATURE_PARAMETERS, MAX_SIGNED_COMPONENTS};
+use crate::limits::{MAX_FIELD_SEPARATORS, MAX_SIGNATURE_AGE_SECONDS, MAX_SIGNATURE_PARAMETERS, MAX_SIGNED_COMPONENTS};
 use crate::proof::{PROOF_BYTES, Proof, Prover};
+use crate::{Keyring, Refused};
 
 /// Why a signature is refused. The texts are for people.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[allow(missing_docs, reason = "the message of each variant explains it")]
 pub enum BadSignature {
-    #[error("Signature and Signature-Input must have one hmac-sha256 signature with `keyid` and `created` (RFC 9421).")]
+    #[error("Signature and Signature-Input must have one hmac-sha256 signature by a key or token, with `keyid` and `created` (RFC 9421).")]
     Malformed,
     #[error(
         "A signature may cover @method, @path, @query, @authority and headers that the request has, each once. It cannot cover @target-uri."
@@ -53,15 +54,27 @@ pub struct Signature {
     proof: Proof,
 }
 
+/// One member of `Signature-Input`.
+struct Input<'a> {
+    label: &'a KeyRef,
+    key_id: &'a str,
+    signed: &'a InnerList,
+}
+
 impl Signature {
     /// Whether a request claims to be signed.
     pub fn is_in(headers: &HeaderMap) -> bool {
         headers.contains_key(SIGNATURE_INPUT) || headers.contains_key(SIGNATURE)
     }
 
-    /// Reads a signature that covers enough of the request and is valid at `now_ms`.
-    pub fn read(head: &Parts, now_ms: u64) -> Result<Self, BadSignature> {
-        let mut signature = Self::parse(&head.headers).ok_or(BadSignature::Malformed)?;
+    /// Whether a signature of the request names a key or a token of this cluster.
+    pub fn is_for(keyring: &Keyring, headers: &HeaderMap) -> bool {
+        dictionary(headers, SIGNATURE_INPUT).is_some_and(|all| inputs(&all).any(|input| keyring.knows(input.key_id)))
+    }
+
+    /// Reads the signature that is meant for `keyring`. It must cover enough of the request and be valid at `now_ms`.
+    pub fn read(head: &Parts, keyring: &Keyring, now_ms: u64) -> Result<Self, BadSignature> {
+        let mut signature = Self::parse(&head.headers, keyring).ok_or(BadSignature::Malformed)?;
         signature.cover(head).ok_or(BadSignature::Component)?;
         let sent = [CONTENT_DIGEST, IDEMPOTENCY_KEY].into_iter().filter(|name| head.headers.contains_key(*name));
         let mut required = ["@method", "@path", "@query"].into_iter().chain(sent);
@@ -78,25 +91,36 @@ impl Signature {
         Prover::new(secret).prove(self.base.as_bytes()) == self.proof
     }
 
-    /// The signature with the last line of its base.
-    fn parse(headers: &HeaderMap) -> Option<Self> {
-        let input = field(headers, SIGNATURE_INPUT)?;
-        let (label, signed) = input.split_once('=')?;
-        let proof: [u8; PROOF_BYTES] = bytes(field(headers, SIGNATURE)?.strip_prefix(label)?.strip_prefix('=')?)?.try_into().ok()?;
-        let (names, rest) = signed.strip_prefix('(')?.split_once(')')?;
-        let covered: Vec<_> =
-            names.split(' ').take(MAX_SIGNED_COMPONENTS + 1).map(|name| unquoted(name).map(str::to_owned)).collect::<Option<_>>()?;
-        let parameters = parameters(rest)?;
-        let get = |wanted: &str| parameters.iter().rfind(|(name, _)| *name == wanted).map(|(_, value)| *value);
-        if covered.len() > MAX_SIGNED_COMPONENTS || get("alg").is_some_and(|name| name != "\"hmac-sha256\"") {
+    /// The signature with the last line of its base. If `keyring` knows no signer it is the first readable one, whose refusal names the cause.
+    fn parse(headers: &HeaderMap, keyring: &Keyring) -> Option<Self> {
+        let (all, proofs) = (dictionary(headers, SIGNATURE_INPUT)?, dictionary(headers, SIGNATURE)?);
+        let mut own = inputs(&all).filter(|input| keyring.knows(input.key_id));
+        let signature = match (own.next(), own.next()) {
+            (Some(input), None) => Self::of(&input, &proofs),
+            (None, _) => inputs(&all).find_map(|input| Self::of(&input, &proofs)),
+            (Some(_), Some(_)) => None,
+        }?;
+        // The parser also takes Base64 with spare bits set. A proof has one text only.
+        field(headers, SIGNATURE)?.contains(&STANDARD.encode(signature.proof.as_bytes())).then_some(signature)
+    }
+
+    fn of(Input { label, key_id, signed }: &Input<'_>, proofs: &Dictionary) -> Option<Self> {
+        let proof: [u8; PROOF_BYTES] = bytes(proofs.get(*label)?)?.try_into().ok()?;
+        let is_hmac = signed.params.get("alg").is_none_or(|name| name.as_string().is_some_and(|name| name.as_str() == "hmac-sha256"));
+        if !is_hmac || signed.items.len() > MAX_SIGNED_COMPONENTS || signed.params.len() > MAX_SIGNATURE_PARAMETERS {
             return None;
         }
+        let names =
+            signed.items.iter().map(|item| Some(item.bare_item.as_string().filter(|_| item.params.is_empty())?.as_str().to_owned()));
+        let seconds = |name| signed.params.get(name).map(|value| u64::try_from(i64::from(value.as_integer()?)).ok());
+        let mut canonical = ListSerializer::new();
+        canonical.member(&ListEntry::InnerList((*signed).clone()));
         Some(Self {
-            key_id: unquoted(get("keyid")?).filter(|id| id.len() <= MAX_CREDENTIAL_BYTES)?.to_owned(),
-            covered,
-            created: get("created")?.parse().ok()?,
-            expires: get("expires").map(str::parse).transpose().ok()?,
-            base: format!("\"@signature-params\": {signed}"),
+            key_id: (*key_id).to_owned(),
+            covered: names.collect::<Option<_>>()?,
+            created: seconds("created")??,
+            expires: seconds("expires").map_or(Some(None), |end| end.map(Some))?,
+            base: format!("\"@signature-params\": {}", canonical.finish()?),
             proof: Proof::new(proof.into()),
         })
     }
@@ -122,12 +146,13 @@ impl Signature {
 
 /// Checks the body of a signed request. Only an empty one needs no digest.
 pub fn check_digest(headers: &HeaderMap, body: &[u8]) -> Result<(), BadSignature> {
-    let Some(digests) = field(headers, CONTENT_DIGEST) else {
+    if !headers.contains_key(CONTENT_DIGEST) {
         return if body.is_empty() { Ok(()) } else { Err(BadSignature::Uncovered(CONTENT_DIGEST)) };
-    };
-    let fits = digests.split(',').find_map(|digest| match digest.trim().split_once('=')? {
-        ("sha-256", value) => Some(bytes(value)? == Sha256::digest(body).as_slice()),
-        ("sha-512", value) => Some(bytes(value)? == Sha512::digest(body).as_slice()),
+    }
+    let digests = dictionary(headers, CONTENT_DIGEST).ok_or(BadSignature::Digest)?;
+    let fits = digests.iter().find_map(|(name, digest)| match name.as_str() {
+        "sha-256" => Some(bytes(digest)? == Sha256::digest(body).as_slice()),
+        "sha-512" => Some(bytes(digest)? == Sha512::digest(body).as_slice()),
         _ => None,
     });
     if fits == Some(true) { Ok(()) } else { Err(BadSignature::Digest) }
@@ -139,25 +164,23 @@ fn field(headers: &HeaderMap, name: &str) -> Option<String> {
     (!lines.is_empty()).then(|| lines.join(", "))
 }
 
-/// Splits `;name=value;…`. A value in quotation marks keeps them, and may contain semicolons.
-fn parameters(text: &str) -> Option<Vec<(&str, &str)>> {
-    let (mut is_quoted, mut is_escaped) = (false, false);
-    let ends = |c: char| {
-        is_quoted ^= c == '"' && !is_escaped;
-        is_escaped = c == '\\' && !is_escaped;
-        c == ';' && !is_quoted
-    };
-    let mut parameters = text.strip_prefix(';')?.split(ends);
-    let first = parameters.by_ref().take(MAX_SIGNATURE_PARAMETERS).map(|parameter| parameter.split_once('=')).collect();
-    if parameters.next().is_none() { first } else { None }
+/// A header as a dictionary of structured fields (RFC 9651).
+fn dictionary(headers: &HeaderMap, name: &str) -> Option<Dictionary> {
+    let text = field(headers, name).filter(|text| text.matches([' ', ',', ';']).count() <= MAX_FIELD_SEPARATORS)?;
+    Parser::new(&text).parse().ok()
 }
 
-fn unquoted(text: &str) -> Option<&str> {
-    text.strip_prefix('"')?.strip_suffix('"')
+/// The members of `Signature-Input` that name their signer.
+fn inputs(all: &Dictionary) -> impl Iterator<Item = Input<'_>> {
+    all.iter().filter_map(|(label, member)| {
+        let ListEntry::InnerList(signed) = member else { return None };
+        Some(Input { label, key_id: signed.params.get("keyid")?.as_string()?.as_str(), signed })
+    })
 }
 
-fn bytes(text: &str) -> Option<Vec<u8>> {
-    STANDARD.decode(text.strip_prefix(':')?.strip_suffix(':')?).ok()
+fn bytes(member: &ListEntry) -> Option<&[u8]> {
+    let ListEntry::Item(item) = member else { return None };
+    item.bare_item.as_byte_sequence()
 }
 
 #[cfg(test)]
@@ -175,14 +198,17 @@ mod tests {
             .header(SIGNATURE, "sig-b25=:pxcQw6G3AjtMBQjwo8XzkZf/bws5LelbaMk5rGIGtE8=:");
         let (head, ()) = request.body(()).unwrap().into_parts();
         let secret = STANDARD.decode("uzvJfB4u3N0Jy4T7NZ75MDVcr8zSTInedJtkgcu46YW4XByzNJjxBdtjUkdJPBtbmHhIDi6pcl8jsasjlTMtDQ==").unwrap();
-        let mut signature = Signature::parse(&head.headers).unwrap();
+        let mut signature = Signature::parse(&head.headers, &Keyring::closed(None)).unwrap();
         signature.cover(&head).unwrap();
         assert!(signature.is_made_with(&secret) && !signature.is_made_with(&secret[1..]));
-        assert_eq!(Signature::read(&head, 1_618_884_473_000).err(), Some(BadSignature::Uncovered("@method")));
+        assert_eq!(Signature::read(&head, &Keyring::closed(None), 1_618_884_473_000).err(), Some(BadSignature::Uncovered("@method")));
     }
 
     #[test]
     fn a_quoted_value_cannot_pose_as_a_parameter() {
-        assert_eq!(parameters(r#";nonce="a\";created=1\\";created=2"#).unwrap(), [("nonce", r#""a\";created=1\\""#), ("created", "2")]);
+        let request = http::Request::get("/")
+            .header(SIGNATURE_INPUT, r#"s=();keyid="k";created=2;nonce="a\";created=1\\""#)
+            .header(SIGNATURE, format!("s=:{}:", STANDARD.encode([0; 32])));
+        assert_eq!(Signature::parse(request.headers_ref().unwrap(), &Keyring::closed(None)).unwrap().created, 2);
     }
 }

@@ -3,7 +3,10 @@
 use holdfast_api::{CreateKey, GivenKey, PatchAccess, RotateKey, Time};
 
 use crate::key_name::{KeyName, ROOT};
-use crate::limits::{MAX_ENDED_KEYS, MAX_GRACE, MAX_KEYS, MAX_REFUSED_BUYERS, RESTORE_SKIPS_KEYS};
+use crate::limits::{
+    MAX_ENDED_KEYS, MAX_GRACE, MAX_KEYS, MAX_REFUSED_BUYERS, MAX_REFUSED_BYTES, MAX_REPLACED_SECRETS, RESTORE_SKIPS_AT_RANDOM,
+    RESTORE_SKIPS_KEYS,
+};
 use crate::policy::{KeyEntry, PolicyDoc, Written};
 use crate::token::is_buyer;
 use crate::{Mode, PolicyRefusal, Role, Root};
@@ -13,7 +16,7 @@ impl PolicyDoc {
     pub fn patch(&self, patch: &PatchAccess, root: Option<&Root>) -> Result<Self, PolicyRefusal> {
         let mut next = self.clone();
         if patch.new_secret {
-            next.adopt(root.ok_or(PolicyRefusal::NoSecret)?);
+            next.adopt(root.ok_or(PolicyRefusal::NoSecret)?)?;
         }
         if let Some(mode) = patch.mode {
             if mode > Mode::Open {
@@ -28,7 +31,10 @@ impl PolicyDoc {
             }
             next.refused_buyers.insert(buyer.clone());
         }
-        if next.refused_buyers.len() > MAX_REFUSED_BUYERS.max(self.refused_buyers.len()) {
+        let bytes = |policy: &Self| policy.refused_buyers.iter().map(String::len).sum::<usize>();
+        if next.refused_buyers.len() > MAX_REFUSED_BUYERS.max(self.refused_buyers.len())
+            || bytes(&next) > MAX_REFUSED_BYTES.max(bytes(self))
+        {
             return Err(PolicyRefusal::TooManyBuyers);
         }
         Ok(next)
@@ -88,17 +94,22 @@ impl PolicyDoc {
         if is_known { Ok(next) } else { Err(PolicyRefusal::Unknown { name: name.to_owned() }) }
     }
 
-    /// The policy of a cluster that is restored with the secret `root`. `None` if it needs one and has none.
-    pub fn restored(&self, root: Option<&Root>) -> Option<Self> {
+    /// The policy of a cluster that is restored with the secret `root`. See [`skip_numbers`](Self::skip_numbers) for `random`.
+    pub fn restored(&self, root: Option<&Root>, random: u64) -> Result<Self, PolicyRefusal> {
         let mut next = self.clone();
         match root {
-            Some(root) => next.adopt(root),
-            None if self.secret_check.is_some() => return None,
+            Some(root) => next.adopt(root)?,
+            None if self.secret_check.is_some() => return Err(PolicyRefusal::NoSecret),
             None => {}
         }
-        // The same name and number would give the same key, which may have been revoked since.
-        next.last_number = next.last_number.saturating_add(RESTORE_SKIPS_KEYS);
-        Some(next)
+        next.skip_numbers(random);
+        Ok(next)
+    }
+
+    /// Moves the numbers of new keys away from those of the old cluster, and of other restores of it. The same name and number would give
+    /// the same key, which may have been revoked there. Restores know nothing of each other and clocks may be wrong, so chance decides.
+    pub fn skip_numbers(&mut self, random: u64) {
+        self.last_number = self.last_number.saturating_add(RESTORE_SKIPS_KEYS + random % RESTORE_SKIPS_AT_RANDOM);
     }
 
     /// Checks that `root` is the secret of the cluster, or makes it that if there is none.
@@ -108,13 +119,18 @@ impl PolicyDoc {
         if *self.secret_check.get_or_insert_with(|| value.clone()) == value { Ok(root) } else { Err(PolicyRefusal::OtherSecret) }
     }
 
-    /// Makes `root` the secret of the cluster. Keys made from the earlier one cannot be checked any more.
-    fn adopt(&mut self, root: &Root) {
+    /// Makes `root` the secret of the cluster. Keys made from the earlier one end, and that one never returns.
+    fn adopt(&mut self, root: &Root) -> Result<(), PolicyRefusal> {
+        if self.has_replaced(root) {
+            return Err(PolicyRefusal::ReplacedSecret);
+        }
         let value = Some(root.check_value());
         if self.secret_check != value {
-            self.secret_check = value;
+            self.replaced_checks.extend(std::mem::replace(&mut self.secret_check, value));
+            self.replaced_checks.drain(..self.replaced_checks.len().saturating_sub(MAX_REPLACED_SECRETS));
             self.keys.clear();
         }
+        Ok(())
     }
 
     fn newest(&self, name: &str) -> Option<&KeyEntry> {

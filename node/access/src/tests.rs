@@ -3,7 +3,7 @@
 use holdfast_api::{AccessSecret, CreateKey, GivenKey, PatchAccess, ProblemType, RotateKey, Time};
 
 use super::*;
-use crate::limits::{MAX_ENDED_KEYS, MAX_KEYS, MAX_REFUSED_BUYERS};
+use crate::limits::{MAX_ENDED_KEYS, MAX_KEYS, MAX_REFUSED_BUYERS, MAX_REPLACED_SECRETS};
 
 /// The time at which the tokens were made.
 const NOW: u64 = 1_797_626_345_000;
@@ -67,10 +67,13 @@ fn a_header_is_read_or_refused() {
     let ask = |header: &str| keyring.identify(Some(header.as_bytes()), NOW);
     assert_eq!(keyring.identify(None, NOW), Ok(Identity::Nobody));
     assert!(ask(&format!("bearer   {key} ")).is_ok(), "the scheme has no case (RFC 9110)");
-    for bad in ["", "Bearer", "Bearer ", "Basic YTpi", key, "Bearer x", "Bearer a.b", "Bearer ..", "Bearer a.b.c", "Bearer a.1.b.c"] {
+    for bad in ["", "Bearer", "Bearer ", "Basic YTpi", key, "Bearer x", "Bearer a.b"] {
         assert_eq!(ask(bad), Err(Refused::Malformed), "{bad}");
     }
-    assert_eq!(ask(&format!("Bearer {}", "x.".repeat(3_000))), Err(Refused::Malformed));
+    for bad in ["Bearer ..", "Bearer a.b.c", "Bearer a.1.b.c"] {
+        assert_eq!(ask(bad), Err(Refused::Unreadable), "{bad}");
+    }
+    assert_eq!(ask(&format!("Bearer {}", "x.".repeat(3_000))), Err(Refused::TooLarge));
     assert_eq!(keyring.identify(Some(b"Bearer \xff.1.x"), NOW), Err(Refused::Malformed));
     assert_eq!(ask(&format!("Bearer {}", &key[..key.len() - 1])), Err(Refused::BadProof));
     assert_eq!(ask(&format!("Bearer {}", key.replace("web.1", "web.2"))), Err(Refused::BadProof));
@@ -83,6 +86,7 @@ fn tokens_of_py_jwt_are_accepted() {
     let keyring = Keyring::new(&policy().0, Some(&root()));
     assert_eq!(identify(&keyring, token("good"), NOW), Ok(buyer("shop-web.1", None)));
     assert_eq!(identify(&keyring, token("rich"), NOW), Ok(buyer("shop-web.1", Some(3))));
+    assert!(matches!(identify(&keyring, token("of-a-long-name"), NOW), Ok(Identity::Buyer { buyer, .. }) if buyer.len() > 64));
     assert_eq!(identify(&keyring, token("replaced-key"), NOW + 899_000), Ok(buyer("shop-web.2", None)));
 }
 
@@ -96,13 +100,12 @@ fn a_token_that_is_not_as_it_should_be_is_refused() {
         ("without-kid", Refused::NoKeyName),
         ("of-unknown-key", Refused::UnknownKey),
         ("of-an-operator", Refused::NotAShop),
-        ("critical", Refused::Malformed),
+        ("critical", Refused::Critical),
         ("without-exp", Refused::NoExpiry),
         ("in-milliseconds", Refused::TooLong),
         ("too-early", Refused::NotYet),
         ("for-others", Refused::Audience),
         ("without-sub", Refused::NoBuyer),
-        ("of-a-long-name", Refused::NoBuyer),
         ("of-a-refused-buyer", Refused::Unwanted),
     ] {
         assert_eq!(identify(&keyring, token(name), NOW), Err(refused), "{name}");
@@ -207,8 +210,53 @@ fn a_new_secret_ends_all_keys() {
 }
 
 #[test]
+fn a_replaced_secret_opens_nothing_and_never_returns() {
+    let (patch, secrets) = (PatchAccess { new_secret: true, ..PatchAccess::default() }, [7, 8, 9].map(|byte| Root::of(&[byte; 32])));
+    let root_key = |root: &Root| root.key(&KeyName::root(NOW / 1_000 + 60));
+    let renewed = policy().0.patch(&patch, Some(&secrets[1])).unwrap().restored(Some(&secrets[2]), 0).unwrap();
+    let renewed = PolicyDoc::read(&renewed.write().unwrap()).unwrap();
+    for old in &secrets[..2] {
+        let keyring = Keyring::new(&renewed, Some(old));
+        assert_eq!(identify(&keyring, root_key(old).reveal(), NOW), Err(Refused::ReplacedSecret));
+        assert_eq!(identify(&keyring, root_key(&secrets[2]).reveal(), NOW), Err(Refused::NoSecret), "the client asks another node");
+        assert_eq!(renewed.patch(&patch, Some(old)), Err(PolicyRefusal::ReplacedSecret));
+        assert_eq!(renewed.restored(Some(old), 0), Err(PolicyRefusal::ReplacedSecret));
+    }
+    let often = (10..99).fold(renewed, |policy, byte| policy.patch(&patch, Some(&Root::of(&[byte; 32]))).unwrap());
+    assert!(often.replaced_checks.len() == MAX_REPLACED_SECRETS && often.has_replaced(&Root::of(&[97; 32])));
+}
+
+#[test]
+fn restores_of_one_policy_give_different_keys_and_keep_the_old_ones() {
+    let (policy, [_, kept, _]) = policy();
+    let restores = [0, 1 << 20, u64::MAX].map(|random| policy.restored(Some(&root()), random).unwrap());
+    let numbers = [&policy, &restores[0], &restores[1], &restores[2]].map(|policy| create(policy, "bob", Role::Viewer).1.number);
+    assert_eq!(numbers, [4, 1_004, 1_004 + (1 << 20), 1_003 + (1 << 42)]);
+    assert!(identify(&Keyring::new(&restores[2], Some(&root())), kept.key.reveal(), NOW).is_ok());
+}
+
+#[test]
+fn a_credential_names_its_end() {
+    let (policy, [first, second, _]) = policy();
+    let keyring = Keyring::new(&policy, Some(&root()));
+    let left = |credential: &str| keyring.ends_ms(format!("Bearer {credential}").as_bytes(), NOW).map(|ends| ends - NOW);
+    let root_key = root().key(&KeyName::root(NOW / 1_000 + 5));
+    assert_eq!([first.key.reveal(), second.key.reveal(), root_key.reveal()].map(left), [Some(60_000), None, Some(5_000)]);
+    assert_eq!([token("good"), token("replaced-key")].map(left), [Some(60_000), Some(900_000)], "a token also ends with its key");
+}
+
+#[test]
+fn long_ids_of_refused_buyers_leave_room_for_keys() {
+    let refuse = |count: usize| PatchAccess { refuse_buyers: (0..count).map(|n| format!("{n:0>255}")).collect(), ..PatchAccess::default() };
+    assert!(PolicyDoc::default().patch(&refuse(125), None).is_ok());
+    assert_eq!(PolicyDoc::default().patch(&refuse(126), None), Err(PolicyRefusal::TooManyBuyers));
+}
+
+#[test]
 fn the_policy_is_bounded_and_its_fullest_document_can_be_written() {
     let mut policy = PolicyDoc::default();
+    policy.replaced_checks = vec![Root::of(&[8; 32]).check_value(); MAX_REPLACED_SECRETS];
+    policy.skip_numbers(u64::MAX);
     for _ in 0..3 * MAX_ENDED_KEYS {
         policy = create(&policy, "renewed", Role::Shop).0.revoke_key("renewed").unwrap();
     }

@@ -2,9 +2,11 @@
 //!
 //! The header never chooses how the signature is checked: HS256 is the only way (RFC 8725, section 3.1).
 
-use holdfast_api::limits::MAX_NAME_BYTES;
+use holdfast_api::limits::MAX_BUYER_BYTES;
+use holdfast_api::optional_whole;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::error::Category;
 
 use crate::Refused;
 use crate::limits::{MAX_TOKEN_LIFE, TOKEN_MAY_BEGIN_IN};
@@ -28,7 +30,16 @@ struct Claims {
     exp: Option<f64>,
     nbf: Option<f64>,
     aud: Option<Audience>,
-    standing: Option<u32>,
+    #[serde(default, deserialize_with = "optional_whole")]
+    standing: Option<u64>,
+}
+
+/// What a valid token says.
+pub(crate) struct Token {
+    pub buyer: String,
+    pub standing: Option<u32>,
+    /// The first moment at which it is not valid.
+    pub ends_ms: u64,
 }
 
 #[derive(Deserialize)]
@@ -40,19 +51,20 @@ enum Audience {
 
 /// The name of the key that says to have signed the token.
 pub(crate) fn signer(head: &str) -> Result<String, Refused> {
-    let head: Head = read(head)?;
+    let head: Head = read(head, Refused::Unreadable)?;
     if head.alg != "HS256" {
         return Err(Refused::Algorithm);
     }
     if head.crit.is_some() {
-        return Err(Refused::Malformed);
+        return Err(Refused::Critical);
     }
     head.kid.ok_or(Refused::NoKeyName)
 }
 
-/// The buyer and the standing that a shop has signed, if the token is valid at `now_ms`.
-pub(crate) fn buyer(claims: &str, now_ms: u64) -> Result<(String, Option<u32>), Refused> {
-    let claims: Claims = read(claims).map_err(|_| Refused::ClaimType)?;
+/// What a shop has signed, if the token is valid at `now_ms`.
+pub(crate) fn buyer(claims: &str, now_ms: u64) -> Result<Token, Refused> {
+    let claims: Claims = read(claims, Refused::ClaimType)?;
+    let standing = claims.standing.map(u32::try_from).transpose().map_err(|_| Refused::ClaimType)?;
     let now = now_ms as f64 / 1_000.0;
     let ends = claims.exp.ok_or(Refused::NoExpiry)?;
     if ends <= now {
@@ -73,15 +85,18 @@ pub(crate) fn buyer(claims: &str, now_ms: u64) -> Result<(String, Option<u32>), 
         return Err(Refused::Audience);
     }
     let buyer = claims.sub.filter(|name| is_buyer(name)).ok_or(Refused::NoBuyer)?;
-    Ok((buyer, claims.standing))
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is within 30 days after `now_ms`")]
+    let ends_ms = (ends * 1_000.0).ceil() as u64;
+    Ok(Token { buyer, standing, ends_ms })
 }
 
 /// Whether an order can have this buyer.
 pub(crate) fn is_buyer(name: &str) -> bool {
-    (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_graphic())
+    (1..=MAX_BUYER_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
-fn read<T: DeserializeOwned>(part: &str) -> Result<T, Refused> {
-    let json = decode_part(part).ok_or(Refused::Malformed)?;
-    serde_json::from_slice(&json).map_err(|_| Refused::Malformed)
+/// Reads a part. `wrong_type` is the refusal of JSON that does not fit.
+fn read<T: DeserializeOwned>(part: &str, wrong_type: Refused) -> Result<T, Refused> {
+    let json = decode_part(part).ok_or(Refused::Unreadable)?;
+    serde_json::from_slice(&json).map_err(|error| if error.classify() == Category::Data { wrong_type } else { Refused::Unreadable })
 }

@@ -37,6 +37,11 @@ pub const MAX_EVENT_STREAMS: usize = 1_024;
 pub const MAX_BUYER_STREAMS: usize = 10_000;
 /// Maximum number of event streams that the tokens of one buyer have open at a node.
 pub const MAX_STREAMS_OF_BUYER: usize = 16;
+/// Maximum number of unanswered requests that the tokens of one buyer have at a node. It bounds the buyer's part of every queue, thread pool
+/// and buffer behind the gate.
+pub const MAX_REQUESTS_OF_BUYER: usize = 32;
+/// Maximum number of those that wait for a place's turn.
+pub const MAX_POLLS_OF_BUYER: usize = 4;
 /// Maximum number of requests that wait for a place's turn.
 pub const MAX_PLACE_POLLS: usize = 4_096;
 /// Such a request pauses this long for each open one between two looks at its place.
@@ -55,6 +60,8 @@ pub const EVENT_READ_BYTES: usize = 64 << 10;
 pub const MAX_EVENT_READS: usize = 4;
 /// Maximum number of concurrent history reads of buyers' event streams that start in the past. Few, because orders need the processor.
 pub const MAX_CATCH_UPS: usize = 2;
+/// Queues in front of those reads, of which a hash of the buyer chooses one.
+pub const CATCH_UP_QUEUES: usize = 64;
 /// Bytes of events that wait for the client of a buyer's event stream. For more, the stream reads history again when its client is ready.
 pub const MAX_WAITING_BYTES: usize = 4 << 10;
 /// A buyer's event stream that starts in the past looks up this many of the buyer's orders to skip history without events for it.
@@ -69,7 +76,8 @@ pub const MAX_KNOWN_NAMES: usize = 1_000_000;
 pub const EVENT_PACE: Duration = Duration::from_millis(20);
 /// An event stream that waits for missing pages of history checks for them at this interval.
 pub const EVENT_HOLE_LOOK: Duration = Duration::from_millis(200);
-/// An open event stream checks at this interval whether its caller may still read it. A change of the access policy is checked at once.
+/// An open event stream checks at this interval whether its caller may still read it. The end of the credential and a change of the
+/// access policy are checked at once.
 pub const STREAM_CHECK: Duration = Duration::from_mins(1);
 /// Most events of an overview.
 pub const LATEST_EVENTS: usize = 8;

@@ -57,6 +57,9 @@ pub trait Port: Send + Sync + 'static {
     /// This node's id.
     fn node(&self) -> NodeId;
 
+    /// The id of this node's cluster.
+    fn cluster_id(&self) -> u128;
+
     /// Whether the node may answer "sold out": it has a freshness proof that is not older than `stock.fresh_for_ms`.
     fn is_fresh(&self) -> bool;
 

@@ -2,13 +2,16 @@
 
 use holdfast_api::{AccessKey, AccessMode};
 use holdfast_inventory::{Inventory, Stamp};
-use holdfast_node_access::{PolicyDoc, Root};
+use holdfast_node_access::{PolicyDoc, PolicyRefusal, Root};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_server::config::Config;
 use serde::Serialize;
 
 const NEEDS_SECRET: &str = "the cluster of this backup has an access secret, and the configuration names none: set access.secret_file. If the \
                             secret is lost, make a new one with `holdfast access init`; all keys end then";
+
+const REPLACED_SECRET: &str = "access.secret_file names a secret that the cluster of this backup has replaced: name its newest one, or make a \
+                               new one with `holdfast access init`; all keys end then";
 
 const NEEDS_NEW_SECRET: &str = "with an earlier time, tokens and keys that have expired would work again: move the access secret away, make a \
                                 new one with `holdfast access init`, and restore again. All keys end then";
@@ -34,7 +37,9 @@ impl Keys {
         let failed = |error: &dyn std::fmt::Display| Failure::Failed(error.to_string());
         let root = config.access.secret_file.as_deref().map(Root::read).transpose().map_err(|error| failed(&error))?;
         let old = PolicyDoc::read(&state.policy().bytes).map_err(|error| failed(&error))?;
-        let new = old.restored(root.as_ref()).ok_or_else(|| failed(&NEEDS_SECRET))?;
+        let new = old
+            .restored(root.as_ref(), rand::random())
+            .map_err(|refusal| failed(if refusal == PolicyRefusal::ReplacedSecret { &REPLACED_SECRET } else { &NEEDS_SECRET }))?;
         let kept = new.describe(0).keys;
         let valid = old.describe(0).keys.into_iter().filter(|key| !key.revoked && key.ends_at.is_none_or(|ends| now.0 < ends.0));
         let (revived, ended) = valid.partition(|key| kept.contains(key));

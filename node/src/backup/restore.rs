@@ -22,6 +22,7 @@ use serde::Serialize;
 use tempfile::TempDir;
 
 use super::keys::Keys;
+use super::lines::Lines;
 use super::summary::Summary;
 use crate::failure::of_node;
 use crate::limits::{RESTORE_ROOM_FACTOR, RESTORE_SPARE_BYTES};
@@ -66,6 +67,7 @@ struct Report {
     #[serde(skip)]
     time_note: Option<String>,
     access: Keys,
+    lines: Lines,
     warning: &'static str,
 }
 
@@ -87,6 +89,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     let summary = Summary::of(&args.file, &backup.manifest)?;
     let now = Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or(u64::MAX)));
     let access = Keys::restored(&backup.state, &config, now)?;
+    let lines = Lines::of(&backup.state);
     let (ahead, reset_time) = (backup.manifest.clock - now, args.reset_time);
     let time_reset = reset_time && ahead > Millis(0);
     if time_reset {
@@ -106,6 +109,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         time_reset,
         time_note,
         access,
+        lines,
         warning: WARNING,
     };
     if args.json { output::json(&report) } else { report.show() }
@@ -189,7 +193,7 @@ impl Report {
         let mut new =
             vec![("new cluster", format!("{}, from index {}", self.cluster_id, self.index)), ("written", self.directories.join(", "))];
         new.extend(self.time_note.clone().map(|note| ("time", note)));
-        output::fields(&[self.backup.fields(), new, self.access.fields()].concat())?;
+        output::fields(&[self.backup.fields(), new, self.access.fields(), self.lines.fields()].concat())?;
         output::line(&format!("\n{WARNING}"))?;
         output::line("Units that were sold after the backup are for sale again.")?;
         output::line("Move each directory to its machine, and start `holdfast serve` on it, without --bootstrap.")

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 const HEAD: &str = "# Limits
 
 These limits are fixed. [The configuration keys](config.md) set the others, such as the number of connections or of orders in memory.
+One of them is a [share of a buyer](../buyers.md#what-one-buyer-can-take): `orders.max_orders_per_buyer`.
 ";
 
 const TAIL: &str = "
@@ -22,7 +23,7 @@ const CRATES: [&str; 6] = ["inventory", "storage", "raft", "api", "node", "clien
 type Limit = (&'static str, &'static str, &'static str);
 
 /// Limits that users and operators encounter, by topic.
-const TOPICS: [(&str, &[Limit]); 4] = [
+const TOPICS: [(&str, &[Limit]); 5] = [
     (
         "Orders and SKUs",
         &[
@@ -45,6 +46,17 @@ const TOPICS: [(&str, &[Limit]); 4] = [
             ("Time that one read waits for a place's turn", "api/src", "MAX_WAIT_MS"),
             ("Entries on one page of a list", "api/src", "MAX_PAGE"),
             ("Entries on one page of a list if the request sets no limit", "api/src", "DEFAULT_PAGE"),
+        ],
+    ),
+    (
+        "Shares of a buyer",
+        &[
+            ("Unanswered requests of a buyer's tokens at one node", "node/http/src", "MAX_REQUESTS_OF_BUYER"),
+            ("Those of them that wait for a place's turn", "node/http/src", "MAX_POLLS_OF_BUYER"),
+            ("Open event streams of a buyer's tokens at one node", "node/http/src", "MAX_STREAMS_OF_BUYER"),
+            ("Events that wait in a node for the client of one such stream", "node/http/src", "MAX_WAITING_BYTES"),
+            ("Puzzles in a minute for one order, or for joining one line", "node/http/src/throttle", "MAX_PUZZLES_OF_KEY"),
+            ("Partial returns by a buyer's tokens whose keys are remembered", "inventory/src/state", "MAX_PARTS_OF_BUYER"),
         ],
     ),
     (

@@ -38,7 +38,7 @@ enum AccessCommand {
     Refuse(OneBuyer),
     /// Accept the tokens of a buyer again.
     Accept(OneBuyer),
-    /// Take the access secret of the asked node as that of the cluster. All keys and tokens end.
+    /// Take the access secret of the asked node as that of the cluster. All keys and tokens end, and no node accepts the old secret again.
     NewSecret(Endpoints),
 }
 
@@ -110,6 +110,13 @@ fn said(patch: &PatchAccess, access: &Access) -> String {
     }
     if let Some(buyer) = patch.accept_buyers.first() {
         return format!("the tokens of {buyer} are accepted");
+    }
+    // A new secret ends all keys.
+    if patch.new_secret && !access.keys.is_empty() {
+        return format!(
+            "no key has ended: node {} has the cluster's secret. Restart a node with the new one, and name it in --admin",
+            access.node
+        );
     }
     if patch.new_secret {
         return format!("the cluster has the access secret of node {}: give it to the other nodes, and make new keys", access.node);

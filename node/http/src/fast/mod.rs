@@ -101,8 +101,11 @@ impl<P: Port> FastPath for FastOrders<P> {
         catch_unwind(AssertUnwindSafe(|| self.read(bytes))).unwrap_or(Parsed::NotFast)
     }
 
-    async fn answer(&self, FastRequest(caller, call): FastRequest<P>) -> FastAnswer<P> {
-        caller.note();
+    async fn answer(&self, FastRequest(mut caller, call): FastRequest<P>) -> FastAnswer<P> {
+        if let Err(reply) = caller.begin() {
+            let refused = Kind::Refused(caller.finish(reply));
+            return FastAnswer(caller, refused);
+        }
         let answer = caller.caught(run(&caller, call)).await.unwrap_or_else(Kind::Refused);
         FastAnswer(caller, answer)
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::response::sse::{Event as Frame, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, Stream, StreamExt, stream};
-use holdfast_api::headers::LAST_EVENT_ID;
+use holdfast_api::headers::{HOLDFAST_CLUSTER, LAST_EVENT_ID};
 use holdfast_api::{EventId, EventQuery, ProblemType};
 use holdfast_inventory::{LogIndex, check_visible};
 use holdfast_storage::Place;
@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 
 use super::{All, FOLLOW_EVENTS, OneBuyer, after};
 use crate::app::OpenStream;
-use crate::gate::Caller;
+use crate::gate::{Caller, Share};
 use crate::limits::{EVENT_KEEP_ALIVE, EVENT_RETRY_MS};
 use crate::port::{Port, Unavailable};
 use crate::reply::{Reply, problem};
@@ -56,35 +56,44 @@ fn open<P: Port>(caller: &Caller<P>, places: &Arc<Semaphore>, query: EventQuery,
     caller.seal()?;
     let now = *caller.port.applied().borrow();
     let next = start(headers, query.from, now)?;
-    let counted = caller.count_stream()?;
+    let counted = caller.take_share(Share::Stream)?;
     let place = Arc::clone(places).try_acquire_owned().map_err(|_| too_many())?;
     let open = OpenStream::new(caller.metrics.event_streams.clone(), place);
     let refused = caller.clone().until_refused(&FOLLOW_EVENTS, headers.get(AUTHORIZATION).cloned()).map(move |()| drop(counted));
-    Ok(match query.buyer {
+    let mut response = match query.buyer {
         None => {
             let frames = stream::unfold(All::new(caller, next, open), |mut feed| async move { Some((feed.frame().await?, feed)) });
-            answer(frames.take_until(refused))
+            answer(next, frames.take_until(refused))
         }
         Some(buyer) => {
             let own = OneBuyer::new(caller, &buyer, next, open);
             let frames = stream::unfold(own, |mut feed| async move { Some((feed.frame().await?, feed)) });
-            answer(frames.take_until(refused))
+            answer(next, frames.take_until(refused))
         }
-    })
+    };
+    let cluster = HeaderValue::try_from(format!("{:032x}", caller.port.cluster_id())).map_err(|_| Reply::internal())?;
+    response.headers_mut().insert(HOLDFAST_CLUSTER, cluster);
+    Ok(response)
 }
 
-/// The answer that sends `frames`.
+/// The answer that sends `frames`, which begin at `start`.
 ///
 /// The first frame tells browsers how long to wait before they reconnect. The time is random, so that the pages of a stopped node do not all
-/// come to the others at the same moment. It also makes proxies pass on the head of the answer that wait for its first bytes.
-fn answer(frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
-    let retry = Frame::default().retry(Duration::from_millis(rand::random_range(EVENT_RETRY_MS)));
-    let frames = stream::iter([retry]).chain(frames).map(Ok::<_, Infallible>);
+/// come to the others at the same moment. It also makes proxies pass on the head of the answer that wait for its first bytes. Its id is
+/// that of the place before `start`: a client that loses the connection before the first event would otherwise resume at a later "now".
+fn answer(start: Place, frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
+    let first = Frame::default().retry(Duration::from_millis(rand::random_range(EVENT_RETRY_MS))).id(before(start).to_string());
+    let frames = stream::iter([first]).chain(frames).map(Ok::<_, Infallible>);
     let mut response = Sse::new(frames).keep_alive(KeepAlive::new().interval(EVENT_KEEP_ALIVE)).into_response();
     let headers = response.headers_mut();
     headers.insert(X_ACCEL_BUFFERING, HeaderValue::from_static("no"));
     headers.insert(CACHE_CONTROL, PASSED_ON_AS_IT_IS);
     response
+}
+
+/// The id after which a stream continues at `place`. The log begins at index 1, so index 0 needs none before it.
+fn before((LogIndex(index), position): Place) -> EventId {
+    position.checked_sub(1).map_or(EventId { index: index.saturating_sub(1), position: u16::MAX }, |position| EventId { index, position })
 }
 
 fn too_many() -> Reply {

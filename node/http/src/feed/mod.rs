@@ -6,7 +6,7 @@
 //!
 //! Promises:
 //!
-//! * A stream sends every event once and in order. Any node can continue it after its `Last-Event-ID`.
+//! * A stream sends every event once and in order. Any node can continue it after its `Last-Event-ID`, also before its first event.
 //! * A slow client delays nobody. A stream holds at most [`MAX_WAITING_BYTES`] for its client, and then reads for itself again. The kernel
 //!   closes the connection of a client that reads nothing.
 //! * Buyers' streams take no places and no reads from those of operators.
@@ -48,12 +48,13 @@ pub(crate) use one_buyer::OneBuyer;
 use holdfast_api::{EventQuery, FeedEvent, ProblemType as P};
 
 use crate::gate::endpoints;
+use crate::spec::response_headers::CLUSTER;
 use crate::spec::{Answer, Header, Listener, Permission, Schema, query};
 
 endpoints! {
     /// Streams changes of orders and stock as server-sent events.
     FOLLOW_EVENTS = "followEvents" GET EVENTS => events::events_all | on api events::events_own {
         listener: Listener::Both, may: Permission::ReadOrders, query: query::<EventQuery>(), headers: &[Header::LastEventId],
-        answer: Answer::Events(Schema::of::<FeedEvent>()), problems: &[P::NoLeader, P::Overloaded, P::Draining],
+        answer: Answer::Events(Schema::of::<FeedEvent>()), sends: &[CLUSTER], problems: &[P::NoLeader, P::Overloaded, P::Draining],
     }
 }

@@ -99,7 +99,7 @@ impl<P: Port> OneBuyer<P> {
     }
 
     async fn read(&mut self) -> Option<Rest> {
-        let _turn = self.app.feeds.catch_ups.acquire().await.ok()?;
+        let _turn = self.app.feeds.catch_up_turn(&self.buyer).await?;
         let (app, buyer, at) = (Arc::clone(&self.app), Arc::clone(&self.buyer), self.at);
         let (frames, at, rest) = history::blocking(move || step(&app, &buyer, at)).await?;
         self.ready.extend(frames);

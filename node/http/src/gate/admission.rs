@@ -16,8 +16,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::caller::{Caller, Who};
 use super::known_policy::KnownPolicy;
-use super::lasting::Streams;
 use super::refusal::Refusal;
+use super::shares::Shares;
 use crate::app::{App, HttpLimits};
 use crate::limits::PROOF_LOOK;
 use crate::metrics::Metrics;
@@ -33,7 +33,7 @@ pub struct Gate<P> {
     pub(super) app: Arc<App<P>>,
     pub(super) policy: KnownPolicy,
     pub(super) proxies: OnceLock<Vec<Network>>,
-    pub(super) streams: Streams,
+    pub(super) shares: Arc<Shares>,
     /// Requests that mode `keys` would have refused.
     would_refuse: AtomicU64,
     last_refused: Mutex<Option<(&'static Call, Refusal)>>,
@@ -43,8 +43,8 @@ impl<P: Port> Gate<P> {
     /// The gate of the node behind `port`. `root` is its access secret.
     pub fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Option<Root>) -> Arc<Self> {
         let (app, policy) = (App::new(port, metrics, limits), KnownPolicy::new(root));
-        let (proxies, streams) = (OnceLock::new(), Streams::default());
-        let gate = Arc::new(Self { app, policy, proxies, streams, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
+        let (proxies, shares) = (OnceLock::new(), Arc::default());
+        let gate = Arc::new(Self { app, policy, proxies, shares, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
         // Weak, because the gate owns the port.
         let asked = Arc::downgrade(&gate);
         let readiness = move || asked.upgrade().map_or_else(|| Err("the node is shutting down".to_owned()), |gate| gate.readiness());
@@ -60,10 +60,7 @@ impl<P: Port> Gate<P> {
     /// Lets a request in, or refuses and counts it.
     pub(crate) fn enter(self: &Arc<Self>, call: &'static Call, headers: &HeaderMap) -> Result<Caller<P>, Reply> {
         match self.admit(call, authorization(headers)) {
-            Ok(caller) => {
-                caller.note();
-                Ok(caller)
-            }
+            Ok(mut caller) => caller.begin().map(|()| caller),
             Err(refusal) => {
                 self.app.metrics.access_refusals.add(refusal.label(), 1);
                 let reply = refusal.reply();
@@ -82,7 +79,7 @@ impl<P: Port> Gate<P> {
         self.enter(call, &parts.headers)
     }
 
-    /// Judges a request without side effects, for a parser that may look at it several times. [`Caller::note`] must follow once if the
+    /// Judges a request without side effects, for a parser that may look at it several times. [`Caller::begin`] must follow once if the
     /// request is served.
     pub(crate) fn admit(self: &Arc<Self>, call: &'static Call, authorization: Option<&[u8]>) -> Result<Caller<P>, Refusal> {
         if self.policy.is_open(&self.app.port) {

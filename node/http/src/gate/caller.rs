@@ -11,14 +11,18 @@ use http::request::Parts;
 
 use super::admission::Gate;
 use super::refusal::Refusal;
+use super::shares::{Held, Share};
 use crate::app::App;
 use crate::port::Port;
+use crate::reply::Reply;
 use crate::spec::Call;
 
 /// A request that was let in. Handlers take it as an argument, and it is their only way to the [`App`].
 pub(crate) struct Caller<P> {
     pub(super) gate: Arc<Gate<P>>,
     pub(super) who: Who,
+    /// The request's unit of its buyer's share.
+    pub(super) held: Option<Arc<Held>>,
 }
 
 /// Who made a request.
@@ -59,16 +63,17 @@ impl Who {
 
 impl<P: Port> Caller<P> {
     pub(super) fn new(gate: &Arc<Gate<P>>, who: Who) -> Self {
-        Self { gate: Arc::clone(gate), who }
+        Self { gate: Arc::clone(gate), who, held: None }
     }
 
-    /// Counts the request if mode `keys` would have refused it.
-    pub(crate) fn note(&self) {
-        if let Who::Known(known) = &self.who
-            && let Some(refusal) = known.would_refuse
-        {
+    /// Begins to serve the request: counts it if mode `keys` would have refused it, and towards its buyer's share until this is dropped.
+    pub(crate) fn begin(&mut self) -> Result<(), Reply> {
+        let Who::Known(known) = &self.who else { return Ok(()) };
+        if let Some(refusal) = known.would_refuse {
             self.gate.observe(known.call, refusal);
         }
+        self.held = self.take_share(Share::Request).inspect_err(|reply| self.count_refused(known.call, reply))?.map(Arc::new);
+        Ok(())
     }
 
     /// The author of a command, for the log of acts. `None` in mode `open`, which logs only changes of the policy.
@@ -106,8 +111,9 @@ impl<P: Port> Caller<P> {
 }
 
 impl<P> Clone for Caller<P> {
+    /// A clone may outlive the request, as that of a stream does, so it does not count as one.
     fn clone(&self) -> Self {
-        Self { gate: Arc::clone(&self.gate), who: self.who.clone() }
+        Self { gate: Arc::clone(&self.gate), who: self.who.clone(), held: None }
     }
 }
 

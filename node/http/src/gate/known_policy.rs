@@ -16,6 +16,7 @@ const NEVER: u64 = u64::MAX;
 
 const OTHER_SECRET: &str = "this node cannot check keys, because it has another access secret than the cluster: copy the file from another \
                             node, or, if no node has it, run `holdfast access new-secret`";
+const REPLACED_SECRET: &str = "this node cannot check keys, because its access secret was replaced: give it the new file, and restart it";
 const NO_SECRET: &str = "this node cannot check keys, because it has no access secret: copy the file from another node and name it in \
                          access.secret_file";
 const UNREADABLE: &str = "this node cannot read the access policy: it needs a newer build";
@@ -115,6 +116,7 @@ fn lacks_secret(keyring: &Keyring) -> Option<&'static str> {
     match keyring.secret() {
         _ if keyring.mode() == Mode::Open => None,
         AccessSecret::Right => None,
+        AccessSecret::Other if keyring.is_replaced() => Some(REPLACED_SECRET),
         AccessSecret::Other => Some(OTHER_SECRET),
         AccessSecret::Absent => Some(NO_SECRET),
     }

@@ -16,7 +16,8 @@
 //! | `caller`, `buyers` | who asks; what buyers may do with orders |
 //! | `signed` | verifies signed requests |
 //! | `ordering` | limits and shedding: whether a new order goes to the Desk |
-//! | `lasting` | ends event streams whose caller may not read them any more, and bounds those of a buyer |
+//! | `lasting` | ends event streams whose caller may not read them any more |
+//! | `shares` | what one buyer may have of a node at a time |
 //! | `refusal` | why a request is refused |
 //! | `policy_change` | changes the policy |
 
@@ -29,6 +30,7 @@ mod lasting;
 mod ordering;
 mod policy_change;
 mod refusal;
+mod shares;
 mod signed;
 
 pub use admission::Gate;
@@ -36,3 +38,4 @@ pub(crate) use caller::Caller;
 pub(crate) use endpoints::{endpoints, route};
 pub(crate) use ordering::{Admitted, Limited};
 pub(crate) use policy_change::Changed;
+pub(crate) use shares::Share;

@@ -19,7 +19,7 @@ use super::refusal::Refusal;
 use crate::port::{Port, Work};
 use crate::reply::Reply;
 use crate::reply::problem::of_answer;
-use crate::throttle::{Allowance, Bucket, Counted, Pass, Salt, Stop, caller_address, puzzle};
+use crate::throttle::{Allowance, Bucket, Counted, Pass, Puzzles, Stop, caller_address};
 
 /// The limits on the orders of one request, and what they need of its head.
 pub(crate) struct Limited {
@@ -52,7 +52,9 @@ impl<P: Port> Caller<P> {
     pub(crate) fn limited<'a, L: DoubleEndedIterator<Item = &'a [u8]>>(&self, lines: impl Fn(&'static str) -> L) -> Option<Box<Limited>> {
         let limits = self.gate.policy.limits(&self.port)?;
         let trusted = self.gate.proxies.get().map_or(&[][..], Vec::as_slice);
-        let address = limits.address.and_then(|_| peer()).map(|peer| caller_address(trusted, peer, lines(headers::FORWARDED_FOR)));
+        let unreadable = || self.metrics.unreadable_forwarded.increment(1);
+        let address =
+            limits.address.and_then(|_| peer()).map(|peer| caller_address(trusted, peer, lines(headers::FORWARDED_FOR), unreadable));
         let puzzle_bits = limits.puzzle_bits;
         let solution = puzzle_bits.and_then(|_| std::str::from_utf8(lines(headers::HOLDFAST_SOLUTION).next()?).ok()?.parse().ok());
         Some(Box::new(Limited { limits, address, puzzle_bits, solution }))
@@ -131,10 +133,10 @@ impl<P: Port> Caller<P> {
     fn charge(&self, limited: &Limited, order: Option<(BuyerHash, KeyHash)>) -> Result<Pass<'_>, Ruled> {
         let (Ok(seal), Some((buyer, key))) = (self.seal(), order) else { return Err((None, Reply::internal())) };
         let (limits, salt, now) = (&limited.limits, seal.salt, self.port.time().now.0);
-        let is_solved =
-            limited.puzzle_bits.zip(limited.solution).is_some_and(|(bits, found)| puzzle::is_solved(salt, key, bits, now, found));
+        let puzzles = limited.puzzle_bits.map(|bits| Puzzles { meter: self.port.meter(), salt, key, bits, now_ms: now });
+        let solved = puzzles.zip(limited.solution).and_then(|(puzzles, solution)| puzzles.solved_by(solution));
         let bucket = |counted, rate: Option<_>, whose: &[u8]| {
-            rate.filter(|_| counted == Counted::Key || !is_solved).map(|rate| Bucket::new(salt, counted, rate, whose))
+            rate.filter(|_| counted == Counted::Key || solved.is_none()).map(|rate| Bucket::new(salt, counted, rate, whose))
         };
         let sender = match (self.identity(), limited.address) {
             // A shop's server speaks for many buyers from one address. Its keys before and after a rotation share a bucket.
@@ -145,14 +147,14 @@ impl<P: Port> Caller<P> {
             (_, Some(IpAddr::V6(address))) => bucket(Counted::Address, limits.address, &address.octets()),
             (_, None) => None,
         };
-        let buckets = [bucket(Counted::Buyer, limits.buyer, &buyer.0.to_le_bytes()), sender];
+        let buckets = [solved.or_else(|| bucket(Counted::Buyer, limits.buyer, &buyer.0.to_le_bytes())), sender];
         self.port.meter().admit(now, (buyer, key), limits.one_at_a_time, buckets).map_err(|stop| match stop {
             Stop::SameOrder => (None, of_answer(&Answer::KeyInProgress).unwrap_or_else(Reply::internal)),
             Stop::OtherOrder => {
                 let detail = "Another order of this buyer has no answer yet. Repeat this one afterwards with the same key.";
                 (Some("one-at-a-time"), Reply::new(ProblemType::OneAtATime, detail))
             }
-            Stop::Empty(empty) => (Some(empty.counted.rule()), rate_limited(limited, empty, salt, key, now)),
+            Stop::Empty(empty) => (Some(empty.counted.rule()), rate_limited(limited, empty, puzzles)),
         })
     }
 }
@@ -161,17 +163,18 @@ fn shed() -> Ruled {
     (Some("delay"), Reply::new(ProblemType::Overloaded, "The node is too far behind to take this request. It had no effect. Repeat it."))
 }
 
-fn rate_limited(limited: &Limited, empty: Allowance, salt: Salt, key: KeyHash, now_ms: u64) -> Reply {
+fn rate_limited(limited: &Limited, empty: Allowance, puzzles: Option<Puzzles<'_>>) -> Reply {
     // The address shows an operator at once if it is that of a proxy which is not trusted.
     let who = match limited.address {
         Some(address) if empty.counted == Counted::Address => format!("The address {address}"),
         _ => format!("This {}", empty.counted.rule()),
     };
-    let unsolved = if limited.solution.is_some() && empty.counted != Counted::Key { " The solution is wrong or too old." } else { "" };
+    let unsolved =
+        if limited.solution.is_some() && empty.counted != Counted::Key { " The solution is wrong, used or too old." } else { "" };
     let detail =
         format!("{who} has reached its limit on orders, {}.{unsolved} Wait, and repeat with the same Idempotency-Key.", empty.rate);
     Reply { allowance: Some(empty), ..Reply::new(ProblemType::RateLimited, detail) }.with(|problem| {
         problem.retry_after_ms = Some(empty.more_in_ms.into());
-        problem.puzzle = limited.puzzle_bits.filter(|_| empty.counted != Counted::Key).map(|bits| puzzle::pose(salt, key, bits, now_ms));
+        problem.puzzle = puzzles.filter(|_| empty.counted != Counted::Key).and_then(Puzzles::pose);
     })
 }

@@ -3,6 +3,7 @@
 use holdfast_api::{Access, Limits, ProblemType};
 use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
 use holdfast_node_access::{PolicyDoc, PolicyRefusal, Root};
+use holdfast_raft::limits::RESTORE_LEAP_ENTRIES;
 
 use super::Caller;
 use crate::limits::MAX_POLICY_TRIES;
@@ -38,7 +39,11 @@ impl<P: Port> Caller<P> {
         // A node that is behind would refuse a key that was made elsewhere a moment ago, or find that there is nothing to change.
         self.port.linearize().await.map_err(of_unavailable)?;
         for _ in 0..MAX_POLICY_TRIES {
-            let (version, document) = self.document()?;
+            let (version, mut document) = self.document()?;
+            // A restore moves the numbers of keys only if its backup has a policy. Otherwise the first one must.
+            if version == 0 && self.port.inventory().last_index().0 >= RESTORE_LEAP_ENTRIES {
+                document.skip_numbers(rand::random());
+            }
             let (next, given) = step(&document, self.gate.policy.root.as_ref()).map_err(|refusal| refused(&refusal))?;
             if next == document {
                 return Ok(Changed { access: self.described(version, &document), given });

@@ -19,9 +19,15 @@ use crate::request::body::read_as_sent;
 use crate::spec::{Call, Permission};
 
 impl<P: Port> Gate<P> {
-    /// Whether a request must go through [`verified`](Self::verified). Mode `open` looks at no credentials.
+    /// Whether a request must go through [`verified`](Self::verified). Mode `open` looks at no credentials. A request with a bearer
+    /// may have signatures of others, such as a proxy.
     pub(crate) fn must_verify(&self, request: &Request<Body>) -> bool {
-        Signature::is_in(request.headers()) && self.policy.keyring(&self.app.port).mode() != Mode::Open
+        let headers = request.headers();
+        if !Signature::is_in(headers) {
+            return false;
+        }
+        let keyring = self.policy.keyring(&self.app.port);
+        keyring.mode() != Mode::Open && (!headers.contains_key(AUTHORIZATION) || Signature::is_for(&keyring, headers))
     }
 
     /// The request with the credential of its signer. In mode `observe`, one with a bad signature goes on as it is.
@@ -79,7 +85,7 @@ fn signer(keyring: &Keyring, head: &Parts, now_ms: u64) -> Result<(HeaderValue, 
     if head.headers.contains_key(AUTHORIZATION) {
         return Err(BadSignature::WithBearer);
     }
-    let credential = keyring.signer(&Signature::read(head, now_ms)?)?;
+    let credential = keyring.signer(&Signature::read(head, keyring, now_ms)?)?;
     let mut bearer = HeaderValue::try_from(format!("Bearer {}", credential.reveal())).map_err(|_| BadSignature::Malformed)?;
     bearer.set_sensitive(true);
     let identity = keyring.identify(Some(bearer.as_bytes()), now_ms)?;

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use super::{READ_PLACE, record};
 use crate::app::{App, OpenStream};
-use crate::gate::Caller;
+use crate::gate::{Caller, Share};
 use crate::limits::{EVENT_PACE, MAX_PLACE_POLLS, POLL_PAUSE_EACH};
 use crate::orders;
 use crate::port::{Port, Unavailable};
@@ -54,6 +54,7 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
 async fn poll<P: Port>(caller: &Caller<P>, place: PlaceRef, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
     let full =
         |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");
+    let _share = caller.take_share(Share::Poll)?;
     let _open = OpenStream::new(caller.metrics.place_polls.clone(), caller.polls.clone().try_acquire_owned().map_err(full)?);
     let (stopping, mut applied) = (caller.port.stopping(), caller.port.applied());
     let is_waiting = || caller.port.inventory().place(place).is_some_and(|place| place.status.is_waiting());

@@ -46,11 +46,13 @@ metrics! {
     PLACE_POLLS = "holdfast_place_polls", Gauge, "",
         "Requests that wait for the turn of a place.";
     PROBLEMS = "holdfast_problems_total", Counter, "type",
-        "Error answers to any call, by problem type. `apply-before-passed` counts requests whose `Apply-Before` had passed when they arrived: they are answered `overloaded`, but the caller's clock is the cause.";
+        "Error answers to any call, by problem type. `apply-before-passed` counts requests whose `Apply-Before` had passed when they arrived: they are answered `overloaded`, but the caller's clock is the cause. So are those of `buyer-share`, whose buyer has too many at once.";
     ACCESS_REFUSALS = "holdfast_access_refusals_total", Counter, "reason",
         "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `signature`, `role`, `other-buyer`, `standing`, or `stale` if the node could not prove that its access policy is current.";
     LIMIT_REFUSALS = "holdfast_limit_refusals_total", Counter, "rule",
-        "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and lists that were shed.";
+        "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and lists that were shed, `buyer-share` requests beyond a buyer's share of the node.";
+    UNREADABLE_FORWARDED = "holdfast_unreadable_forwarded_total", Counter, "",
+        "Requests that the limit on addresses counted as those of a trusted proxy, because its entry in `X-Forwarded-For` is no address.";
     DELAY_SECONDS = "holdfast_delay_seconds", Gauge, "",
         "Time that a new order would wait for a processor and behind full batches. Orders are shed above a quarter of `orders.request_ttl_ms`.";
     EVENT_STREAMS = "holdfast_event_streams", Gauge, "",

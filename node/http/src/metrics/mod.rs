@@ -52,6 +52,8 @@ pub struct Metrics {
     pub access_refusals: Labelled,
     /// [`c::LIMIT_REFUSALS`].
     pub limit_refusals: Labelled,
+    /// [`c::UNREADABLE_FORWARDED`].
+    pub unreadable_forwarded: Counter,
     /// [`c::DELAY_SECONDS`].
     pub delay_seconds: Gauge,
     /// [`c::EVENT_STREAMS`].
@@ -97,6 +99,7 @@ impl Metrics {
             problems,
             access_refusals: labelled(&c::ACCESS_REFUSALS),
             limit_refusals: labelled(&c::LIMIT_REFUSALS),
+            unreadable_forwarded: counter(&c::UNREADABLE_FORWARDED),
             delay_seconds: gauge(&c::DELAY_SECONDS),
             event_streams: gauge(&c::EVENT_STREAMS),
             listeners: ListenerMetrics::new(counter, gauge),

@@ -18,7 +18,7 @@ use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use http::{HeaderValue, StatusCode};
 use serde::Serialize;
 
-pub(crate) use problem_reply::{APPLY_BEFORE_POINTER, Reply};
+pub(crate) use problem_reply::{APPLY_BEFORE_POINTER, BUYER_SHARE, Reply};
 
 const JSON: HeaderValue = HeaderValue::from_static(holdfast_api::headers::JSON);
 

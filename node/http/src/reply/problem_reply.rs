@@ -17,6 +17,9 @@ const PROBLEM_JSON: HeaderValue = HeaderValue::from_static(headers::PROBLEM_JSON
 /// The header `Apply-Before` as a problem's pointer.
 pub(crate) const APPLY_BEFORE_POINTER: &str = "header/apply-before";
 
+/// The rule of a refusal because a buyer has used up a share of the node.
+pub(crate) const BUYER_SHARE: &str = "buyer-share";
+
 /// How to send a key (RFC 6750).
 const BEARER: &str = "Bearer";
 
@@ -65,11 +68,14 @@ impl Reply {
         )
     }
 
-    /// The name under which the metrics count the problem: its type, or `apply-before-passed` if a wrong clock of the caller looks like
-    /// overload.
+    /// The name under which the metrics count the problem: its type, or `apply-before-passed` or `buyer-share` if one caller's clock or
+    /// greed looks like overload.
     pub(crate) fn counted_as(&self) -> &'static str {
-        let is_late = self.kind == ProblemType::Overloaded && self.problem.pointer.as_deref() == Some(APPLY_BEFORE_POINTER);
-        if is_late { "apply-before-passed" } else { self.kind.name() }
+        match self.kind {
+            ProblemType::Overloaded if self.problem.pointer.as_deref() == Some(APPLY_BEFORE_POINTER) => "apply-before-passed",
+            ProblemType::Overloaded if self.problem.rule.as_deref() == Some(BUYER_SHARE) => BUYER_SHARE,
+            kind => kind.name(),
+        }
     }
 
     /// Sets extensions.

@@ -202,9 +202,11 @@ impl Call {
         let with_log: &[P] =
             if self.method == "GET" { &[] } else { &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin] };
         let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
+        let with_token: &[P] = if matches!(self.may, Permission::Order | Permission::ReadOrders) { &[P::Overloaded] } else { &[] };
         // A starting node answers `stale`.
         let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::Stale, P::Internal] };
-        let is_possible = |kind: &P| [self.problems, with_body, with_log, with_key, always].iter().any(|some| some.contains(kind));
+        let is_possible =
+            |kind: &P| [self.problems, with_body, with_log, with_key, with_token, always].iter().any(|some| some.contains(kind));
         P::ALL.iter().copied().filter(is_possible).collect()
     }
 }

@@ -19,6 +19,8 @@ pub(crate) const STAMP: ResponseHeader = (
     Type::Integer,
     "Cluster time in milliseconds at which a definite answer was true. A batch has the lowest of its definite answers.",
 );
+pub(crate) const CLUSTER: ResponseHeader =
+    ("Holdfast-Cluster", Type::String, "Id of the cluster whose events follow. A restore changes it.");
 pub(crate) const REPLAYED: ResponseHeader =
     ("Idempotency-Replayed", Type::String, "`true` if an earlier request with the same key did what this one asks for.");
 const RETRY_AFTER: ResponseHeader = ("Retry-After", Type::Integer, "Seconds to wait before a retry.");
@@ -34,8 +36,8 @@ pub(crate) const RATE_LIMIT: ResponseHeader = (
 pub(crate) const RATE_POLICY: ResponseHeader =
     ("RateLimit-Policy", Type::String, "Orders and seconds of that limit: `\"buyer\";q=10;w=60`.");
 
-const ALL: [ResponseHeader; 11] =
-    [RATE_LIMIT, RATE_POLICY, CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
+const ALL: [ResponseHeader; 12] =
+    [RATE_LIMIT, RATE_POLICY, CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, CLUSTER, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
 
 /// Every header, for the document's components.
 pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {

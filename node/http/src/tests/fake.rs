@@ -254,6 +254,10 @@ impl Port for Arc<Fake> {
         NODE
     }
 
+    fn cluster_id(&self) -> u128 {
+        9
+    }
+
     fn is_fresh(&self) -> bool {
         self.is_fresh.load(Ordering::Relaxed)
     }
@@ -325,7 +329,7 @@ impl Port for Arc<Fake> {
         };
         let (leader, term, committed) = (Some(NODE), 1, applied);
         ClusterView {
-            cluster_id: 9,
+            cluster_id: self.cluster_id(),
             leader,
             term,
             committed,

@@ -28,6 +28,7 @@ mod payments;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod roles;
+mod shares;
 mod signatures;
 mod starting;
 mod stock;

@@ -65,6 +65,39 @@ async fn a_signed_order_passes_and_none_with_a_flipped_byte() {
 }
 
 #[tokio::test]
+async fn signatures_of_others_are_passed_over() {
+    let guarded = Guarded::new(Mode::Keys);
+    let own = sign(&guarded.seller, &one("ann"), NOW, "");
+    let zeros = STANDARD.encode([0; 32]);
+    for foreign in
+        [r#"("@authority" "signature";key="sig");created=1;keyid="edge";alg="ed25519""#, r#"("@path");created=1;keyid="proxy.1""#]
+    {
+        let (input, proof) = (format!("proxy={foreign}"), format!("proxy=:{zeros}:"));
+        let with = |input: String, signature: String| {
+            let mut parts = own.clone();
+            (parts[4], parts[5]) = (input, signature);
+            parts
+        };
+        let (before, after) = (
+            with(format!("{input}, {}", own[4]), format!("{},{proof}", own[5])),
+            with(format!("{}, {input}", own[4]), format!("{proof}, {}", own[5])),
+        );
+        assert_eq!([send(&guarded, &before).await.status, send(&guarded, &after).await.status], [201, 201], "{foreign}");
+        let alone = with(input, proof);
+        assert_eq!(send(&guarded, &alone).await.status, 401);
+        assert_eq!(guarded.api(&guarded.seller, request(&alone).unwrap()).await.status, 201, "beside a bearer");
+    }
+    let mut twice = own.clone();
+    for part in [4, 5] {
+        twice[part] = format!("{0}, other{0}", own[part]);
+    }
+    assert_eq!(send(&guarded, &twice).await.problem(), "signature-invalid", "two signers of this cluster");
+    let mut spaced = own;
+    spaced[4] = spaced[4].replace('(', "( ").replace(";created", "; created");
+    assert_eq!(send(&guarded, &spaced).await.status, 201, "the canonical form is signed");
+}
+
+#[tokio::test]
 async fn a_signature_must_be_recent_and_cover_the_whole_order() {
     let guarded = Guarded::new(Mode::Keys);
     let signed = |created, without| sign(&guarded.seller, &one("ann"), created, without);

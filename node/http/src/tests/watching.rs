@@ -56,6 +56,25 @@ async fn the_feed_sends_history_and_then_new_events() {
 }
 
 #[tokio::test]
+async fn a_stream_that_breaks_before_its_first_event_loses_none() {
+    let shop = Shop::selling(9);
+    for (number, path) in ["/v1/events", "/v1/events?buyer=ann"].into_iter().enumerate() {
+        let id = shop.buy(&number.to_string(), &one("ann")).await.body["id"].as_str().unwrap().to_owned();
+        let first_id = async |last: Option<&str>| {
+            let request = last.into_iter().fold(Request::get(path), |request, last| request.header("last-event-id", last));
+            let response = shop.raw(request.body(axum::body::Body::empty()).unwrap()).await;
+            assert_eq!(response.headers()["holdfast-cluster"], shop.get("/v1/cluster").await.body["cluster_id"].as_str().unwrap());
+            let frame = response.into_body().into_data_stream().next().await.unwrap().unwrap();
+            std::str::from_utf8(&frame).unwrap().lines().find_map(|line| line.strip_prefix("id: ")).unwrap().to_owned()
+        };
+        let start = first_id(None).await;
+        shop.api(json("POST", &format!("/v1/orders/{id}/confirm"), &[], "")).await;
+        assert_eq!([first_id(Some(&start)).await, first_id(Some("7-3")).await], [&start, "7-3"]);
+        assert_eq!(read(&mut follow(&shop, path, Some(&start)).await, 1).await[0].1.change.name(), "order-confirmed");
+    }
+}
+
+#[tokio::test]
 async fn the_feed_reports_a_held_order_once() {
     let shop = Shop::selling(9);
     let id = shop.buy("k1", &one("ann")).await.body["id"].as_str().unwrap().to_owned();

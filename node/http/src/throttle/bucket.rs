@@ -12,6 +12,8 @@ pub(crate) enum Counted {
     Buyer = 0,
     Address = 1,
     Key = 2,
+    /// The uses of a puzzle, in place of its buyer's orders.
+    Solution = 3,
 }
 
 /// The bucket of one buyer, address or key.
@@ -37,7 +39,7 @@ impl Counted {
     /// The name of the rule in problems, headers and metrics.
     pub(crate) fn rule(self) -> &'static str {
         match self {
-            Self::Buyer => "buyer",
+            Self::Buyer | Self::Solution => "buyer",
             Self::Address => "address",
             Self::Key => "key",
         }

@@ -11,4 +11,6 @@ pub const SHARE_WITHIN: Duration = Duration::from_secs(3);
 /// Most buckets whose charges wait to be sent. Further ones count on this node only.
 pub(crate) const MAX_UNSHARED: usize = 32_768;
 /// A puzzle changes at this interval, and the one before it stays valid.
-pub(crate) const PUZZLE_PERIOD_MS: u64 = 60_000;
+pub(crate) const PUZZLE_PERIOD_SECONDS: u32 = 60;
+/// Most puzzles in that time for one idempotency key, or for one buyer's joins of one line.
+pub(crate) const MAX_PUZZLES_OF_KEY: u8 = 16;

@@ -13,9 +13,9 @@ use tokio::sync::Notify;
 
 use super::debts::Debts;
 use super::limits::MAX_UNSHARED;
-use super::{Allowance, Bucket};
+use super::{Allowance, Bucket, Counted};
 
-/// The buckets of an order: that of its buyer, and that of its address or key.
+/// The buckets of an order: that of its buyer or its puzzle, and that of its address or key.
 type Buckets = [Option<Bucket>; 2];
 
 /// The buckets and the orders in flight of one node.
@@ -80,7 +80,15 @@ impl Meter {
         }
         in_flight.insert(order);
         buckets.iter().flatten().for_each(|bucket| debts.charge(bucket.id, bucket.cost()));
-        Ok(Pass { meter: self, order, buckets, is_refunded: false, allowance: tightest(debts) })
+        let allowance = tightest(debts).filter(|allowance| allowance.counted != Counted::Solution);
+        Ok(Pass { meter: self, order, buckets, is_refunded: false, allowance })
+    }
+
+    /// Whether `bucket` would admit an order.
+    pub(super) fn has_room(&self, now_ms: u64, bucket: Bucket) -> bool {
+        let debts = &mut locked(&self.state).debts;
+        debts.advance(now_ms);
+        bucket.allowance(debts.of(bucket.id)).left > 0
     }
 
     /// Waits until there are charges for the other nodes.

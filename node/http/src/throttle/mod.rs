@@ -21,7 +21,7 @@ mod debts;
 pub mod limits;
 mod meter;
 mod proxies;
-pub(crate) mod puzzle;
+mod puzzle;
 mod salt;
 #[cfg(test)]
 mod tests;
@@ -31,4 +31,5 @@ pub use meter::{Charge, Meter};
 pub(crate) use meter::{Pass, Stop};
 pub use proxies::Network;
 pub use proxies::caller_address;
+pub(crate) use puzzle::Puzzles;
 pub(crate) use salt::Salt;

@@ -3,7 +3,7 @@
 //! Each proxy appends its own peer to `X-Forwarded-For`, and the caller may have written anything before that. So the header is read from
 //! its end, and only as far as trusted proxies wrote it.
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr};
 
 use serde::{Deserialize, Serialize};
 
@@ -45,13 +45,22 @@ impl From<Network> for String {
 }
 
 /// The address that limits count for a request from `peer` with these lines of `X-Forwarded-For`. Of an IPv6 address it is the first half,
-/// because one household has all of the second.
-pub fn caller_address<'a>(trusted: &[Network], peer: IpAddr, forwarded: impl DoubleEndedIterator<Item = &'a [u8]>) -> IpAddr {
+/// because one household has all of the second. If a trusted proxy wrote something that is no address, it is that proxy's, and `unreadable` is called.
+pub fn caller_address<'a>(
+    trusted: &[Network],
+    peer: IpAddr,
+    forwarded: impl DoubleEndedIterator<Item = &'a [u8]>,
+    unreadable: impl FnOnce(),
+) -> IpAddr {
     let mut hops = forwarded.rev().flat_map(|line| line.rsplit(|byte| *byte == b','));
     let mut caller = peer.to_canonical();
     while trusted.iter().any(|network| network.contains(caller))
-        && let Some(earlier) = hops.next().and_then(read_hop)
+        && let Some(earlier) = hops.next().map(read_hop)
     {
+        let Some(earlier) = earlier else {
+            unreadable();
+            break;
+        };
         caller = earlier.to_canonical();
     }
     match caller {
@@ -60,10 +69,11 @@ pub fn caller_address<'a>(trusted: &[Network], peer: IpAddr, forwarded: impl Dou
     }
 }
 
-/// Some proxies add the port.
+/// Some proxies add the port, and not all of them put an IPv6 address into brackets for it. Some write the brackets without a port.
 fn read_hop(hop: &[u8]) -> Option<IpAddr> {
     let hop = std::str::from_utf8(hop.trim_ascii()).ok()?;
-    hop.parse().or_else(|_| hop.parse().map(|with_port: SocketAddr| with_port.ip())).ok()
+    let address = |text: &str| text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text).parse().ok();
+    address(hop).or_else(|| hop.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).and_then(|(host, _)| address(host)))
 }
 
 #[cfg(test)]
@@ -81,9 +91,16 @@ mod tests {
             ("10.0.0.1", &["192.0.2.9, unknown"], "10.0.0.1"),
             ("fd00::1", &["[2001:db8:1:2:3:4:5:6]:80"], "2001:db8:1:2::"),
             ("fd00::1", &["::ffff:192.0.2.1"], "192.0.2.1"),
+            ("fd00::1", &["2001:db8:3:4:5:6:7:8:64828"], "2001:db8:3:4::"),
+            ("fd00::1", &["2001:db8:3:4:5:6:7:8:443"], "2001:db8:3:4::"),
+            ("fd00::1", &["2001:db8:3::8:64828"], "2001:db8:3::"),
+            ("fd00::1", &["[2001:db8::1]"], "2001:db8::"),
+            ("10.0.0.1", &["192.0.2.1:unknown"], "10.0.0.1"),
             ("fd00::2", &["192.0.2.1"], "fd00::"),
         ] {
-            let found = caller_address(&trusted, peer.parse().unwrap(), lines.iter().map(|line| line.as_bytes()));
+            let mut is_unreadable = false;
+            let found = caller_address(&trusted, peer.parse().unwrap(), lines.iter().map(|line| line.as_bytes()), || is_unreadable = true);
+            assert_eq!(is_unreadable, lines.concat().ends_with("unknown"), "{lines:?}");
             assert_eq!(found.to_string(), caller, "{peer} {lines:?}");
         }
     }

@@ -1,24 +1,54 @@
-//! The work that takes one order past a rate limit.
+//! The work that takes one request past a rate limit.
 //!
-//! Nodes store nothing. The challenge is a hash of the minute, the buyer and the idempotency key, and a key makes at most one order.
+//! A challenge is a hash of the minute, the request's key and a serial number. The key alone would not do: all joins of a buyer have the same
+//! one, and so have all refused attempts of an order. So a solution is spent like the only token of a bucket, which the nodes share as they
+//! share every charge. The next puzzle of that key has the next number.
 
-use holdfast_api::Puzzle;
+use holdfast_api::{OrderRate, Puzzle};
 use holdfast_inventory::KeyHash;
 use sha2::{Digest as _, Sha256};
 
-use super::Salt;
-use super::limits::PUZZLE_PERIOD_MS;
+use super::limits::{MAX_PUZZLES_OF_KEY, PUZZLE_PERIOD_SECONDS};
+use super::{Bucket, Counted, Meter, Salt};
 
-/// The puzzle for the order with this key.
-pub(crate) fn pose(salt: Salt, key: KeyHash, bits: u32, now_ms: u64) -> Puzzle {
-    let hash = salt.hash(&[b"puzzle", &(now_ms / PUZZLE_PERIOD_MS).to_le_bytes(), &key.0.to_le_bytes()]);
-    Puzzle { challenge: format!("{hash:016x}"), bits }
+/// The puzzles of one key.
+#[derive(Clone, Copy)]
+pub(crate) struct Puzzles<'a> {
+    pub(crate) meter: &'a Meter,
+    pub(crate) salt: Salt,
+    pub(crate) key: KeyHash,
+    pub(crate) bits: u32,
+    pub(crate) now_ms: u64,
 }
 
-/// Whether `solution` solves the order's current puzzle, or the one before.
-pub(crate) fn is_solved(salt: Salt, key: KeyHash, bits: u32, now_ms: u64, solution: u64) -> bool {
-    [now_ms, now_ms.saturating_sub(PUZZLE_PERIOD_MS)].into_iter().any(|at| {
-        let hash = Sha256::digest(format!("{}{solution}", pose(salt, key, bits, at).challenge));
-        u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]).leading_zeros() >= bits
-    })
+impl Puzzles<'_> {
+    /// The next puzzle, unless all of this minute are spent.
+    pub(crate) fn pose(self) -> Option<Puzzle> {
+        self.unspent(self.period()).map(|(challenge, _)| Puzzle { challenge, bits: self.bits })
+    }
+
+    /// The bucket to charge, if `solution` solves the next puzzle of this minute or of the one before.
+    pub(crate) fn solved_by(self, solution: u64) -> Option<Bucket> {
+        let mut open = [self.period(), self.period().saturating_sub(1)].into_iter().filter_map(|period| self.unspent(period));
+        open.find_map(|(challenge, bucket)| {
+            let hash = Sha256::digest(format!("{challenge}{solution}"));
+            (u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]).leading_zeros() >= self.bits).then_some(bucket)
+        })
+    }
+
+    fn period(self) -> u64 {
+        self.now_ms / 1_000 / u64::from(PUZZLE_PERIOD_SECONDS)
+    }
+
+    /// The first challenge of a period that is not spent, and its bucket.
+    fn unspent(self, period: u64) -> Option<(String, Bucket)> {
+        (0..MAX_PUZZLES_OF_KEY).find_map(|serial| {
+            // The first has no number, so that nodes of release 0.2.0 pose the same.
+            let serial = if serial == 0 { &[][..] } else { &[serial] };
+            let hash = self.salt.hash(&[b"puzzle", &period.to_le_bytes(), &self.key.0.to_le_bytes(), serial]);
+            let once = OrderRate { orders: 1, seconds: 2 * PUZZLE_PERIOD_SECONDS };
+            let bucket = Bucket::new(self.salt, Counted::Solution, once, &hash.to_le_bytes());
+            self.meter.has_room(self.now_ms, bucket).then(|| (format!("{hash:016x}"), bucket))
+        })
+    }
 }

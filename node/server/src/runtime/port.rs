@@ -107,6 +107,10 @@ impl Port for Serving {
         self.runtime.config.node
     }
 
+    fn cluster_id(&self) -> u128 {
+        super::standing::cluster_id(&self.raft)
+    }
+
     fn is_fresh(&self) -> bool {
         let now = self.runtime.clock.moment();
         self.runtime.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= self.runtime.config.desk.fresh_for)

@@ -12,6 +12,10 @@ use super::message::{self, Message, Reply};
 use super::{Runtime, limits};
 use crate::disk_space::{directory_bytes, free_bytes};
 
+pub(super) fn cluster_id(raft: &RaftNode) -> u128 {
+    raft.identity().cluster.as_ref().map_or(0, |roster| roster.cluster.0)
+}
+
 impl Runtime {
     /// The cluster as this node sees it. Fields that only the leader knows are `None` if it does not answer, except that this node is
     /// alive.
@@ -31,7 +35,7 @@ impl Runtime {
         let mut members: Vec<MemberView> = members.chain(joining).collect();
         members.sort_unstable_by_key(|member| member.node);
         ClusterView {
-            cluster_id: raft.identity().cluster.as_ref().map_or(0, |roster| roster.cluster.0),
+            cluster_id: cluster_id(raft),
             // An isolated leader still answers itself. Only a freshness proof shows that a majority follows it.
             leader: status.leader.filter(|_| standings.is_some() && self.is_proven()),
             term: status.term,
