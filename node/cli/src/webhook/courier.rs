@@ -1,4 +1,4 @@
-//! Repeats one event until the receiver accepts it.
+//! Repeats one event until the receiver accepts it, or has refused it too often.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,16 +7,20 @@ use holdfast_api::FeedEvent;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
+use super::brake::Brake;
 use super::limits::{JITTER, MIN_PAUSE};
-use super::receiver::{Answer, Receiver};
+use super::receiver::{Answer, Fault, Receiver};
 
 pub(super) struct Courier {
     pub(super) receiver: Receiver,
-    /// After the first failure, the second, and so on. The last one repeats: no event is given up.
+    /// After the first failure, the second, and so on. The last one repeats.
     pub(super) pauses: Vec<Duration>,
     /// One for each request in flight. An event that pauses holds none.
     pub(super) places: Semaphore,
-    /// Ends all pauses.
+    /// After so many refusals an event is given up. Without it none ever is.
+    pub(super) most_refusals: Option<u32>,
+    pub(super) brake: Brake,
+    /// Ends the pauses of single events.
     pub(super) hurry: Notify,
     /// Prevents further attempts. Those in flight are finished, so that a clean stop causes no duplicates of them.
     pub(super) stop: CancellationToken,
@@ -24,27 +28,48 @@ pub(super) struct Courier {
 
 pub(super) enum Delivery {
     Accepted(Box<FeedEvent>),
+    /// The event, and the last answer.
+    GivenUp(Box<FeedEvent>, String),
     Gone,
     Stopped,
 }
 
 impl Courier {
+    /// Ends all pauses.
+    pub(super) fn hurry(&self) {
+        self.brake.release();
+        self.hurry.notify_waiters();
+    }
+
     pub(super) async fn deliver(self: Arc<Self>, event: FeedEvent) -> Delivery {
-        let mut failures = 0;
+        let (mut failures, mut step, mut refusals) = (0_u64, 0, 0_u32);
         loop {
             let place = self.places.acquire().await;
-            if self.stop.is_cancelled() {
-                return Delivery::Stopped;
-            }
+            let turn = tokio::select! {
+                biased;
+                () = self.stop.cancelled() => return Delivery::Stopped,
+                turn = self.brake.turn() => turn,
+            };
             let hurry = self.hurry.notified();
-            let (cause, asked_pause) = match self.receiver.post(&event).await {
+            let answer = self.receiver.post(&event).await;
+            match answer {
+                Answer::Failed { fault: Fault::RateLimited | Fault::Overloaded, asked_pause, .. } => turn.overloaded(asked_pause),
+                _ => turn.passed(),
+            }
+            drop(place);
+            let (cause, asked_pause, fault) = match answer {
                 Answer::Accepted => break,
                 Answer::Gone => return Delivery::Gone,
-                Answer::Failed { cause, asked_pause } => (cause, asked_pause),
+                Answer::Failed { cause, asked_pause, fault } => (cause, asked_pause, fault),
             };
-            drop(place);
-            let pause = pause_after(&self.pauses, failures).max(asked_pause);
+            let pause = pause_after(&self.pauses, step).max(asked_pause);
             failures += 1;
+            // Otherwise a rate limit would push the events that meet it to pauses of hours.
+            step += usize::from(fault != Fault::RateLimited);
+            refusals += u32::from(fault == Fault::Refused);
+            if self.most_refusals.is_some_and(|most| refusals >= most) {
+                return Delivery::GivenUp(Box::new(event), cause);
+            }
             tracing::warn!(event = %event.id(), failures, again_in = ?pause, "not delivered: {cause}");
             tokio::select! {
                 () = tokio::time::sleep(pause.mul_f64(1.0 + JITTER * rand::random::<f64>())) => {}

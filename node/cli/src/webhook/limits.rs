@@ -27,3 +27,9 @@ pub(super) const FEED_PAUSE: Duration = Duration::from_secs(1);
 pub(super) const CLUSTER_LOOK: Duration = Duration::from_secs(5);
 /// Length of a secret, by the specification.
 pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
+/// Pause of the whole sender after a receiver has said that it is overloaded, unless it asks for a longer one.
+pub(super) const FIRST_BRAKE: Duration = Duration::from_secs(1);
+/// That pause doubles up to this while the receiver stays overloaded.
+pub(super) const LONGEST_BRAKE: Duration = Duration::from_mins(1);
+/// Most headers of `--header-file`.
+pub(super) const MAX_HEADERS: usize = 64;

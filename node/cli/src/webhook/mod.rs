@@ -1,16 +1,22 @@
 //! `holdfast webhook`: posts the change feed to a URL, by the Standard Webhooks specification.
 //!
 //! It is a process of its own, so that a slow receiver cannot slow a sale and nodes call no foreign hosts. The cluster's history is its
-//! queue, and a cursor its only state. Every event arrives at least once, and those of one order or one SKU arrive in sequence.
+//! queue, and a cursor its only state. Every event arrives at least once or is set aside, and those of one order or one SKU arrive in sequence.
 
+mod aside;
+mod brake;
 mod courier;
 mod cursor;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
+mod headers;
 mod limits;
+mod proxy;
 mod receiver;
 mod relay;
 mod signer;
+#[cfg(test)]
+mod tests;
 mod window;
 
 use std::fmt::Display;
@@ -24,10 +30,12 @@ use holdfast_node_process::log::{LogFormat, LogSection};
 use holdfast_node_process::{bounded_file, stop};
 use tokio::sync::{Notify, Semaphore};
 
+use self::aside::Aside;
+use self::brake::Brake;
 use self::courier::Courier;
 use self::cursor::Cursor;
 use self::limits::MAX_PARALLEL;
-use self::receiver::Receiver;
+use self::receiver::{Receiver, Route};
 use self::relay::Relay;
 use self::signer::Signer;
 use crate::endpoints::Endpoints;
@@ -54,7 +62,7 @@ const TYPES: [&str; 13] = [
 /// Post every change of orders and stock to a URL, signed, until it is stopped.
 #[derive(Debug, Args)]
 pub(crate) struct WebhookArgs {
-    /// Address of the receiver, with http or https.
+    /// Address of the receiver, with http or https. One with https is reached through the proxy that the environment names.
     #[arg(long, env = "HOLDFAST_WEBHOOK_URL", hide_env_values = true)]
     url: String,
     /// File with the secret that the receiver knows too. With several lines, each secret signs.
@@ -78,6 +86,15 @@ pub(crate) struct WebhookArgs {
     /// PEM file of the authorities that may sign the receiver's certificate. Default: those of the system.
     #[arg(long, value_name = "FILE")]
     receiver_ca: Option<PathBuf>,
+    /// File with headers for the receiver, one on each line, such as `Authorization: Bearer 123`.
+    #[arg(long, value_name = "FILE")]
+    header_file: Option<PathBuf>,
+    /// Append an event that the receiver keeps refusing to this file, and go on. Default: no event is given up.
+    #[arg(long, value_name = "FILE")]
+    set_aside: Option<PathBuf>,
+    /// Refusals after which an event is set aside. Overload and missing answers do not count.
+    #[arg(long, value_name = "N", default_value_t = 10, requires = "set_aside", value_parser = clap::value_parser!(u32).range(1..))]
+    set_aside_after: u32,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -90,17 +107,22 @@ impl WebhookArgs {
 
 pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let url = receiver::read_url(&args.url).map_err(Failure::Usage)?;
-    let secrets = bounded_file::read(&args.secret_file, MAX_SMALL_FILE_BYTES).map_err(about(&args.secret_file))?;
-    let signer = Signer::new(&String::from_utf8_lossy(&secrets)).map_err(about(&args.secret_file))?;
+    let signer = read_file(&args.secret_file, Signer::new)?;
+    let headers = args.header_file.as_deref().map(|file| read_file(file, headers::read)).transpose()?.unwrap_or_default();
+    let proxy = proxy::of_environment(&url).map_err(Failure::Usage)?;
+    let through = proxy.as_ref().map(|proxy| proxy.uri().to_string());
+    let route = Route { authorities: args.receiver_ca.as_deref(), proxy, headers };
     let courier = Arc::new(Courier {
-        receiver: Receiver::new(url.clone(), signer, args.receiver_ca.as_deref()).map_err(Failure::Failed)?,
+        receiver: Receiver::new(url.clone(), signer, route).map_err(Failure::Failed)?,
         pauses: list::all(&args.retry_after),
         places: Semaphore::new(args.parallel.into()),
+        most_refusals: args.set_aside.is_some().then_some(args.set_aside_after),
+        brake: Brake::default(),
         hurry: Notify::new(),
         stop: stop::on_signal()?,
     });
     let hurried = Arc::clone(&courier);
-    stop::on_hangup(move || hurried.hurry.notify_waiters())?;
+    stop::on_hangup(move || hurried.hurry())?;
     let format = if args.json() { LogFormat::Json } else { LogFormat::Text };
     holdfast_node_process::log::start(&LogSection { format, ..LogSection::default() }, &[]).map_err(Failure::Failed)?;
 
@@ -110,8 +132,23 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
         tracing::warn!("--from has no effect, because the cursor exists: to begin there, remove {}", args.cursor.display());
     }
     let cursor = Cursor::open(&args.cursor, &cluster.cluster_id, args.from.unwrap_or(cluster.applied + 1)).map_err(about(&args.cursor))?;
-    tracing::info!(receiver = url.host(), next = %cursor.next(), "following the feed");
-    Relay::new(courier, cursor, list::all(&args.only)).run(&client).await
+    let aside = args.set_aside.as_deref().map(|file| open_aside(file, &args)).transpose()?;
+    tracing::info!(receiver = url.host(), proxy = through, next = %cursor.next(), "following the feed");
+    Relay::new(courier, cursor, list::all(&args.only), aside).run(&client).await
+}
+
+fn read_file<T>(file: &Path, read: impl FnOnce(&str) -> Result<T, String>) -> Result<T, Failure> {
+    let bytes = bounded_file::read(file, MAX_SMALL_FILE_BYTES).map_err(about(file))?;
+    read(&String::from_utf8_lossy(&bytes)).map_err(about(file))
+}
+
+/// Refuses the sender's other files: the next cursor would replace the events, and a secret would get them appended.
+fn open_aside(file: &Path, args: &WebhookArgs) -> Result<Aside, Failure> {
+    let mut others = [&args.cursor, &args.secret_file].into_iter().chain(&args.header_file).chain(&args.receiver_ca);
+    if file.canonicalize().is_ok_and(|file| others.any(|other| other.canonicalize().is_ok_and(|other| other == file))) {
+        return Err(Failure::Usage("--set-aside needs a file of its own".into()));
+    }
+    Aside::open(file).map_err(about(file))
 }
 
 fn about<E: Display>(file: &Path) -> impl FnOnce(E) -> Failure {

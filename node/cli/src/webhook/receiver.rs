@@ -10,7 +10,10 @@ use http::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
 use http::{HeaderMap, Request, StatusCode, Uri};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::{Client, connect::HttpConnector};
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::proxy::Tunnel;
+use hyper_util::client::proxy::matcher::Intercept;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -24,7 +27,23 @@ use super::signer::Signer;
 pub(super) struct Receiver {
     url: Uri,
     signer: Signer,
-    connections: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    headers: HeaderMap,
+    connections: Connections,
+}
+
+enum Connections {
+    Direct(Client<HttpsConnector<HttpConnector>, Full<Bytes>>),
+    Tunnelled(Client<HttpsConnector<Tunnel<HttpConnector>>, Full<Bytes>>),
+}
+
+/// How to reach a receiver, besides its address.
+#[derive(Default)]
+pub(super) struct Route<'a> {
+    /// File of the certificates to trust. Default: those of the system.
+    pub(super) authorities: Option<&'a Path>,
+    pub(super) proxy: Option<Intercept>,
+    /// Sent with every event.
+    pub(super) headers: HeaderMap,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -35,7 +54,26 @@ pub(super) enum Answer {
     Failed {
         cause: String,
         asked_pause: Duration,
+        fault: Fault,
     },
+}
+
+/// What a failed attempt says about the receiver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fault {
+    /// It does not take this event.
+    Refused,
+    /// It did not answer, or is out of service.
+    Down,
+    /// It gets too many requests. That says nothing about the event.
+    RateLimited,
+    /// It or its gateway cannot keep up.
+    Overloaded,
+}
+
+/// The body of an event's request.
+pub(super) fn payload(event: &FeedEvent) -> serde_json::Value {
+    serde_json::json!({ "type": event.name(), "timestamp": event.at(), "data": event })
 }
 
 /// Checks a receiver's address. An error never repeats it: its path may be a secret.
@@ -46,12 +84,12 @@ pub(super) fn read_url(text: &str) -> Result<Uri, String> {
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
         url.authority().is_some_and(|all| !all.host().is_empty() && all.as_str() == format!("{}{port}", all.host()))
     };
-    url.filter(is_plain).ok_or_else(|| "--url must be like https://shop.example/hooks, without a user or password".into())
+    url.filter(is_plain)
+        .ok_or_else(|| "--url must be like https://shop.example/hooks, without a user or password: put those into --header-file".into())
 }
 
 impl Receiver {
-    /// Trusts the certificates in `authorities`, or else those of the system.
-    pub(super) fn new(url: Uri, signer: Signer, authorities: Option<&Path>) -> Result<Self, String> {
+    pub(super) fn new(url: Uri, signer: Signer, Route { authorities, proxy, headers }: Route<'_>) -> Result<Self, String> {
         let roots = match (url.scheme_str(), authorities) {
             (Some("https"), _) => roots(authorities)?,
             (_, None) => RootCertStore::empty(),
@@ -64,31 +102,48 @@ impl Receiver {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().wrap_connector(tcp);
-        let connections = Client::builder(TokioExecutor::new()).pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_KEPT).build(connector);
-        Ok(Self { url, signer, connections })
+        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1();
+        let mut pool = Client::builder(TokioExecutor::new());
+        pool.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_KEPT);
+        let connections = match proxy {
+            None => Connections::Direct(pool.build(connector.wrap_connector(tcp))),
+            Some(proxy) => {
+                let tunnel = proxy.basic_auth().cloned().into_iter().fold(Tunnel::new(proxy.uri().clone(), tcp), Tunnel::with_auth);
+                Connections::Tunnelled(pool.build(connector.wrap_connector(tunnel)))
+            }
+        };
+        Ok(Self { url, signer, headers, connections })
     }
 
     pub(super) async fn post(&self, event: &FeedEvent) -> Answer {
         self.exchange(event).await.unwrap_or_else(|error| {
             let causes = std::iter::successors(Some(&*error as &(dyn Error + 'static)), |error| (*error).source());
-            Answer::Failed { cause: causes.map(ToString::to_string).collect::<Vec<_>>().join(": "), asked_pause: Duration::ZERO }
+            Answer::Failed {
+                cause: causes.map(ToString::to_string).collect::<Vec<_>>().join(": "),
+                asked_pause: Duration::ZERO,
+                fault: Fault::Down,
+            }
         })
     }
 
     async fn exchange(&self, event: &FeedEvent) -> Result<Answer, Box<dyn Error + Send + Sync>> {
-        let body = serde_json::json!({ "type": event.name(), "timestamp": event.at(), "data": event }).to_string();
+        let body = payload(event).to_string();
         // The time of the attempt, not of the event: receivers refuse old signatures.
         let (id, seconds) = (event.id().to_string(), SystemTime::UNIX_EPOCH.elapsed()?.as_secs());
-        let request = Request::post(&self.url)
+        let mut request = Request::post(&self.url)
             .header(CONTENT_TYPE, "application/json")
             .header(USER_AGENT, concat!("holdfast/", env!("CARGO_PKG_VERSION")))
             .header("webhook-id", &id)
             .header("webhook-timestamp", seconds)
             .header("webhook-signature", self.signer.sign(&id, seconds, body.as_bytes()))
             .body(Full::from(body))?;
+        request.headers_mut().extend(self.headers.clone());
         let deadline = Instant::now() + ANSWER_WITHIN;
-        let answer = timeout_at(deadline, self.connections.request(request)).await;
+        let answer = match &self.connections {
+            Connections::Direct(connections) => connections.request(request),
+            Connections::Tunnelled(connections) => connections.request(request),
+        };
+        let answer = timeout_at(deadline, answer).await;
         let (head, body) = answer.map_err(|_| format!("no answer within {ANSWER_WITHIN:?}"))??.into_parts();
         // Only the status counts. Reading the body frees the connection for the next event.
         let mut body = Limited::new(body, MAX_ANSWER_BYTES);
@@ -118,8 +173,16 @@ fn judge(status: StatusCode, headers: &HeaderMap) -> Answer {
         StatusCode::GONE => Answer::Gone,
         _ => {
             let advice = if status.is_redirection() { "; redirects are not followed, so correct --url" } else { "" };
-            let asked_pause = asked_pause(headers).unwrap_or_default().min(MAX_ASKED_PAUSE);
-            Answer::Failed { cause: format!("the receiver answered {status}{advice}"), asked_pause }
+            let asked = asked_pause(headers);
+            let fault = match status {
+                StatusCode::TOO_MANY_REQUESTS => Fault::RateLimited,
+                StatusCode::BAD_GATEWAY | StatusCode::GATEWAY_TIMEOUT => Fault::Overloaded,
+                StatusCode::SERVICE_UNAVAILABLE if asked.is_some() => Fault::Overloaded,
+                StatusCode::SERVICE_UNAVAILABLE | StatusCode::REQUEST_TIMEOUT => Fault::Down,
+                _ => Fault::Refused,
+            };
+            let asked_pause = asked.unwrap_or_default().min(MAX_ASKED_PAUSE);
+            Answer::Failed { cause: format!("the receiver answered {status}{advice}"), asked_pause, fault }
         }
     }
 }

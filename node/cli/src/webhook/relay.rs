@@ -8,6 +8,7 @@ use holdfast_api::{EventQuery, FeedChange, FeedEvent};
 use holdfast_client::{Client, ClientError, EventStream};
 use tokio::task::JoinSet;
 
+use super::aside::Aside;
 use super::courier::{Courier, Delivery};
 use super::cursor::Cursor;
 use super::limits::{CLUSTER_LOOK, FEED_PAUSE, SAVE_EVERY};
@@ -19,13 +20,14 @@ pub(super) struct Relay {
     cursor: Cursor,
     /// The types of events to send; all if it is empty.
     only: Vec<String>,
+    aside: Option<Aside>,
     window: Window,
     deliveries: JoinSet<Delivery>,
 }
 
 impl Relay {
-    pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, only: Vec<String>) -> Self {
-        Self { courier, window: Window::new(cursor.next()), cursor, only, deliveries: JoinSet::new() }
+    pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, only: Vec<String>, aside: Option<Aside>) -> Self {
+        Self { courier, window: Window::new(cursor.next()), cursor, only, aside, deliveries: JoinSet::new() }
     }
 
     /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor.
@@ -43,11 +45,11 @@ impl Relay {
     }
 
     async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
-        let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None });
+        let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_cluster_id();
         // A stream keeps its unfinished read while another branch runs. Starting anew each time would reset the timeouts that find a
         // silent node.
         let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));
-        // Another cluster may take the addresses. Its feed would be silent until its log has reached the cursor.
+        // Another cluster may take the addresses. Each event shows that, but its feed is silent until its log has reached the cursor.
         let mut clusters = pin!(stream::repeat(client).then(next_cluster_id));
         let mut save = tokio::time::interval(SAVE_EVERY);
         loop {
@@ -61,9 +63,14 @@ impl Relay {
                     self.cursor.check(&cluster)?;
                     None
                 }
-                Some(event) = feed.next(), if self.window.has_room() => self.take(event?)?,
+                Some(event) = feed.next(), if self.window.has_room() => {
+                    let (event, cluster) = event?;
+                    self.cursor.check(&cluster)?;
+                    self.take(event)?
+                }
                 Some(delivery) = self.deliveries.join_next() => match delivery.map_err(std::io::Error::from)? {
                     Delivery::Accepted(event) => self.window.accepted(&event),
+                    Delivery::GivenUp(event, cause) => self.set_aside(&event, &cause)?,
                     Delivery::Gone => return Err(Failure::Usage("the receiver at --url answered 410 Gone: it wants no more events".into())),
                     Delivery::Stopped => None,
                 },
@@ -72,6 +79,13 @@ impl Relay {
                 self.deliveries.spawn(Arc::clone(&self.courier).deliver(event));
             }
         }
+    }
+
+    /// Returns the event that waited for this one.
+    fn set_aside(&mut self, event: &FeedEvent, cause: &str) -> Result<Option<FeedEvent>, Failure> {
+        self.aside.as_ref().ok_or_else(|| Failure::Failed("there is no file to set an event aside".into()))?.add(event, cause)?;
+        tracing::error!(event = %event.id(), "set aside, and not sent again: {cause}");
+        Ok(self.window.accepted(event))
     }
 
     fn take(&mut self, event: FeedEvent) -> Result<Option<FeedEvent>, Failure> {
@@ -102,12 +116,12 @@ async fn next_cluster_id(client: &Client) -> String {
     }
 }
 
-/// Waits for a cluster that is down. Fails if the cluster refuses the feed, as after the key was revoked.
-async fn next_event(feed: &mut EventStream) -> Result<FeedEvent, ClientError> {
+/// The next event, and the id of its cluster. Waits for a cluster that is down. Fails if the cluster refuses the feed, as after the key was revoked.
+async fn next_event(feed: &mut EventStream) -> Result<(FeedEvent, String), ClientError> {
     loop {
         match feed.next_or_gap().await {
             Err(ClientError::Unavailable { detail, .. }) => tracing::warn!("no node serves the feed, trying again: {detail}"),
-            outcome => return outcome,
+            outcome => return Ok((outcome?, feed.cluster_id().unwrap_or_default().to_owned())),
         }
         tokio::time::sleep(FEED_PAUSE).await;
     }

@@ -1,0 +1,44 @@
+//! The file of events that the receiver keeps refusing: one line of JSON each.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use holdfast_api::FeedEvent;
+
+use super::receiver::payload;
+use crate::whole_file::{folder_of, sync_folder};
+
+/// It is opened for each event, so an operator may move it away at any time.
+pub(super) struct Aside(PathBuf);
+
+impl Aside {
+    /// Creates the file if it is missing, so that a wrong path shows at the start.
+    pub(super) fn open(path: &Path) -> io::Result<Self> {
+        let aside = Self(path.to_owned());
+        aside.file().map(|_| aside)
+    }
+
+    /// Order: append, sync the file, sync its folder. Only then may the cursor pass the event.
+    pub(super) fn add(&self, event: &FeedEvent, cause: &str) -> io::Result<()> {
+        let line = serde_json::json!({ "id": event.id().to_string(), "cause": cause, "body": payload(event) });
+        self.append(&line.to_string()).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.0.display())))
+    }
+
+    fn append(&self, line: &str) -> io::Result<()> {
+        let (mut file, mut last) = (self.file()?, [b'\n']);
+        // A full disk may have cut the last line.
+        if let Some(end) = file.metadata()?.len().checked_sub(1) {
+            file.read_exact_at(&mut last, end)?;
+        }
+        file.write_all(format!("{}{line}\n", if last == [b'\n'] { "" } else { "\n" }).as_bytes())?;
+        file.sync_all()?;
+        sync_folder(folder_of(&self.0))
+    }
+
+    /// Only its owner can read it: events name buyers.
+    fn file(&self) -> io::Result<File> {
+        File::options().read(true).append(true).create(true).mode(0o600).open(&self.0)
+    }
+}

@@ -1,0 +1,61 @@
+//! The file of headers that a receiver asks for, such as its password.
+
+use http::{HeaderMap, HeaderName, HeaderValue};
+
+use super::limits::MAX_HEADERS;
+
+/// With another value, the request would not be the event that was signed.
+const OWN: [&str; 9] = [
+    "connection",
+    "content-encoding",
+    "content-length",
+    "content-type",
+    "host",
+    "transfer-encoding",
+    "webhook-id",
+    "webhook-signature",
+    "webhook-timestamp",
+];
+
+/// Reads `Name: value` from each line that is not empty and no comment. An error never repeats the text.
+pub(super) fn read(text: &str) -> Result<HeaderMap, String> {
+    let mut headers = HeaderMap::new();
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1_u64..);
+    for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
+        let (name, value) = header(line).ok_or_else(|| format!("line {number} is not like `Authorization: Bearer 123`, in ASCII"))?;
+        if OWN.contains(&name.as_str()) {
+            return Err(format!("line {number} has {name}, which the sender sets itself"));
+        }
+        if headers.len() == MAX_HEADERS {
+            return Err(format!("the file may have {MAX_HEADERS} headers"));
+        }
+        headers.append(name, value);
+    }
+    if headers.is_empty() { Err("the file has no header".into()) } else { Ok(headers) }
+}
+
+fn header(line: &str) -> Option<(HeaderName, HeaderValue)> {
+    let (name, value) = line.split_once(':').filter(|_| line.is_ascii())?;
+    let mut value = HeaderValue::try_from(value.trim()).ok().filter(|value| !value.is_empty())?;
+    value.set_sensitive(true);
+    Some((HeaderName::try_from(name).ok()?, value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_read_as_editors_save_it() {
+        let headers = read("\u{feff}# for the shop\r\nAuthorization:  Basic YTpi \r\n\r\nX-Tenant:a:b").unwrap();
+        assert!(headers.len() == 2 && headers["authorization"] == "Basic YTpi" && headers["x-tenant"] == "a:b");
+    }
+
+    #[test]
+    fn a_bad_line_is_refused_without_showing_it() {
+        let many = "X: s3cret\n".repeat(MAX_HEADERS + 1);
+        for text in ["", "s3cret", "A b: s3cret", "X: s3cret\u{a0}1", "X: s3cret\0", "s3cret:", "Webhook-Id: s3cret", &many] {
+            assert!(!read(text).unwrap_err().contains("s3cret"), "{text}");
+        }
+    }
+}
