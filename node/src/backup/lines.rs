@@ -1,7 +1,7 @@
 //! What a restore does to the lines of a backup: it stops their sales, and their draws are made again.
 
 use holdfast_api::Time;
-use holdfast_inventory::{Inventory, LineOrder};
+use holdfast_inventory::Inventory;
 use holdfast_node_cli::output::{counted, word};
 use serde::Serialize;
 
@@ -30,7 +30,7 @@ impl Lines {
         let mut lines = Self::default();
         for (sku, board) in state.skus().filter_map(|sku| Some((sku, state.board(sku.id).filter(|board| !board.ended)?))) {
             let name = sku.name.as_str().to_owned();
-            if let (LineOrder::Draw { at, .. }, None) = (&board.terms.order, &board.drawn) {
+            if let (Some(at), None) = (board.terms.order.draw_at(), &board.drawn) {
                 let (tickets, frozen) = (board.frozen.unwrap_or(board.joined), board.frozen.is_some());
                 lines.pending_draws.push(PendingDraw { sku: name.clone(), draw_at: Time(at.0), tickets, frozen });
             }

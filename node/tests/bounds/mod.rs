@@ -57,6 +57,9 @@ const TOPICS: [(&str, &[Limit]); 5] = [
             ("Events that wait in a node for the client of one such stream", "node/http/src", "MAX_WAITING_BYTES"),
             ("Puzzles in a minute for one order, or for joining one line", "node/http/src/throttle", "MAX_PUZZLES_OF_KEY"),
             ("Partial returns by a buyer's tokens whose keys are remembered", "inventory/src/state", "MAX_PARTS_OF_BUYER"),
+            ("Tickets of one line: one in so many of its `max_places`", "inventory/src/line", "TICKETS_PER_SHARE"),
+            ("Fewest such tickets, unless that is more than half of the line", "inventory/src/line", "LEAST_TICKET_SHARE"),
+            ("Most such tickets", "inventory/src/line", "MOST_TICKET_SHARE"),
         ],
     ),
     (
