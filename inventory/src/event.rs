@@ -146,6 +146,11 @@ impl EventKind {
         Self::Noted { order, reference: options.reference().map(Into::into), metadata: options.metadata().map(Into::into) }
     }
 
+    /// The options that belong to the event before this one.
+    pub fn annotation(&self) -> OrderOptions {
+        self.options().filter(|_| !matches!(self, Self::Amended { .. })).map(|(_, options)| options).unwrap_or_default()
+    }
+
     /// The order to which it adds options, and these.
     pub fn options(&self) -> Option<(OrderRef, OrderOptions)> {
         match self {

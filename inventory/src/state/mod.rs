@@ -83,7 +83,8 @@ pub struct Inventory {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<HeldOrder>,
-    /// Of the remembered orders that have a payment, the fingerprint of its id. Empty below [`Level::SAFEGUARDS`].
+    /// The fingerprint of the payment of each remembered order that has one. An expired order has the one that it refused. Empty below
+    /// [`Level::SAFEGUARDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::hashing::order_fingerprint;
 use super::{Hashes, Inventory, Session, Sku};
 use crate::state::tables::pages::Packed;
+use crate::state::tables::records::Phase;
 use crate::{
     BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, NodeId, Order, OrderRef, Params,
     Policy, Refusal, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
@@ -205,7 +206,17 @@ impl Inventory {
 
     /// Whether the state remembers a payment of the order. Only the order log has its id.
     pub fn has_payment(&self, order: OrderRef) -> bool {
-        Packed::try_new(order).is_some_and(|at| self.payments.get(at).is_some())
+        self.payment_of(order).is_some()
+    }
+
+    /// Whether `id` is the payment of the order. None if the state remembers no payment of it.
+    pub fn is_paid_by(&self, order: OrderRef, id: &str) -> Option<bool> {
+        self.payment_of(order).map(|kept| kept == Hashes::new(*self.secret()).payment(id))
+    }
+
+    fn payment_of(&self, order: OrderRef) -> Option<Fingerprint> {
+        let at = Packed::try_new(order)?;
+        self.payments.get(at).copied().filter(|_| self.orders.get(at).is_some_and(|record| record.phase != Phase::Expired))
     }
 
     /// An order's current status. None if it never existed, or is forgotten; then the order log has its last status.

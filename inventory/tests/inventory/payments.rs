@@ -57,6 +57,21 @@ fn an_order_keeps_its_first_payment_however_it_was_confirmed() {
 }
 
 #[test]
+fn a_late_payment_that_was_refunded_never_buys_the_order() {
+    let (mut world, tee) = world_at(Level::SAFEGUARDS);
+    let [refunded, unnamed] = [(); 2].map(|()| hold(&mut world, "ann", tee, 1));
+    world.clock += 700_000;
+    let all = hold(&mut world, "bob", tee, 200);
+    let expired = Outcome::Refused(Refusal::HoldExpired { refund_required: true });
+    assert_eq!([pay(&mut world, refunded, Some("a")), pay(&mut world, unnamed, None)], [expired; 2]);
+    world.request(1, Request::Release(world.step(all, true)));
+    world.state = through_bytes(&world.state);
+    assert_eq!([Some("a"), Some("b"), None].map(|payment| pay(&mut world, refunded, payment)), [expired; 3]);
+    assert!(!world.state.has_payment(refunded));
+    assert_eq!(pay(&mut world, unnamed, None), confirmed(unnamed, true), "as in the releases");
+}
+
+#[test]
 fn a_payment_is_forgotten_with_its_order() {
     let (mut world, tee) = world_at(Level::SAFEGUARDS);
     let [kept, cancelled] = [(); 2].map(|()| hold(&mut world, "ann", tee, 1));

@@ -141,7 +141,7 @@ fn below_the_level_the_new_commands_have_no_effect() {
         assert_eq!(command.level(), Level::SHOPS);
         assert_eq!(answer(&mut world, command), Err(SkuRefusal::OutOfBounds));
     }
-    assert_eq!(world.request(1, with(order("ann", "k", &[(tee, 1)]), None, None)), Outcome::Refused(Refusal::UnknownOrder));
+    assert_eq!(world.request(1, with(order("ann", "k", &[(tee, 1)]), Some(1), None)), Outcome::Refused(Refusal::UnknownOrder));
     let long = |chars: usize| SettingsPatch { title: Some(Some("é".repeat(chars).into())), ..SettingsPatch::default() };
     let mut title = |chars, version| {
         let patch = PatchSku { sku: tee, if_version: Version(version), settings: long(chars) };

@@ -50,7 +50,7 @@ impl BuyArgs {
 pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     let endpoints = args.endpoints.clone();
     let placed = endpoints.client()?.place(&mut draft(args)).await?;
-    if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order) }
+    if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order.into()) }
 }
 
 fn draft(args: BuyArgs) -> OrderDraft {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use holdfast_inventory::{EventKind, OrderOptions, OrderRef};
+use holdfast_inventory::{OrderOptions, OrderRef};
 
 use super::core::OrderCore;
 use super::keys::page_key;
@@ -56,7 +56,7 @@ impl OrderCore {
     /// The options behind the event at `at` in the list of `page`. They may begin another page; none if that page is missing.
     pub(crate) fn options_behind(&self, page: &Page, at: usize) -> io::Result<Option<OrderOptions>> {
         if let Some(next) = page.events.get(at + 1) {
-            return Ok(Some(annotation(&next.kind)));
+            return Ok(Some(next.kind.annotation()));
         }
         let next = after((page.first.0, page.events[at].position));
         // Asked first: a page arrives before its range counts as found.
@@ -65,15 +65,7 @@ impl OrderCore {
         }
         let found = if next.0 == page.first.0 { self.first_in(&page_key(next), &page_key(after(next)))? } else { None };
         let found = found.map(|(key, value)| Page::read(&key, &value)).transpose()?;
-        Ok(Some(found.and_then(|page| page.events.first().map(|event| annotation(&event.kind))).unwrap_or_default()))
-    }
-}
-
-/// The options that belong to the event before this one.
-fn annotation(kind: &EventKind) -> OrderOptions {
-    match kind {
-        EventKind::Noted { .. } | EventKind::Annotated { .. } => kind.options().map(|(_, options)| options).unwrap_or_default(),
-        _ => OrderOptions::NONE,
+        Ok(Some(found.and_then(|page| page.events.first().map(|event| event.kind.annotation())).unwrap_or_default()))
     }
 }
 

@@ -162,6 +162,7 @@ fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Put> {
 
 #[cfg(test)]
 mod tests {
+    use holdfast_inventory::OrderOption;
     use proptest::prelude::*;
 
     use super::*;
@@ -169,6 +170,14 @@ mod tests {
     fn event((position, bytes): (u16, usize)) -> Event {
         let kind = EventKind::Adjusted { sku: SkuId(1), delta: 1, stock: 2, reason: "x".repeat(bytes).into(), reference: None };
         Event { position, kind }
+    }
+
+    #[test]
+    fn later_options_have_the_key_that_they_always_had() {
+        let order = OrderRef { index: LogIndex(258), position: 1 };
+        let event = Event { position: 2, kind: EventKind::annotated(order, OrderOption::Payment("pay-1".into()).into()) };
+        let items = puts_of(LogIndex(300), Stamp(7), &[event]).items;
+        assert_eq!(items[1].0, *b"N\0\0\0\0\0\0\x01\x02\0\x01\0\0\0\0\0\0\x01\x2c\0\x02");
     }
 
     proptest! {

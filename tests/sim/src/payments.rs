@@ -1,6 +1,6 @@
 //! Confirms that name a payment, returns that name their author, and an independent record of the payments that orders have kept.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
     Applied, Author, BatchApplied, BatchResult, Command, CommandOutcome, Inventory, Level, OrderOption, OrderOptions, OrderRef, Outcome,
@@ -52,9 +52,12 @@ pub(super) fn judged<'a>(command: Option<&'a Command<'a>>, applied: &'a Applied)
     requests.iter().zip(outcomes)
 }
 
-/// The first payment that was accepted for each order.
+/// The first payment that was accepted for each order, and those that were refunded for coming too late.
 #[derive(Debug, Default)]
-pub(super) struct Payments(BTreeMap<OrderRef, String>);
+pub(super) struct Payments {
+    kept: BTreeMap<OrderRef, String>,
+    refunded: BTreeSet<(OrderRef, String)>,
+}
 
 impl Payments {
     /// Takes an entry that was applied to the state `head`.
@@ -62,7 +65,7 @@ impl Payments {
         let mut new = Vec::new();
         for (request, outcome) in judged(command, applied) {
             let (Request::Confirm(step), Some(payment)) = (request.bare(), request.options().payment()) else { continue };
-            let (order, kept) = (step.order, self.0.get(&step.order));
+            let (order, kept) = (step.order, self.kept.get(&step.order));
             match (outcome, kept) {
                 (Outcome::Transitioned(_), Some(kept)) => {
                     hold!(OnePayment, kept == payment, "{order} was paid by {kept}, and accepts {payment} too");
@@ -70,15 +73,21 @@ impl Payments {
                 }
                 (Outcome::Transitioned(done), None) => {
                     hold!(OnePayment, head.has_payment(order), "{order} accepts {payment}, and the state has none");
+                    hold!(
+                        OnePayment,
+                        !self.refunded.contains(&(order, payment.to_owned())),
+                        "{order} accepts {payment}, which was refunded"
+                    );
                     if !done.changed {
                         tally.saw(Seen::PaymentAdded);
                     }
-                    self.0.insert(order, payment.to_owned());
+                    self.kept.insert(order, payment.to_owned());
                     new.push((order, payment.to_owned()));
                 }
                 (Outcome::Refused(Refusal::OtherPayment), _) => {
                     hold!(OnePayment, kept.is_some_and(|kept| kept != payment), "{order} refuses {payment}, and was paid by {kept:?}");
                 }
+                (Outcome::Refused(Refusal::HoldExpired { .. }), _) => _ = self.refunded.insert((order, payment.to_owned())),
                 _ => {}
             }
         }

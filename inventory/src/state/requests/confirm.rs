@@ -7,6 +7,9 @@
 //! An order keeps the first payment that a confirm names, and refuses any other. So does an order that was confirmed without one: the shop
 //! may have begun to name payments between two notices of the same payment, and a refusal would refund it. The state has only a fingerprint
 //! of the id, for as long as it remembers the order.
+//!
+//! A late payment that is refused gets refunded, and its notice may come again when units are back. So that refusal is final: the expired
+//! order has the fingerprint, and no confirm takes its units again.
 
 use super::transition::{Ended, Found, transitioned, wrong_state};
 use crate::planted::{self, Planted};
@@ -16,6 +19,8 @@ use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
 use crate::{EventKind, LateConfirm, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
+
+const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
 impl Inventory {
     pub(in crate::state) fn confirm(
@@ -43,7 +48,12 @@ impl Inventory {
         let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id));
         match found.record.phase {
             Phase::Held => self.end_hold(cx, found.at, Phase::Confirmed),
-            Phase::Expired => self.confirm_late(cx, proposer, step, &found)?,
+            Phase::Expired if self.payments.get(found.at).is_some() => return Err(EXPIRED),
+            Phase::Expired => self.confirm_late(cx, proposer, step, &found).inspect_err(|refusal| {
+                if let Some(refunded) = payment.filter(|_| *refusal == EXPIRED) {
+                    self.payments.insert(found.at, refunded);
+                }
+            })?,
             Phase::Released | Phase::Cancelled => return Err(wrong_state(&found)),
             Phase::Confirmed => {
                 match (payment, self.payments.get(found.at)) {
@@ -74,7 +84,7 @@ impl Inventory {
         // If this very entry expired the order, its content is at hand. Otherwise the command must carry it.
         let own = found.held.as_ref().map(|held| Ended::from(&*held.order));
         let order = own.or_else(|| self.checked_content(&found.record, step).map(Ended::from));
-        let order = order.ok_or(Refusal::HoldExpired { refund_required: true })?;
+        let order = order.ok_or(EXPIRED)?;
         self.judge_late(proposer, order)?;
         // Carry out.
         self.take_units(cx, proposer.session, order.lines, Taken::Confirmed);
@@ -88,15 +98,14 @@ impl Inventory {
 
     /// If other nodes have the units, the caller may try again. Every other refusal requires a refund.
     fn judge_late(&self, proposer: Proposer, order: Ended<'_>) -> Result<(), Refusal> {
-        let expired = Refusal::HoldExpired { refund_required: true };
         let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
         if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
-            return Err(expired);
+            return Err(EXPIRED);
         }
         let buyer = self.buyers.get(self.buyer_hash(order.buyer));
         self.judge_lines(None, proposer.session, buyer, order.lines).map_err(|refusal| match refusal {
             Refusal::Refilling { .. } => refusal,
-            _ => expired,
+            _ => EXPIRED,
         })
     }
 }

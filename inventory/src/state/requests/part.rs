@@ -8,7 +8,7 @@
 //! A bounded number of these keys is remembered at a time; more returns are refused, so none is ever made twice.
 //!
 //! A buyer with a token has a share of the table. Each of the buyer's returns also takes one of [`MAX_PARTS_OF_BUYER`] keys that are derived
-//! from the buyer's name, and that are forgotten with the return's own. All buyers together get half of the table, so shops keep the rest.
+//! from the buyer's name, and that are forgotten with the return's own. Buyers are refused while the table is half full, so shops keep the rest.
 
 use std::sync::Arc;
 

@@ -81,5 +81,5 @@ pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
     ];
     fields.extend(shown.fate.map(|fate| ("record", fates::words(fate, shown.by))));
     output::fields(&fields)?;
-    place.order.as_ref().map_or(Ok(()), |order| output::line("").and_then(|()| order::show(order)))
+    place.order.as_ref().map_or(Ok(()), |order| output::line("").and_then(|()| order::show(&order.clone().into())))
 }

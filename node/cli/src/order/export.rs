@@ -13,7 +13,7 @@ use crate::spreadsheet::{Cell, Export, Target};
 use crate::values::read_time;
 use crate::{history, output};
 
-const HEADINGS: [&str; 8] = ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at"];
+const HEADINGS: [&str; 9] = ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment"];
 
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
@@ -90,20 +90,24 @@ fn write(export: &mut Export<'_, { HEADINGS.len() }>, page: &OrderPage, period: 
         status: &'static str,
     }
     for order in page.orders.iter().filter(|order| period.contains(order.created_at)) {
-        let texts = [&order.id, order.status.word(), &order.buyer, order.reference.as_deref().unwrap_or_default()];
+        let texts = [&order.id, order.status.word(), &order.buyer, text(order.reference.as_ref()), text(order.payment.as_ref())];
         export.record(order, order.lines.iter().map(|line| row(texts, line, order.created_at, order.expires_at)))?;
     }
     for order in page.unknown.iter().filter(|order| period.contains(order.created_at)) {
-        let texts = [&order.id, UNKNOWN, &order.buyer, order.reference.as_deref().unwrap_or_default()];
+        let texts = [&order.id, UNKNOWN, &order.buyer, text(order.reference.as_ref()), text(order.payment.as_ref())];
         export.record(&Unknown { order, status: UNKNOWN }, order.lines.iter().map(|line| row(texts, line, order.created_at, None)))?;
     }
     Ok(())
 }
 
-fn row<'a>(texts: [&'a str; 4], line: &'a Line, created: Time, expires: Option<Time>) -> [Cell<'a>; HEADINGS.len()] {
-    let [id, status, buyer, reference] = texts.map(Cell::Text);
+fn text(field: Option<&String>) -> &str {
+    field.map_or("", String::as_str)
+}
+
+fn row<'a>(texts: [&'a str; 5], line: &'a Line, created: Time, expires: Option<Time>) -> [Cell<'a>; HEADINGS.len()] {
+    let [id, status, buyer, reference, payment] = texts.map(Cell::Text);
     let (sku, units) = (Cell::Text(&line.sku), Cell::Number(line.quantity.into()));
-    [id, status, buyer, reference, sku, units, Cell::Time(created), expires.map_or(Cell::Empty, Cell::Time)]
+    [id, status, buyer, reference, sku, units, Cell::Time(created), expires.map_or(Cell::Empty, Cell::Time), payment]
 }
 
 #[cfg(test)]
@@ -117,11 +121,15 @@ mod tests {
     }
 
     fn exported(period: &Period, json: bool) -> String {
+        written(&page(), period, json)
+    }
+
+    fn written(page: &OrderPage, period: &Period, json: bool) -> String {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("orders");
         let target = Target::file(&path);
         let mut export = target.begin(&HEADINGS, json).unwrap();
-        write(&mut export, &page(), period).unwrap();
+        write(&mut export, page, period).unwrap();
         export.finish("order").unwrap();
         std::fs::read_to_string(path).unwrap()
     }
@@ -130,6 +138,12 @@ mod tests {
     fn an_order_of_unknown_status_is_written_as_that() {
         assert!(exported(&Period::default(), false).contains("\n\"a\",\"unknown\",\"ann\",\"\",\"tee\",\"2\",\"1970"));
         assert_eq!(exported(&Period::default(), true), format!("{ORDER},\"status\":\"unknown\"}}\n"));
+    }
+
+    #[test]
+    fn the_payment_is_the_last_column() {
+        let page = serde_json::from_str(&format!(r#"{{"orders":[{ORDER},"status":"confirmed","node":1,"index":2,"payment":"pay-1"}}]}}"#));
+        assert!(written(&page.unwrap(), &Period::default(), false).trim_end().ends_with(r#"Z","","pay-1""#));
     }
 
     #[test]

@@ -28,7 +28,13 @@ enum OrderCommand {
     /// Show an order.
     Show(OneOrder),
     /// Confirm a held order.
-    Confirm(OneOrder),
+    Confirm {
+        #[command(flatten)]
+        order: OneOrder,
+        /// Id of the payment. The order keeps its first one, and refuses any other.
+        #[arg(long, value_name = "ID")]
+        payment: Option<String>,
+    },
     /// Release a held order, or some of its units: they return to sale.
     Release(ReleaseArgs),
     /// Cancel a confirmed order, or some of its units: they return to sale. With --sku: all orders of a SKU.
@@ -58,7 +64,7 @@ impl OrderArgs {
 impl OrderCommand {
     fn endpoints(&self) -> &Endpoints {
         match self {
-            Self::Show(one) | Self::Confirm(one) | Self::Extend(one) => &one.endpoints,
+            Self::Show(one) | Self::Confirm { order: one, .. } | Self::Extend(one) => &one.endpoints,
             Self::Release(args) => &args.endpoints,
             Self::Cancel(args) => &args.endpoints,
             Self::Export(args) => &args.endpoints,
@@ -72,12 +78,13 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
     let json = args.json();
     let client = args.command.endpoints().client()?;
     let order = match args.command {
-        OrderCommand::Show(one) => client.order(&one.id).await?,
-        OrderCommand::Confirm(one) => client.confirm(&one.id).await?,
-        OrderCommand::Release(args) => args.part.release(&client, &args.id).await?,
-        OrderCommand::Cancel(CancelArgs { id: Some(id), part, .. }) => part.cancel(&client, &id).await?,
+        OrderCommand::Show(one) => client.order_info(&one.id).await?,
+        OrderCommand::Confirm { order, payment: Some(payment) } => client.confirm_payment(&order.id, &payment).await?,
+        OrderCommand::Confirm { order, payment: None } => client.confirm(&order.id).await?.into(),
+        OrderCommand::Release(args) => args.part.release(&client, &args.id).await?.into(),
+        OrderCommand::Cancel(CancelArgs { id: Some(id), part, .. }) => part.cancel(&client, &id).await?.into(),
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
-        OrderCommand::Extend(one) => client.extend(&one.id).await?,
+        OrderCommand::Extend(one) => client.extend(&one.id).await?.into(),
         OrderCommand::Export(args) => return args.run(&client).await,
         OrderCommand::List(args) => return list::show(&list::collect(&client, args).await?, json),
     };

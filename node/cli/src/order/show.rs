@@ -1,13 +1,13 @@
 //! Prints an order as text.
 
-use holdfast_client::api::{Line, Order};
+use holdfast_client::api::{Line, OrderInfo};
 use serde_json::Value;
 
 use crate::failure::Failure;
 use crate::output;
 
 /// Prints an order as text.
-pub(crate) fn show(order: &Order) -> Result<(), Failure> {
+pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
     let mut fields = vec![
         ("order", order.id.clone()),
         ("status", order.status.to_string()),
@@ -19,6 +19,7 @@ pub(crate) fn show(order: &Order) -> Result<(), Failure> {
         ("index", order.index.to_string()),
     ];
     fields.extend(order.reference.clone().map(|reference| ("reference", reference)));
+    fields.extend(order.payment.clone().map(|payment| ("payment", payment)));
     fields.extend(order.metadata.as_ref().map(|metadata| ("metadata", Value::from(metadata.clone()).to_string())));
     output::fields(&fields)
 }

@@ -71,17 +71,19 @@ pub(super) enum Reported {
     ContentMissing,
 }
 
-/// `lacks` must have been read before the event. A new kind of event about an order must also count for
+/// `next` is the event behind it, if that has been read. `lacks` must have been read before the event.
+///
+/// A new kind of event about an order must also count for
 /// [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), by which `leap` skips history.
 pub(super) fn reported<P: Port>(
     app: &App<P>,
     place: Place,
-    kind: EventKind,
+    (kind, next): (EventKind, Option<&EventKind>),
     lacks: &Lacks,
     annotations: &mut Annotations,
 ) -> io::Result<Reported> {
     let mut of_order = |order: OrderRef, known, status, how| {
-        if let Some(content) = content(app, order, known, place, lacks, annotations)? {
+        if let Some(content) = content(app, order, known, (place, next), lacks, annotations)? {
             return Ok(Reported::Event(What::Order(Box::new(content), status, how)));
         }
         let (accepted, end) = ((order.index, order.position), after(after(place)));
@@ -123,7 +125,7 @@ fn content<P: Port>(
     app: &App<P>,
     at: OrderRef,
     known: Option<Arc<core::Order>>,
-    place: Place,
+    (place, next): (Place, Option<&EventKind>),
     lacks: &Lacks,
     annotations: &mut Annotations,
 ) -> io::Result<Option<Content>> {
@@ -137,7 +139,8 @@ fn content<P: Port>(
         Some(order) => behind(accepted)?.map(|options| Content { order, options }),
         None => stored(app, at, place, lacks)?,
     };
-    Ok(before.zip(behind(place)?).map(|(mut content, added)| {
+    let added = next.map_or_else(|| behind(place), |next| Ok(Some(next.annotation())))?;
+    Ok(before.zip(added).map(|(mut content, added)| {
         content.options.extend(added.iter().cloned());
         content
     }))

@@ -51,9 +51,10 @@ pub(super) fn read<P: Port>(app: &App<P>, from: Place) -> io::Result<Chunk> {
         chunk.next = gap.map_or(end, |gap| gap.min(end)).max(from);
     }
     let mut annotations = app.port.orders().annotations();
-    for (index, at, event) in read {
+    let mut read = read.into_iter().peekable();
+    while let Some((index, at, event)) = read.next() {
         let place = (index, event.position);
-        match reported(app, place, event.kind, &lacks, &mut annotations)? {
+        match reported(app, place, (event.kind, read.peek().map(|(_, _, next)| &next.kind)), &lacks, &mut annotations)? {
             Reported::Event(what) => chunk.events.push(Happened { place, at, what }),
             Reported::Nothing => {}
             Reported::ContentMissing => return Ok(Chunk { next: place, rest: Rest::Gap, ..chunk }),

@@ -47,5 +47,11 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
 }
 
 async fn has_confirmed<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>) -> Result<bool, Reply> {
-    Ok(payment.is_some() && find_whole(caller, order).await?.options().payment() == payment)
+    let Some(payment) = payment else { return Ok(false) };
+    // The state has it also if its page is lost.
+    let remembered = caller.port.inventory().is_paid_by(order, payment);
+    match remembered {
+        Some(is_same) => Ok(is_same),
+        None => Ok(find_whole(caller, order).await?.options().payment() == Some(payment)),
+    }
 }

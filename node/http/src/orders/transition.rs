@@ -213,31 +213,22 @@ async fn settled<P: Port>(
             let Found { order, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
             return Ok(Stepped { order, status, changed: false, replayed: true, options, index, stamp });
         }
-        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } => match step.on_forgotten(found.status) {
-            Ok(()) if options.payment().is_some() => {
-                // The state takes no payment any more. So an order that has none is answered as it is.
-                let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
-                let kept = found.options().payment();
-                if kept.is_none_or(|kept| options.payment() == Some(kept)) {
+        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } => {
+            // Read again: this node may have been behind when it found the order.
+            let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
+            let (status, kept) = (found.status, found.options().payment());
+            let refusal = match step.on_forgotten(status) {
+                Ok(()) if returned.is_some() => Refusal::OrderState { status },
+                Ok(()) if options.payment().zip(kept).is_some_and(|(named, kept)| named != kept) => Refusal::OtherPayment,
+                Ok(()) => {
+                    // The state takes no payment any more, so the answer repeats only one that the order has.
                     let options = options.only(|_| kept.is_some());
-                    return Ok(Stepped {
-                        order: found.order,
-                        status: found.status,
-                        changed: false,
-                        replayed: false,
-                        options,
-                        index,
-                        stamp,
-                    });
+                    return Ok(Stepped { order: found.order, status, changed: false, replayed: false, options, index, stamp });
                 }
-                Answer::Refused { refusal: Refusal::OtherPayment, index, stamp }
-            }
-            Ok(()) if returned.is_none() => {
-                return Ok(Stepped { order: found.order, status: found.status, changed: false, replayed: false, options, index, stamp });
-            }
-            Ok(()) => Answer::Refused { refusal: Refusal::OrderState { status: found.status }, index, stamp },
-            Err(refusal) => Answer::Refused { refusal, index, stamp },
-        },
+                Err(refusal) => refusal,
+            };
+            Answer::Refused { refusal, index, stamp }
+        }
         other => other,
     };
     Err(deadline.explain(create::refused(caller, &answer, &found.order.lines)))

@@ -1,5 +1,6 @@
 //! Payments: one for each order, in every read; which refusals call for a refund; and who is recorded when units go back.
 
+use std::future::ready;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -135,6 +136,21 @@ async fn no_read_leaves_out_a_payment_whose_page_may_still_arrive() {
     assert_eq!(refund(&pay(&shop, &id, "pay-2").await), ("order-state", Some(true)));
     assert_eq!(shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await.status, 200);
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["status"], "confirmed");
+    assert_eq!(shop.api(step(&id, "cancel")).await.status, 200);
+    assert_eq!(refund(&pay(&shop, &id, "pay-1").await), ("order-state", Some(false)));
+}
+
+#[tokio::test]
+async fn the_feed_waits_for_the_page_with_the_reference_of_an_order() {
+    let shop = Shop::selling(9);
+    let id = shop.node.without_pages(hold(&shop, "ann")).await;
+    let index = pay(&shop, &id, "pay-1").await.body["index"].as_u64().unwrap();
+    let stream = shop.raw(get(&format!("/v1/events?from={index}"))).await.into_body().into_data_stream();
+    let mut events = stream.map(|frame| String::from_utf8(frame.unwrap().into()).unwrap()).filter(|frame| ready(frame.contains("data:")));
+    assert!(tokio::time::timeout(Duration::from_millis(200), events.next()).await.is_err());
+    shop.node.fill_in();
+    let event = events.next().await.unwrap();
+    assert!(event.contains(r#""reference":"WEB-ann","payment":"pay-1""#), "{event}");
 }
 
 #[tokio::test]

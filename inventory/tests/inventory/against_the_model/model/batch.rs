@@ -64,9 +64,9 @@ impl Model {
             Request::With(_) if self.level < Level::SAFEGUARDS => Outcome::Refused(Refusal::UnknownOrder),
             Request::OrderWith(with) | Request::With(with) => match (&with.request, with.options.payment()) {
                 (Request::Order(ask), None) => self.order(index, node, ask, &with.options),
-                (Request::Confirm(_), Some(payment)) => {
+                (Request::Confirm(step), Some(payment)) => {
                     let outcome = self.request(index, node, &with.request);
-                    self.pay(outcome, payment)
+                    self.pay(step.order, outcome, payment)
                 }
                 other => unreachable!("{other:?} is not drawn"),
             },
@@ -76,9 +76,12 @@ impl Model {
     }
 
     /// The outcome of a confirm with a payment, from that of the same confirm without one.
-    fn pay(&mut self, outcome: Outcome, payment: &str) -> Outcome {
-        let Outcome::Transitioned(step) = outcome else { return outcome };
-        let kept = self.payments.entry(step.order).or_insert_with(|| {
+    fn pay(&mut self, order: OrderRef, outcome: Outcome, payment: &str) -> Outcome {
+        if matches!(outcome, Outcome::Refused(Refusal::HoldExpired { .. })) {
+            self.refunded.insert(order);
+        }
+        let Outcome::Transitioned(_) = outcome else { return outcome };
+        let kept = self.payments.entry(order).or_insert_with(|| {
             self.positions += 1;
             payment.to_owned()
         });
@@ -179,6 +182,7 @@ impl Model {
         match order.status {
             Status::Held { .. } => return Ok(Some(Status::Confirmed)),
             Status::Confirmed => return Ok(None),
+            Status::Expired if self.refunded.contains(&at) => return expired,
             Status::Expired => {}
             status => return Err(Refusal::OrderState { status }),
         }

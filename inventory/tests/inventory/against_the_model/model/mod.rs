@@ -61,6 +61,7 @@ pub(crate) struct Model {
     pub(crate) adjustments: BTreeMap<String, (SkuId, i64, SkuDone, Stamp)>,
     pub(crate) returns: BTreeMap<(String, String, String), Returned>,
     pub(crate) payments: BTreeMap<OrderRef, String>,
+    refunded: BTreeSet<OrderRef>,
     pub(crate) level: Level,
     pub(crate) policy: Policy,
     positions: u16,

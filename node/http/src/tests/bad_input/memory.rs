@@ -119,7 +119,7 @@ fn no_body_of_any_call_exceeds_the_bound() {
     let (scale, values) = (Scale::new(), hostile_values(MAX_BODY_BYTES));
     let schemas = scale.runtime.block_on(scale.shop.get("/openapi.json")).body["components"]["schemas"].take();
     // Calls without a body share one reader.
-    for call in calls().filter(|call| call.has_body() || ["confirmOrder", "readSku"].contains(&call.id)) {
+    for call in calls().filter(|call| call.has_body() || ["extendOrder", "readSku"].contains(&call.id)) {
         let fields = fields(&schemas, call);
         for value in &values {
             assert!(scale.weigh(call, "", &[], value).is_client_error());
@@ -135,7 +135,9 @@ fn no_body_of_any_call_exceeds_the_bound() {
 fn no_large_body_exceeds_the_bound() {
     let scale = Scale::new();
     for value in hostile_values(LARGE_BYTES) {
-        for (id, field) in [("patchAccess", "accept_buyers"), ("createOrders", "orders"), ("confirmOrder", "unknown")] {
+        for (id, field) in
+            [("patchAccess", "accept_buyers"), ("createOrders", "orders"), ("confirmOrder", "payment"), ("extendOrder", "unknown")]
+        {
             for body in [&value, &format!(r#"{{"{field}":{value}}}"#)] {
                 scale.weigh(call(id), "", &[], body);
             }
