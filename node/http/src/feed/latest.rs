@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use holdfast_api::Event;
+use holdfast_api::{Change, Event};
 use holdfast_inventory::LogIndex;
 use holdfast_storage::Missing;
 
@@ -19,7 +19,10 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<Event>> {
     let mut events = Vec::new();
     for span in LATEST_SPANS {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
-        events.extend(last_between(app, from, before)?.iter().rev().filter_map(|event| happened::to_api(app, event)).map(Event::from));
+        let last = last_between(app, from, before)?;
+        let told = last.iter().rev().filter_map(|event| happened::to_api(app, event)).map(Event::from);
+        // An overview has the released types of events, which are all that move units.
+        events.extend(told.filter(|event| event.change != Change::Unknown));
         if events.len() >= LATEST_EVENTS {
             break;
         }

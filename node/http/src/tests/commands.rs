@@ -95,9 +95,9 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
         let (key, buyer) = ("k".into(), format!("buyer-{number}").into());
         let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
         let order = OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) };
-        let terms = OrderOptions::of_order(None, None, Some(&metadata));
+        let options = OrderOptions::of_order(None, None, Some(&metadata));
         let hashes = Hashes::new(*node.shop.node.inventory().secret());
-        node.shop.node.judge(Ask::new(Request::Order(order).with(terms), &hashes));
+        node.shop.node.judge(Ask::new(Request::Order(order).with(options), &hashes));
     }
     let listed = node.listed("").await;
     let texts: Vec<_> = listed.iter().rev().map(|order| serde_json::to_string(&order.metadata).unwrap()).collect();

@@ -10,12 +10,11 @@ const KINDS = {
   "order-held": ["held", "held"],
   "order-confirmed": ["sold", "good"],
   "order-released": ["given back", "quiet"],
-  "order-amended": ["got its payment", "quiet"],
   "order-reduced": ["given back", "quiet"],
   "order-expired": ["not paid in time", "quiet"],
   "order-cancelled": ["cancelled", "quiet"],
   "sold-out": ["has no units left", "bad"],
-  "back-in-stock": ["is available again", "good"],
+  "back-in-stock": ["has units again", "good"],
   "line-drawn": ["is drawn", "good"],
   "place-served": ["offered to the next in line", "quiet"],
 };
