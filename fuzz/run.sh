@@ -11,10 +11,13 @@ else
     export RUSTC_BOOTSTRAP=1
 fi
 
-# On a line of its own, so that a failed build ends the script.
-targets=$("${cargo[@]}" run --quiet --locked --bin seeds)
+# The program that writes the seeds comes from the same build as the targets.
+options=(--fuzz-dir . --codegen-units 16)
+"${cargo[@]}" fuzz build "${options[@]}"
+# On a line of its own, so that a failure ends the script.
+targets=$("${CARGO_TARGET_DIR:-target}/$(rustc --print host-tuple)/release/seeds")
 for target in $targets; do
     printf '\n==> %s\n' "$target"
-    "${cargo[@]}" fuzz run --fuzz-dir . --codegen-units 16 "$target" -- \
+    "${cargo[@]}" fuzz run "${options[@]}" "$target" -- \
         -max_total_time="${1:-60}" -max_len=65536 -malloc_limit_mb=64 -timeout=5 -print_final_stats=1
 done
