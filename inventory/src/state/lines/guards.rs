@@ -1,8 +1,9 @@
 //! What a line demands of its SKU from [`Level::SAFEGUARDS`] on, whichever of the two is changed last.
 
+use super::line::Head;
 use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
-use crate::{Level, LineTerms, Millis, Settings, SkuId, SkuRefusal, Stamp};
+use crate::{Level, LineTerms, Millis, Settings, SkuId, SkuRefusal};
 
 impl Inventory {
     /// Whether the SKU's units are kept for a draw to come, also while nobody waits.
@@ -31,8 +32,9 @@ impl Inventory {
         }
         // With offers of a millisecond, an operator could run the line down to any rank.
         let time = |terms: &LineTerms, settings| terms.offer_time(settings).unwrap_or(Millis(u64::MAX));
-        let has_closed = |at: Stamp| at <= self.clock && !planted::is(Planted::ShortenOffers);
-        match head.filter(|head| head.joined > 0 && terms.order.draw_at().is_some_and(has_closed)) {
+        // A restore may set the clock back to before a freeze.
+        let has_closed = |head: &Head| head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
+        match head.filter(|head| head.joined > 0 && has_closed(head) && !planted::is(Planted::ShortenOffers)) {
             Some(head) if time(terms, settings) < time(&head.terms, &sku.settings) => Err(SkuRefusal::OfferShortened),
             _ => Ok(()),
         }

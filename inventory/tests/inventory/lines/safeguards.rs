@@ -101,6 +101,17 @@ fn from_the_freeze_on_the_time_of_offers_cannot_fall_by_any_setting() {
 }
 
 #[test]
+fn the_time_of_offers_cannot_fall_after_the_clock_was_set_back_to_before_the_freeze() {
+    let mut world = World::guarded(1, holds(900), draw(2_000, Some("lottery")));
+    world.crowd(SKU, "ann", 2, 1);
+    world.tick_at(2_000);
+    world.state.set_time_back(Millis(500));
+    world.restart();
+    world.clock = 1_500;
+    assert_eq!(world.change_settings(holds(1)), Err(SkuRefusal::OfferShortened));
+}
+
+#[test]
 fn a_beacon_with_a_format_takes_one_spelling() {
     let with = |format| LineTerms { order: LineOrder::DrawWithFormat { at: Stamp(2_000), beacon: "lottery".into(), format }, ..ARRIVAL };
     let (format, mut world) = (BeaconFormat::Ascending(2), World::with_line(Params::default(), 1, SettingsPatch::default(), ARRIVAL));
