@@ -46,18 +46,47 @@ pub(super) fn counts(examined: &Examined) -> Vec<(&'static str, String)> {
 
 /// What may have steered the draw, although nobody was served before their turn.
 pub(super) fn warnings(examined: &Examined) -> Vec<String> {
-    let count =
-        |counts: &[FateCount], fate| counts.iter().filter(|count| count.fate == fate).map(|count| count.tickets as u64).sum::<u64>();
     let mut warnings = Vec::new();
     if !examined.interventions.is_empty() {
         let (many, which) = (examined.interventions.len() as u64, tickets(examined.interventions.iter().map(|told| told.ticket)));
         warnings.push(format!("the shop or an operator ended or changed {}, which helps later ranks: {which}", counted(many, "turn")));
     }
-    if let (expired @ 1.., Some(ms @ ..HASTY_OFFER_MS)) = (count(&examined.offers, TicketFate::Expired), examined.shortest_offer_ms) {
-        warnings.push(format!("{} expired, and the shortest was held for only {ms} ms", counted(expired, "offer")));
-    }
-    if let unrecorded @ 1.. = count(&examined.offers, TicketFate::Served) + count(&examined.passes, TicketFate::Unknown) {
-        warnings.push(format!("the record does not say how {} ended", counted(unrecorded, "turn")));
-    }
+    let ends: Vec<_> = examined.offers.iter().chain(&examined.passes).map(|count| (count.fate, count.by, count.tickets)).collect();
+    warnings.extend(doubts(&ends, examined.shortest_offer_ms));
     warnings
+}
+
+/// The warnings about turns whose end has no author. `ends`: each fate, who caused it, and its number of tickets.
+fn doubts(ends: &[(TicketFate, Option<Party>, usize)], shortest_offer_ms: Option<u64>) -> Vec<String> {
+    let count = |fates: &[TicketFate]| {
+        ends.iter().filter(|(fate, by, _)| fates.contains(fate) && by.is_none()).map(|(_, _, many)| *many as u64).sum::<u64>()
+    };
+    let mut doubts = Vec::new();
+    if let (expired @ 1.., Some(ms @ ..HASTY_OFFER_MS)) = (count(&[TicketFate::Expired]), shortest_offer_ms) {
+        doubts.push(format!("{} expired, and the shortest was held for only {ms} ms", counted(expired, "offer")));
+    }
+    // The join was within the SKU's limit, so something has changed since.
+    if let over @ 1.. = count(&[TicketFate::OverLimit]) {
+        doubts.push(format!("a limit per buyer ended {}, and an operator can lower it after the draw", counted(over, "turn")));
+    }
+    if let unrecorded @ 1.. = count(&[TicketFate::Served, TicketFate::Left, TicketFate::Unknown]) {
+        doubts.push(format!("the record does not say how {} ended", counted(unrecorded, "turn")));
+    }
+    doubts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn turns_that_an_operator_may_have_ended_unrecorded_are_warned_of() {
+        let honest = [(TicketFate::Paid, None, 5), (TicketFate::Expired, None, 2), (TicketFate::Left, Some(Party::Buyer), 3)];
+        assert_eq!(doubts(&honest, Some(HASTY_OFFER_MS)), Vec::<String>::new());
+        assert_eq!(doubts(&honest, Some(1)), ["2 offers expired, and the shortest was held for only 1 ms"]);
+        assert_eq!(
+            doubts(&[(TicketFate::Served, None, 1), (TicketFate::Left, None, 2), (TicketFate::OverLimit, None, 4)], None),
+            ["a limit per buyer ended 4 turns, and an operator can lower it after the draw", "the record does not say how 3 turns ended"]
+        );
+    }
 }
