@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use holdfast_api::{Access, AccessKey, Time};
-use holdfast_inventory::MAX_POLICY_BYTES;
+use holdfast_inventory::{Level, MAX_NAME_BYTES, MAX_POLICY_BYTES};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use thiserror::Error;
@@ -89,6 +89,17 @@ impl PolicyDoc {
     pub fn write(&self) -> Result<Vec<u8>, PolicyError> {
         let bytes = serde_json::to_vec(self).map_err(PolicyError::Unreadable)?;
         if bytes.len() > MAX_POLICY_BYTES { Err(PolicyError::TooLarge { bytes: bytes.len() }) } else { Ok(bytes) }
+    }
+
+    /// The policy as a cluster of `level` keeps it. Below [`Level::SAFEGUARDS`] it remembers no replaced secret.
+    #[must_use]
+    pub fn at_level(self, level: Level) -> Self {
+        if level < Level::SAFEGUARDS { Self { replaced_checks: Vec::new(), ..self } } else { self }
+    }
+
+    /// The level that the ids of the refused buyers need.
+    pub fn level(&self) -> Level {
+        if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::SAFEGUARDS } else { Level::ACCESS }
     }
 
     /// Whether callers need a key.

@@ -45,6 +45,7 @@ impl<P: Port> Caller<P> {
                 document.skip_numbers(rand::random());
             }
             let (next, given) = step(&document, self.gate.policy.root.as_ref()).map_err(|refusal| refused(&refusal))?;
+            let next = next.at_level(self.port.inventory().level());
             if next == document {
                 return Ok(Changed { access: self.described(version, &document), given });
             }
@@ -60,7 +61,7 @@ impl<P: Port> Caller<P> {
         let bytes = next.write().map_err(|error| Reply::new(ProblemType::Capacity, error.to_string()))?;
         let set = SetPolicy { if_version, bytes, deed: deed.clone() };
         let command = set.by(self.author().unwrap_or_else(core::Who::anyone));
-        self.reach(command.level()).await?;
+        self.reach(command.level().max(next.level())).await?;
         let (_, _, outcome) = self.port.operate(command).await.map_err(of_unavailable)?;
         match outcome {
             CommandOutcome::Policy(Ok(set)) => Ok(Some(set.version)),

@@ -27,6 +27,7 @@ mod pages;
 mod payments;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
+mod policy_change;
 mod roles;
 mod shares;
 mod signatures;
