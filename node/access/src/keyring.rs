@@ -113,6 +113,15 @@ impl Keyring {
         self.judge(authorization, now_ms).ok()?.1
     }
 
+    /// Checks that the key of an [`Identity`] which an earlier policy has accepted is still valid.
+    pub fn check_again(&self, name: &str, now_ms: u64) -> Result<(), Refused> {
+        match name {
+            ROOT if self.is_replaced => Err(Refused::ReplacedSecret),
+            ROOT => Ok(()),
+            _ => self.held(name)?.check_valid(now_ms),
+        }
+    }
+
     fn judge(&self, header: &[u8], now_ms: u64) -> Result<Judged, Refused> {
         let credential = bearer(header)?;
         let (name, proof) = credential.rsplit_once('.').ok_or(Refused::Malformed)?;

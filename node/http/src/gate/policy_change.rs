@@ -2,14 +2,17 @@
 
 use holdfast_api::{Access, Limits, ProblemType};
 use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
-use holdfast_node_access::{PolicyDoc, PolicyRefusal, Root};
+use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, PolicyRefusal, Root};
 use holdfast_raft::limits::RESTORE_LEAP_ENTRIES;
 
 use super::Caller;
+use super::caller::Who;
+use super::refusal::Refusal;
 use crate::limits::MAX_POLICY_TRIES;
 use crate::port::{Port, Unavailable};
 use crate::reply::Reply;
 use crate::reply::problem::of_unavailable;
+use crate::spec::{Guard, Permission};
 
 /// The policy after a change.
 pub(crate) struct Changed<T> {
@@ -40,6 +43,10 @@ impl<P: Port> Caller<P> {
         self.port.linearize().await.map_err(of_unavailable)?;
         for _ in 0..MAX_POLICY_TRIES {
             let (version, mut document) = self.document()?;
+            self.judge_again(&document).map_err(|refusal| {
+                self.metrics.access_refusals.add(refusal.label(), 1);
+                refusal.reply()
+            })?;
             // A restore moves the numbers of keys only if its backup has a policy. Otherwise the first one must.
             if version == 0 && self.port.inventory().last_index().0 >= RESTORE_LEAP_ENTRIES {
                 document.skip_numbers(rand::random());
@@ -54,6 +61,20 @@ impl<P: Port> Caller<P> {
             }
         }
         Err(of_unavailable(Unavailable::Overloaded))
+    }
+
+    /// Judges the caller by the policy that is about to be changed. The gate has seen only the head of the request: otherwise a late body
+    /// could undo the change that has shut its sender out.
+    fn judge_again(&self, document: &PolicyDoc) -> Result<(), Refusal> {
+        let known = match &self.who {
+            Who::Known(known) => Some(known),
+            Who::Open | Who::Anyone => None,
+        };
+        if document.mode() != Mode::Keys && known.is_none_or(|known| known.call.guard != Guard::GivesKey) {
+            return Ok(());
+        }
+        let Some(Identity::Key { name, .. }) = known.map(|known| &known.identity) else { return Err(Refusal::NoKey(Permission::Operate)) };
+        Keyring::new(document, self.gate.policy.root.as_ref()).check_again(name, self.port.time().now.0).map_err(Refusal::Credential)
     }
 
     /// Replaces the policy if it still has this version, and returns the next version. `None` if it has another one.

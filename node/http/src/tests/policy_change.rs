@@ -1,7 +1,11 @@
-//! What a change of the policy writes at each level.
+//! What a change of the policy writes at each level, and what happens if another change overtakes it.
 
+use axum::body::Body;
+use futures_util::stream;
+use holdfast_api::PatchAccess;
 use holdfast_inventory::Level;
 use holdfast_node_access::{KeyName, Mode, PolicyDoc};
+use tokio::sync::oneshot;
 
 use super::fake::START;
 use super::guarded::Guarded;
@@ -38,4 +42,36 @@ async fn refusing_a_buyer_with_a_long_id_raises_the_level() {
         assert_eq!(guarded.admin(&guarded.operator, json("PATCH", "/v1/access", &[], &refuse)).await.status, 200);
         assert_eq!(applied(&guarded).0, level);
     }
+}
+
+/// The problem of a call whose body arrives after `meanwhile` has become the policy. It must change nothing.
+async fn overtaken(guarded: &Guarded, key: &str, (method, path, body): (&str, &str, &'static str), meanwhile: &PolicyDoc) -> String {
+    let (sender, late) = oneshot::channel::<&'static str>();
+    let request = json(method, path, &[], "").map(|_| Body::from_stream(stream::once(late)));
+    let overtake = async {
+        guarded.set(1, meanwhile);
+        sender.send(body).expect("the gate has let the request in");
+    };
+    let (reply, ()) = tokio::join!(biased; guarded.admin(key, request), overtake);
+    assert_eq!(&applied(guarded).1, meanwhile, "{reply:?}");
+    reply.problem().to_owned()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_late_body_cannot_undo_the_change_that_has_shut_its_sender_out() {
+    let open = ("PATCH", "/v1/access", r#"{"mode":"open"}"#);
+    let create = ("POST", "/v1/access/keys", r#"{"name":"eve","role":"operator"}"#);
+    for (mode, call) in [(Mode::Keys, open), (Mode::Keys, create), (Mode::Open, create)] {
+        let guarded = Guarded::new(mode);
+        let revoked = guarded.policy.revoke_key("ops").unwrap();
+        assert_eq!(overtaken(&guarded, &guarded.operator, call, &revoked).await, "unauthorized", "{mode} {call:?}");
+    }
+    for mode in [Mode::Open, Mode::Observe] {
+        let guarded = Guarded::new(mode);
+        let closed = guarded.policy.patch(&PatchAccess { mode: Some(Mode::Keys), ..PatchAccess::default() }, Some(&guarded.root)).unwrap();
+        assert_eq!(overtaken(&guarded, "", open, &closed).await, "unauthorized", "{mode}");
+    }
+    let (guarded, next) = (Guarded::new(Mode::Keys), Guarded::new(Mode::Keys));
+    let renewed = guarded.policy.patch(&PatchAccess { new_secret: true, ..PatchAccess::default() }, Some(&next.root)).unwrap();
+    assert_eq!(overtaken(&guarded, &root_key(&guarded), open, &renewed).await, "unauthorized");
 }
