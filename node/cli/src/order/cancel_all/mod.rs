@@ -4,6 +4,8 @@
 //! two people at once.
 
 mod report;
+#[cfg(test)]
+mod tests;
 
 use clap::Args;
 use futures_util::{StreamExt as _, future, stream};
@@ -46,7 +48,7 @@ impl AllOrders {
             sku = end_sale(client, &sku.sku).await?;
         }
         let job = Job { client, sku: &sku.sku, whole_orders: self.whole_orders };
-        let mut report = job.plan().await?;
+        let mut report = job.plan().await.map_err(|failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure })?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         report.is_applied = self.apply;
         if json { output::json(&report) } else { report.show(&sku) }.and(outcome)
@@ -59,7 +61,13 @@ async fn end_sale(client: &Client, name: &str) -> Result<Sku, Failure> {
     if sku.late_confirm == LateConfirm::Refuse {
         return Ok(sku);
     }
-    Ok(sku::patch(client, name, &PatchSku { late_confirm: Some(LateConfirm::Refuse), ..PatchSku::default() }).await?)
+    let changes = PatchSku { late_confirm: Some(LateConfirm::Refuse), ..PatchSku::default() };
+    sku::patch(client, name, &changes).await.map_err(|error| broken_off(name, &error.into()))
+}
+
+/// A failure after the sale was closed. Its own sentence may say that nothing was done.
+fn broken_off(sku: &str, failure: &Failure) -> Failure {
+    Failure::Failed(format!("{}. The sale of {sku} is closed. {GO_ON}", failure.detail().trim_end_matches('.')))
 }
 
 struct Job<'a> {
@@ -123,7 +131,7 @@ impl Job<'_> {
         }
         drop(ended);
         match (failure, report.count(Action::Refused)) {
-            (Some(failure), _) => Err(Failure::Failed(format!("{}. {GO_ON}", failure.detail().trim_end_matches('.')))),
+            (Some(failure), _) => Err(broken_off(self.sku, &failure)),
             _ if report.count(Action::Cancel) + report.count(Action::Release) > 0 => {
                 Err(Failure::Interrupted(format!("interrupted. {GO_ON}")))
             }
