@@ -136,8 +136,17 @@ impl Job<'_> {
                 Err(Failure::Interrupted(format!("interrupted. {GO_ON}")))
             }
             _ if report.has_more => Err(Failure::Failed(format!("there are more orders than one run takes. {GO_ON}"))),
-            (None, 0) => Ok(()),
+            (None, 0) => self.check_nothing_is_left().await,
             (None, refused) => Err(Failure::Failed(format!("{} could not be cancelled: see the notes", counted(refused, "order")))),
+        }
+    }
+
+    /// A list may come from a node that is behind, or lack the orders of a gap in history. An audit counts them all.
+    async fn check_nothing_is_left(&self) -> Result<(), Failure> {
+        let audit = self.client.audit(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
+        match audit.held + audit.confirmed {
+            0 => Ok(()),
+            left => Err(Failure::Failed(format!("orders that were not listed still have {}. {GO_ON}", counted(left, "unit")))),
         }
     }
 
