@@ -30,6 +30,8 @@ pub(super) struct Drafts<'a> {
     all: Vec<Draft>,
     /// Title of the product that the current row belongs to.
     title: String,
+    /// The product that has this title. In a sorted file, a variant may follow the rows of another one.
+    titled: String,
     /// Why a product is not for sale. Only one of its rows says so, which need not be the first after sorting.
     off_sale: HashMap<String, &'static str>,
     pub(super) text_bytes: usize,
@@ -37,14 +39,15 @@ pub(super) struct Drafts<'a> {
 
 impl<'a> Drafts<'a> {
     pub(super) fn new(header: &'a Header, hints: &'a Hints) -> Self {
-        Self { header, hints, all: Vec::new(), title: String::new(), off_sale: HashMap::new(), text_bytes: 0 }
+        Self { header, hints, all: Vec::new(), title: String::new(), titled: String::new(), off_sale: HashMap::new(), text_bytes: 0 }
     }
 
     /// Notes what the row says about other rows.
     pub(super) fn note_product(&mut self, row: &Row<'_>) {
-        let title = row.cell(self.header.title);
-        if !title.is_empty() || self.header.options.is_empty() {
+        let (title, product) = (row.cell(self.header.title), row.cell(self.header.product));
+        if !title.is_empty() || self.header.options.is_empty() || (!product.is_empty() && product != self.titled) {
             title.clone_into(&mut self.title);
+            product.clone_into(&mut self.titled);
         }
         let Some(reason) = self.reason(row, Effect::OffSale).filter(|_| self.reason(row, Effect::Repeats).is_none()) else { return };
         for name in self.header.variants.iter().flat_map(|column| self.header.source.products_in(row.cell(*column))) {

@@ -45,6 +45,13 @@ fn variants_of_a_product_that_is_not_for_sale_stay_off_sale_in_any_order() {
 }
 
 #[test]
+fn a_variant_does_not_get_the_title_of_another_product() {
+    let sorted = format!("{SHOPIFY}cap,Cap,,cap,4,active,true\ntee,,L,tee-l,3,,\ntee,Tee,M,tee-m,5,active,true\ntee,,S,tee-s,2,,\n");
+    let titles: Vec<String> = entries(sorted).into_iter().filter_map(|entry| entry.title).collect();
+    assert_eq!(titles, ["Cap", "L", "Tee / M", "Tee / S"]);
+}
+
+#[test]
 fn a_status_is_read_in_any_spelling_and_an_unknown_one_keeps_a_product_off_sale() {
     let magento = "sku,qty,product_online,is_in_stock\na,1,1.0,TRUE\nb,1,2.0,1.0\nc,1,1,0.0\nd,1,WAHR,FALSCH\n";
     assert_eq!(outline(magento, &Hints::default()), ["2 New a 1", "3 Skipped b -", "4 Skipped c -", "5 Skipped d -"]);
