@@ -219,6 +219,18 @@ fn help_fits_into_a_terminal() {
 }
 
 #[test]
+fn an_option_in_milliseconds_says_that_it_takes_a_time() {
+    fn look(command: &clap::Command) {
+        for argument in command.get_arguments().filter(|argument| !argument.is_hide_set() && argument.get_id().as_str().ends_with("_ms")) {
+            let help = argument.get_help().unwrap().to_string();
+            assert!(help.contains("a time such as"), "{} {}", command.get_name(), argument.get_id());
+        }
+        command.get_subcommands().for_each(look);
+    }
+    look(&Cli::command());
+}
+
+#[test]
 fn every_argument_is_explained() {
     fn look(command: &clap::Command) {
         for argument in command.get_arguments().filter(|argument| !argument.is_hide_set()) {

@@ -24,7 +24,7 @@ pub(super) struct SetArgs {
     /// hex:N.
     #[arg(long, value_name = "FORMAT")]
     beacon_format: Option<BeaconFormat>,
-    /// How long units are held for a buyer whose turn has come, in milliseconds. Default: the hold of the SKU.
+    /// How long units are held for a buyer whose turn has come: milliseconds, or a time such as 10m. Default: the hold of the SKU.
     #[arg(long, value_name = "MS", value_parser = crate::values::read_millis)]
     offer_ttl_ms: Option<u64>,
     /// Most places to serve in a second. Default: 0, no limit.
