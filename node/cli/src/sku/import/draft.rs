@@ -11,6 +11,7 @@ use super::source::{BACKORDERS_ALLOWED, Effect, UNCOUNTED, UNLIMITED};
 use super::sums;
 
 const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
+const VARIANTS_UNREAD: &str = "not for sale, but its list of variants is too long to be read: delete its row and theirs";
 
 /// An entry whose units are not read yet.
 pub(super) struct Draft {
@@ -119,6 +120,9 @@ impl<'a> Drafts<'a> {
     }
 
     fn judged(&self, row: &Row<'_>, mut entry: Entry) -> Entry {
+        if self.header.variants.iter().any(|column| row.is_cut(*column)) && self.reason(row, Effect::OffSale).is_some() {
+            return entry.with(Action::Wrong, VARIANTS_UNREAD);
+        }
         let units = row.cell(self.header.stock);
         if let Some(reason) = self.reason(row, Effect::Repeats).filter(|_| units.is_empty()).or_else(|| self.reason_without_units(row)) {
             return entry.with(Action::Skipped, reason);

@@ -57,6 +57,11 @@ impl Row<'_> {
         column.into().and_then(|column| self.cells.get(column)).map_or("", String::as_str)
     }
 
+    /// Whether only the start of the cell is [`kept`].
+    pub(super) fn is_cut(&self, column: usize) -> bool {
+        self.cell(column).ends_with('\0')
+    }
+
     pub(super) fn doubt(&self, column: usize) -> Option<Doubt> {
         self.doubts.iter().find(|(of, _)| *of == column).map(|(_, doubt)| *doubt)
     }
