@@ -55,7 +55,8 @@ async fn restore_with(cluster: &mut Cluster, flags: &str) -> Result<Value> {
     for id in cluster.ids() {
         let report = run(cluster, "", &format!("verify --data node-{id} --json")).await?.json()?;
         ensure!(text(&report["result"])?.starts_with("sound: ") && report["index"] == restored["index"], "{report}");
-        ensure!(report["skus"][0]["sliced"] == 0, "a slice of the old cluster is left: {report}");
+        let skus = report["skus"].as_array().context("no SKUs")?;
+        ensure!(skus.iter().all(|sku| sku["sliced"] == 0), "a slice of the old cluster is left: {report}");
     }
     cluster.start_all().await?;
     Ok(restored)
@@ -216,7 +217,8 @@ async fn a_restore_names_the_sales_that_it_stops_and_the_draws_that_it_may_chang
     for sku in ["plain", "queue", "raffle", "stopped", "ended"] {
         operator::create_sku(cluster.admin(1), sku, 3).await?;
     }
-    let (arrival, draw) = (json!({ "order": "arrival" }), json!({ "order": "draw", "draw_at": "2099-01-01T00:00:00.000Z" }));
+    let (arrival, draw) =
+        (json!({ "order": "arrival" }), json!({ "order": "draw", "draw_at": "2099-01-01T00:00:00.000Z", "any_name": true }));
     for (sku, terms) in [("queue", &arrival), ("raffle", &draw), ("stopped", &arrival), ("ended", &draw)] {
         http::call(cluster.admin(1), &Call::new(hyper::Method::PUT, format!("/v1/skus/{sku}/line")).json(terms)).await?.expect(200)?;
     }

@@ -44,6 +44,7 @@ enum SkuCommand {
     /// Show a SKU.
     Show(OneSku),
     /// Change the settings of a SKU. Those that you leave out stay as they are.
+    #[command(override_usage = "holdfast sku set [OPTIONS] <SKU>")]
     Set(SetArgs),
     /// Add or remove stock.
     Adjust(AdjustArgs),

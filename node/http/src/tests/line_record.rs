@@ -152,6 +152,7 @@ async fn below_the_level_a_sku_keeps_its_buyers_too_and_a_hopeless_draw_is_an_al
 #[tokio::test]
 async fn a_place_lowers_its_quantity_and_keeps_its_turn() {
     let shop = Shop::selling(2);
+    assert_eq!(shop.admin(patch_sku(&value!({ "per_buyer_limit": null }))).await.status, 200);
     shop.admin(json("PUT", LINE, &[], r#"{"order":"arrival","max_quantity":4}"#)).await;
     let ask = async |buyer: &str| shop.api(json("POST", LINE, &[], &value!({ "buyer": buyer, "quantity": 4 }).to_string())).await;
     let [ann, bob, cy] = [ask("ann").await, ask("bob").await, ask("cy").await];
