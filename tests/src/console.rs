@@ -14,7 +14,7 @@ const VARYING_TEXT: [&str; 3] = [
     // Positions in the log, sizes of files, who leads or answers, and whether the slices are granted yet.
     r"(index|term|leader|entries 1 to) \d+|\d+ bytes|^(leader|voter)$|node \d of cluster|sliced|pooled",
     // The result of a draw, and the units that the leader has collected for an adjustment.
-    r#"rank is \d|"served":\[[\d,]+|Only \d+ units"#,
+    r#"rank is \d|"served":\[[\d,]+|\{"ticket":\d,"fate"|Only \d+ units"#,
 ];
 
 /// Something to type into `bash`.

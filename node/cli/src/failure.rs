@@ -9,6 +9,7 @@ use holdfast_node_process::exit::Exit;
 use thiserror::Error;
 
 use crate::endpoints::{KEY_VARIABLE, credential};
+use crate::output::counted;
 
 /// The api listener answers the calls of operators with `not-found`.
 const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
@@ -47,6 +48,12 @@ pub enum Failure {
 }
 
 impl Failure {
+    /// The refusal of a command that would end a line in which buyers wait.
+    pub(crate) fn would_drop(waiting: u32, with_flag: &str) -> Self {
+        let buyers = counted(waiting.into(), "buyer");
+        Self::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
+    }
+
     /// The failure of a call that version 0.1.0 does not have.
     pub fn of_newer_call(error: ClientError) -> Self {
         match &error {

@@ -2,7 +2,6 @@
 
 mod fates;
 mod list;
-pub(crate) mod remove_sku;
 mod set;
 mod show;
 mod verify;
@@ -14,7 +13,6 @@ use holdfast_client::limits::LONGEST_POLL;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::output::counted;
 
 /// Sell in turn: first come first served, or by a draw that anybody can check.
 #[derive(Debug, Args)]
@@ -178,14 +176,9 @@ async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
     if !args.drop_waiting
         && let waiting @ 1.. = client.board(&args.sku).await?.waiting
     {
-        return Err(would_drop(waiting, "ends the line"));
+        return Err(Failure::would_drop(waiting, "ends the line"));
     }
     Ok(client.end_line(&args.sku).await?)
-}
-
-fn would_drop(waiting: u32, with_flag: &str) -> Failure {
-    let buyers = counted(waiting.into(), "buyer");
-    Failure::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
 }
 
 async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {

@@ -5,6 +5,7 @@ mod audit;
 mod create;
 mod import;
 mod list;
+mod remove;
 mod set;
 
 use clap::{Args, Subcommand};
@@ -19,11 +20,11 @@ use self::import::ImportArgs;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use self::import::fuzz;
 pub(crate) use self::list::all;
+use self::remove::RemoveSkuArgs;
 use self::set::SetArgs;
 pub(crate) use self::set::patch;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::line::remove_sku::RemoveSkuArgs;
 use crate::output::{self, or_dash};
 
 /// Create, show, change and remove SKUs.

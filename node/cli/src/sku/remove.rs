@@ -9,25 +9,25 @@ use crate::failure::Failure;
 use crate::output;
 
 #[derive(Debug, Args)]
-pub(crate) struct RemoveSkuArgs {
+pub(super) struct RemoveSkuArgs {
     /// Name of the SKU.
     sku: String,
     /// Remove it although buyers wait in its line. They lose their places.
     #[arg(long)]
     drop_waiting: bool,
     #[command(flatten)]
-    pub(crate) endpoints: Endpoints,
+    pub(super) endpoints: Endpoints,
 }
 
 impl RemoveSkuArgs {
     /// The cluster answers without a body, so there is no JSON to print.
-    pub(crate) async fn run(self, client: &Client) -> Result<(), Failure> {
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         if let Err(error) = client.remove_sku(&self.sku).await {
             // The problem has `waiting` only if nothing else is in the way, so no line ends for a SKU that orders keep.
             let in_use = error.problem().filter(|problem| problem.kind() == Some(ProblemType::SkuInUse));
             match in_use.and_then(|problem| problem.waiting) {
                 None => return Err(error.into()),
-                Some(waiting) if !self.drop_waiting => return Err(super::would_drop(waiting, "removes the SKU")),
+                Some(waiting) if !self.drop_waiting => return Err(Failure::would_drop(waiting, "removes the SKU")),
                 Some(_) => {
                     client.end_line(&self.sku).await?;
                     client.remove_sku(&self.sku).await?;
