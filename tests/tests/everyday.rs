@@ -52,12 +52,13 @@ async fn all_orders_of_a_sku_are_cancelled_once_even_by_two_people() -> Result<(
 
     let preview = run(&cluster, "order cancel --sku gig").await?;
     assert_eq!(preview["orders"].as_array().map(Vec::len), Some(ORDERS + 3));
+    assert_eq!(preview["orders"][ORDERS + 1]["returns"], json!([{ "sku": "gig", "quantity": 2 }, { "sku": "tee", "quantity": 1 }]));
     assert_eq!(preview["orders"][ORDERS + 2]["keeps"], json!([{ "sku": "tee", "quantity": 3 }]));
     assert_eq!((ordered("gig").await?, &run(&cluster, "sku show gig").await?["state"]), (ORDERS as u64 + 5, &json!("open")));
 
     let apply = "order cancel --sku gig --apply";
     tokio::try_join!(run(&cluster, apply), run(&cluster, apply))?;
-    assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 4));
+    assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 3));
     let sku = run(&cluster, "sku show gig").await?;
     assert_eq!((&sku["state"], &sku["late_confirm"]), (&json!("closed"), &json!("refuse")));
     assert_eq!(run(&cluster, apply).await?["orders"], json!([]));
@@ -65,6 +66,6 @@ async fn all_orders_of_a_sku_are_cancelled_once_even_by_two_people() -> Result<(
     run(&cluster, "sku open gig").await?;
     run(&cluster, "buy gig tee:2 --buyer di --confirm").await?;
     assert_eq!(run(&cluster, &format!("{apply} --whole-orders")).await?["orders"][0]["action"], "cancelled");
-    assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 4));
+    assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 3));
     cluster.end().await
 }

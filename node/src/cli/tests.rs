@@ -53,7 +53,7 @@ fn every_documented_command_is_accepted() {
         "holdfast sku create tee-m --stock 100 --max-hold-ttl-ms 259200000",
         "holdfast sku create tee-m --stock 100 --hold-ttl-ms 10m --max-hold-ttl-ms 3d --per-buyer-limit none",
         "holdfast sku set tee-m --per-buyer-limit none --closes-at none --late-confirm refuse --if-version 2",
-        "holdfast sku set tee-m --late-confirm --hold-ttl-ms 1h30m",
+        "holdfast sku set tee-m --late-confirm reacquire --hold-ttl-ms 1h30m",
         "holdfast sku import s.csv --encoding cp1251 --decimal-mark comma --skip-wrong-lines --source magento-sources",
         "holdfast order cancel --sku tee-m --whole-orders --apply",
         "holdfast order export --out o.xlsx --since 2026-11-20T00:00+01:00 --until 2026-11-21T00:00+01:00",

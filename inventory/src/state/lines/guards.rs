@@ -3,7 +3,7 @@
 use super::line::Head;
 use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
-use crate::{Level, LineTerms, Millis, Settings, SkuId, SkuRefusal};
+use crate::{Level, LineTerms, Settings, SkuId, SkuRefusal};
 
 impl Inventory {
     /// Whether the SKU's units are kept for a draw to come, also while nobody waits.
@@ -30,12 +30,16 @@ impl Inventory {
         {
             return Err(SkuRefusal::DrawAfterClose { draw_at, closes_at });
         }
-        // With offers of a millisecond, an operator could run the line down to any rank.
-        let time = |terms: &LineTerms, settings| terms.offer_time(settings).unwrap_or(Millis(u64::MAX));
+        // With offers of a millisecond, an operator could run the line down to any rank. So orders that are confirmed at once stay so,
+        // and offers cannot become such orders: there would be no way back.
+        let falls = |head: &Head| match (head.terms.offer_time(&sku.settings), terms.offer_time(settings)) {
+            (Some(before), Some(after)) => after < before,
+            (before, after) => before != after,
+        };
         // A restore may set the clock back to before a freeze.
         let has_closed = |head: &Head| head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
         match head.filter(|head| head.joined > 0 && has_closed(head) && !planted::is(Planted::ShortenOffers)) {
-            Some(head) if time(terms, settings) < time(&head.terms, &sku.settings) => Err(SkuRefusal::OfferShortened),
+            Some(head) if falls(head) => Err(SkuRefusal::OfferShortened),
             _ => Ok(()),
         }
     }

@@ -96,8 +96,17 @@ fn from_the_freeze_on_the_time_of_offers_cannot_fall_by_any_setting() {
     assert_eq!([1, 499, 500, 600, 599].map(|ms| world.operate(offers(Some(ms))).err()), [shortened, shortened, None, None, shortened]);
     assert_eq!(world.operate(offers(None)).err(), shortened);
     assert_eq!(world.change_settings(holds(0)), Ok(()), "the line has a time of its own");
-    assert_eq!(world.operate(offers(None)), Ok(false), "orders that are confirmed at once never expire");
-    assert_eq!(world.change_settings(holds(60_000)).err(), shortened);
+    assert_eq!(world.operate(offers(None)).err(), shortened);
+}
+
+#[test]
+fn from_the_freeze_on_offers_neither_become_confirmed_orders_nor_replace_them() {
+    for (before, after) in [(900, 0), (0, 60_000)] {
+        let mut world = World::guarded(1, holds(before), draw(2_000, Some("lottery")));
+        world.crowd(SKU, "ann", 2, 1);
+        world.clock = 2_000;
+        assert_eq!([after, before].map(|ms| world.change_settings(holds(ms))), [Err(SkuRefusal::OfferShortened), Ok(())]);
+    }
 }
 
 #[test]

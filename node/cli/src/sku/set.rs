@@ -42,8 +42,8 @@ struct Changes {
     /// End of the sale, or `none`.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| or_none(text, read_time))]
     closes_at: Option<OrNone<Time>>,
-    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. Without a value: reacquire.
-    #[arg(long, value_name = "RULE", num_args = 0..=1, default_missing_value = "reacquire", value_parser = read_word::<LateConfirm>)]
+    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough.
+    #[arg(long, value_name = "RULE", value_parser = read_word::<LateConfirm>)]
     late_confirm: Option<LateConfirm>,
 }
 

@@ -81,7 +81,7 @@ pub(crate) fn draw_after_close(draw_at: Stamp, closes_at: Stamp) -> Reply {
 
 pub(crate) fn offer_shortened() -> Reply {
     let detail = "From draw_at on, the time for which an offer is held cannot fall. That is the line's offer_ttl_ms, or without one \
-                  the SKU's hold_ttl_ms.";
+                  the SKU's hold_ttl_ms. If it is 0, it stays so.";
     Reply::new(ProblemType::LineFixed, detail)
 }
 

@@ -35,7 +35,7 @@ pub(super) struct AllOrders {
     /// With --sku: make the changes.
     #[arg(long)]
     apply: bool,
-    /// With --sku: also return the units of other SKUs in these orders. Default: the orders go on with them.
+    /// With --sku: also return the units of other SKUs in confirmed orders. Default: these go on with them. Held orders are always released whole.
     #[arg(long)]
     whole_orders: bool,
 }
@@ -111,7 +111,9 @@ impl Job<'_> {
             OrderStatus::Confirmed => Action::Cancel,
             OrderStatus::Released | OrderStatus::Expired | OrderStatus::Cancelled => return false,
         };
-        (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| self.whole_orders || line.sku == self.sku);
+        // The buyer of a held basket may be paying for all of it. Only a refused confirm makes the shop refund.
+        let is_whole = self.whole_orders || status == OrderStatus::Held;
+        (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| is_whole || line.sku == self.sku);
         true
     }
 

@@ -48,10 +48,14 @@ fn shifted(row: &Row<'_>, header: &Header) -> Option<String> {
     };
     let separator = char::from(written.separator);
     let surplus = row.cells.get(header.headings.len()..).unwrap_or_default();
+    let next_has_no_heading = header.headings.get(header.stock + 1).is_some_and(|heading| heading.is_empty());
     // `1,200` without quotes is two cells, and what it pushes beyond the last column may be empty.
     let next = row.cell(header.stock + 1);
     let may_be_split = next.len() == 3 && cells::is_digits(next);
-    if row.is_too_wide || surplus.iter().any(|cell| may_be_split || !cell.is_empty()) {
+    if row.is_too_wide
+        || (may_be_split && next_has_no_heading && separator == ',')
+        || surplus.iter().any(|cell| may_be_split || !cell.is_empty())
+    {
         return Some(format!("more cells than headings: put a cell that contains {separator:?} in quotation marks"));
     }
     if row.cells.len() >= header.width {

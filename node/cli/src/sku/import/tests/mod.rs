@@ -121,6 +121,12 @@ fn a_wrong_line_is_named_with_its_cause() {
 }
 
 #[test]
+fn thousands_that_fall_under_an_empty_heading_are_not_dropped() {
+    let entries = entries("sku,stock,,\na,1,200,\nb,1,20,\n");
+    assert_eq!([entries[0].action, entries[1].action], [Action::Wrong, Action::New]);
+}
+
+#[test]
 fn a_file_that_cannot_be_read_says_what_to_do() {
     for (text, advice) in [
         ("", "empty"),
