@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# What run, lint and long share: steps, tools, and the verdict at the end.
+# What run, lint, sdk and long share: steps, tools, and the verdict at the end.
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.11)
+readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.11 @types/node@20.19.43)
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 tools=$target/tools
@@ -81,6 +81,11 @@ install_javascript_tools() {
         step npm install --loglevel=error --no-audit --no-fund --no-save --ignore-scripts --prefix "$tools" "${JAVASCRIPT_TOOLS[@]}"
         echo "${JAVASCRIPT_TOOLS[*]}" >"$tools/node_modules/installed"
     fi
+}
+
+# The TypeScript SDK needs Node 20.
+has_node() {
+    has node npm tsc && [ "$(node --print 'parseInt(process.versions.node)')" -ge 20 ]
 }
 
 print_list() {

@@ -30,7 +30,7 @@ fn walk(dir: &Path, found: &mut Vec<Page>) {
     for entry in std::fs::read_dir(dir).expect("a folder can be read").flatten() {
         let (path, name) = (entry.path(), entry.file_name());
         // In a linked worktree `.git` is a file.
-        if ["target", ".git", "corpus", "artifacts"].iter().any(|made| name == *made) {
+        if ["target", ".git", "corpus", "artifacts", "node_modules", "dist"].iter().any(|made| name == *made) {
             continue;
         }
         if path.is_dir() {

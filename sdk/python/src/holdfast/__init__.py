@@ -1,0 +1,55 @@
+"""Client of Holdfast: `Holdfast` blocks, and `AsyncHoldfast` is the same for asyncio.
+
+It promises: a key makes at most one order; a refusal is reported only when no earlier attempt can still succeed; an unknown outcome is an
+error of its own; `Retry-After` is obeyed; a node that hangs is avoided. No call reads the wall clock.
+
+    _async                                    the calls, and the loop that repeats them
+    _request, _reply, _fate, _batch, _pace    what that loop decides, without IO
+    _nodes, _clock, _feed                     what it learns from answers
+    _async_io, _sync_io                       what differs between the two clients
+    _tokens, _webhooks, _puzzle               what needs no node
+    _sync, models, params, _contract          generated
+"""
+
+from . import models, params
+from ._async.client import AsyncHoldfast
+from ._async.feed import AsyncFeed
+from ._errors import (
+    ClusterChangedError,
+    HoldfastError,
+    OutcomeUnknownError,
+    ProtocolError,
+    RefusedError,
+    UnavailableError,
+    UsageError,
+    WebhookError,
+)
+from ._orders import BatchOrder, PlacedOrder
+from ._puzzle import solve_puzzle
+from ._sync.client import Holdfast
+from ._sync.feed import Feed
+from ._tokens import sign_buyer_token
+from ._webhooks import Webhook, verify_webhook
+
+__all__ = [
+    "AsyncFeed",
+    "AsyncHoldfast",
+    "BatchOrder",
+    "ClusterChangedError",
+    "Feed",
+    "Holdfast",
+    "HoldfastError",
+    "OutcomeUnknownError",
+    "PlacedOrder",
+    "ProtocolError",
+    "RefusedError",
+    "UnavailableError",
+    "UsageError",
+    "Webhook",
+    "WebhookError",
+    "models",
+    "params",
+    "sign_buyer_token",
+    "solve_puzzle",
+    "verify_webhook",
+]

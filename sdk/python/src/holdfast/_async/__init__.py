@@ -1,0 +1,1 @@
+"""The calls, and the loop that repeats them."""

@@ -1,0 +1,107 @@
+"""The client."""
+
+from collections.abc import Sequence
+from typing import Self, Unpack
+
+import httpx
+
+from .. import _async_io, models, params
+from .._checks import within
+from .._contract import FOLLOW_EVENTS, READ_TIME
+from .._errors import UsageError
+from .._limits import FEED_SILENCE_SECONDS, IDLE_CONNECTIONS, MAX_CONNECTIONS, MAX_PUZZLE_BITS
+from .._nodes import Nodes, trust
+from .._pace import RetryBudget
+from .caller import AsyncCaller
+from .feed import AsyncFeed
+from .key import AsyncKey
+from .lines import AsyncLines, AsyncPlaces
+from .orders import AsyncOrders
+from .skus import AsyncSkus
+
+
+class AsyncHoldfast:
+    """Calls the nodes of one cluster. Make one and share it: it remembers which node serves, and which attempts are still open.
+
+        async with AsyncHoldfast(["http://127.0.0.1:7110", "http://127.0.0.1:7120"]) as holdfast:
+            order = await holdfast.orders.create(buyer="ann", lines=[{"sku": "tee-m", "quantity": 1}], idempotency_key="cart-1")
+            await holdfast.orders.confirm(order.id, payment="pay-1")
+
+    Args:
+        api: The api listeners: a list, or one text with commas. The client stays with the first that serves.
+        admin: The admin listeners. Only SKUs, the settings of lines, and lists and feeds without a buyer need them.
+        key: A key or a buyer's token. A function is called before the first request, and again when a node refuses its result.
+        attempt_timeout: Most seconds for one attempt, and how long it may take effect.
+        retry_for: No attempt starts later than so many seconds after its call.
+        retry_burst: Retries that all calls together may use before new calls have earned more.
+        max_puzzle_bits: The hardest puzzle that the client solves to pass a rate limit.
+        http_client: Sends the requests, as for a proxy or a private certificate authority. You close it.
+    """
+
+    def __init__(
+        self,
+        api: str | Sequence[str] = (),
+        *,
+        admin: str | Sequence[str] = (),
+        key: str | _async_io.KeySource | None = None,
+        attempt_timeout: float = 2.0,
+        retry_for: float = 10.0,
+        retry_burst: int = 500,
+        max_puzzle_bits: int = 0,
+        http_client: httpx.AsyncClient | None = None,
+    ) -> None:
+        if not api and not admin:
+            raise UsageError('Name at least one node, like "http://127.0.0.1:7110".')
+        api_nodes, admin_nodes = Nodes("api", api or ()), Nodes("admin", admin or ())
+        limits = httpx.Limits(max_connections=MAX_CONNECTIONS, max_keepalive_connections=IDLE_CONNECTIONS)
+        self._caller = AsyncCaller(
+            api=api_nodes,
+            admin=admin_nodes,
+            key=AsyncKey(key),
+            budget=RetryBudget(within("retry_burst", retry_burst, 0)),
+            attempt_timeout=within("attempt_timeout", attempt_timeout, 0.001),
+            retry_for=within("retry_for", retry_for, 0),
+            max_puzzle_bits=within("max_puzzle_bits", max_puzzle_bits, 0, MAX_PUZZLE_BITS),
+            # Nodes are near, so the environment's proxy is not for them.
+            http=http_client or httpx.AsyncClient(limits=limits, trust_env=False, verify=trust(api_nodes, admin_nodes)),
+        )
+        self._owns_http = http_client is None
+        self.orders = AsyncOrders(self._caller)
+        self.skus = AsyncSkus(self._caller)
+        self.lines = AsyncLines(self._caller)
+        self.places = AsyncPlaces(self._caller)
+
+    def events(
+        self,
+        *,
+        after: str | None = None,
+        cluster_id: str | None = None,
+        silence: float = FEED_SILENCE_SECONDS,
+        **query: Unpack[params.FollowEventsQuery],
+    ) -> AsyncFeed:
+        """The change feed, to loop over. Without `buyer` it has all events, and needs the admin listener.
+
+        Args:
+            after: A stored `last_id`: the feed goes on behind it.
+            cluster_id: A stored `cluster_id`: the feed of any other cluster raises ClusterChangedError.
+            silence: A node that sends nothing for so many seconds is left.
+        """
+        request = FOLLOW_EVENTS.request(query=query)
+        request.headers["accept"] = "text/event-stream"
+        request.silence = within("silence", silence, 0.001)
+        return AsyncFeed(self._caller, request, after, cluster_id)
+
+    async def time(self) -> models.ServerTime:
+        """Cluster time. Count down with it, not with the visitor's clock."""
+        return await self._caller.call(READ_TIME.request())
+
+    async def aclose(self) -> None:
+        """Closes the connections."""
+        if self._owns_http:
+            await self._caller.http.aclose()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()

@@ -1,0 +1,73 @@
+"""The change feed, continued at another node without losing or repeating an event."""
+
+from collections.abc import AsyncGenerator
+
+import httpx
+
+from .. import _async_io
+from .._errors import ClusterChangedError, ProtocolError, UsageError
+from .._feed import EventReader, parse_id
+from .._limits import LONGEST_PAUSE_SECONDS
+from .._model import Model
+from .._pace import jitter
+from .._request import Request
+from ..models import FeedEvent
+from .caller import AsyncCaller
+
+
+class AsyncFeed:
+    """Never ends by itself: leave the loop.
+
+    It raises if no node serves it for `retry_for`, and a new loop over the same feed goes on where the last one ended. An event of a type
+    that this release does not know is an EventUnknown.
+    """
+
+    def __init__(self, caller: AsyncCaller, request: Request[Model], after: str | None, cluster_id: str | None) -> None:
+        self._caller = caller
+        self._request = request
+        self._last = parse_id(str(after))
+        self._cluster_id = cluster_id
+        if after is not None and self._last is None:
+            raise UsageError('after must be the id of an event, like "17-0".')
+
+    @property
+    def last_id(self) -> str | None:
+        """The id of the last event, or of the place where the feed began. Store it when you have processed the event."""
+        return f"{self._last[0]}-{self._last[1]}" if self._last else None
+
+    @property
+    def cluster_id(self) -> str | None:
+        """The cluster whose events these are."""
+        return self._cluster_id
+
+    async def __aiter__(self) -> AsyncGenerator[FeedEvent, None]:
+        while True:
+            if self.last_id:
+                self._request.headers["last-event-id"] = self.last_id
+            _, reply = await self._caller.reply(self._request)
+            reader, had_events, was_silent = EventReader(), False, False
+            try:
+                self._check(reply.response.headers)
+                async for piece in reply.response.aiter_bytes():
+                    for event_id, event in reader.push(piece):
+                        if self._last is None or event_id > self._last:
+                            self._last = event_id
+                            if event:
+                                had_events = True
+                                yield event
+            except httpx.RequestError as error:
+                was_silent = isinstance(error, httpx.TimeoutException)
+            finally:
+                await reply.response.aclose()
+            # A node that shuts down ends its streams.
+            self._caller.nodes(self._request).leave(reply.node, was_silent=was_silent)
+            if not had_events:
+                await _async_io.sleep(LONGEST_PAUSE_SECONDS * jitter())
+
+    def _check(self, headers: httpx.Headers) -> None:
+        if headers.get("content-type", "").startswith("text/html"):
+            raise ProtocolError("a web page came instead of the feed")
+        cluster_id = headers.get("holdfast-cluster")
+        if cluster_id and self._cluster_id and cluster_id != self._cluster_id:
+            raise ClusterChangedError(cluster_id)
+        self._cluster_id = self._cluster_id or cluster_id

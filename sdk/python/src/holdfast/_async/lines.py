@@ -1,0 +1,89 @@
+"""The calls of lines, and of places in them."""
+
+import math
+import time
+from collections.abc import AsyncIterator
+from typing import Unpack
+
+from .. import _async_io, _contract, models, params
+from .._checks import within
+from .._limits import LONGEST_POLL_SECONDS, POLL_PAUSE_SECONDS
+from .caller import AsyncCaller
+from .pages import walk
+
+
+class AsyncLines:
+    def __init__(self, caller: AsyncCaller) -> None:
+        self._caller = caller
+
+    async def join(self, sku: str, **body: Unpack[params.JoinLine]) -> models.LinePlace:
+        """Joins the line of a SKU. A buyer who has a place gets that place, so the call can be repeated."""
+        return await self._caller.call(_contract.JOIN_LINE.request(sku, body=body))
+
+    async def board(self, sku: str) -> models.LineBoard:
+        """The public board."""
+        return await self._caller.call(_contract.READ_BOARD.request(sku))
+
+    async def roll(self, sku: str, **query: Unpack[params.ReadRollQuery]) -> models.RollPage:
+        """One page of the public roll. Its `next` is `from_` of the next one."""
+        return await self._caller.call(_contract.READ_ROLL.request(sku, query=query))
+
+    async def set(self, sku: str, **body: Unpack[params.SetLine]) -> models.LineBoard:
+        """Gives a SKU a line, or replaces the settings of its line. For operators."""
+        return await self._caller.call(_contract.SET_LINE.request(sku, body=body))
+
+    async def draw(self, sku: str, beacon: str) -> models.LineBoard:
+        """Draws a line with the public number that its beacon names. For operators."""
+        return await self._caller.call(_contract.DRAW_LINE.request(sku, body={"beacon": beacon}))
+
+    async def end(self, sku: str) -> models.LineBoard:
+        """Ends a line for ever, and forgets its places. Its orders stay. For operators."""
+        return await self._caller.call(_contract.END_LINE.request(sku))
+
+
+class AsyncPlaces:
+    def __init__(self, caller: AsyncCaller) -> None:
+        self._caller = caller
+
+    async def get(self, place_id: str) -> models.LinePlace:
+        """A place's current state."""
+        return await self._caller.call(_contract.READ_PLACE.request(place_id))
+
+    async def wait(self, place_id: str, *, timeout: float | None = None) -> models.LinePlace:
+        """The place when it waits no more, or as it is after `timeout` seconds. For a few buyers: a crowd reads the board instead."""
+        end = time.monotonic() + (math.inf if timeout is None else within("timeout", timeout, 0))
+        while True:
+            seconds = max(0, min(end - time.monotonic(), LONGEST_POLL_SECONDS))
+            request = _contract.READ_PLACE.request(place_id, query={"wait_ms": math.ceil(1000 * seconds)})
+            request.wait = seconds
+            place = await self._caller.call(request)
+            if place.status != "waiting" or time.monotonic() >= end:
+                return place
+            await _async_io.sleep(POLL_PAUSE_SECONDS)
+
+    async def leave(self, place_id: str) -> models.LinePlace:
+        """Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead."""
+        return await self._caller.call(_contract.LEAVE_LINE.request(place_id))
+
+    async def lower(self, place_id: str, quantity: int) -> models.LinePlace:
+        """Lowers the quantity of a waiting place, which keeps its turn."""
+        return await self._caller.call(_contract.LOWER_PLACE.request(place_id, body={"quantity": quantity}))
+
+    async def find(self, sku: str, buyer: str) -> models.LinePlace | None:
+        """A buyer's latest place in the line of a SKU, if there is one."""
+        page = await self.page(sku, buyer=buyer)
+        return page.places[-1] if page.places else None
+
+    async def remove(self, sku: str, buyer: str) -> models.LinePlace:
+        """Removes a buyer's place for good, which the public record shows. For shops."""
+        return await self._caller.call(_contract.REMOVE_PLACE.request(sku, query={"buyer": buyer}))
+
+    async def page(self, sku: str, **query: Unpack[params.ListPlacesQuery]) -> models.PlacePage:
+        """One page of the places of a line, by ticket. Without `buyer` it needs the admin listener."""
+        return await self._caller.call(_contract.LIST_PLACES.request(sku, query=query))
+
+    async def list(self, sku: str, **query: Unpack[params.ListPlacesQuery]) -> AsyncIterator[models.LinePlace]:
+        """The places of all pages."""
+        async for page in walk(self._caller, lambda query: _contract.LIST_PLACES.request(sku, query=query), query, "from_"):
+            for place in page.places:
+                yield place

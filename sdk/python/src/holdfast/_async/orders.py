@@ -1,0 +1,93 @@
+"""The calls of orders."""
+
+import builtins
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from typing import Unpack
+
+from .. import _contract, models, params
+from .._checks import visible
+from .._errors import HoldfastError, UsageError
+from .._limits import MAX_BATCH_ORDERS
+from .._orders import BatchOrder, PlacedOrder
+from .._request import Request, key_or_random, order_identity
+from .caller import AsyncCaller
+from .pages import walk
+
+
+class AsyncOrders:
+    """After OutcomeUnknownError, make the same call again: none of them happens twice.
+
+    An `idempotency_key` has 1 to 255 visible ASCII characters. Store it before the call. By default it is a random one.
+    """
+
+    def __init__(self, caller: AsyncCaller) -> None:
+        self._caller = caller
+
+    async def create(self, *, idempotency_key: str | None = None, **order: Unpack[params.CreateOrder]) -> PlacedOrder:
+        """Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key."""
+        key = key_or_random(idempotency_key)
+        request = _contract.CREATE_ORDER.request(body=order, key=key)
+        request.identity = order_identity(visible("buyer", order.get("buyer")), key)
+        placed, reply = await self._caller.reply(request)
+        return PlacedOrder(**vars(placed), replayed=reply.response.headers.get("idempotency-replayed") == "true")
+
+    async def create_many(self, orders: Iterable[BatchOrder]) -> builtins.list[models.Order | HoldfastError]:
+        """Places up to 8,192 independent orders. Returns for each the order, or the error that `create` would raise."""
+        keyed = [{**order, "idempotency_key": key_or_random(order.get("idempotency_key"))} for order in orders]
+        if len(keyed) > MAX_BATCH_ORDERS:
+            raise UsageError(f"A batch has up to {MAX_BATCH_ORDERS} orders, not {len(keyed)}.")
+        return await self._caller.place_all(keyed) if keyed else []
+
+    async def get(self, order_id: str) -> models.Order:
+        """An order's current state."""
+        return await self._caller.call(_contract.READ_ORDER.request(order_id))
+
+    async def page(self, **query: Unpack[params.ListOrdersQuery]) -> models.OrderList:
+        """One page of orders, newest first. Without `buyer` it needs the admin listener."""
+        return await self._caller.call(_listing(query))
+
+    async def list(self, **query: Unpack[params.ListOrdersQuery]) -> AsyncIterator[models.Order]:
+        """The orders of all pages. Only `page` tells of accepted gaps in history, and has the orders of unknown status."""
+        async for page in walk(self._caller, _listing, query, "cursor"):
+            for order in page.orders:
+                yield order
+
+    async def confirm(self, order_id: str, **body: Unpack[params.ConfirmOrder]) -> models.Order:
+        """Sells a held order. It keeps its first `payment`. Refund a payment if, and only if, a RefusedError has `refund_required`."""
+        # A payment that is None by mistake would let a second payment pass.
+        if "payment" in body:
+            visible("payment", body["payment"])
+        return await self._caller.call(_contract.CONFIRM_ORDER.request(order_id, body=body or None))
+
+    async def extend(self, order_id: str) -> models.Order:
+        """Adds the hold time of its SKUs to a hold, once."""
+        return await self._caller.call(_contract.EXTEND_ORDER.request(order_id))
+
+    async def release(self, order_id: str) -> models.Order:
+        """Gives up a held order. Its units go back on sale."""
+        return await self._caller.call(_contract.RELEASE_ORDER.request(order_id))
+
+    async def cancel(self, order_id: str) -> models.Order:
+        """Cancels a confirmed order. Its units go back on sale."""
+        return await self._caller.call(_contract.CANCEL_ORDER.request(order_id))
+
+    async def release_units(self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None) -> models.Order:
+        """Returns some units of a held order, at most once for a key. The order goes on with the rest."""
+        return await self._caller.call(_contract.RELEASE_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
+
+    async def cancel_units(self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None) -> models.Order:
+        """Returns some units of a confirmed order, at most once for a key. The order goes on with the rest."""
+        return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
+
+
+def _listing(query: Mapping[str, object]) -> Request[models.OrderList]:
+    request = _contract.LIST_ORDERS.request(query=query)
+    request.headers["holdfast-metadata"] = "all"
+    return request
+
+
+def _units(lines: Sequence[params.CreateLine]) -> params.ReturnUnits:
+    # Without lines the node would return the whole order.
+    if not lines:
+        raise UsageError("Name at least one line to return.")
+    return {"lines": lines}

@@ -1,0 +1,63 @@
+"""The calls of SKUs."""
+
+from collections.abc import AsyncIterator
+from typing import Unpack
+
+from .. import _contract, models, params
+from .._request import key_or_random
+from .caller import AsyncCaller
+from .pages import walk
+
+
+class AsyncSkus:
+    """All but `availability` need the admin listener.
+
+    Their changes have no deadline, so a refusal after an unanswered attempt raises OutcomeUnknownError: read the SKU to find out.
+    """
+
+    def __init__(self, caller: AsyncCaller) -> None:
+        self._caller = caller
+
+    async def availability(self, sku: str, **query: Unpack[params.ReadAvailabilityQuery]) -> models.Availability:
+        """How many units can be bought now. For everybody."""
+        return await self._caller.call(_contract.READ_AVAILABILITY.request(sku, query=query))
+
+    async def create(self, **body: Unpack[params.CreateSku]) -> models.Sku:
+        """Puts stock on sale."""
+        return await self._caller.call(_contract.CREATE_SKU.request(body=body))
+
+    async def get(self, sku: str) -> models.Sku:
+        """A SKU's current state."""
+        return await self._caller.call(_contract.READ_SKU.request(sku))
+
+    async def page(self, **query: Unpack[params.ListSkusQuery]) -> models.SkuList:
+        """One page of SKUs, in the order of their creation."""
+        return await self._caller.call(_contract.LIST_SKUS.request(query=query))
+
+    async def list(self, **query: Unpack[params.ListSkusQuery]) -> AsyncIterator[models.Sku]:
+        """The SKUs of all pages."""
+        async for page in walk(self._caller, lambda query: _contract.LIST_SKUS.request(query=query), query, "cursor"):
+            for sku in page.skus:
+                yield sku
+
+    async def update(self, sku: str, version: int, **body: Unpack[params.PatchSku]) -> models.Sku:
+        """Changes the settings if they are still at `version`. None removes a setting."""
+        request = _contract.PATCH_SKU.request(sku, body=body)
+        request.headers["if-match"] = f'"{version:d}"'
+        return await self._caller.call(request)
+
+    async def adjust(self, sku: str, *, idempotency_key: str | None = None, **body: Unpack[params.AdjustStock]) -> models.Sku:
+        """Adds or removes stock, at most once for a key."""
+        return await self._caller.call(_contract.ADJUST_STOCK.request(sku, body=body, key=key_or_random(idempotency_key)))
+
+    async def close(self, sku: str) -> models.Sku:
+        """Stops the sale at once."""
+        return await self._caller.call(_contract.CLOSE_SKU.request(sku))
+
+    async def open(self, sku: str) -> models.Sku:
+        """Resumes the sale at once."""
+        return await self._caller.call(_contract.OPEN_SKU.request(sku))
+
+    async def remove(self, sku: str) -> None:
+        """Removes a SKU of which no order has units."""
+        await self._caller.call(_contract.REMOVE_SKU.request(sku))

@@ -1,0 +1,44 @@
+"""One attempt: sends a request to one node and reads the answer."""
+
+import time
+
+import httpx
+
+from .. import _async_io
+from .._limits import MAX_ANSWER_BYTES
+from .._model import Model
+from .._reply import Fault, Reply, parse
+from .._request import Request
+
+
+async def send(http: httpx.AsyncClient, node: str, request: Request[Model], headers: dict[str, str], timeout: float) -> Reply | Fault:
+    """Reads the whole answer, except that of a feed: there the caller reads and closes the response."""
+    seconds = timeout + request.wait
+    deadline = time.monotonic() + seconds
+    # These two end before the attempt does, because they show that nothing was sent.
+    timeouts = httpx.Timeout(seconds, connect=timeout / 2, pool=timeout / 2)
+    sent = http.build_request(request.operation.method, node + request.target, headers=headers, content=request.body, timeout=timeouts)
+    try:
+        async with _async_io.timeout(seconds):
+            response = await http.send(sent, stream=True, follow_redirects=False)
+            if request.silence is not None and response.is_success:
+                # httpx has one timeout for head and body, and reads it again when the body begins.
+                sent.extensions["timeout"]["read"] = request.silence
+                return Reply(node, response, None)
+            try:
+                return Reply(node, response, parse(await _gather(response, deadline)))
+            finally:
+                await response.aclose()
+    except (httpx.RequestError, OSError) as error:
+        return Fault(node, error)
+
+
+async def _gather(response: httpx.Response, deadline: float) -> bytearray:
+    body = bytearray()
+    async for piece in response.aiter_bytes():
+        body += piece
+        if len(body) > MAX_ANSWER_BYTES:
+            raise httpx.ReadError("the answer is too long")
+        if time.monotonic() > deadline:
+            raise TimeoutError
+    return body

@@ -1,0 +1,26 @@
+"""Checks of arguments."""
+
+import re
+
+from ._errors import UsageError
+from ._limits import MAX_SETTING
+
+
+def within(name: str, value: float, least: float, most: float = MAX_SETTING) -> float:
+    if isinstance(value, int | float) and least <= value <= most:
+        return value
+    raise UsageError(f"{name} must be a number from {least} to {most}.")
+
+
+def visible(name: str, value: object) -> str:
+    """Ids of buyers and payments, and idempotency keys."""
+    if isinstance(value, str) and re.fullmatch("[!-~]{1,255}", value):
+        return value
+    raise UsageError(f"{name} must be a text of 1 to 255 visible ASCII characters.")
+
+
+def bearer(key: object) -> str:
+    """The `Authorization` header. A file with a key ends with a newline, and no message shows the key."""
+    if isinstance(key, str) and re.fullmatch("[!-~]+", key.strip()):
+        return f"Bearer {key.strip()}"
+    raise UsageError("The key is empty or has characters that no key has. Copy it again.")

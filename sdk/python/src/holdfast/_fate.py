@@ -1,0 +1,121 @@
+"""Which attempts of a request may still take effect, and what a failed attempt therefore means for the call."""
+
+import math
+import threading
+from collections import OrderedDict
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+
+from ._contract import PROBLEMS
+from ._errors import HoldfastError, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError, code_of, describe
+from ._limits import FOREIGN_REQUEST_MS, MAX_REMEMBERED, OPEN_ATTEMPT_WAIT_SECONDS
+from ._reply import Reply
+from .models import Problem
+
+
+@dataclass(frozen=True)
+class Setback:
+    """A failed attempt after which the call may go on."""
+
+    detail: str
+    wait: float = 0.0
+    """The least pause before the next attempt, in seconds."""
+    retry_after: float | None = None
+    problem: Problem | None = None
+    cause: Exception | None = None
+
+    @staticmethod
+    def of(problem: Problem, reply: Reply) -> "Setback":
+        retry_after = reply.retry_after if problem.retry_after_ms is None else problem.retry_after_ms / 1000
+        return Setback(describe(problem), max(retry_after or 0, 0), retry_after, problem)
+
+
+class Fate:
+    def __init__(self, idempotency_key: str | None) -> None:
+        self.idempotency_key = idempotency_key
+        self.calls = 0
+        self.has_succeeded = False
+        # For each open attempt, the cluster time from which it has no effect: 0 for a read, infinite if there is no such time.
+        self._open: list[float] = []
+        self._lock = threading.RLock()
+
+    @property
+    def until_ms(self) -> float:
+        with self._lock:
+            return max(self._open, default=0)
+
+    def note(self, until_ms: float) -> None:
+        """Notes an attempt before it is sent, so that a cancelled call cannot forget it."""
+        with self._lock:
+            self._open.append(until_ms)
+
+    def withdraw(self, until_ms: float) -> None:
+        """Takes back an attempt that certainly had no effect."""
+        with self._lock:
+            if until_ms in self._open:
+                self._open.remove(until_ms)
+
+    def judge(self, problem: Problem, reply: Reply) -> Setback | HoldfastError:
+        """Judges the problem that an attempt got. An error ends the call."""
+        code, status, setback = code_of(problem), problem.status or 0, Setback.of(problem, reply)
+        # For a type that this release does not know, the status decides.
+        retry_may_help, is_harmless = PROBLEMS.get(code or "", (status == 429 or status >= 500, 400 <= status < 500))
+        stamp_ms = problem.stamp_ms or reply.stamp_ms
+        with self._lock:
+            if is_harmless:
+                self.withdraw(reply.until_ms)
+            elif code == "key-in-progress":
+                # The running request may be one of another process, with a later deadline.
+                self.note(reply.until_ms + FOREIGN_REQUEST_MS)
+            if code == "rate-limited" and self.until_ms:
+                # The open attempt may have used up the limit itself. Once its order exists, no limit refuses the key.
+                return replace(setback, wait=min(setback.wait, OPEN_ATTEMPT_WAIT_SECONDS))
+            if retry_may_help:
+                return setback
+            if not is_harmless:
+                return ProtocolError(describe(problem), self.idempotency_key)
+            if (stamp_ms or 0) >= self.until_ms:
+                self._open.clear()
+                return RefusedError(problem)
+            # Once the last open attempt is over, the answer to a retry is final.
+            return replace(setback, wait=0 if stamp_ms is None or self.until_ms == math.inf else (self.until_ms - stamp_ms) / 1000)
+
+    def give_up(self, setback: Setback) -> HoldfastError:
+        """The error of a call that has run out of time or retries."""
+        error: HoldfastError
+        if until_ms := self.until_ms:
+            known_ms = None if until_ms == math.inf else int(until_ms)
+            error = OutcomeUnknownError(f"The outcome is unknown: {setback.detail}", self.idempotency_key, known_ms)
+        else:
+            error = UnavailableError(f"Nothing was done: {setback.detail}", setback.problem, setback.retry_after)
+        error.__cause__ = setback.cause
+        return error
+
+
+class Fates:
+    """The fates of a client. A call that repeats another, later or at the same time, knows that call's open attempts."""
+
+    def __init__(self) -> None:
+        self._known: OrderedDict[str, Fate] = OrderedDict()
+        self._lock = threading.Lock()
+
+    @contextmanager
+    def of(self, identity: str | None, idempotency_key: str | None) -> Iterator[Fate]:
+        """Without an identity the fate lasts for one call."""
+        if identity is None:
+            yield Fate(idempotency_key)
+            return
+        with self._lock:
+            fate = self._known.setdefault(identity, Fate(idempotency_key))
+            fate.calls += 1
+            self._known.move_to_end(identity)
+            if len(self._known) > MAX_REMEMBERED:
+                self._known.popitem(last=False)
+        try:
+            yield fate
+        finally:
+            with self._lock:
+                fate.calls -= 1
+                if fate.calls == 0 and (fate.has_succeeded or not fate.until_ms) and self._known.get(identity) is fate:
+                    del self._known[identity]

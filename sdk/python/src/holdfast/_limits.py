@@ -1,0 +1,39 @@
+"""Fixed bounds."""
+
+# Longest answer that is read. A full batch of orders is shorter.
+MAX_ANSWER_BYTES = 16 << 20
+MAX_EVENT_BYTES = 1 << 20
+MAX_BATCH_ORDERS = 8192
+# Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest.
+MAX_REMEMBERED = 100_000
+MAX_CONNECTIONS = 1024
+IDLE_CONNECTIONS = 64
+# Longest time that one read waits for a place to be served. Proxies often give up after 30 s.
+LONGEST_POLL_SECONDS = 25.0
+# Between two such reads, in case a node answers at once.
+POLL_PAUSE_SECONDS = 0.1
+# Longest silence of the change feed before another node is asked. A node sends a comment every 15 s.
+FEED_SILENCE_SECONDS = 35.0
+# Cluster time is asked for again after this time.
+TIME_KEPT_SECONDS = 30.0
+# The same after an answer showed that the estimate may be behind.
+TIME_DOUBTED_SECONDS = 1.0
+# Longest time that a node lets an order wait. Bounds a request that another process sent with the same key.
+FOREIGN_REQUEST_MS = 2000
+# Longest wait after `rate-limited` while an earlier attempt of the order is open.
+OPEN_ATTEMPT_WAIT_SECONDS = 0.2
+# A node that did not answer is passed over for this time, unless all are.
+AVOIDED_SECONDS = 10.0
+# Longest pause before the first retry. It doubles for each further one.
+FIRST_PAUSE_SECONDS = 0.025
+# Longest pause before any retry, unless the node asks for a longer one.
+LONGEST_PAUSE_SECONDS = 1.0
+# So many calls earn one retry.
+CALLS_PER_RETRY = 5
+# The largest setting. Sockets refuse endless timeouts.
+MAX_SETTING = 1_000_000
+MAX_PUZZLE_BITS = 32
+# Nodes refuse a token that ends later.
+MAX_TOKEN_SECONDS = 30 * 86_400
+# How far the time of a webhook may be from this machine's, by default.
+WEBHOOK_TOLERANCE_SECONDS = 300.0

@@ -1,0 +1,52 @@
+"""Pauses between the attempts of a call, and their limits: the call's time and the client's budget of retries."""
+
+import random
+import threading
+import time
+
+from ._limits import CALLS_PER_RETRY, FIRST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS
+
+# Not the shared generator, which a program may seed alike in all its processes.
+jitter = random.SystemRandom().random
+
+
+class RetryBudget:
+    """Shared by all calls of a client. It keeps retries from flooding a cluster in trouble."""
+
+    def __init__(self, burst: float) -> None:
+        self._left = self._most = burst * CALLS_PER_RETRY
+        self._lock = threading.Lock()
+
+    def earn(self) -> None:
+        with self._lock:
+            self._left = min(self._left + 1, self._most)
+
+    def try_spend(self) -> bool:
+        with self._lock:
+            if self._left < CALLS_PER_RETRY:
+                return False
+            self._left -= CALLS_PER_RETRY
+            return True
+
+
+class Pace:
+    """The timing of one call."""
+
+    def __init__(self, retry_for: float, budget: RetryBudget) -> None:
+        self._last_start = time.monotonic() + retry_for
+        self._longest = FIRST_PAUSE_SECONDS
+        self._budget = budget
+        budget.earn()
+
+    @property
+    def left(self) -> float:
+        """The seconds in which another attempt may start."""
+        return self._last_start - time.monotonic()
+
+    def pause(self, wait: float) -> float | None:
+        """`wait` and a random time, so that calls that failed together return apart. None if time or budget are used up."""
+        seconds = wait + self._longest * jitter()
+        if seconds >= self.left or not self._budget.try_spend():
+            return None
+        self._longest = min(2 * self._longest, LONGEST_PAUSE_SECONDS)
+        return seconds

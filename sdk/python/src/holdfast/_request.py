@@ -1,0 +1,107 @@
+"""Turns a call into the request that all its attempts send."""
+
+import json
+import re
+import secrets
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Generic, TypeVar
+from urllib.parse import quote
+
+from ._checks import visible
+from ._errors import UsageError
+from ._model import Model
+
+Answer_co = TypeVar("Answer_co", bound=Model, covariant=True)
+
+# Without a buyer, only the admin listener lists these.
+ABOUT_BUYERS = {"/v1/orders", "/v1/events", "/v1/skus/{sku}/line/places"}
+
+
+@dataclass(kw_only=True)
+class Request(Generic[Answer_co]):
+    operation: "Operation[Answer_co]"
+    is_admin: bool
+    target: str
+    """Path and query."""
+    headers: dict[str, str] = field(repr=False)
+    body: bytes | None
+    idempotency_key: str | None
+    identity: str
+    """Equal for calls that repeat each other."""
+    wait: float = 0.0
+    """The seconds for which the node is asked to delay its answer."""
+    silence: float | None = None
+    """Only for a feed: the seconds for which it may send nothing."""
+
+
+@dataclass(frozen=True)
+class Operation(Generic[Answer_co]):
+    method: str
+    path: str
+    answer: type[Answer_co]
+    is_admin: bool
+    is_bounded: bool
+    """Whether it takes `Apply-Before`."""
+
+    def request(
+        self, *ids: str, query: Mapping[str, object] | None = None, body: object = None, key: str | None = None
+    ) -> Request[Answer_co]:
+        query = query or {}
+        # A buyer that is None by mistake must not widen the call to all buyers.
+        if "buyer" in query:
+            visible("buyer", query["buyer"])
+        search = "&".join(f"{_encode(name.removesuffix('_'))}={_encode(str(value))}" for name, value in query.items() if value is not None)
+        target = re.sub(r"\{(\w+)\}", lambda part: _segment(part[1], ids[0]), self.path) + (search and f"?{search}")
+        text = None if body is None else _json(body)
+        headers = {} if text is None else {"content-type": "application/json"}
+        if key:
+            headers["idempotency-key"] = json.dumps(key) if key.startswith('"') else key
+        return Request(
+            operation=self,
+            is_admin=self.is_admin or (self.method == "GET" and self.path in ABOUT_BUYERS and "buyer" not in query),
+            target=target,
+            headers=headers,
+            body=text,
+            idempotency_key=key,
+            identity=f"{self.method} {target} {key or text!r}",
+        )
+
+
+def key_or_random(key: str | None) -> str:
+    return secrets.token_hex(16) if key is None else visible("An idempotency key", key)
+
+
+def order_identity(buyer: object, key: str) -> str:
+    """Each buyer has keys of their own, and a key is the same in a batch."""
+    return f"order {buyer} {key}"
+
+
+def _segment(name: str, value: object) -> str:
+    # URLs drop these segments, and the request would reach another endpoint.
+    if not isinstance(value, str) or value in ("", ".", ".."):
+        raise UsageError(f"{value!r} is no valid {name}.")
+    return _encode(value)
+
+
+def _encode(text: str) -> str:
+    try:
+        return quote(text, safe="")
+    except UnicodeError as error:
+        raise UsageError(f"{text!r} is not valid Unicode.") from error
+
+
+def _json(body: object) -> bytes:
+    try:
+        return json.dumps(body, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_time).encode()
+    except (TypeError, ValueError, RecursionError) as error:
+        raise UsageError(f"The body cannot be written as JSON: {error}") from error
+
+
+def _time(value: object) -> str:
+    if not isinstance(value, datetime):
+        raise TypeError(f"it has a {type(value).__name__}")
+    if value.utcoffset() is None:
+        raise ValueError(f"the time {value} has no time zone")
+    return value.isoformat(timespec="milliseconds")

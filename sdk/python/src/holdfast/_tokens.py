@@ -1,0 +1,34 @@
+"""Signs the tokens with which buyers call Holdfast themselves."""
+
+import base64
+import hmac
+import json
+import re
+import time
+
+from ._checks import visible, within
+from ._errors import UsageError
+from ._limits import MAX_TOKEN_SECONDS
+
+
+def sign_buyer_token(shop_key: str, *, buyer: str, expires_in: float = 900, standing: int | None = None) -> str:
+    """A buyer's token. Call it on your server only: a shop's key can sign for every buyer.
+
+    Args:
+        buyer: Your id of the buyer, as in an order.
+        expires_in: Seconds, at most 30 days.
+        standing: How far you trust the account, for SKUs that ask for a standing.
+    """
+    parts = re.fullmatch(r"([!-~]+\.[0-9]+)\.([^.\s]+)", str(shop_key).strip())
+    if not parts:
+        raise UsageError("This is not a shop's key, which looks like shop-web.1.SECRET.")
+    claims = {"sub": visible("buyer", buyer), "exp": int(time.time() + within("expires_in", expires_in, 1, MAX_TOKEN_SECONDS))}
+    if standing is not None:
+        claims["standing"] = within("standing", standing, 0, 2**32 - 1)
+    head = {"alg": "HS256", "typ": "JWT", "kid": parts[1]}
+    signed = ".".join(_base64_url(json.dumps(part, separators=(",", ":")).encode()) for part in (head, claims))
+    return f"{signed}.{_base64_url(hmac.digest(parts[2].encode(), signed.encode(), 'sha256'))}"
+
+
+def _base64_url(content: bytes) -> str:
+    return base64.urlsafe_b64encode(content).rstrip(b"=").decode()

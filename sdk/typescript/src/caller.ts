@@ -1,0 +1,138 @@
+// One call: asks one node after another until an answer is final or time runs out.
+
+import { ClusterClock } from "./clock.js";
+import type { Shapes } from "./contract.js";
+import { codeOf, HoldfastError, ProtocolError, UsageError } from "./errors.js";
+import { type Fate, Fates, type Setback, setbackOf } from "./fate.js";
+import { Key } from "./key.js";
+import { MAX_PUZZLE_BITS } from "./limits.js";
+import { Nodes } from "./nodes.js";
+import { type CallOptions, type HoldfastOptions, only, whole } from "./options.js";
+import { Pace, RetryBudget } from "./pace.js";
+import { search } from "./puzzle.js";
+import { type Parts, prepare, type Request } from "./request.js";
+import { Fault, hasFields, isObject, Reply, send } from "./transport.js";
+
+/** An attempt that got an answer, with the deadline under which the fates have it. */
+export interface Answered {
+  reply: Reply;
+  untilMs: number;
+}
+
+export class Caller {
+  readonly fates = new Fates();
+  readonly #clock = new ClusterClock();
+  readonly #api: Nodes;
+  readonly #admin: Nodes;
+  readonly #key: Key;
+  readonly #budget: RetryBudget;
+  readonly #attemptTimeoutMs: number;
+  readonly #retryForMs: number;
+  readonly #maxPuzzleBits: number;
+  readonly #fetch: typeof fetch | undefined;
+
+  constructor(options: HoldfastOptions) {
+    only(options, "api", "admin", "key", "attemptTimeoutMs", "retryForMs", "retryBurst", "maxPuzzleBits", "fetch");
+    this.#api = new Nodes("api", options.api);
+    this.#admin = new Nodes("admin", options.admin);
+    if (this.#api.isEmpty && this.#admin.isEmpty) throw new UsageError('Name at least one node, like { api: "http://127.0.0.1:7110" }.');
+    this.#key = new Key(options.key);
+    this.#budget = new RetryBudget(whole("retryBurst", options.retryBurst ?? 500, 0));
+    this.#attemptTimeoutMs = whole("attemptTimeoutMs", options.attemptTimeoutMs ?? 2000, 1);
+    this.#retryForMs = whole("retryForMs", options.retryForMs ?? 10_000, 0);
+    this.#maxPuzzleBits = whole("maxPuzzleBits", options.maxPuzzleBits ?? 0, 0, MAX_PUZZLE_BITS);
+    this.#fetch = options.fetch;
+  }
+
+  async call<Name extends keyof Shapes>(name: Name, parts: Parts<Name>, options?: CallOptions): Promise<Shapes[Name]["answer"]> {
+    return (await this.reply(prepare(name, parts, options))).body as Shapes[Name]["answer"];
+  }
+
+  /** Repeats the request until it succeeds. */
+  async reply(request: Request): Promise<Reply> {
+    const pace = this.pace(request);
+    const fate = this.fates.enter(request.operation.bounded ? request.identity : undefined, request.idempotencyKey);
+    try {
+      for (;;) {
+        const attempt = await this.attempt(request, [fate]);
+        if ("reply" in attempt && attempt.reply.response.ok) return accept(attempt.reply, request, fate);
+        const setback = "reply" in attempt ? fate.judge(attempt.reply.problem, attempt.reply, attempt.untilMs) : attempt;
+        if (setback instanceof HoldfastError) throw setback;
+        const solution = await this.#solve(setback, pace, request.signal);
+        if (solution !== undefined) request.headers["holdfast-solution"] = solution;
+        if (!(await pace.pause(solution === undefined ? setback.waitMs : 0))) throw fate.giveUp(setback);
+      }
+    } finally {
+      this.fates.leave(fate);
+    }
+  }
+
+  pace({ waitMs, signal }: Pick<Request, "waitMs" | "signal">): Pace {
+    return new Pace(this.#retryForMs + waitMs, this.#budget, signal);
+  }
+
+  nodes(request: Request): Nodes {
+    return request.admin ? this.#admin : this.#api;
+  }
+
+  /** Sends the request to the current node, and once more if that refuses a token that can be renewed. */
+  async attempt(request: Request, fates: Fate[], mayRenew = true): Promise<Answered | Setback> {
+    const node = this.nodes(request).current();
+    const key = this.#key.header();
+    const headers = { ...request.headers };
+    try {
+      if (key) headers.authorization = await key;
+    } catch (cause) {
+      return { detail: "the function for the key failed", waitMs: Infinity, cause };
+    }
+    let untilMs = request.operation.method === "GET" ? 0 : Infinity;
+    if (request.operation.bounded) {
+      // Without the time nothing is sent: nobody would know how long it may take effect.
+      const setback = this.#clock.isStale && (await this.#learnTime(node, request.signal));
+      if (setback) return setback;
+      untilMs = this.#clock.nowMs() + this.#attemptTimeoutMs;
+      headers["apply-before"] = String(untilMs);
+    }
+    request.signal?.throwIfAborted();
+    for (const fate of fates) fate.note(untilMs);
+    const reply = await this.#send(node, { ...request, headers });
+    const renews = reply instanceof Reply && reply.response.status === 401 && this.#key.forget(key) && mayRenew;
+    if (renews || (reply instanceof Fault && !reply.maybeSent)) for (const fate of fates) fate.withdraw(untilMs);
+    if (renews) return this.attempt(request, fates, false);
+    return reply instanceof Fault ? { ...reply, waitMs: 0 } : { reply, untilMs };
+  }
+
+  async #send(node: string, request: Request): Promise<Reply | Fault> {
+    const reply = await send(this.#fetch ?? fetch, node, request, this.#attemptTimeoutMs + request.waitMs);
+    if (reply instanceof Fault || reply.response.status >= 500) this.nodes(request).leave(node, reply instanceof Fault);
+    if (reply instanceof Reply && reply.stampMs !== undefined) this.#clock.learnStamp(reply.stampMs);
+    if (reply instanceof Reply && reply.response.status === 503 && codeOf(reply.problem) === "overloaded") this.#clock.doubt();
+    return reply;
+  }
+
+  async #learnTime(node: string, signal: AbortSignal | undefined): Promise<Setback | undefined> {
+    const reply = await this.#send(node, prepare("readTime", {}, { signal }));
+    if (reply instanceof Fault) return { ...reply, waitMs: 0 };
+    if (reply.response.ok && isObject(reply.body) && typeof reply.body.now_ms === "number") {
+      this.#clock.learnTime(reply.body.now_ms);
+      return undefined;
+    }
+    this.#api.leave(node, false);
+    const setback = setbackOf(reply.problem, reply);
+    return { ...setback, detail: `${node} did not tell the time: ${setback.detail}` };
+  }
+
+  async #solve({ problem }: Setback, pace: Pace, signal: AbortSignal | undefined): Promise<string | undefined> {
+    const puzzle = problem?.puzzle;
+    if (!puzzle || !(puzzle.bits >= 1 && puzzle.bits <= this.#maxPuzzleBits)) return undefined;
+    return search(puzzle, () => pace.leftMs > 0, signal);
+  }
+}
+
+function accept(reply: Reply, { operation: { fields }, idempotencyKey }: Request, fate: Fate): Reply {
+  if (fields?.length && !hasFields(reply.body, fields)) {
+    throw new ProtocolError(`status ${reply.response.status} without the fields ${fields.join(", ")}`, idempotencyKey);
+  }
+  fate.hasSucceeded = true;
+  return reply;
+}

@@ -1,0 +1,45 @@
+// The client.
+
+import { Caller } from "./caller.js";
+import { Feed, type FeedOptions } from "./feed.js";
+import { Lines, Places } from "./lines.js";
+import type { CallOptions, HoldfastOptions } from "./options.js";
+import { Orders } from "./orders.js";
+import { Skus } from "./skus.js";
+import type { FollowEventsQuery, ServerTime } from "./types.js";
+
+/**
+ * Calls the nodes of one cluster. Make one and keep it: it remembers which node serves, and which attempts are still open.
+ *
+ * ```ts
+ * const holdfast = new Holdfast({ api: ["http://127.0.0.1:7110", "http://127.0.0.1:7120"] });
+ * const order = await holdfast.orders.create({ buyer: "ann", lines: [{ sku: "tee-m", quantity: 1 }] }, { idempotencyKey: "cart-1" });
+ * await holdfast.orders.confirm(order.id, { payment: "pay-1" });
+ * ```
+ */
+export class Holdfast {
+  readonly orders: Orders;
+  readonly skus: Skus;
+  readonly lines: Lines;
+  readonly places: Places;
+  readonly #caller: Caller;
+
+  /** Opens no connection yet. */
+  constructor(options: HoldfastOptions) {
+    this.#caller = new Caller(options);
+    this.orders = new Orders(this.#caller);
+    this.skus = new Skus(this.#caller);
+    this.lines = new Lines(this.#caller);
+    this.places = new Places(this.#caller);
+  }
+
+  /** The change feed, for `for await`. Without `buyer` it has all events, and needs the admin listener. */
+  events(query: FollowEventsQuery = {}, options: FeedOptions = {}): Feed {
+    return new Feed(this.#caller, query, options);
+  }
+
+  /** Cluster time. Count down with it, not with the visitor's clock. */
+  time(options?: CallOptions): Promise<ServerTime> {
+    return this.#caller.call("readTime", {}, options);
+  }
+}

@@ -1,0 +1,108 @@
+// Which attempts of a request may still take effect, and what a failed attempt therefore means for the call.
+
+import { PROBLEMS } from "./contract.js";
+import { codeOf, describe, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "./errors.js";
+import { FOREIGN_REQUEST_MS, MAX_REMEMBERED, OPEN_ATTEMPT_WAIT_MS } from "./limits.js";
+import type { Reply } from "./transport.js";
+import type { Problem } from "./types.js";
+
+/** A failed attempt after which the call may go on. */
+export interface Setback {
+  detail: string;
+  /** The least pause before the next attempt. */
+  waitMs: number;
+  retryAfterMs?: number;
+  problem?: Problem;
+  cause?: unknown;
+}
+
+export class Fate {
+  /** For each open attempt, the cluster time from which it has no effect: 0 for a read, `Infinity` if there is no such time. */
+  #open: number[] = [];
+  calls = 0;
+  hasSucceeded = false;
+
+  constructor(
+    readonly identity: string | undefined,
+    readonly idempotencyKey: string | undefined,
+  ) {}
+
+  get untilMs(): number {
+    return this.#open.reduce((latest, ms) => Math.max(latest, ms), 0);
+  }
+
+  /** Notes an attempt before it is sent, so that an aborted call cannot forget it. */
+  note(untilMs: number): void {
+    this.#open.push(untilMs);
+  }
+
+  /** Takes back an attempt that certainly had no effect. */
+  withdraw(untilMs: number): void {
+    const position = this.#open.indexOf(untilMs);
+    if (position >= 0) this.#open.splice(position, 1);
+  }
+
+  /** Judges the problem that the attempt with the deadline `untilMs` got. An error ends the call. */
+  judge(problem: Problem, reply: Reply, untilMs: number): Setback | RefusedError | ProtocolError {
+    const code = codeOf(problem);
+    const { retry, harmless } = meaning(problem);
+    const setback = setbackOf(problem, reply);
+    if (harmless) this.withdraw(untilMs);
+    // The running request may be one of another process, with a later deadline.
+    else if (code === "key-in-progress") this.note(untilMs + FOREIGN_REQUEST_MS);
+    // The open attempt may have used up the limit itself. Once its order exists, no limit refuses the key.
+    if (code === "rate-limited" && this.untilMs > 0) return { ...setback, waitMs: Math.min(setback.waitMs, OPEN_ATTEMPT_WAIT_MS) };
+    if (retry) return setback;
+    if (!harmless) return new ProtocolError(describe(problem), this.idempotencyKey);
+    const stampMs = problem.stamp_ms ?? reply.stampMs;
+    if ((stampMs ?? 0) >= this.untilMs) {
+      this.#open = [];
+      return new RefusedError(problem);
+    }
+    // Once the last open attempt is over, the answer to a retry is final.
+    return { ...setback, waitMs: stampMs === undefined || this.untilMs === Infinity ? 0 : this.untilMs - stampMs };
+  }
+
+  /** The error of a call that has run out of time or retries. */
+  giveUp({ detail, problem, retryAfterMs, cause }: Setback): UnavailableError | OutcomeUnknownError {
+    const caused = cause === undefined ? {} : { cause };
+    if (this.untilMs === 0) return new UnavailableError(detail, { ...caused, problem, retryAfterMs });
+    const untilMs = this.untilMs === Infinity ? undefined : this.untilMs;
+    return new OutcomeUnknownError(detail, { ...caused, idempotencyKey: this.idempotencyKey, untilMs });
+  }
+}
+
+/** The fates of a client. A call that repeats another, later or at the same time, knows that call's open attempts. */
+export class Fates {
+  readonly #known = new Map<string, Fate>();
+
+  /** Without an identity the fate lasts for one call. */
+  enter(identity: string | undefined, idempotencyKey: string | undefined): Fate {
+    if (identity === undefined) return new Fate(identity, idempotencyKey);
+    const fate = this.#known.get(identity) ?? new Fate(identity, idempotencyKey);
+    fate.calls += 1;
+    // Now it is the newest.
+    this.#known.delete(identity);
+    this.#known.set(identity, fate);
+    if (this.#known.size > MAX_REMEMBERED) this.#known.delete(this.#known.keys().next().value ?? "");
+    return fate;
+  }
+
+  leave(fate: Fate): void {
+    fate.calls -= 1;
+    const isOver = fate.calls === 0 && (fate.hasSucceeded || fate.untilMs === 0);
+    if (isOver && fate.identity !== undefined && this.#known.get(fate.identity) === fate) this.#known.delete(fate.identity);
+  }
+}
+
+export function setbackOf(problem: Problem, reply: Reply): Setback {
+  const retryAfterMs = problem.retry_after_ms ?? reply.retryAfterMs;
+  return { detail: describe(problem), waitMs: retryAfterMs ?? 0, retryAfterMs, problem };
+}
+
+/** For a type that this release does not know, the status decides. */
+function meaning(problem: Problem): { retry: boolean; harmless: boolean } {
+  const [code, status] = [codeOf(problem) ?? "", problem.status ?? 0];
+  if (Object.hasOwn(PROBLEMS, code)) return PROBLEMS[code as keyof typeof PROBLEMS];
+  return { retry: status === 429 || status >= 500, harmless: status >= 400 && status < 500 };
+}

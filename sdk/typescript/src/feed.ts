@@ -1,0 +1,109 @@
+// The change feed, continued at another node without losing or repeating an event.
+
+import type { Caller } from "./caller.js";
+import { ClusterChangedError, ProtocolError, UsageError } from "./errors.js";
+import { FEED_SILENCE_MS, LONGEST_PAUSE_MS } from "./limits.js";
+import { type CallOptions, only, whole } from "./options.js";
+import { sleep } from "./pace.js";
+import { prepare, type Request } from "./request.js";
+import { MessageReader } from "./sse.js";
+import { isObject, parse, type Reply } from "./transport.js";
+import type { FeedEvent, FollowEventsQuery } from "./types.js";
+
+const EVENT_ID = /^\d+-\d+$/;
+
+export interface FeedOptions extends CallOptions {
+  /** A stored `lastId`: the feed goes on behind it. */
+  after?: string;
+  /** A stored `clusterId`: the feed of any other cluster is a `ClusterChangedError`. */
+  clusterId?: string;
+  /** A node that sends nothing for this time is left. Default: 35,000. */
+  silenceMs?: number;
+}
+
+/**
+ * Never ends by itself: leave the loop, or abort the signal. It throws if no node serves it for `retryForMs`, and a new loop over the same
+ * feed goes on where the last one ended. Ignore types of events that you do not know.
+ */
+export class Feed implements AsyncIterable<FeedEvent> {
+  readonly #caller: Caller;
+  readonly #request: Request;
+  readonly #silenceMs: number;
+  #lastId: string | undefined;
+  #clusterId: string | undefined;
+
+  constructor(caller: Caller, query: FollowEventsQuery, options: FeedOptions) {
+    const { after, clusterId, silenceMs, signal } = only(options, "after", "clusterId", "silenceMs", "signal");
+    if (after !== undefined && !EVENT_ID.test(after)) throw new UsageError('after must be the id of an event, like "17-0".');
+    this.#caller = caller;
+    this.#request = prepare("followEvents", { query, headers: { accept: "text/event-stream" } }, { signal });
+    this.#silenceMs = whole("silenceMs", silenceMs ?? FEED_SILENCE_MS, 1);
+    this.#lastId = after;
+    this.#clusterId = clusterId;
+  }
+
+  /** The id of the last event, or of the place where the feed began. Store it when you have processed the event. */
+  get lastId(): string | undefined {
+    return this.#lastId;
+  }
+
+  /** The cluster whose events these are. */
+  get clusterId(): string | undefined {
+    return this.#clusterId;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<FeedEvent, void> {
+    const request = this.#request;
+    for (;;) {
+      const headers = { ...request.headers, ...(this.#lastId && { "last-event-id": this.#lastId }) };
+      const reply = await this.#caller.reply({ ...request, headers });
+      let hadEvents = false;
+      try {
+        for await (const event of this.#read(reply)) {
+          hadEvents = true;
+          yield event;
+          request.signal?.throwIfAborted();
+        }
+        request.signal?.throwIfAborted();
+        // A node that shuts down ends its streams.
+        this.#caller.nodes(request).leave(reply.node, reply.connection.signal.aborted);
+      } finally {
+        reply.connection.close();
+      }
+      if (!hadEvents) await sleep(LONGEST_PAUSE_MS * Math.random(), request.signal);
+    }
+  }
+
+  /** The new events of one connection, until it ends, breaks or falls silent. */
+  async *#read({ response, connection }: Reply): AsyncGenerator<FeedEvent, void> {
+    if (response.headers.get("content-type")?.startsWith("text/html")) throw new ProtocolError("a web page came instead of the feed");
+    const clusterId = response.headers.get("holdfast-cluster");
+    if (clusterId && this.#clusterId && clusterId !== this.#clusterId) throw new ClusterChangedError(clusterId);
+    this.#clusterId ??= clusterId ?? undefined;
+    const reader = new MessageReader();
+    for (;;) {
+      const piece = await connection.within(this.#silenceMs, () => connection.read(response)).catch(() => undefined);
+      if (!piece) return;
+      for (const message of reader.push(piece)) {
+        const event = message.data === undefined ? undefined : asEvent(parse(message.data));
+        const id = event ? `${event.index}-${event.position}` : message.id;
+        if (id === undefined || !EVENT_ID.test(id) || !isAfter(id, this.#lastId)) continue;
+        this.#lastId = id;
+        if (event) yield event;
+      }
+    }
+  }
+}
+
+export function asEvent(value: unknown): FeedEvent {
+  if (isObject(value) && typeof value.type === "string" && Number.isInteger(value.index) && Number.isInteger(value.position)) {
+    return value as unknown as FeedEvent;
+  }
+  throw new ProtocolError("an event lacks its type, index or position");
+}
+
+function isAfter(id: string, other: string | undefined): boolean {
+  const [index = 0, position = 0] = id.split("-").map(Number);
+  const [otherIndex = -1, otherPosition = 0] = other?.split("-").map(Number) ?? [];
+  return index > otherIndex || (index === otherIndex && position > otherPosition);
+}

@@ -1,0 +1,32 @@
+// Client of Holdfast for Node and browsers.
+//
+// It promises: a key makes at most one order; a refusal is reported only when no earlier attempt can still succeed; an unknown outcome is
+// an error of its own; `Retry-After` is obeyed; a node that hangs is avoided. No call reads the wall clock.
+//
+// client, orders, lines, skus, feed   the calls
+// request, caller, batch, fate, pace  one call over many attempts
+// transport, nodes, clock, key        one attempt
+// tokens, webhooks, puzzle, crypto    what needs no node
+// types, contract                     generated
+
+export { Holdfast } from "./client.js";
+export {
+  ClusterChangedError,
+  HoldfastError,
+  OutcomeUnknownError,
+  type ProblemType,
+  ProtocolError,
+  RefusedError,
+  UnavailableError,
+  UsageError,
+  WebhookError,
+} from "./errors.js";
+export type { Feed, FeedOptions } from "./feed.js";
+export type { Lines, Places } from "./lines.js";
+export type { CallOptions, HoldfastOptions, KeyedOptions } from "./options.js";
+export type { BatchOrder, Orders, PlacedOrder } from "./orders.js";
+export { solvePuzzle } from "./puzzle.js";
+export type { Skus } from "./skus.js";
+export { type BuyerClaims, signBuyerToken } from "./tokens.js";
+export type * from "./types.js";
+export { verifyWebhook, type Webhook, type WebhookHeaders } from "./webhooks.js";

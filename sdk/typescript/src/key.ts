@@ -1,0 +1,36 @@
+// The key or token that requests carry. No message shows it.
+
+import { UsageError } from "./errors.js";
+import type { HoldfastOptions } from "./options.js";
+
+export class Key {
+  readonly #source: (() => string | Promise<string>) | undefined;
+  #header: Promise<string> | undefined;
+
+  constructor(key: HoldfastOptions["key"]) {
+    if (typeof key === "function") this.#source = key;
+    else if (key !== undefined) this.#header = Promise.resolve(bearer(key));
+  }
+
+  /** The `Authorization` header. Calls that ask at the same time share one call of the function. */
+  header(): Promise<string> | undefined {
+    if (this.#source && !this.#header) {
+      const header = Promise.resolve().then(this.#source).then(bearer);
+      header.catch(() => this.forget(header));
+      this.#header = header;
+    }
+    return this.#header;
+  }
+
+  /** Drops a header that a node has refused. Returns whether the next one may differ. */
+  forget(header: Promise<string> | undefined): boolean {
+    if (this.#source && this.#header === header) this.#header = undefined;
+    return this.#source !== undefined;
+  }
+}
+
+function bearer(key: unknown): string {
+  // A file with a key ends with a newline.
+  if (typeof key === "string" && /^[!-~]+$/.test(key.trim())) return `Bearer ${key.trim()}`;
+  throw new UsageError("The key is empty or has characters that no key has. Copy it again.");
+}

@@ -1,0 +1,38 @@
+// Fixed bounds.
+
+/** Longest answer that is read. A full batch of orders is shorter. */
+export const MAX_ANSWER_BYTES = 16 << 20;
+/** Longest event of the change feed, in characters. */
+export const MAX_EVENT_LENGTH = 1 << 20;
+export const MAX_BATCH_ORDERS = 8192;
+/** Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest. */
+export const MAX_REMEMBERED = 100_000;
+/** Longest time that one read waits for a place to be served. Proxies often give up after 30 s. */
+export const LONGEST_POLL_MS = 25_000;
+/** Between two such reads, in case a node answers at once. */
+export const POLL_PAUSE_MS = 100;
+/** Longest silence of the change feed before another node is asked. A node sends a comment every 15 s. */
+export const FEED_SILENCE_MS = 35_000;
+/** Cluster time is asked for again after this time. */
+export const TIME_KEPT_MS = 30_000;
+/** The same after an answer showed that the estimate may be behind. */
+export const TIME_DOUBTED_MS = 1000;
+/** Longest time that a node lets an order wait. Bounds a request that another process sent with the same key. */
+export const FOREIGN_REQUEST_MS = 2000;
+/** Longest wait after `rate-limited` while an earlier attempt of the order is open. */
+export const OPEN_ATTEMPT_WAIT_MS = 200;
+/** A node that did not answer is passed over for this time, unless all are. */
+export const AVOIDED_MS = 10_000;
+/** Longest pause before the first retry. It doubles for each further one. */
+export const FIRST_PAUSE_MS = 25;
+/** Longest pause before any retry, unless the node asks for a longer one. */
+export const LONGEST_PAUSE_MS = 1000;
+/** So many calls earn one retry. */
+export const CALLS_PER_RETRY = 5;
+/** The largest setting. Timers fire at once beyond twice this time. */
+export const MAX_SETTING = 2 ** 30;
+export const MAX_PUZZLE_BITS = 32;
+/** Nodes refuse a token that ends later. */
+export const MAX_TOKEN_SECONDS = 30 * 86_400;
+/** How far the time of a webhook may be from this machine's, by default. */
+export const WEBHOOK_TOLERANCE_SECONDS = 300;

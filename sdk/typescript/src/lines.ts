@@ -1,0 +1,101 @@
+// The calls of lines, and of places in them.
+
+import type { Caller } from "./caller.js";
+import { LONGEST_POLL_MS, POLL_PAUSE_MS } from "./limits.js";
+import { type CallOptions, only, whole } from "./options.js";
+import { sleep } from "./pace.js";
+import { walk } from "./pages.js";
+import type { JoinLine, LineBoard, LinePlace, ListPlacesQuery, PlacePage, ReadRollQuery, RollPage, SetLine } from "./types.js";
+
+export class Lines {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** Joins the line of a SKU. A buyer who has a place gets that place, so the call can be repeated. */
+  join(sku: string, body: JoinLine, options?: CallOptions): Promise<LinePlace> {
+    return this.#caller.call("joinLine", { id: sku, body }, options);
+  }
+
+  /** The public board. */
+  board(sku: string, options?: CallOptions): Promise<LineBoard> {
+    return this.#caller.call("readBoard", { id: sku }, options);
+  }
+
+  /** One page of the public roll. Its `next` is `from` of the next one. */
+  roll(sku: string, query: ReadRollQuery = {}, options?: CallOptions): Promise<RollPage> {
+    return this.#caller.call("readRoll", { id: sku, query }, options);
+  }
+
+  /** Gives a SKU a line, or replaces the settings of its line. For operators. */
+  set(sku: string, body: SetLine, options?: CallOptions): Promise<LineBoard> {
+    return this.#caller.call("setLine", { id: sku, body }, options);
+  }
+
+  /** Draws a line with the public number that its beacon names. For operators. */
+  draw(sku: string, beacon: string, options?: CallOptions): Promise<LineBoard> {
+    return this.#caller.call("drawLine", { id: sku, body: { beacon } }, options);
+  }
+
+  /** Ends a line for ever, and forgets its places. Its orders stay. For operators. */
+  end(sku: string, options?: CallOptions): Promise<LineBoard> {
+    return this.#caller.call("endLine", { id: sku }, options);
+  }
+}
+
+export class Places {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  get(id: string, options?: CallOptions): Promise<LinePlace> {
+    return this.#caller.call("readPlace", { id }, options);
+  }
+
+  /** The place when it waits no more, or as it is after `timeoutMs`. For a few buyers: a crowd reads the board instead. */
+  async wait(id: string, options: CallOptions & { timeoutMs?: number } = {}): Promise<LinePlace> {
+    const { timeoutMs, signal } = only(options, "timeoutMs", "signal");
+    const end = performance.now() + (timeoutMs === undefined ? Infinity : whole("timeoutMs", timeoutMs, 0));
+    for (;;) {
+      const waitMs = Math.ceil(Math.max(0, Math.min(end - performance.now(), LONGEST_POLL_MS)));
+      const place = await this.#caller.call("readPlace", { id, query: { wait_ms: waitMs }, waitMs }, { signal });
+      if (place.status !== "waiting" || performance.now() >= end) return place;
+      await sleep(POLL_PAUSE_MS, signal);
+    }
+  }
+
+  /** Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead. */
+  leave(id: string, options?: CallOptions): Promise<LinePlace> {
+    return this.#caller.call("leaveLine", { id }, options);
+  }
+
+  /** Lowers the quantity of a waiting place, which keeps its turn. */
+  lower(id: string, quantity: number, options?: CallOptions): Promise<LinePlace> {
+    return this.#caller.call("lowerPlace", { id, body: { quantity } }, options);
+  }
+
+  /** A buyer's latest place in the line of a SKU, if there is one. */
+  async find(sku: string, buyer: string, options?: CallOptions): Promise<LinePlace | undefined> {
+    return (await this.page(sku, { buyer }, options)).places.at(-1);
+  }
+
+  /** Removes a buyer's place for good, which the public record shows. For shops. */
+  remove(sku: string, buyer: string, options?: CallOptions): Promise<LinePlace> {
+    return this.#caller.call("removePlace", { id: sku, query: { buyer } }, options);
+  }
+
+  /** One page of the places of a line, by ticket. Without `buyer` it needs the admin listener. */
+  page(sku: string, query: ListPlacesQuery = {}, options?: CallOptions): Promise<PlacePage> {
+    return this.#caller.call("listPlaces", { id: sku, query }, options);
+  }
+
+  /** The places of all pages, for `for await`. */
+  list(sku: string, query: ListPlacesQuery = {}, options?: CallOptions): AsyncGenerator<LinePlace, void> {
+    const read = (from: number | undefined) => this.page(sku, { ...query, from }, options);
+    return walk(query.from ?? undefined, read, (page) => page.places);
+  }
+}

@@ -1,0 +1,52 @@
+// The settings of a client and of a call.
+
+import { UsageError } from "./errors.js";
+import { MAX_SETTING } from "./limits.js";
+
+export interface HoldfastOptions {
+  /** The api listeners, such as `http://127.0.0.1:7110`: a list, or one text with commas. The client stays with the first that serves. */
+  api?: string | readonly string[];
+  /** The admin listeners. Only SKUs, the settings of lines, and lists and feeds without a buyer need them. */
+  admin?: string | readonly string[];
+  /** A key or a buyer's token. A function is called before the first request, and again when a node refuses its result. */
+  key?: string | (() => string | Promise<string>);
+  /** Longest time for one attempt, and how long it may take effect. Default: 2,000. */
+  attemptTimeoutMs?: number;
+  /** No attempt starts later than this after its call. Default: 10,000. */
+  retryForMs?: number;
+  /** Retries that all calls together may use before new calls have earned more. Default: 500. */
+  retryBurst?: number;
+  /** The hardest puzzle that the client solves to pass a rate limit. Default: 0, none. */
+  maxPuzzleBits?: number;
+  /** Sends the requests. Default: the global `fetch`. */
+  fetch?: typeof fetch;
+}
+
+export interface CallOptions {
+  /** Ends the call with the signal's reason. A request that was sent may still take effect. */
+  signal?: AbortSignal;
+}
+
+export interface KeyedOptions extends CallOptions {
+  /** Makes the request happen at most once: 1–255 visible ASCII characters. Store it before the call. Default: a random one. */
+  idempotencyKey?: string;
+}
+
+/** Refuses other options than these, which JavaScript would pass over. */
+export function only<T extends object>(options: T, ...names: (keyof T & string)[]): T {
+  if (typeof options !== "object" || options === null) throw new UsageError(`Pass an object with these options: ${names.join(", ")}.`);
+  const wrong = Object.keys(options).find((name) => !(names as string[]).includes(name));
+  if (wrong !== undefined) throw new UsageError(`"${wrong}" is no option here. The options are: ${names.join(", ")}.`);
+  return options;
+}
+
+export function whole(name: string, value: number, least: number, most = MAX_SETTING): number {
+  if (Number.isInteger(value) && value >= least && value <= most) return value;
+  throw new UsageError(`${name} must be a whole number from ${least} to ${most}.`);
+}
+
+/** Ids of buyers and payments, and idempotency keys. */
+export function visible(name: string, value: unknown): string {
+  if (typeof value === "string" && /^[!-~]{1,255}$/.test(value)) return value;
+  throw new UsageError(`${name} must be a text of 1 to 255 visible ASCII characters.`);
+}

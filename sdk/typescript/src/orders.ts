@@ -1,0 +1,101 @@
+// The calls of orders.
+
+import { placeAll } from "./batch.js";
+import type { Caller } from "./caller.js";
+import { type HoldfastError, UsageError } from "./errors.js";
+import { MAX_BATCH_ORDERS } from "./limits.js";
+import { type CallOptions, type KeyedOptions, visible } from "./options.js";
+import { walk } from "./pages.js";
+import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
+import { isObject } from "./transport.js";
+import type { ConfirmOrder, CreateLine, CreateOrder, ListOrdersQuery, Order, OrderList } from "./types.js";
+
+/** An accepted order. It is durable on a majority of nodes. */
+export interface PlacedOrder extends Order {
+  /** Whether an earlier attempt or call with the same key had placed it. Then look at `status`: it may have ended. */
+  replayed: boolean;
+}
+
+export interface BatchOrder extends CreateOrder {
+  /** Default: a random one. */
+  idempotency_key?: string;
+}
+
+/** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
+export class Orders {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. */
+  async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
+    const [idempotencyKey, rest] = keyed(options);
+    const identity = orderIdentity(visible("buyer", order?.buyer), idempotencyKey);
+    const { body, response } = await this.#caller.reply({ ...prepare("createOrder", { body: order, idempotencyKey }, rest), identity });
+    return { ...(body as Order), replayed: response.headers.get("idempotency-replayed") === "true" };
+  }
+
+  /** Places up to 8,192 independent orders. Returns for each the order, or the error that `create` would throw. */
+  async createMany(orders: readonly BatchOrder[], options: CallOptions = {}): Promise<(Order | HoldfastError)[]> {
+    if (!Array.isArray(orders) || orders.length > MAX_BATCH_ORDERS)
+      throw new UsageError(`Pass a list of up to ${MAX_BATCH_ORDERS} orders.`);
+    const withKeys = orders.map((order) => ({ ...order, idempotency_key: keyOrRandom(order.idempotency_key) }));
+    return orders.length === 0 ? [] : placeAll(this.#caller, withKeys, options);
+  }
+
+  get(id: string, options?: CallOptions): Promise<Order> {
+    return this.#caller.call("readOrder", { id }, options);
+  }
+
+  /** One page of orders, newest first. Without `buyer` it needs the admin listener. */
+  page(query: ListOrdersQuery = {}, options?: CallOptions): Promise<OrderList> {
+    return this.#caller.call("listOrders", { query, headers: { "holdfast-metadata": "all" } }, options);
+  }
+
+  /** The orders of all pages, for `for await`. Only `page` tells of accepted gaps in history, and has the orders of unknown status. */
+  list(query: ListOrdersQuery = {}, options?: CallOptions): AsyncGenerator<Order, void> {
+    const read = (cursor: string | undefined) => this.page({ ...query, cursor }, options);
+    return walk(query.cursor ?? undefined, read, (page) => page.orders);
+  }
+
+  /** Sells a held order. It keeps its first payment. Refund a payment if, and only if, a `RefusedError` has `refundRequired`. */
+  async confirm(id: string, body?: ConfirmOrder, options?: CallOptions): Promise<Order> {
+    // A payment that is undefined by mistake would let a second payment pass.
+    if (isObject(body) && "payment" in body) visible("payment", body.payment);
+    return this.#caller.call("confirmOrder", { id, body }, options);
+  }
+
+  /** Adds the hold time of its SKUs to a hold, once. */
+  extend(id: string, options?: CallOptions): Promise<Order> {
+    return this.#caller.call("extendOrder", { id }, options);
+  }
+
+  /** Gives up a held order. Its units go back on sale. */
+  release(id: string, options?: CallOptions): Promise<Order> {
+    return this.#caller.call("releaseOrder", { id }, options);
+  }
+
+  /** Cancels a confirmed order. Its units go back on sale. */
+  cancel(id: string, options?: CallOptions): Promise<Order> {
+    return this.#caller.call("cancelOrder", { id }, options);
+  }
+
+  /** Returns some units of a held order, at most once for a key. The order goes on with the rest. */
+  releaseUnits(id: string, lines: CreateLine[], options: KeyedOptions = {}): Promise<Order> {
+    return this.#returnUnits("releaseOrder", id, lines, options);
+  }
+
+  /** Returns some units of a confirmed order, at most once for a key. The order goes on with the rest. */
+  cancelUnits(id: string, lines: CreateLine[], options: KeyedOptions = {}): Promise<Order> {
+    return this.#returnUnits("cancelOrder", id, lines, options);
+  }
+
+  async #returnUnits(name: "releaseOrder" | "cancelOrder", id: string, lines: CreateLine[], options: KeyedOptions): Promise<Order> {
+    // Without lines the node would return the whole order.
+    if (!Array.isArray(lines) || lines.length === 0) throw new UsageError("Name at least one line to return.");
+    const [idempotencyKey, rest] = keyed(options);
+    return this.#caller.call(name, { id, body: { lines }, idempotencyKey }, rest);
+  }
+}

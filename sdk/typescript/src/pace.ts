@@ -1,0 +1,68 @@
+// Pauses between the attempts of a call, and their limits: the call's time and the client's budget of retries.
+
+import { CALLS_PER_RETRY, FIRST_PAUSE_MS, LONGEST_PAUSE_MS } from "./limits.js";
+
+/** Shared by all calls of a client. It keeps retries from flooding a cluster in trouble. */
+export class RetryBudget {
+  readonly #most: number;
+  #left: number;
+
+  constructor(burst: number) {
+    this.#most = burst * CALLS_PER_RETRY;
+    this.#left = this.#most;
+  }
+
+  earn(): void {
+    this.#left = Math.min(this.#left + 1, this.#most);
+  }
+
+  trySpend(): boolean {
+    if (this.#left < CALLS_PER_RETRY) return false;
+    this.#left -= CALLS_PER_RETRY;
+    return true;
+  }
+}
+
+/** The timing of one call. */
+export class Pace {
+  readonly #lastStart: number;
+  #longestMs = FIRST_PAUSE_MS;
+
+  constructor(
+    retryForMs: number,
+    private readonly budget: RetryBudget,
+    private readonly signal: AbortSignal | undefined,
+  ) {
+    this.#lastStart = performance.now() + retryForMs;
+    budget.earn();
+  }
+
+  /** Time in which another attempt may start. */
+  get leftMs(): number {
+    return this.#lastStart - performance.now();
+  }
+
+  /** Waits `waitMs` and a random time, so that calls that failed together return apart. False, at once, if time or budget are used up. */
+  async pause(waitMs: number): Promise<boolean> {
+    const ms = waitMs + this.#longestMs * Math.random();
+    if (ms >= this.leftMs || !this.budget.trySpend()) return false;
+    this.#longestMs = Math.min(2 * this.#longestMs, LONGEST_PAUSE_MS);
+    await sleep(ms, this.signal);
+    return true;
+  }
+}
+
+export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    const wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", wake);
+      if (signal?.aborted) reject(signal.reason);
+      else resolve();
+    };
+    // Timers may fire a millisecond early.
+    const timer = setTimeout(wake, Math.ceil(ms) + 1);
+    signal?.addEventListener("abort", wake);
+  });
+}

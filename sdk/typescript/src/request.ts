@@ -1,0 +1,94 @@
+// Turns a call into the request that all its attempts send.
+
+import { OPERATIONS, type Shapes } from "./contract.js";
+import { UsageError } from "./errors.js";
+import { type CallOptions, type KeyedOptions, only, visible } from "./options.js";
+
+export interface Parts<Name extends keyof Shapes> {
+  /** Fills the path. */
+  id?: string;
+  query?: Shapes[Name]["query"];
+  body?: Shapes[Name]["body"];
+  headers?: Record<string, string>;
+  idempotencyKey?: string;
+  /** How long the node is asked to delay its answer. */
+  waitMs?: number;
+}
+
+export interface Request {
+  operation: (typeof OPERATIONS)[keyof Shapes];
+  admin: boolean;
+  /** Path and query. */
+  target: string;
+  headers: Record<string, string>;
+  body: string | undefined;
+  idempotencyKey: string | undefined;
+  /** Equal for calls that repeat each other. */
+  identity: string;
+  waitMs: number;
+  signal: AbortSignal | undefined;
+}
+
+const ABOUT_BUYERS: readonly (keyof Shapes)[] = ["listOrders", "listPlaces", "followEvents"];
+
+export function prepare<Name extends keyof Shapes>(name: Name, parts: Parts<Name>, options: CallOptions = {}): Request {
+  const operation = OPERATIONS[name];
+  const { idempotencyKey, waitMs = 0, query = {} } = parts;
+  // A buyer that is undefined by mistake must not widen the call to all buyers.
+  if ("buyer" in query) visible("buyer", query.buyer);
+  const fields = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
+  const search = fields.map(([field, value]) => `${encode(field)}=${encode(String(value))}`).join("&");
+  const target = operation.path.replace(/\{(\w+)\}/, (_, part) => segment(part, parts.id)) + (search && `?${search}`);
+  const body = parts.body === undefined ? undefined : json(parts.body);
+  const headers = { ...parts.headers };
+  if (body !== undefined) headers["content-type"] = "application/json";
+  if (idempotencyKey) headers["idempotency-key"] = idempotencyKey.startsWith('"') ? JSON.stringify(idempotencyKey) : idempotencyKey;
+  const admin = operation.admin || (ABOUT_BUYERS.includes(name) && !("buyer" in query));
+  const identity = `${operation.method} ${target} ${idempotencyKey ?? body}`;
+  return { operation, admin, target, headers, body, idempotencyKey, identity, waitMs, signal: only(options, "signal").signal };
+}
+
+/** Splits the options into the idempotency key and the rest. */
+export function keyed(options: KeyedOptions): [string, CallOptions] {
+  const { idempotencyKey, signal } = only(options, "idempotencyKey", "signal");
+  return [keyOrRandom(idempotencyKey), { signal }];
+}
+
+export function keyOrRandom(key: string | undefined): string {
+  if (key !== undefined) return visible("An idempotency key", key);
+  // Not `randomUUID`, which pages without TLS lack.
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** Each buyer has keys of their own, and a key is the same in a batch. */
+export function orderIdentity(buyer: string, key: string): string {
+  return `order ${buyer} ${key}`;
+}
+
+function segment(name: string, value: unknown): string {
+  // URLs drop these segments, and the request would reach another endpoint.
+  if (typeof value !== "string" || ["", ".", ".."].includes(value)) throw new UsageError(`${JSON.stringify(value)} is no valid ${name}.`);
+  return encode(value);
+}
+
+function encode(text: string): string {
+  try {
+    return encodeURIComponent(text);
+  } catch (cause) {
+    throw new UsageError(`${JSON.stringify(text)} is not valid Unicode.`, { cause });
+  }
+}
+
+function json(body: unknown): string {
+  try {
+    return JSON.stringify(body, function (this: Record<string, unknown>, name, value: unknown) {
+      // JSON would have `null` for these, which means "no limit" or "the default".
+      const given = this[name];
+      const number = given instanceof Date ? given.getTime() : given;
+      if (typeof number === "number" && !Number.isFinite(number)) throw new RangeError(`${name} is ${given}`);
+      return value;
+    });
+  } catch (cause) {
+    throw new UsageError(`The body cannot be written as JSON: ${cause instanceof Error ? cause.message : cause}`, { cause });
+  }
+}

@@ -1,0 +1,69 @@
+// The calls of SKUs.
+
+import type { Caller } from "./caller.js";
+import type { CallOptions, KeyedOptions } from "./options.js";
+import { walk } from "./pages.js";
+import { keyed } from "./request.js";
+import type { AdjustStock, Availability, CreateSku, ListSkusQuery, PatchSku, ReadAvailabilityQuery, Sku, SkuList } from "./types.js";
+
+/**
+ * All but `availability` need the admin listener. Their changes have no deadline, so a refusal after an unanswered attempt is an
+ * `OutcomeUnknownError`: read the SKU to find out.
+ */
+export class Skus {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** How many units can be bought now. For everybody. */
+  availability(sku: string, query: ReadAvailabilityQuery = {}, options?: CallOptions): Promise<Availability> {
+    return this.#caller.call("readAvailability", { id: sku, query }, options);
+  }
+
+  create(body: CreateSku, options?: CallOptions): Promise<Sku> {
+    return this.#caller.call("createSku", { body }, options);
+  }
+
+  get(sku: string, options?: CallOptions): Promise<Sku> {
+    return this.#caller.call("readSku", { id: sku }, options);
+  }
+
+  /** One page of SKUs, in the order of their creation. */
+  page(query: ListSkusQuery = {}, options?: CallOptions): Promise<SkuList> {
+    return this.#caller.call("listSkus", { query }, options);
+  }
+
+  /** The SKUs of all pages, for `for await`. */
+  list(query: ListSkusQuery = {}, options?: CallOptions): AsyncGenerator<Sku, void> {
+    const read = (cursor: string | undefined) => this.page({ ...query, cursor }, options);
+    return walk(query.cursor ?? undefined, read, (page) => page.skus);
+  }
+
+  /** Changes the settings if they are still at `version`. `null` removes a setting. */
+  update(sku: string, version: number, body: PatchSku, options?: CallOptions): Promise<Sku> {
+    return this.#caller.call("patchSku", { id: sku, body, headers: { "if-match": `"${Number(version)}"` } }, options);
+  }
+
+  /** Adds or removes stock, at most once for a key. */
+  async adjust(sku: string, body: AdjustStock, options: KeyedOptions = {}): Promise<Sku> {
+    const [idempotencyKey, rest] = keyed(options);
+    return this.#caller.call("adjustStock", { id: sku, body, idempotencyKey }, rest);
+  }
+
+  /** Stops the sale at once. */
+  close(sku: string, options?: CallOptions): Promise<Sku> {
+    return this.#caller.call("closeSku", { id: sku }, options);
+  }
+
+  /** Resumes the sale at once. */
+  open(sku: string, options?: CallOptions): Promise<Sku> {
+    return this.#caller.call("openSku", { id: sku }, options);
+  }
+
+  /** Removes a SKU of which no order has units. */
+  async remove(sku: string, options?: CallOptions): Promise<void> {
+    await this.#caller.call("removeSku", { id: sku }, options);
+  }
+}

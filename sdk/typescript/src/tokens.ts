@@ -1,0 +1,30 @@
+// Signs the tokens with which buyers call Holdfast themselves.
+
+import { hmacKey, subtle, toBase64Url, utf8 } from "./crypto.js";
+import { UsageError } from "./errors.js";
+import { MAX_TOKEN_SECONDS } from "./limits.js";
+import { only, visible, whole } from "./options.js";
+
+export interface BuyerClaims {
+  /** Your id of the buyer, as in an order. */
+  buyer: string;
+  /** At most 30 days. Default: 900. */
+  expiresInSeconds?: number;
+  /** How far you trust the account, for SKUs that ask for a standing. */
+  standing?: number;
+}
+
+/** A buyer's token. Call it on your server only: a shop's key can sign for every buyer. */
+export async function signBuyerToken(shopKey: string, claims: BuyerClaims): Promise<string> {
+  const { buyer, expiresInSeconds = 900, standing } = only(claims, "buyer", "expiresInSeconds", "standing");
+  const [, kid, secret] = /^([!-~]+\.\d+)\.([^.\s]+)$/.exec(String(shopKey).trim()) ?? [];
+  if (!kid || !secret) throw new UsageError("This is not a shop's key, which looks like shop-web.1.SECRET.");
+  const payload = {
+    sub: visible("buyer", buyer),
+    exp: Math.floor(Date.now() / 1000) + whole("expiresInSeconds", expiresInSeconds, 1, MAX_TOKEN_SECONDS),
+    standing: standing === undefined ? undefined : whole("standing", standing, 0, 2 ** 32 - 1),
+  };
+  const signed = [{ alg: "HS256", typ: "JWT", kid }, payload].map((part) => toBase64Url(utf8(JSON.stringify(part)))).join(".");
+  const signature = await subtle().sign("HMAC", await hmacKey(utf8(secret)), utf8(signed));
+  return `${signed}.${toBase64Url(new Uint8Array(signature))}`;
+}

@@ -1,0 +1,151 @@
+// One attempt: sends a request to one node and reads the answer.
+
+import { MAX_ANSWER_BYTES } from "./limits.js";
+import type { Request } from "./request.js";
+import type { Problem } from "./types.js";
+
+/** A node's answer. */
+export class Reply {
+  /** Undefined unless it is JSON. */
+  body: unknown;
+
+  constructor(
+    readonly node: string,
+    readonly response: Response,
+    readonly connection: Connection,
+  ) {}
+
+  /** Cluster time of a definite answer. */
+  get stampMs(): number | undefined {
+    return digits(this.response.headers.get("holdfast-stamp"));
+  }
+
+  /** A date is ignored, because it would need the wall clock. */
+  get retryAfterMs(): number | undefined {
+    const seconds = digits(this.response.headers.get("retry-after"));
+    return seconds === undefined ? undefined : seconds * 1000;
+  }
+
+  /** The problem of an answer other than 2xx. Its type is `about:blank` if a proxy answered. */
+  get problem(): Problem {
+    const { status } = this.response;
+    return isProblem(this.body) ? { ...this.body, status } : { type: "about:blank", title: `HTTP status ${status}`, status };
+  }
+}
+
+/** Why there is no answer. */
+export class Fault {
+  constructor(
+    readonly detail: string,
+    readonly maybeSent: boolean,
+    readonly cause: unknown,
+  ) {}
+}
+
+/** One request in progress. It ends with the caller's signal, after a time limit, or when it is closed. */
+export class Connection {
+  readonly #controller = new AbortController();
+  #reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
+  readonly close = (): void => {
+    this.release();
+    this.#controller.abort();
+  };
+
+  constructor(private readonly callers: AbortSignal | undefined) {
+    callers?.throwIfAborted();
+    callers?.addEventListener("abort", this.close);
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  release(): void {
+    this.callers?.removeEventListener("abort", this.close);
+  }
+
+  async within<T>(ms: number, work: () => Promise<T>): Promise<T> {
+    const timer = setTimeout(this.close, ms);
+    try {
+      return await work();
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** The next piece of the body. Undefined at its end. */
+  async read(response: Response): Promise<Uint8Array | undefined> {
+    this.#reader ??= response.body?.getReader();
+    return (await this.#reader?.read())?.value;
+  }
+}
+
+/** Reads the whole answer, except that of a feed: there the caller reads and closes the connection. */
+export async function send(fetcher: typeof fetch, node: string, request: Request, timeoutMs: number): Promise<Reply | Fault> {
+  const { operation, headers, body } = request;
+  const connection = new Connection(request.signal);
+  try {
+    return await connection.within(timeoutMs, async () => {
+      // Some frameworks keep the answers of `fetch`, which would freeze cluster time.
+      const init = { method: operation.method, headers, body, redirect: "manual", cache: "no-store", signal: connection.signal } as const;
+      const reply = new Reply(node, await fetcher(node + request.target, init), connection);
+      if (reply.response.ok && headers.accept === "text/event-stream") return reply;
+      reply.body = parse(await gather(reply));
+      connection.release();
+      return reply;
+    });
+  } catch (error) {
+    const isLate = connection.signal.aborted;
+    connection.close();
+    request.signal?.throwIfAborted();
+    if (isLate) return new Fault(`${node} did not answer in time`, true, undefined);
+    const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+    const why = cause instanceof Error ? cause.message : String(cause);
+    if (failedToConnect(cause)) return new Fault(`${node} cannot be reached: ${why}`, false, error);
+    return new Fault(`the connection to ${node} failed: ${why}`, true, error);
+  }
+}
+
+async function gather({ response, connection }: Reply): Promise<string> {
+  const decoder = new TextDecoder();
+  let [text, bytes] = ["", 0];
+  for (let piece = await connection.read(response); piece; piece = await connection.read(response)) {
+    bytes += piece.length;
+    if (bytes > MAX_ANSWER_BYTES) throw new RangeError("the answer is too long");
+    text += decoder.decode(piece, { stream: true });
+  }
+  return text;
+}
+
+/** Only Node says so. In a browser every failed request may have been sent. */
+function failedToConnect(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.length > 0 && error.errors.every(failedToConnect);
+  if (!isObject(error)) return false;
+  const handshake = /^UND_ERR_CONNECT_TIMEOUT$|^ERR_TLS_CERT_|^CERT_|_CERT(_IN_CHAIN|_LOCALLY)?$|^UNABLE_TO_VERIFY_LEAF_SIGNATURE$/;
+  return error.syscall === "connect" || error.syscall === "getaddrinfo" || handshake.test(String(error.code));
+}
+
+export function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+export function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+export function hasFields(value: unknown, fields: readonly string[]): boolean {
+  return isObject(value) && fields.every((field) => field in value);
+}
+
+export function isProblem(value: unknown): value is Problem {
+  if (!isObject(value) || typeof value.type !== "string") return false;
+  return [value.retry_after_ms, value.stamp_ms].every((ms) => typeof (ms ?? 0) === "number");
+}
+
+function digits(text: string | null): number | undefined {
+  return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+}

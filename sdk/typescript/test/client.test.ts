@@ -1,0 +1,161 @@
+// What the scenarios cannot say: signals, calls at the same time, functions for keys, wrong arguments, streams that stay open.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { ServerResponse } from "node:http";
+import { describe, it } from "node:test";
+import { inspect } from "node:util";
+import { ClusterChangedError, Holdfast, OutcomeUnknownError, ProtocolError, UnavailableError, UsageError } from "../src/index.js";
+import { MessageReader } from "../src/sse.js";
+import { act, down, FILE, node, ORDER } from "./script.js";
+
+const KEY = { idempotencyKey: "k" };
+const PATIENT = { attemptTimeoutMs: 5000 };
+const EVENT = FILE.answers["feed, with a new type"]?.text?.split("\n\n")[1];
+
+async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of items) return item;
+  return undefined;
+}
+
+describe("a call", { concurrency: true }, () => {
+  it("that is aborted leaves its attempt open", async (test) => {
+    const controller = new AbortController();
+    const { url } = await node(test, [() => controller.abort("enough"), "sold out, early"]);
+    const { orders } = new Holdfast({ api: url, retryBurst: 0, ...PATIENT });
+    await assert.rejects(orders.create(ORDER, { ...KEY, signal: controller.signal }), (reason) => reason === "enough");
+    await assert.rejects(orders.create(ORDER, KEY), OutcomeUnknownError);
+  });
+
+  it("is not refused while another with its key is under way", async (test) => {
+    let second: unknown;
+    const heldAfterSecond = async (response: ServerResponse) => {
+      second = await holdfast.orders.create(ORDER, KEY).catch((error) => error);
+      act("held", response);
+    };
+    const holdfast: Holdfast = new Holdfast({
+      api: (await node(test, [heldAfterSecond, "sold out, early"])).url,
+      retryBurst: 0,
+      ...PATIENT,
+    });
+    assert.equal((await holdfast.orders.create(ORDER, KEY)).id, "o-1");
+    assert.ok(second instanceof OutcomeUnknownError);
+  });
+
+  it("without a key gets one of its own, which an unknown outcome names", async (test) => {
+    const { url, seen } = await node(test, ["held", "lose"]);
+    const { orders } = new Holdfast({ api: url, retryBurst: 1, ...PATIENT });
+    await orders.create(ORDER);
+    const error = await orders.create(ORDER).catch((error) => error);
+    const [other, ...keys] = seen.map(({ headers }) => headers["idempotency-key"]);
+    assert.deepEqual(keys, [error.idempotencyKey, error.idempotencyKey]);
+    assert.notEqual(other, keys[0]);
+  });
+
+  it("asks for a new token once when the old one is refused", async (test) => {
+    const { url, seen } = await node(test, ["held", "unauthorized", "held", "unauthorized"]);
+    let tokens = 0;
+    const { orders } = new Holdfast({ api: url, key: async () => `t${++tokens}`, ...PATIENT });
+    await orders.create(ORDER);
+    await orders.create(ORDER);
+    await assert.rejects(orders.create(ORDER), { code: "unauthorized" });
+    assert.equal(seen.map(({ headers }) => headers.authorization?.slice(7)).join(), "t1,t1,t2,t2,t3");
+  });
+
+  it("still tells of an open attempt when the function for the key fails", async (test) => {
+    const { url } = await node(test, ["lose", "unauthorized"]);
+    const [tokens, cause] = [["t1"], new Error("signed out")];
+    const { orders } = new Holdfast({ api: url, key: () => tokens.pop() ?? Promise.reject(cause), ...PATIENT });
+    await assert.rejects(orders.create(ORDER), { name: "OutcomeUnknownError", cause });
+    await assert.rejects(orders.create(ORDER), { name: "UnavailableError", cause });
+  });
+
+  it("has sent nothing to a node that is down", async (test) => {
+    const { url } = await down(test);
+    await assert.rejects(new Holdfast({ admin: url, retryBurst: 1 }).skus.close("tee"), UnavailableError);
+  });
+
+  it("ends in time although its answer never does", async (test) => {
+    const { url } = await node(test, [(response) => response.writeHead(200).write("{")]);
+    await assert.rejects(new Holdfast({ admin: url, attemptTimeoutMs: 200, retryForMs: 0 }).skus.close("tee"), OutcomeUnknownError);
+  });
+
+  it("that is wrong sends nothing", async (test) => {
+    const { url, seen } = await node(test, ["order"]);
+    const holdfast = new Holdfast({ api: url, admin: url });
+    const calls = [
+      () => holdfast.orders.get(".."),
+      () => holdfast.orders.get("\ud800"),
+      () => holdfast.orders.release(undefined as never),
+      () => holdfast.orders.cancel("o-1", { lines: ORDER.lines } as never),
+      () => holdfast.orders.cancelUnits("o-1", undefined as never),
+      () => holdfast.orders.confirm("o-1", { payment: undefined }),
+      () => holdfast.orders.create(ORDER, { idempotencyKey: "" }),
+      () => holdfast.orders.create(ORDER, { idempotency_key: "k" } as never),
+      () => holdfast.orders.create({ ...ORDER, hold_ttl_ms: Number.NaN }),
+      () => holdfast.orders.createMany(Array(8193).fill(ORDER)),
+      () => holdfast.skus.update("tee", 1, { closes_at: new Date("soon") }),
+      () => first(holdfast.orders.list({ buyer: undefined })),
+      async () => holdfast.events({ buyer: undefined }),
+      async () => holdfast.events({}, { after: "7" }),
+      () => new Holdfast({ api: url }).orders.page(),
+    ];
+    for (const call of calls) await assert.rejects(call, UsageError, String(call));
+    assert.deepEqual(seen, []);
+  });
+});
+
+it("a client refuses wrong settings, and shows no secret", () => {
+  const api = "node-1:7110";
+  for (const address of ["", "http://a:1/v1", "ftp://a", "http://ann:secret@a:1", "a b"]) {
+    assert.throws(() => new Holdfast({ api: address }), /^UsageError: Address 1 (?!.*secret)/);
+  }
+  for (const options of [{}, { api, key: "" }, { api, key: "a\nb" }, { api, attemptTimeoutMs: 0 }, { api, timeout: 1 }]) {
+    assert.throws(() => new Holdfast(options), UsageError);
+  }
+  assert.doesNotMatch(inspect(new Holdfast({ api: `${api}, https://[::1]:7110/`, key: "secret\n" }), { depth: null }), /secret/);
+});
+
+describe("a feed", { concurrency: true }, () => {
+  it("leaves a silent node, but not one that is only slower than an attempt", async (test) => {
+    const silent = await node(test, [(response) => response.writeHead(200).write("id: 6-0\n\n")]);
+    const slow = await node(test, [
+      (response) => response.writeHead(200).write(":\n\n", () => setTimeout(() => response.write(`${EVENT}\n\n`), 1200)),
+    ]);
+    const feed = new Holdfast({ admin: [silent.url, slow.url], attemptTimeoutMs: 1000 }).events({}, { silenceMs: 2000 });
+    assert.equal((await first(feed))?.type, "sold-out");
+    assert.deepEqual([feed.lastId, slow.seen.map(({ headers }) => headers["last-event-id"])], ["8-0", ["6-0"]]);
+  });
+
+  it("closes its connection when the loop ends or the signal fires", async (test) => {
+    const closed: Promise<unknown>[] = [];
+    const open = (response: ServerResponse) => closed.push(once(response, "close")) && response.writeHead(200).write(`${EVENT}\n\n`);
+    const holdfast = new Holdfast({ api: (await node(test, [open])).url, ...PATIENT });
+    await first(holdfast.events({ buyer: "ann" }));
+    const controller = new AbortController();
+    const follow = async () => {
+      for await (const _ of holdfast.events({ buyer: "ann" }, { signal: controller.signal })) setTimeout(() => controller.abort());
+    };
+    await assert.rejects(follow, { name: "AbortError" });
+    assert.equal((await Promise.all(closed)).length, 2);
+  });
+
+  it("goes on behind a stored id, but not in another cluster", async (test) => {
+    const of = (cluster: string) => (response: ServerResponse) =>
+      response.writeHead(200, { "holdfast-cluster": cluster }).end(`${EVENT}\n\n`);
+    const { url, seen } = await node(test, [of("a"), of("b")]);
+    const feed = new Holdfast({ admin: url, ...PATIENT }).events({}, { after: "7-1" });
+    await first(feed);
+    await assert.rejects(first(feed), ClusterChangedError);
+    assert.deepEqual([feed.clusterId, seen.map(({ headers }) => headers["last-event-id"])], ["a", ["7-1", "8-0"]]);
+  });
+
+  it("may be cut anywhere, but has no endless line", () => {
+    const bytes = new TextEncoder().encode("id: 1-0\r\ndata: größe\r\ndata:2\r\n\r\ndata: unfinished");
+    for (let cut = 0; cut <= bytes.length; cut++) {
+      const reader = new MessageReader();
+      assert.deepEqual([...reader.push(bytes.slice(0, cut)), ...reader.push(bytes.slice(cut))], [{ id: "1-0", data: "größe\n2" }]);
+    }
+    assert.throws(() => [...new MessageReader().push(new Uint8Array(2 ** 20 + 1))], ProtocolError);
+  });
+});
