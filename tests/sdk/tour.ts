@@ -1,0 +1,75 @@
+// Makes each call of the TypeScript SDK at a cluster that asks for keys, and allows a buyer one order unless a puzzle is solved.
+
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Holdfast, HoldfastError, signBuyerToken, verifyWebhook } from "holdfast-sdk";
+
+const { HOLDFAST_API: api, HOLDFAST_ADMIN: admin, HOLDFAST_KEY: key = "", OPERATOR_KEY, WEBHOOK = "" } = process.env;
+const operator = new Holdfast({ api, admin, key: OPERATOR_KEY });
+const { orders, lines, places, skus } = new Holdfast({ api, admin, key });
+const sku = "ts / größe 5%?";
+const units = (quantity: number) => [{ sku, quantity }];
+
+async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const found: T[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+const made = await operator.skus.create({ sku, stock: 9, opens_at: new Date(0) });
+assert.equal((await operator.skus.update(sku, made.version, { title: "Tee", opens_at: null })).title, "Tee");
+assert.equal((await operator.skus.adjust(sku, { delta: 1, reason: "found" })).stock, 10);
+assert.equal((await operator.skus.close(sku)).state, "closed");
+assert.equal((await operator.skus.open(sku)).state, "open");
+assert.equal((await operator.skus.get(sku)).stock, 10);
+assert.equal((await all(operator.skus.list({ limit: 1 }))).at(-1)?.sku, sku);
+
+const { id } = await orders.create({ buyer: "ts-1", lines: units(4), metadata: { gift: [true] } }, { idempotencyKey: '"a\\' });
+assert.deepEqual((await orders.get(id)).metadata, { gift: [true] });
+assert.equal((await orders.page({ buyer: "ts-1", key: '"a\\' })).orders[0]?.id, id);
+assert.equal((await orders.extend(id)).status, "held");
+assert.deepEqual((await orders.releaseUnits(id, units(1))).lines, units(3));
+assert.equal((await orders.confirm(id, { payment: "p-1" })).payment, "p-1");
+await assert.rejects(orders.confirm(id, { payment: "p-2" }), { code: "order-state", refundRequired: true });
+assert.deepEqual((await orders.cancelUnits(id, units(1))).lines, units(2));
+assert.equal((await skus.availability(sku, { consistency: "linearizable" })).available, 8);
+assert.equal((await orders.cancel(id)).status, "cancelled");
+
+const [placed, refused] = await orders.createMany([1, 11].map((quantity) => ({ buyer: `ts-batch-${quantity}`, lines: units(quantity) })));
+assert.ok(placed && !(placed instanceof HoldfastError));
+assert.equal(Reflect.get(refused ?? {}, "code"), "insufficient-stock");
+assert.equal((await orders.release(placed.id)).status, "released");
+
+const again = { buyer: "ts-1", lines: units(1) };
+await assert.rejects(orders.create(again), { name: "UnavailableError", code: "rate-limited" });
+const buyer = new Holdfast({ api, key: () => signBuyerToken(key, { buyer: "ts-1", expiresInSeconds: 3 }), maxPuzzleBits: 8 });
+const second = await buyer.orders.create(again);
+assert.equal((await all(orders.list({ sku, limit: 1 }))).length, 3);
+// The feed outlives its first token.
+const released = sleep(4000).then(() => orders.release(second.id));
+const types = [];
+for await (const event of buyer.events({ buyer: "ts-1", from: second.index })) if (types.push(event.type) === 2) break;
+assert.deepEqual([types, (await released).status], [["order-held", "order-released"], "released"]);
+
+const drawAt = new Date((await operator.time()).now_ms + 3000);
+await operator.lines.set(sku, { order: "draw", draw_at: drawAt, beacon: "the lottery", max_quantity: 2 });
+const [stays, leaves] = await Promise.all(["a", "b", "c"].map((name) => lines.join(sku, { buyer: `ts-${name}`, quantity: 2 })));
+assert.ok(stays && leaves);
+assert.equal((await places.lower(stays.id, 1)).quantity, 1);
+assert.equal((await places.leave(leaves.id)).status, "left");
+assert.equal((await places.remove(sku, "ts-c")).fate, "removed");
+assert.deepEqual([(await places.find(sku, "ts-a"))?.id, await places.find(sku, "nobody")], [stays.id, undefined]);
+assert.equal((await all(places.list(sku, { limit: 1 }))).length, 3);
+assert.equal((await places.wait(stays.id, { timeoutMs: 3500 })).status, "waiting");
+await operator.lines.draw(sku, "4 8 15");
+const offer = (await places.wait(stays.id)).order;
+assert.equal((await places.get(stays.id)).order?.id, offer?.id);
+assert.deepEqual([(await lines.board(sku)).served, (await lines.roll(sku, { from: 1 })).receipts.length], [1, 2]);
+await operator.lines.end(sku);
+await orders.release(offer?.id ?? "");
+await operator.skus.remove(sku);
+
+const { body, headers, secret } = JSON.parse(WEBHOOK);
+const { event } = await verifyWebhook(body, headers, secret);
+assert.equal(event.type === "order-held" && event.order.buyer, "bob");
+console.log("done");

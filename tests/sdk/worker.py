@@ -1,0 +1,44 @@
+"""Makes the calls that faults.py sends as lines of JSON, and prints what the SDK made of each. worker.ts does the same."""
+
+import asyncio
+import json
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from holdfast import AsyncHoldfast, Holdfast, OutcomeUnknownError, RefusedError, UnavailableError
+
+THREADS = 64
+
+
+def perform(client: Holdfast | AsyncHoldfast, job: Any) -> Any:
+    if job["asked"] == "order":
+        return client.orders.create(buyer=job["buyer"], lines=[{"sku": job["sku"], "quantity": 1}], idempotency_key=job["key"])
+    return client.orders.confirm(job["id"], payment=f"pay-{job['id']}") if job["asked"] == "confirm" else client.orders.release(job["id"])
+
+
+async def report(client: Holdfast | AsyncHoldfast, job: Any) -> None:
+    try:
+        order = await (asyncio.to_thread(perform, client, job) if isinstance(client, Holdfast) else perform(client, job))
+        job |= {"outcome": "ok", "status": 200, "answer": order.raw, "replayed": getattr(order, "replayed", False)}
+    except RefusedError as error:
+        job |= {"outcome": "refused", "status": error.problem.status, "answer": error.problem.raw}
+    except UnavailableError:
+        job |= {"outcome": "unavailable"}
+    except OutcomeUnknownError:
+        job |= {"outcome": "unknown"}
+    print(json.dumps(job), flush=True)
+
+
+async def main(api: str, retry_for: str, kind: str = "blocking") -> None:
+    client = (AsyncHoldfast if kind == "asyncio" else Holdfast)(api, retry_for=float(retry_for))
+    loop, jobs = asyncio.get_running_loop(), asyncio.StreamReader()
+    loop.set_default_executor(ThreadPoolExecutor(THREADS))
+    await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(jobs), sys.stdin)
+    async with asyncio.TaskGroup() as tasks:
+        async for line in jobs:
+            tasks.create_task(report(client, json.loads(line)))
+
+
+if __name__ == "__main__":
+    asyncio.run(main(*sys.argv[1:]))
