@@ -48,7 +48,7 @@ fn shifted(row: &Row<'_>, header: &Header) -> Option<String> {
     };
     let separator = char::from(written.separator);
     let surplus = row.cells.get(header.headings.len()..).unwrap_or_default();
-    let next_has_no_heading = header.headings.get(header.stock + 1).is_some_and(|heading| heading.is_empty());
+    let next_has_no_heading = header.headings.get(header.stock + 1).is_some_and(String::is_empty);
     // `1,200` without quotes is two cells, and what it pushes beyond the last column may be empty.
     let next = row.cell(header.stock + 1);
     let may_be_split = next.len() == 3 && cells::is_digits(next);
