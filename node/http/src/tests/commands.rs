@@ -95,7 +95,7 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
         let (key, buyer) = ("k".into(), format!("buyer-{number}").into());
         let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
         let order = OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) };
-        let options = OrderOptions::of_order(None, None, Some(&metadata));
+        let options = OrderOptions::of_order(None, None, Some(metadata));
         let hashes = Hashes::new(*node.shop.node.inventory().secret());
         node.shop.node.judge(Ask::new(Request::Order(order).with(options), &hashes));
     }
