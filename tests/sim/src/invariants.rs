@@ -50,7 +50,8 @@ impl World {
     fn admits_what_is_there(&self, at: usize, before: &Before) -> Result<(), Violation> {
         let node = &self.nodes[at];
         // A late confirm is proposed whatever the numbers say: apply alone tells its buyer to take the money back.
-        if !node.untold.is_empty() || self.plan.operations.contains(&Operation::Confirm) {
+        if !node.untold.is_empty() || self.plan.operations.iter().any(|operation| matches!(operation, Operation::Confirm | Operation::Pay))
+        {
             return Ok(());
         }
         let session = node.desk.session();
