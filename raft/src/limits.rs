@@ -87,6 +87,9 @@ pub const SNAPSHOT_INSTALL_MS: u64 = 120_000;
 /// Time limit for connecting and the hello together. The first hello after a start syncs a file on both nodes.
 pub const CONNECT_MS: u64 = 5_000;
 
+/// An attempt to connect that takes longer gets a second one beside it.
+pub const SECOND_DIAL_MS: u64 = 1_000;
+
 /// Time limit for connecting alone. Linux repeats its attempt after 1 s and 3 s, so a new attempt finds a healed link sooner.
 pub const TCP_CONNECT_MS: u64 = 2_000;
 

@@ -11,8 +11,9 @@ use holdfast_simulation::{LINES_FROM, Outcome, Planted, plant, run, trace};
 const SEEDS: u64 = 200;
 
 /// Seeds that once found a bug.
-const REGRESSIONS: [(u64, &str); 9] = [
+const REGRESSIONS: [(u64, &str); 10] = [
     (102, "one failed sync of a small received snapshot kept its node from selling for five seconds"),
+    (247, "a node whose hello a leader had not answered before it lost power waited five seconds for that answer"),
     (248, "a node that was removed soon after a restart kept the units of its earlier process for ten seconds"),
     (282, "a leader waited for a peer without power to install its snapshot, and sent nothing after it came back"),
     (649, "units that were granted to a node while it was drained stayed there for ten seconds"),

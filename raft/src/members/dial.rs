@@ -91,12 +91,26 @@ impl Dialer {
     /// Connects to node `to`, at `fallback` if no other address is known. Both sides have admitted each other when this returns; it takes
     /// [`limits::CONNECT_MS`] at most.
     pub(crate) async fn dial(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
-        let result = wire::within(Duration::from_millis(limits::CONNECT_MS), self.connect(to, fallback, purpose)).await;
+        let result = wire::within(Duration::from_millis(limits::CONNECT_MS), self.connect_twice(to, fallback, purpose)).await;
         match &result {
             Ok(_) => self.report_recovery(to),
             Err(error) => self.report_failure(to, error),
         }
         result
+    }
+
+    /// A peer that loses power during the hello never hangs up, and may be back long before the time is up. So a slow attempt gets a second
+    /// one beside it, and the first to end counts.
+    async fn connect_twice(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
+        let second = async {
+            tokio::time::sleep(Duration::from_millis(limits::SECOND_DIAL_MS)).await;
+            Box::pin(self.connect(to, fallback, purpose)).await
+        };
+        tokio::select! {
+            biased;
+            result = self.connect(to, fallback, purpose) => result,
+            result = second => result,
+        }
     }
 
     async fn connect(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
