@@ -82,6 +82,8 @@ class Upgrade:
                 print(str(refusal).strip())
                 return False
 
+        # Beforehand too, so that the restarts which this takes do not count as time of the transfer.
+        self.leader_of(giver)
         self.sells(f"the {giver} leader hands over to the {taker} node {target}", lambda: until("a transfer", has_handed_over))
 
     def forward_with_faults(self) -> None:

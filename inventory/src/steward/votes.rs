@@ -18,8 +18,9 @@ impl Steward {
             }
             let change = if wants { Change::Promote } else { loss_of_vote(view, node) };
             let mut voters = records.voters_with(node);
-            if wants && !voters.contains(&view.leader) {
-                // The leader is replaced. It leaves once the new voter can lead, which may be the only one.
+            if wants && !voters.contains(&view.leader) && records.membership().votes(view.leader) {
+                // The leader is replaced. It leaves once the new voter can lead, which may be the only one. A leader that has lost its
+                // vote already hands over first.
                 voters.push(view.leader);
                 voters.sort_unstable();
             }

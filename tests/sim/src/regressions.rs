@@ -13,6 +13,7 @@ pub const SEEDS: &[(u64, &str)] = &[
     (86, "a dead voter could not be removed while another removal waited for it, and so both waited for ever"),
     (582, "units for a changed weight were asked for once, and not again when a node returned fewer"),
     (5_951, "the local bound was demanded of a late confirm that names a payment"),
+    (62_918, "a leader without a vote gave itself one along with that of another member"),
     (2_013_647, "what was collected for a buyer who wanted all that was left went back to nodes that had nothing"),
     (2_067_528, "of ten nodes that passed one unit around the last heard too late that the sale was stopped"),
     (1_000_029_302, "the last wanted voter died, and the simulated operator did not take back the demotion that blocked its replacement"),
