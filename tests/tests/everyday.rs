@@ -21,7 +21,7 @@ async fn every_setting_is_set_and_removed_and_an_open_sale_that_stays_shut_says_
         )
     };
     let set = "sku set tee --title T\u{202e} --per-buyer-limit 2 --hold-ttl-ms 10m --max-hold-ttl-ms 1h --opens-at 2090-01-01T01:00+01:00";
-    let sku = run(&cluster, &format!("{set} --late-confirm")).await?;
+    let sku = run(&cluster, &format!("{set} --late-confirm reacquire")).await?;
     assert_eq!(settings(sku), json!(["T\u{202e}", 2, 600_000, 3_600_000, "2090-01-01T00:00:00.000Z", "reacquire"]));
 
     let said = ask(&cluster, 1, &["sku", "open", "tee"]).await?;

@@ -10,7 +10,7 @@ use holdfast_client::oracle::{Closing, Counters, Ledger, SkuCounters};
 
 use super::limits::{LEDGER_WITHIN, QUIET_WITHIN};
 use super::recorder::Recorder;
-use super::routines::is_of_a_routine;
+use super::routines::{is_of_a_routine, placed_by_routines};
 use super::shop::{self, BRIEF, HOT, Ware};
 use super::site::Site;
 use crate::checks;
@@ -47,8 +47,12 @@ pub(super) async fn close(site: &Site, recorder: &Arc<Recorder>, whole: &BTreeSe
     }
     let mut closing =
         wait::until("audits under the same sessions", QUIET_WITHIN, async || books(&admins, &site.ids(), recorder).await).await?;
-    for (id, &admin) in site.ids().into_iter().zip(&admins) {
-        closing.counters.push(counters(id, admin, recorder, whole.contains(&id)).await?);
+    for ((id, &admin), (ledger, events)) in site.ids().into_iter().zip(&admins).zip(&ledgers) {
+        let mut counters = counters(id, admin, recorder, whole.contains(&id)).await?;
+        // The node may also have counted the orders of routines, which the oracle does not know.
+        let known = ledger.orders().iter().filter(|order| order.node == id).count() as u64;
+        counters.accepted -= placed_by_routines(events, id).min(counters.accepted.saturating_sub(known));
+        closing.counters.push(counters);
     }
     Ok((ledgers, closing))
 }

@@ -114,9 +114,18 @@ impl Routines {
 
 /// Whether an event belongs to a routine that the oracle does not judge.
 pub fn is_of_a_routine(event: &Event) -> bool {
-    let is_payment = |order: &Order| order.lines.iter().any(|line| line.sku == payments::SKU);
     lines::is_about_a_line(event)
         || matches!(&event.change, Change::OrderHeld { order } | Change::OrderConfirmed { order } if is_payment(order))
+}
+
+/// How many of the orders that bypass the oracle were placed at this node. Those of lines are placed by nobody.
+pub fn placed_by_routines(events: &[Event], node: u64) -> u64 {
+    events.iter().filter(|event| matches!(&event.change, Change::OrderHeld { order } if order.node == node && is_payment(order))).count()
+        as u64
+}
+
+fn is_payment(order: &Order) -> bool {
+    order.lines.iter().any(|line| line.sku == payments::SKU)
 }
 
 fn is_definite(answer: &Answer) -> bool {
