@@ -1,10 +1,13 @@
-"""The harness with a browser: Chromium, the keyboard, and screenshots."""
+"""The harness with a browser: Chromium, the keyboard, axe-core, and screenshots."""
 
 import argparse
+import os
 import shutil
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
+from functools import cache
+from itertools import product
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -14,6 +17,8 @@ from playwright.sync_api import Browser, Locator, Page, Route, expect, sync_play
 
 PAGES = TOP / "node/http/src/pages"
 PATIENCE_MS = 40_000
+AXE = """async () => (await axe.run({ resultTypes: ["violations"] })).violations
+    .flatMap((rule) => rule.nodes.map((node) => `${rule.id} at ${node.target}: ${node.failureSummary}`))"""
 
 
 def serving(page: Page) -> Callable[[float], None]:
@@ -29,6 +34,28 @@ def press(target: Locator) -> None:
             return target.page.keyboard.press("Enter")
         target.page.keyboard.press("Tab")
     raise AssertionError(f"the keyboard does not reach {target}")
+
+
+def show_as(page: Page, width: int, is_dark: bool) -> None:
+    page.set_viewport_size({"width": width, "height": 720})
+    page.emulate_media(color_scheme="dark" if is_dark else "light")
+
+
+@cache
+def axe_source() -> str:
+    """axe-core lies with the other JavaScript tools, whose `node_modules/.bin` is on the path."""
+    places = [Path(folder).parent for folder in os.get_exec_path()] + [TOP / "target/tools/node_modules"]
+    found = [file for place in places if (file := place / "axe-core/axe.min.js").exists()]
+    return found[0].read_text() if found else sys.exit("NOT RUN: axe-core is missing; `.ci/long browsers` installs it")
+
+
+def check_with_axe(page: Page, name: str) -> None:
+    """Fails if any default rule of axe-core objects to the page as it is now."""
+    # Unlike a script element, this is not subject to the page's Content-Security-Policy.
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(f"() => {{ {axe_source()} }}")
+    findings = page.evaluate(AXE)
+    assert not findings, "\n".join([f"axe-core objects to {name}:", *findings])
 
 
 class Stage(Site):
@@ -65,18 +92,25 @@ class Stage(Site):
         return page
 
     def look(self, page: Page, name: str) -> None:
-        """Checks that the page fits a phone and a desk, and takes pictures if they are wanted."""
-        whole = page.locator("dialog[open]").count() == 0
-        for width in (390, 1280):
-            page.set_viewport_size({"width": width, "height": 720})
+        """Checks that the page fits a phone and a desk and passes axe-core, in dark and light. Takes pictures if they are wanted."""
+        self.shoot(page, name)
+        for width, is_dark in ((390, True), (1280, False)):
+            show_as(page, width, is_dark)
             assert page.evaluate("document.documentElement.scrollWidth") <= width, f"{name} is wider than {width} pixels"
-            if self.options.shots:
-                for scheme in ("dark", "light"):
-                    page.emulate_media(color_scheme="dark" if scheme == "dark" else "light")
-                    page.screenshot(path=self.options.shots / f"{name}-{width}-{scheme}.png", full_page=whole)
+            check_with_axe(page, f"{name} at {width} pixels")
+
+    def shoot(self, page: Page, name: str) -> None:
+        """With `--shots`, takes four pictures: phone and desk, dark and light."""
+        if self.options.shots:
+            whole = page.locator("dialog[open]").count() == 0
+            for width, scheme in product((390, 1280), ("dark", "light")):
+                show_as(page, width, scheme == "dark")
+                page.screenshot(path=self.options.shots / f"{name}-{width}-{scheme}.png", full_page=whole)
 
     def play(self, *scenes: Callable[["Stage"], None]) -> None:
         for scene in scenes:
+            if self.options.only and not any(word in scene.__name__ for word in self.options.only):
+                continue
             scene(self)
             assert not self.errors, self.errors
             for context in self.browser.contexts:
@@ -94,6 +128,7 @@ def staged(about: str | None) -> Iterator[Stage]:
     parser = arguments(about)
     parser.add_argument("--shots", type=Path, help="folder for screenshots")
     parser.add_argument("--from-disk", action="store_true", help="take the pages from the source tree: no build after a change")
+    parser.add_argument("--only", action="append", metavar="WORD", help="play only the scenes with this in their name; may be repeated")
     options = parser.parse_args()
     chromium = shutil.which("chromium") or sys.exit("NOT RUN: no chromium is on the path")
     expect.set_options(timeout=PATIENCE_MS)
