@@ -92,6 +92,26 @@ def test_an_open_attempt_is_still_told_when_the_function_for_the_key_fails(nodes
             assert isinstance(caught.value.__cause__, IndexError)
 
 
+def test_a_call_ends_although_the_function_for_the_key_hangs_and_the_next_asks_it_again(nodes: Nodes) -> None:
+    pauses = [0, 600]
+
+    async def run() -> None:
+        async with AsyncHoldfast(nodes.start("order").url, key=lambda: asyncio.sleep(pauses.pop(), "t"), retry_for=0) as holdfast:
+            with pytest.raises(UnavailableError):
+                await holdfast.orders.get("o-1")
+            assert (await holdfast.orders.get("o-1")).id == "o-1"
+
+    asyncio.run(asyncio.wait_for(run(), 20))
+
+
+def test_a_wait_for_a_place_asks_only_for_the_rest_of_its_time_after_a_lost_answer(nodes: Nodes) -> None:
+    node = nodes.start("waiting", lambda _: time.sleep(1), "served")
+    with patient(node.url) as holdfast:
+        holdfast.places.wait("p-1", timeout=20)
+    lost, again = (int(seen.line.partition("wait_ms=")[2]) for seen in node.seen[1:])
+    assert again <= lost - 990
+
+
 def test_nothing_was_sent_to_a_node_that_is_down(nodes: Nodes) -> None:
     with patient(admin=nodes.down(), retry_burst=1) as holdfast, pytest.raises(UnavailableError):
         holdfast.skus.close("tee")
@@ -120,6 +140,7 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], metadata={"price": float("nan")}),
         lambda: holdfast.orders.create_many({"buyer": "ann", "lines": []} for _ in range(8193)),
         lambda: holdfast.skus.update("tee", 1, closes_at=datetime.fromisoformat("2040-05-01T10:00")),
+        lambda: holdfast.skus.update("tee", NOTHING, title="Tee"),
         lambda: next(holdfast.orders.list(buyer=NOTHING)),
         lambda: holdfast.events(buyer=NOTHING),
         lambda: holdfast.events(after="7"),

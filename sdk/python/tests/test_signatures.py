@@ -34,6 +34,7 @@ def test_no_token_is_signed_that_a_node_would_refuse() -> None:
     with pytest.raises(UsageError, match="^(?!.*s3cret)"):
         sign_buyer_token("s3cret", buyer="ann")
     wrong: list[dict[str, Any]] = [{"buyer": "a b"}, {"buyer": 17}, {"buyer": "ann", "expires_in": 31 * 86_400}]
+    wrong += [{"buyer": "ann", "standing": standing} for standing in (1.5, True)]
     for claims in wrong:
         pytest.raises(UsageError, sign_buyer_token, "shop.1.s", **claims)
 

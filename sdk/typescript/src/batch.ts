@@ -18,7 +18,7 @@ interface Entry {
 type OpenEntry = Entry & { outcome: Setback };
 
 export async function placeAll(caller: Caller, orders: KeyedOrder[], options: CallOptions): Promise<(Order | HoldfastError)[]> {
-  const pace = caller.pace({ waitMs: 0, signal: options.signal });
+  const pace = caller.pace({ signal: options.signal });
   const entries: Entry[] = orders.map((order) => ({
     order,
     fate: caller.fates.enter(orderIdentity(order.buyer, order.idempotency_key), order.idempotency_key),
@@ -56,6 +56,7 @@ function judge({ reply, untilMs }: Answered, fate: Fate, position: number, count
   if (!isObject(result) || !hasFields(result.order, OPERATIONS.createOrder.fields)) {
     return new ProtocolError(`no result for order ${position + 1} of ${count}`, fate.idempotencyKey);
   }
-  fate.hasSucceeded = true;
-  return result.order as Order;
+  const order = result.order as Order;
+  fate.succeed(order.index);
+  return order;
 }

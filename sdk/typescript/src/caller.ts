@@ -8,9 +8,9 @@ import { Key } from "./key.js";
 import { MAX_PUZZLE_BITS } from "./limits.js";
 import { Nodes } from "./nodes.js";
 import { type CallOptions, type HoldfastOptions, only, whole } from "./options.js";
-import { Pace, RetryBudget } from "./pace.js";
+import { abortable, Pace, RetryBudget } from "./pace.js";
 import { search } from "./puzzle.js";
-import { type Parts, prepare, type Request } from "./request.js";
+import { type Parts, prepare, type Request, waitMsOf } from "./request.js";
 import { Fault, hasFields, isObject, Reply, send } from "./transport.js";
 
 /** An attempt that got an answer, with the deadline under which the fates have it. */
@@ -36,10 +36,10 @@ export class Caller {
     this.#api = new Nodes("api", options.api);
     this.#admin = new Nodes("admin", options.admin);
     if (this.#api.isEmpty && this.#admin.isEmpty) throw new UsageError('Name at least one node, like { api: "http://127.0.0.1:7110" }.');
-    this.#key = new Key(options.key);
     this.#budget = new RetryBudget(whole("retryBurst", options.retryBurst ?? 500, 0));
     this.#attemptTimeoutMs = whole("attemptTimeoutMs", options.attemptTimeoutMs ?? 2000, 1);
     this.#retryForMs = whole("retryForMs", options.retryForMs ?? 10_000, 0);
+    this.#key = new Key(options.key, Math.max(this.#attemptTimeoutMs, this.#retryForMs));
     this.#maxPuzzleBits = whole("maxPuzzleBits", options.maxPuzzleBits ?? 0, 0, MAX_PUZZLE_BITS);
     this.#fetch = options.fetch;
   }
@@ -67,8 +67,8 @@ export class Caller {
     }
   }
 
-  pace({ waitMs, signal }: Pick<Request, "waitMs" | "signal">): Pace {
-    return new Pace(this.#retryForMs + waitMs, this.#budget, signal);
+  pace(request: Pick<Request, "waitUntil" | "signal">): Pace {
+    return new Pace(this.#retryForMs + waitMsOf(request), this.#budget, request.signal);
   }
 
   nodes(request: Request): Nodes {
@@ -81,8 +81,9 @@ export class Caller {
     const key = this.#key.header();
     const headers = { ...request.headers };
     try {
-      if (key) headers.authorization = await key;
+      if (key) headers.authorization = await (request.signal ? abortable(key, request.signal) : key);
     } catch (cause) {
+      request.signal?.throwIfAborted();
       return { detail: "the function for the key failed", waitMs: Infinity, cause };
     }
     let untilMs = request.operation.method === "GET" ? 0 : Infinity;
@@ -103,7 +104,9 @@ export class Caller {
   }
 
   async #send(node: string, request: Request): Promise<Reply | Fault> {
-    const reply = await send(this.#fetch ?? fetch, node, request, this.#attemptTimeoutMs + request.waitMs);
+    const waitMs = waitMsOf(request);
+    const target = waitMs > 0 ? `${request.target}?wait_ms=${waitMs}` : request.target;
+    const reply = await send(this.#fetch ?? fetch, node, { ...request, target }, this.#attemptTimeoutMs + waitMs);
     if (reply instanceof Fault || reply.response.status >= 500) this.nodes(request).leave(node, reply instanceof Fault);
     if (reply instanceof Reply && reply.stampMs !== undefined) this.#clock.learnStamp(reply.stampMs);
     if (reply instanceof Reply && reply.response.status === 503 && codeOf(reply.problem) === "overloaded") this.#clock.doubt();
@@ -133,6 +136,6 @@ function accept(reply: Reply, { operation: { fields }, idempotencyKey }: Request
   if (fields?.length && !hasFields(reply.body, fields)) {
     throw new ProtocolError(`status ${reply.response.status} without the fields ${fields.join(", ")}`, idempotencyKey);
   }
-  fate.hasSucceeded = true;
+  fate.succeed(isObject(reply.body) && reply.body.index);
   return reply;
 }

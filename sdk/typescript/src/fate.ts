@@ -2,7 +2,7 @@
 
 import { PROBLEMS } from "./contract.js";
 import { codeOf, describe, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "./errors.js";
-import { FOREIGN_REQUEST_MS, MAX_REMEMBERED, OPEN_ATTEMPT_WAIT_MS } from "./limits.js";
+import { FOREIGN_REQUEST_MS, MAX_REMEMBERED, OPEN_ATTEMPT_WAIT_MS, SUCCESS_KEPT_MS } from "./limits.js";
 import type { Reply } from "./transport.js";
 import type { Problem } from "./types.js";
 
@@ -21,6 +21,8 @@ export class Fate {
   #open: number[] = [];
   calls = 0;
   hasSucceeded = false;
+  /** The log index of a success of this request, in this call or a recent one. */
+  succeededAt = 0;
 
   constructor(
     readonly identity: string | undefined,
@@ -42,6 +44,11 @@ export class Fate {
     if (position >= 0) this.#open.splice(position, 1);
   }
 
+  succeed(index: unknown): void {
+    this.hasSucceeded = true;
+    if (typeof index === "number") this.succeededAt = Math.max(this.succeededAt, index);
+  }
+
   /** Judges the problem that the attempt with the deadline `untilMs` got. An error ends the call. */
   judge(problem: Problem, reply: Reply, untilMs: number): Setback | RefusedError | ProtocolError {
     const code = codeOf(problem);
@@ -54,6 +61,8 @@ export class Fate {
     if (code === "rate-limited" && this.untilMs > 0) return { ...setback, waitMs: Math.min(setback.waitMs, OPEN_ATTEMPT_WAIT_MS) };
     if (retry) return setback;
     if (!harmless) return new ProtocolError(describe(problem), this.idempotencyKey);
+    // This node has not applied the success yet.
+    if ((problem.index ?? Infinity) < this.succeededAt) return setback;
     const stampMs = problem.stamp_ms ?? reply.stampMs;
     if ((stampMs ?? 0) >= this.untilMs) {
       this.#open = [];
@@ -66,21 +75,27 @@ export class Fate {
   /** The error of a call that has run out of time or retries. */
   giveUp({ detail, problem, retryAfterMs, cause }: Setback): UnavailableError | OutcomeUnknownError {
     const caused = cause === undefined ? {} : { cause };
-    if (this.untilMs === 0) return new UnavailableError(detail, { ...caused, problem, retryAfterMs });
-    const untilMs = this.untilMs === Infinity ? undefined : this.untilMs;
+    if (this.untilMs === 0 && this.succeededAt === 0) return new UnavailableError(detail, { ...caused, problem, retryAfterMs });
+    const untilMs = this.untilMs === Infinity ? undefined : this.untilMs || undefined;
     return new OutcomeUnknownError(detail, { ...caused, idempotencyKey: this.idempotencyKey, untilMs });
   }
 }
 
-/** The fates of a client. A call that repeats another, later or at the same time, knows that call's open attempts. */
+/** The fates of a client. A call that repeats another, later or at the same time, knows that call's open attempts and its success. */
 export class Fates {
   readonly #known = new Map<string, Fate>();
+  /** The log indexes of successes since `#turnedAt`, and of those in the period before. */
+  #recent = new Map<string, number>();
+  #older = new Map<string, number>();
+  #turnedAt = 0;
 
   /** Without an identity the fate lasts for one call. */
   enter(identity: string | undefined, idempotencyKey: string | undefined): Fate {
     if (identity === undefined) return new Fate(identity, idempotencyKey);
     const fate = this.#known.get(identity) ?? new Fate(identity, idempotencyKey);
     fate.calls += 1;
+    this.#forgetOldSuccesses();
+    fate.succeededAt ||= this.#recent.get(identity) ?? this.#older.get(identity) ?? 0;
     // Now it is the newest.
     this.#known.delete(identity);
     this.#known.set(identity, fate);
@@ -90,8 +105,19 @@ export class Fates {
 
   leave(fate: Fate): void {
     fate.calls -= 1;
+    if (fate.identity === undefined) return;
+    this.#forgetOldSuccesses();
+    if (fate.hasSucceeded) this.#recent.set(fate.identity, fate.succeededAt);
     const isOver = fate.calls === 0 && (fate.hasSucceeded || fate.untilMs === 0);
-    if (isOver && fate.identity !== undefined && this.#known.get(fate.identity) === fate) this.#known.delete(fate.identity);
+    if (isOver && this.#known.get(fate.identity) === fate) this.#known.delete(fate.identity);
+  }
+
+  #forgetOldSuccesses(): void {
+    const ageMs = performance.now() - this.#turnedAt;
+    if (ageMs < SUCCESS_KEPT_MS) return;
+    this.#older = ageMs < 2 * SUCCESS_KEPT_MS ? this.#recent : new Map();
+    this.#recent = new Map();
+    this.#turnedAt += ageMs;
   }
 }
 

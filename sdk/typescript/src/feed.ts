@@ -76,7 +76,8 @@ export class Feed implements AsyncIterable<FeedEvent> {
 
   /** The new events of one connection, until it ends, breaks or falls silent. */
   async *#read({ response, connection }: Reply): AsyncGenerator<FeedEvent, void> {
-    if (response.headers.get("content-type")?.startsWith("text/html")) throw new ProtocolError("a web page came instead of the feed");
+    const type = response.headers.get("content-type");
+    if (type && !type.startsWith("text/event-stream")) throw new ProtocolError(`${type} came instead of the feed`);
     const clusterId = response.headers.get("holdfast-cluster");
     if (clusterId && this.#clusterId && clusterId !== this.#clusterId) throw new ClusterChangedError(clusterId);
     this.#clusterId ??= clusterId ?? undefined;

@@ -7,7 +7,11 @@ export class Key {
   readonly #source: (() => string | Promise<string>) | undefined;
   #header: Promise<string> | undefined;
 
-  constructor(key: HoldfastOptions["key"]) {
+  /** @param patienceMs How long the function may take. One that hangs would stop all calls for good. */
+  constructor(
+    key: HoldfastOptions["key"],
+    private readonly patienceMs: number,
+  ) {
     if (typeof key === "function") this.#source = key;
     else if (key !== undefined) this.#header = Promise.resolve(bearer(key));
   }
@@ -15,7 +19,7 @@ export class Key {
   /** The `Authorization` header. Calls that ask at the same time share one call of the function. */
   header(): Promise<string> | undefined {
     if (this.#source && !this.#header) {
-      const header = Promise.resolve().then(this.#source).then(bearer);
+      const header = within(this.patienceMs, Promise.resolve().then(this.#source)).then(bearer);
       header.catch(() => this.forget(header));
       this.#header = header;
     }
@@ -27,6 +31,13 @@ export class Key {
     if (this.#source && this.#header === header) this.#header = undefined;
     return this.#source !== undefined;
   }
+}
+
+function within<T>(ms: number, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`It took more than ${ms} ms.`)), ms);
+    work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }
 
 function bearer(key: unknown): string {

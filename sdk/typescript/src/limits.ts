@@ -7,6 +7,8 @@ export const MAX_EVENT_LENGTH = 1 << 20;
 export const MAX_BATCH_ORDERS = 8192;
 /** Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest. */
 export const MAX_REMEMBERED = 100_000;
+/** Least time for which a client remembers a success. A node lags by at most a second, or answers `stale`. */
+export const SUCCESS_KEPT_MS = 5000;
 /** Longest time that one read waits for a place to be served. Proxies often give up after 30 s. */
 export const LONGEST_POLL_MS = 25_000;
 /** Between two such reads, in case a node answers at once. */

@@ -1,7 +1,7 @@
 // The calls of lines, and of places in them.
 
 import type { Caller } from "./caller.js";
-import { LONGEST_POLL_MS, POLL_PAUSE_MS } from "./limits.js";
+import { POLL_PAUSE_MS } from "./limits.js";
 import { type CallOptions, only, whole } from "./options.js";
 import { sleep } from "./pace.js";
 import { walk } from "./pages.js";
@@ -59,13 +59,14 @@ export class Places {
   /** The place when it waits no more, or as it is after `timeoutMs`. For a few buyers: a crowd reads the board instead. */
   async wait(id: string, options: CallOptions & { timeoutMs?: number } = {}): Promise<LinePlace> {
     const { timeoutMs, signal } = only(options, "timeoutMs", "signal");
-    const end = performance.now() + (timeoutMs === undefined ? Infinity : whole("timeoutMs", timeoutMs, 0));
-    for (;;) {
-      const waitMs = Math.ceil(Math.max(0, Math.min(end - performance.now(), LONGEST_POLL_MS)));
-      const place = await this.#caller.call("readPlace", { id, query: { wait_ms: waitMs }, waitMs }, { signal });
-      if (place.status !== "waiting" || performance.now() >= end) return place;
+    const waitUntil = performance.now() + (timeoutMs === undefined ? Infinity : whole("timeoutMs", timeoutMs, 0));
+    // A node would delay its answer for a place that is final already.
+    let place = await this.get(id, { signal });
+    while (place.status === "waiting" && performance.now() < waitUntil) {
       await sleep(POLL_PAUSE_MS, signal);
+      place = await this.#caller.call("readPlace", { id, waitUntil }, { signal });
     }
+    return place;
   }
 
   /** Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead. */

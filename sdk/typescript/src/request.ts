@@ -2,6 +2,7 @@
 
 import { OPERATIONS, type Shapes } from "./contract.js";
 import { UsageError } from "./errors.js";
+import { LONGEST_POLL_MS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible } from "./options.js";
 
 export interface Parts<Name extends keyof Shapes> {
@@ -11,8 +12,8 @@ export interface Parts<Name extends keyof Shapes> {
   body?: Shapes[Name]["body"];
   headers?: Record<string, string>;
   idempotencyKey?: string;
-  /** How long the node is asked to delay its answer. */
-  waitMs?: number;
+  /** For a call without another query: the monotonic time until which the node is asked to delay its answer. */
+  waitUntil?: number;
 }
 
 export interface Request {
@@ -25,7 +26,7 @@ export interface Request {
   idempotencyKey: string | undefined;
   /** Equal for calls that repeat each other. */
   identity: string;
-  waitMs: number;
+  waitUntil?: number;
   signal: AbortSignal | undefined;
 }
 
@@ -33,7 +34,7 @@ const ABOUT_BUYERS: readonly (keyof Shapes)[] = ["listOrders", "listPlaces", "fo
 
 export function prepare<Name extends keyof Shapes>(name: Name, parts: Parts<Name>, options: CallOptions = {}): Request {
   const operation = OPERATIONS[name];
-  const { idempotencyKey, waitMs = 0, query = {} } = parts;
+  const { idempotencyKey, waitUntil, query = {} } = parts;
   // A buyer that is undefined by mistake must not widen the call to all buyers.
   if ("buyer" in query) visible("buyer", query.buyer);
   const fields = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
@@ -45,7 +46,12 @@ export function prepare<Name extends keyof Shapes>(name: Name, parts: Parts<Name
   if (idempotencyKey) headers["idempotency-key"] = idempotencyKey.startsWith('"') ? JSON.stringify(idempotencyKey) : idempotencyKey;
   const admin = operation.admin || (ABOUT_BUYERS.includes(name) && !("buyer" in query));
   const identity = `${operation.method} ${target} ${idempotencyKey ?? body}`;
-  return { operation, admin, target, headers, body, idempotencyKey, identity, waitMs, signal: only(options, "signal").signal };
+  return { operation, admin, target, headers, body, idempotencyKey, identity, waitUntil, signal: only(options, "signal").signal };
+}
+
+/** How long an attempt that starts now asks the node to delay its answer. */
+export function waitMsOf({ waitUntil = 0 }: Pick<Request, "waitUntil">): number {
+  return Math.ceil(Math.max(0, Math.min(waitUntil - performance.now(), LONGEST_POLL_MS)));
 }
 
 /** Splits the options into the idempotency key and the rest. */

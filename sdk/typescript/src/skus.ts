@@ -1,7 +1,7 @@
 // The calls of SKUs.
 
 import type { Caller } from "./caller.js";
-import type { CallOptions, KeyedOptions } from "./options.js";
+import { type CallOptions, type KeyedOptions, whole } from "./options.js";
 import { walk } from "./pages.js";
 import { keyed } from "./request.js";
 import type { AdjustStock, Availability, CreateSku, ListSkusQuery, PatchSku, ReadAvailabilityQuery, Sku, SkuList } from "./types.js";
@@ -42,8 +42,9 @@ export class Skus {
   }
 
   /** Changes the settings if they are still at `version`. `null` removes a setting. */
-  update(sku: string, version: number, body: PatchSku, options?: CallOptions): Promise<Sku> {
-    return this.#caller.call("patchSku", { id: sku, body, headers: { "if-match": `"${Number(version)}"` } }, options);
+  async update(sku: string, version: number, body: PatchSku, options?: CallOptions): Promise<Sku> {
+    const headers = { "if-match": `"${whole("version", version, 0, Number.MAX_SAFE_INTEGER)}"` };
+    return this.#caller.call("patchSku", { id: sku, body, headers }, options);
   }
 
   /** Adds or removes stock, at most once for a key. */

@@ -86,8 +86,9 @@ export async function send(fetcher: typeof fetch, node: string, request: Request
   const connection = new Connection(request.signal);
   try {
     return await connection.within(timeoutMs, async () => {
-      // Some frameworks keep the answers of `fetch`, which would freeze cluster time.
-      const init = { method: operation.method, headers, body, redirect: "manual", cache: "no-store", signal: connection.signal } as const;
+      // Some frameworks keep the answers of reads, which would freeze cluster time. With "no-store" Chromium would repeat each preflight.
+      const cache = operation.method === "GET" ? "no-store" : "default";
+      const init = { method: operation.method, headers, body, redirect: "manual", cache, signal: connection.signal } as const;
       const reply = new Reply(node, await fetcher(node + request.target, init), connection);
       if (reply.response.ok && headers.accept === "text/event-stream") return reply;
       reply.body = parse(await gather(reply));

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { describe, it } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import { ClusterChangedError, Holdfast, OutcomeUnknownError, ProtocolError, UnavailableError, UsageError } from "../src/index.js";
 import { MessageReader } from "../src/sse.js";
@@ -70,6 +71,26 @@ describe("a call", { concurrency: true }, () => {
     await assert.rejects(orders.create(ORDER), { name: "UnavailableError", cause });
   });
 
+  it("ends although the function for the key hangs, and the next call asks it again", async (test) => {
+    const { url } = await node(test, ["order"]);
+    const [never, controller] = [new Promise<string>(() => {}), new AbortController()];
+    const waiting = new Holdfast({ api: url, key: () => never, retryForMs: 3000 }).orders.get("o-1", { signal: controller.signal });
+    await sleep(10);
+    controller.abort("enough");
+    assert.equal(await Promise.race([waiting.catch((reason) => reason), sleep(1000)]), "enough");
+    const tokens = [never];
+    const { orders } = new Holdfast({ api: url, key: () => tokens.pop() ?? "t", attemptTimeoutMs: 2000, retryForMs: 0 });
+    await assert.rejects(orders.get("o-1"), UnavailableError);
+    assert.equal((await orders.get("o-1")).id, "o-1");
+  });
+
+  it("that waits for a place asks only for the rest of its time after a lost answer", async (test) => {
+    const { url, seen } = await node(test, ["waiting", (response) => setTimeout(() => response.destroy(), 1000), "served"]);
+    await new Holdfast({ api: url, ...PATIENT }).places.wait("p-1", { timeoutMs: 20_000 });
+    const [lost = 0, again = 0] = seen.slice(1).map(({ line }) => Number(line.split("wait_ms=")[1]));
+    assert.ok(again <= lost - 990, `${lost} ms, and then ${again} ms`);
+  });
+
   it("has sent nothing to a node that is down", async (test) => {
     const { url } = await down(test);
     await assert.rejects(new Holdfast({ admin: url, retryBurst: 1 }).skus.close("tee"), UnavailableError);
@@ -95,6 +116,7 @@ describe("a call", { concurrency: true }, () => {
       () => holdfast.orders.create({ ...ORDER, hold_ttl_ms: Number.NaN }),
       () => holdfast.orders.createMany(Array(8193).fill(ORDER)),
       () => holdfast.skus.update("tee", 1, { closes_at: new Date("soon") }),
+      () => holdfast.skus.update("tee", null as never, { title: "Tee" }),
       () => first(holdfast.orders.list({ buyer: undefined })),
       async () => holdfast.events({ buyer: undefined }),
       async () => holdfast.events({}, { after: "7" }),

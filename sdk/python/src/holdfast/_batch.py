@@ -55,5 +55,5 @@ def _judge(reply: Reply, fate: Fate, position: int, count: int) -> Outcome:
         order = Order.from_json(result["order"])
     except (LookupError, TypeError, ValueError):
         return ProtocolError(f"no result for order {position + 1} of {count}", fate.idempotency_key)
-    fate.has_succeeded = True
+    fate.succeed(order.index)
     return order

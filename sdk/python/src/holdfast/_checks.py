@@ -12,6 +12,12 @@ def within(name: str, value: float, least: float, most: float = MAX_SETTING) -> 
     raise UsageError(f"{name} must be a number from {least} to {most}.")
 
 
+def whole(name: str, value: int, least: int, most: int) -> int:
+    if type(value) is int and least <= value <= most:
+        return value
+    raise UsageError(f"{name} must be a whole number from {least} to {most}.")
+
+
 def visible(name: str, value: object) -> str:
     """Ids of buyers and payments, and idempotency keys."""
     if isinstance(value, str) and re.fullmatch("[!-~]{1,255}", value):

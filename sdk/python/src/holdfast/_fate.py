@@ -2,6 +2,7 @@
 
 import math
 import threading
+import time
 from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -9,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from ._contract import PROBLEMS
 from ._errors import HoldfastError, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError, code_of, describe
-from ._limits import FOREIGN_REQUEST_MS, MAX_REMEMBERED, OPEN_ATTEMPT_WAIT_SECONDS
+from ._limits import FOREIGN_REQUEST_MS, MAX_REMEMBERED, OPEN_ATTEMPT_WAIT_SECONDS, SUCCESS_KEPT_SECONDS
 from ._reply import Reply
 from .models import Problem
 
@@ -36,6 +37,8 @@ class Fate:
         self.idempotency_key = idempotency_key
         self.calls = 0
         self.has_succeeded = False
+        # The log index of a success of this request, in this call or a recent one.
+        self.succeeded_at = 0
         # For each open attempt, the cluster time from which it has no effect: 0 for a read, infinite if there is no such time.
         self._open: list[float] = []
         self._lock = threading.RLock()
@@ -56,6 +59,10 @@ class Fate:
             if until_ms in self._open:
                 self._open.remove(until_ms)
 
+    def succeed(self, index: int) -> None:
+        with self._lock:
+            self.has_succeeded, self.succeeded_at = True, max(self.succeeded_at, index)
+
     def judge(self, problem: Problem, reply: Reply) -> Setback | HoldfastError:
         """Judges the problem that an attempt got. An error ends the call."""
         code, status, setback = code_of(problem), problem.status or 0, Setback.of(problem, reply)
@@ -75,6 +82,9 @@ class Fate:
                 return setback
             if not is_harmless:
                 return ProtocolError(describe(problem), self.idempotency_key)
+            if problem.index is not None and problem.index < self.succeeded_at:
+                # This node has not applied the success yet.
+                return setback
             if (stamp_ms or 0) >= self.until_ms:
                 self._open.clear()
                 return RefusedError(problem)
@@ -84,8 +94,8 @@ class Fate:
     def give_up(self, setback: Setback) -> HoldfastError:
         """The error of a call that has run out of time or retries."""
         error: HoldfastError
-        if until_ms := self.until_ms:
-            known_ms = None if until_ms == math.inf else int(until_ms)
+        if (until_ms := self.until_ms) or self.succeeded_at:
+            known_ms = int(until_ms) if 0 < until_ms < math.inf else None
             error = OutcomeUnknownError(f"The outcome is unknown: {setback.detail}", self.idempotency_key, known_ms)
         else:
             error = UnavailableError(f"Nothing was done: {setback.detail}", setback.problem, setback.retry_after)
@@ -94,10 +104,14 @@ class Fate:
 
 
 class Fates:
-    """The fates of a client. A call that repeats another, later or at the same time, knows that call's open attempts."""
+    """The fates of a client. A call that repeats another, later or at the same time, knows that call's open attempts and its success."""
 
     def __init__(self) -> None:
         self._known: OrderedDict[str, Fate] = OrderedDict()
+        # The log indexes of successes since `_turned_at`, and of those in the period before.
+        self._recent: dict[str, int] = {}
+        self._older: dict[str, int] = {}
+        self._turned_at = 0.0
         self._lock = threading.Lock()
 
     @contextmanager
@@ -109,6 +123,9 @@ class Fates:
         with self._lock:
             fate = self._known.setdefault(identity, Fate(idempotency_key))
             fate.calls += 1
+            self._forget_old_successes()
+            if not fate.succeeded_at and (index := self._recent.get(identity) or self._older.get(identity)):
+                fate.succeeded_at = index
             self._known.move_to_end(identity)
             if len(self._known) > MAX_REMEMBERED:
                 self._known.popitem(last=False)
@@ -117,5 +134,14 @@ class Fates:
         finally:
             with self._lock:
                 fate.calls -= 1
+                self._forget_old_successes()
+                if fate.has_succeeded:
+                    self._recent[identity] = fate.succeeded_at
                 if fate.calls == 0 and (fate.has_succeeded or not fate.until_ms) and self._known.get(identity) is fate:
                     del self._known[identity]
+
+    def _forget_old_successes(self) -> None:
+        if (age := time.monotonic() - self._turned_at) >= SUCCESS_KEPT_SECONDS:
+            self._older = self._recent if age < 2 * SUCCESS_KEPT_SECONDS else {}
+            self._recent = {}
+            self._turned_at += age

@@ -6,6 +6,8 @@ MAX_EVENT_BYTES = 1 << 20
 MAX_BATCH_ORDERS = 8192
 # Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest.
 MAX_REMEMBERED = 100_000
+# Least time for which a client remembers a success. A node lags by at most a second, or answers `stale`.
+SUCCESS_KEPT_SECONDS = 5.0
 MAX_CONNECTIONS = 1024
 IDLE_CONNECTIONS = 64
 # Longest time that one read waits for a place to be served. Proxies often give up after 30 s.

@@ -3,6 +3,7 @@
 import json
 import re
 import secrets
+import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -11,6 +12,7 @@ from urllib.parse import quote
 
 from ._checks import visible
 from ._errors import UsageError
+from ._limits import LONGEST_POLL_SECONDS
 from ._model import Model
 
 Answer_co = TypeVar("Answer_co", bound=Model, covariant=True)
@@ -30,10 +32,15 @@ class Request(Generic[Answer_co]):
     idempotency_key: str | None
     identity: str
     """Equal for calls that repeat each other."""
-    wait: float = 0.0
-    """The seconds for which the node is asked to delay its answer."""
+    wait_until: float = 0.0
+    """For a call without another query: the monotonic time until which the node is asked to delay its answer."""
     silence: float | None = None
     """Only for a feed: the seconds for which it may send nothing."""
+
+    @property
+    def wait(self) -> float:
+        """The seconds for which an attempt that starts now asks the node to delay its answer."""
+        return max(0, min(self.wait_until - time.monotonic(), LONGEST_POLL_SECONDS))
 
 
 @dataclass(frozen=True)

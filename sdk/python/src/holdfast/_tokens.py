@@ -6,7 +6,7 @@ import json
 import re
 import time
 
-from ._checks import visible, within
+from ._checks import visible, whole, within
 from ._errors import UsageError
 from ._limits import MAX_TOKEN_SECONDS
 
@@ -24,7 +24,7 @@ def sign_buyer_token(shop_key: str, *, buyer: str, expires_in: float = 900, stan
         raise UsageError("This is not a shop's key, which looks like shop-web.1.SECRET.")
     claims = {"sub": visible("buyer", buyer), "exp": int(time.time() + within("expires_in", expires_in, 1, MAX_TOKEN_SECONDS))}
     if standing is not None:
-        claims["standing"] = within("standing", standing, 0, 2**32 - 1)
+        claims["standing"] = whole("standing", standing, 0, 2**32 - 1)
     head = {"alg": "HS256", "typ": "JWT", "kid": parts[1]}
     signed = ".".join(_base64_url(json.dumps(part, separators=(",", ":")).encode()) for part in (head, claims))
     return f"{signed}.{_base64_url(hmac.digest(parts[2].encode(), signed.encode(), 'sha256'))}"

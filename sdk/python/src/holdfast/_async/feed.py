@@ -55,7 +55,7 @@ class AsyncFeed:
                             if event:
                                 had_events = True
                                 yield event
-            except httpx.RequestError as error:
+            except (httpx.RequestError, OSError) as error:
                 was_silent = isinstance(error, httpx.TimeoutException)
             finally:
                 await reply.response.aclose()
@@ -65,8 +65,8 @@ class AsyncFeed:
                 await _async_io.sleep(LONGEST_PAUSE_SECONDS * jitter())
 
     def _check(self, headers: httpx.Headers) -> None:
-        if headers.get("content-type", "").startswith("text/html"):
-            raise ProtocolError("a web page came instead of the feed")
+        if (kind := headers.get("content-type")) and not kind.startswith("text/event-stream"):
+            raise ProtocolError(f"{kind} came instead of the feed")
         cluster_id = headers.get("holdfast-cluster")
         if cluster_id and self._cluster_id and cluster_id != self._cluster_id:
             raise ClusterChangedError(cluster_id)

@@ -7,7 +7,7 @@ from typing import Unpack
 
 from .. import _async_io, _contract, models, params
 from .._checks import within
-from .._limits import LONGEST_POLL_SECONDS, POLL_PAUSE_SECONDS
+from .._limits import POLL_PAUSE_SECONDS
 from .caller import AsyncCaller
 from .pages import walk
 
@@ -51,15 +51,14 @@ class AsyncPlaces:
 
     async def wait(self, place_id: str, *, timeout: float | None = None) -> models.LinePlace:
         """The place when it waits no more, or as it is after `timeout` seconds. For a few buyers: a crowd reads the board instead."""
-        end = time.monotonic() + (math.inf if timeout is None else within("timeout", timeout, 0))
-        while True:
-            seconds = max(0, min(end - time.monotonic(), LONGEST_POLL_SECONDS))
-            request = _contract.READ_PLACE.request(place_id, query={"wait_ms": math.ceil(1000 * seconds)})
-            request.wait = seconds
-            place = await self._caller.call(request)
-            if place.status != "waiting" or time.monotonic() >= end:
-                return place
+        request = _contract.READ_PLACE.request(place_id)
+        request.wait_until = time.monotonic() + (math.inf if timeout is None else within("timeout", timeout, 0))
+        # A node would delay its answer for a place that is final already.
+        place = await self.get(place_id)
+        while place.status == "waiting" and request.wait:
             await _async_io.sleep(POLL_PAUSE_SECONDS)
+            place = await self._caller.call(request)
+        return place
 
     async def leave(self, place_id: str) -> models.LinePlace:
         """Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead."""

@@ -4,6 +4,7 @@ from collections.abc import AsyncIterator
 from typing import Unpack
 
 from .. import _contract, models, params
+from .._checks import whole
 from .._request import key_or_random
 from .caller import AsyncCaller
 from .pages import walk
@@ -43,7 +44,7 @@ class AsyncSkus:
     async def update(self, sku: str, version: int, **body: Unpack[params.PatchSku]) -> models.Sku:
         """Changes the settings if they are still at `version`. None removes a setting."""
         request = _contract.PATCH_SKU.request(sku, body=body)
-        request.headers["if-match"] = f'"{version:d}"'
+        request.headers["if-match"] = f'"{whole("version", version, 0, 2**64 - 1)}"'
         return await self._caller.call(request)
 
     async def adjust(self, sku: str, *, idempotency_key: str | None = None, **body: Unpack[params.AdjustStock]) -> models.Sku:

@@ -1,5 +1,6 @@
 """One attempt: sends a request to one node and reads the answer."""
 
+import math
 import time
 
 import httpx
@@ -13,11 +14,12 @@ from .._request import Request
 
 async def send(http: httpx.AsyncClient, node: str, request: Request[Model], headers: dict[str, str], timeout: float) -> Reply | Fault:
     """Reads the whole answer, except that of a feed: there the caller reads and closes the response."""
-    seconds = timeout + request.wait
+    wait = request.wait
+    url, seconds = node + request.target + (f"?wait_ms={math.ceil(1000 * wait)}" if wait else ""), timeout + wait
     deadline = time.monotonic() + seconds
     # These two end before the attempt does, because they show that nothing was sent.
     timeouts = httpx.Timeout(seconds, connect=timeout / 2, pool=timeout / 2)
-    sent = http.build_request(request.operation.method, node + request.target, headers=headers, content=request.body, timeout=timeouts)
+    sent = http.build_request(request.operation.method, url, headers=headers, content=request.body, timeout=timeouts)
     try:
         async with _async_io.timeout(seconds):
             response = await http.send(sent, stream=True, follow_redirects=False)

@@ -82,7 +82,9 @@ class Caller:
         """Sends the request to the current node, and once more if that refuses a token that can be renewed."""
         node = self.nodes(request).current()
         try:
-            key = self.key.header()
+            # A function that hangs would stop all calls for good.
+            with _sync_io.timeout(max(self.attempt_timeout, self.retry_for)):
+                key = self.key.header()
         except Exception as error:  # noqa: BLE001 - The caller must still learn whether an earlier attempt is open.
             return Setback("the function for the key failed", math.inf, cause=error)
         headers = request.headers | ({"authorization": key} if key else {})
@@ -142,5 +144,5 @@ def _accept(reply: Reply, request: Request[Answer_co], fate: Fate) -> Answer_co:
         answer = model.from_json({} if model is Model else reply.body)
     except ValueError as error:
         raise ProtocolError(f"status {reply.response.status_code} with {error}", request.idempotency_key) from None
-    fate.has_succeeded = True
+    fate.succeed(getattr(answer, "index", 0))
     return answer
