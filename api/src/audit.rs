@@ -3,9 +3,14 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::SkuKind;
+use crate::order::is_false;
+
 /// Answer to `GET /v1/skus/{sku}/audit`. It is linearizable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Audit {
+#[schema(as = Audit)]
+#[non_exhaustive]
+pub struct AuditInfo {
     /// The SKU's name.
     pub sku: String,
     /// All units ever added, minus those removed.
@@ -18,12 +23,48 @@ pub struct Audit {
     pub held: u64,
     /// Units in confirmed orders.
     pub confirmed: u64,
-    /// Whether `stock = pool + Σ slice + held + confirmed`.
+    /// Whether `stock = pool + Σ slice + held + confirmed`, and whether a sale's `held` and `confirmed` are the sums of its goods.
     pub conserved: bool,
     /// Log index at which these numbers were read.
     pub index: u64,
     /// Digest of the replicated state at that index: 32 hexadecimal digits, equal on every node.
     pub digest: String,
+    /// Whether it is a sale. Absent for goods.
+    #[serde(default, skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale directly above it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale: Option<String>,
+    /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// Of a sale: every SKU under it, in order of creation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skus: Vec<SkuUnits>,
+}
+
+/// The units of a SKU under a sale.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SkuUnits {
+    /// The SKU's name.
+    pub sku: String,
+    /// Whether it is a sale. Absent for goods.
+    #[serde(default, skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale directly above it.
+    pub sale: String,
+    /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// All units ever added, minus those removed.
+    pub stock: u64,
+    /// Units that no order has.
+    pub available: u64,
+    /// Units in held orders.
+    pub held: u64,
+    /// Units in confirmed orders.
+    pub confirmed: u64,
 }
 
 /// Units that one node may sell by itself.
@@ -37,17 +78,60 @@ pub struct SliceUnits {
     pub units: u64,
 }
 
-impl Audit {
+impl AuditInfo {
     /// Whether the numbers of this answer add up. Does not trust `conserved`.
     pub fn adds_up(&self) -> bool {
-        let parts = [self.pool, self.held, self.confirmed].into_iter().chain(self.slices.iter().map(|slice| slice.units));
-        parts.map(u128::from).sum::<u128>() == u128::from(self.stock)
+        let own = is_sum(self.stock, [self.pool, self.held, self.confirmed].into_iter().chain(self.slices.iter().map(|slice| slice.units)));
+        let sums_up = |sale: &str, kind: SkuKind, held, confirmed| {
+            let under = || self.skus.iter().filter(|sku| sku.sale == sale);
+            kind.is_goods() || (is_sum(held, under().map(|sku| sku.held)) && is_sum(confirmed, under().map(|sku| sku.confirmed)))
+        };
+        let adds_up = |sku: &SkuUnits| {
+            is_sum(sku.stock, [sku.available, sku.held, sku.confirmed]) && sums_up(&sku.sku, sku.kind, sku.held, sku.confirmed)
+        };
+        own && sums_up(&self.sku, self.kind, self.held, self.confirmed) && self.skus.iter().all(adds_up)
     }
+}
+
+fn is_sum(sum: u64, parts: impl IntoIterator<Item = u64>) -> bool {
+    parts.into_iter().map(u128::from).sum::<u128>() == u128::from(sum)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Audit;
+
+    #[test]
+    fn a_sale_adds_up_only_with_the_sums_of_what_is_under_it() {
+        let sale = Audit {
+            sku: "tour".into(),
+            stock: 9,
+            pool: 6,
+            slices: vec![],
+            held: 1,
+            confirmed: 2,
+            conserved: true,
+            index: 9,
+            digest: "0".repeat(32),
+        };
+        let under = |sku: &str, kind, sale: &str| SkuUnits {
+            sku: sku.into(),
+            kind,
+            sale: sale.into(),
+            stock: 3,
+            held: 1,
+            confirmed: 2,
+            ..SkuUnits::default()
+        };
+        let skus = vec![under("floor", SkuKind::Sale, "tour"), under("adult", SkuKind::Goods, "floor")];
+        let mut audit = AuditInfo { kind: SkuKind::Sale, skus, ..sale.into() };
+        assert!(audit.adds_up());
+        (audit.skus[1].held, audit.skus[1].available) = (0, 1);
+        assert!(!audit.adds_up(), "the inner sale holds a unit of nothing");
+        (audit.skus[0].held, audit.skus[0].available) = (0, 1);
+        assert!(!audit.adds_up(), "the top sale holds a unit of nothing");
+    }
 
     #[test]
     fn one_unit_astray_does_not_add_up() {

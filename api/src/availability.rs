@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{SaleState, Time};
+use crate::order::is_false;
+use crate::{PresaleAvailability, SaleState, SkuKind, Time};
 
 /// Query of `GET /v1/skus/{sku}/availability`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -26,9 +27,13 @@ pub enum Consistency {
     Linearizable,
 }
 
-/// Answer to `GET /v1/skus/{sku}/availability`.
+/// Answer to `GET /v1/skus/{sku}/availability`: what a buyer can get. In a sale, units, limit and hours are the strictest of the SKU and
+/// the sales above it. A sale has at most the sum of the units under it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Availability {
+#[schema(as = Availability)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the JSON")]
+pub struct AvailabilityInfo {
     /// The SKU's name.
     pub sku: String,
     /// Units that can be sold now, on all nodes together.
@@ -55,10 +60,105 @@ pub struct Availability {
     /// Most units that one buyer may have, if there is a limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_buyer_limit: Option<u32>,
-    /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Older builds do not say.
+    /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_ttl_ms: Option<u64>,
     /// Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting: Option<u32>,
+    /// Whether it is a sale. Absent for goods.
+    #[serde(default, skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale directly above it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale: Option<String>,
+    /// The topmost sale above it, which has the line and the presales.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub top_sale: Option<String>,
+    /// Whether nothing limits the units. Then `available` is a huge number.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// When the sale ends or ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closes_at: Option<Time>,
+    /// Whether an operator has closed the SKU or a sale above it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub stopped: bool,
+    /// Earlier openings for entitled buyers. `state` is `not_open` while one of them runs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub presales: Vec<PresaleAvailability>,
+    /// Of a sale: every SKU under it, in order of creation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skus: Vec<SkuAvailability>,
+}
+
+/// What a buyer can get of a SKU under a sale.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the JSON")]
+pub struct SkuAvailability {
+    /// The SKU's name.
+    pub sku: String,
+    /// Whether it is a sale. Absent for goods.
+    #[serde(default, skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale directly above it.
+    pub sale: String,
+    /// The SKU's title, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Units that can be sold now.
+    pub available: u64,
+    /// Whether nothing limits the units. Then `available` is a huge number.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// Units in held orders that could come back to it.
+    pub held: u64,
+    /// Whether no unit can be sold.
+    pub sold_out: bool,
+    /// Whether the SKU is sold out and no order holds units that could come back.
+    #[serde(rename = "final")]
+    pub is_final: bool,
+    /// Whether the SKU is on sale.
+    pub state: SaleState,
+    /// When the sale starts or started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub opens_at: Option<Time>,
+    /// When the sale ends or ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closes_at: Option<Time>,
+    /// Whether an operator has closed the SKU or a sale above it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub stopped: bool,
+    /// Most units that one buyer may have, if there is a limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_buyer_limit: Option<u32>,
+    /// How long an order is held, in milliseconds. Absent for a sale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_ttl_ms: Option<u64>,
+}
+
+impl From<AvailabilityInfo> for SkuAvailability {
+    /// The entry of a SKU in the availability of a sale above it.
+    fn from(whole: AvailabilityInfo) -> Self {
+        let AvailabilityInfo { sku, kind, sale, title, available, unlimited, held, sold_out, is_final, state, .. } = whole;
+        let AvailabilityInfo { opens_at, closes_at, stopped, per_buyer_limit, hold_ttl_ms, .. } = whole;
+        Self {
+            sku,
+            kind,
+            sale: sale.unwrap_or_default(),
+            title,
+            available,
+            unlimited,
+            held,
+            sold_out,
+            is_final,
+            state,
+            opens_at,
+            closes_at,
+            stopped,
+            per_buyer_limit,
+            hold_ttl_ms,
+        }
+    }
 }

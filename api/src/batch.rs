@@ -11,17 +11,28 @@ use crate::{CreateLine, Metadata, Order, Problem, whole};
 /// Body of `POST /v1/orders/batch`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CreateOrders<'a> {
+#[schema(as = CreateOrders)]
+#[non_exhaustive]
+pub struct NewOrders<'a> {
     /// 1–8,192 orders. Each is accepted or refused by itself.
     #[serde(borrow)]
     #[schema(min_items = 1, max_items = 8192)]
-    pub orders: Vec<KeyedOrder<'a>>,
+    pub orders: Vec<NewKeyedOrder<'a>>,
 }
 
-/// One order of a batch: a [`CreateOrder`](crate::CreateOrder) with its own key.
+impl<'a> NewOrders<'a> {
+    /// A batch of these orders.
+    pub fn new(orders: Vec<NewKeyedOrder<'a>>) -> Self {
+        Self { orders }
+    }
+}
+
+/// One order of a batch, with its own key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct KeyedOrder<'a> {
+#[schema(as = KeyedOrder)]
+#[non_exhaustive]
+pub struct NewKeyedOrder<'a> {
     /// The order is created at most once per key: 1–255 visible ASCII characters.
     #[serde(borrow)]
     #[schema(value_type = String, pattern = "^[!-~]{1,255}$")]
@@ -49,6 +60,11 @@ pub struct KeyedOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "metadata::optional")]
     #[schema(value_type = Option<Object>)]
     pub metadata: Option<Metadata>,
+    /// The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
+    /// claim `presale` instead.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
+    pub presale: Option<Cow<'a, str>>,
 }
 
 /// Answer to a batch. The status is 200 even if every order was refused.
@@ -87,7 +103,7 @@ mod tests {
         let name = |of: &str| Cow::<'static, str>::Owned(of.repeat(limits::MAX_NAME_BYTES));
         let line = CreateLine { sku: name("x"), quantity: limits::MAX_QUANTITY };
         let lines = vec![line; limits::MAX_LINES];
-        let order = KeyedOrder {
+        let order = NewKeyedOrder {
             idempotency_key: name("\\"),
             buyer: name("\""),
             lines,
@@ -95,6 +111,7 @@ mod tests {
             hold_ttl_ms: None,
             reference: None,
             metadata: None,
+            presale: None,
         };
         let bytes = serde_json::to_string(&order).unwrap().len() + ",".len();
         assert!(bytes <= limits::MAX_BATCH_ORDER_BYTES && bytes * 10 > limits::MAX_BATCH_ORDER_BYTES * 9, "{bytes}");
@@ -103,8 +120,8 @@ mod tests {
     #[test]
     fn an_order_of_a_batch_carries_its_own_key() {
         let body = r#"{"orders":[{"idempotency_key":"k","buyer":"b","lines":[{"sku":"s","quantity":1}],"confirm":true}]}"#;
-        let batch: CreateOrders<'_> = serde_json::from_str(body).unwrap();
+        let batch: NewOrders<'_> = serde_json::from_str(body).unwrap();
         assert_eq!(serde_json::to_string(&batch).unwrap(), body);
-        assert!(serde_json::from_str::<CreateOrders<'_>>(r#"{"orders":[{"buyer":"b","lines":[]}]}"#).is_err());
+        assert!(serde_json::from_str::<NewOrders<'_>>(r#"{"orders":[{"buyer":"b","lines":[]}]}"#).is_err());
     }
 }

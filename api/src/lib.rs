@@ -13,8 +13,9 @@
 //! | module | holds |
 //! |---|---|
 //! | `paths`, `headers`, `limits` | constants |
-//! | `problem_type`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
+//! | `problem_type`, `problem_kind`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability` | stock |
+//! | `sale` | sales over several SKUs, and presales |
 //! | `order`, `batch`, `order_list`, `event` | orders |
 //! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
@@ -63,8 +64,10 @@ pub mod paths;
 mod place;
 mod place_list;
 mod problem;
+mod problem_kind;
 mod problem_reference;
 mod problem_type;
+mod sale;
 mod sku;
 mod time;
 mod whole;
@@ -95,8 +98,10 @@ pub use overview::*;
 pub use place::*;
 pub use place_list::*;
 pub use problem::*;
+pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
+pub use sale::*;
 pub use sku::*;
 pub use time::*;
 pub use whole::whole_digits;

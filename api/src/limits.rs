@@ -20,6 +20,18 @@ pub const MAX_PLACES: u32 = 50_000_000;
 pub const DEFAULT_PLACES: u32 = 1_000_000;
 /// Most units of one place.
 pub const MAX_PLACE_QUANTITY: u32 = 16;
+/// Most choices of one place in the line of a sale; the fewest is 1.
+pub const MAX_CHOICES: usize = 4;
+/// Most SKUs from goods up to their topmost sale, both included.
+pub const MAX_PATH: usize = 3;
+/// Most SKUs under a topmost sale.
+pub const MAX_SALE_SKUS: usize = 256;
+/// Most SKUs under a sale that has a line.
+pub const MAX_LINE_SKUS: usize = 64;
+/// Most presales of one SKU.
+pub const MAX_PRESALES: usize = 8;
+/// Longest name of a presale, in bytes; the shortest is 1.
+pub const MAX_PRESALE_NAME_BYTES: usize = 64;
 /// Longest wait of one read of a place, in milliseconds.
 pub const MAX_WAIT_MS: u64 = 30_000;
 /// Longest beacon of a draw, and longest number, in bytes.

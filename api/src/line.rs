@@ -135,6 +135,38 @@ pub struct LineBoard {
     /// Places that a shop or an operator has removed; absent if there is none. The roll says which.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed: Option<u32>,
+    /// Whether nothing limits the units. Then `available` is a huge number.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// In the line of a sale: all its goods, in order of creation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<ChoiceBoard>,
+}
+
+/// Goods that the places in the line of a sale can choose.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ChoiceBoard {
+    /// The SKU's name.
+    pub sku: String,
+    /// The SKU's title, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Waiting places that have it among their choices.
+    pub waiting: u32,
+    /// Units that a place could get.
+    pub available: u64,
+    /// Whether nothing limits the units. Then `available` is a huge number.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// Units in held orders that could come back to it.
+    pub held: u64,
+    /// Whether no waiting place would get it, even if all holds came back.
+    #[serde(rename = "final")]
+    pub is_final: bool,
+    /// The highest rank that got it; absent before the first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub served_to: Option<u32>,
 }
 
 /// What is public of a draw. A field that is not `null` never changes once somebody has joined.
@@ -195,7 +227,7 @@ impl LineBoard {
 
 impl From<Board> for LineBoard {
     fn from(board: Board) -> Self {
-        Self { board, beacon_format: None, shortest_offer_ms: None, removed: None }
+        Self { board, beacon_format: None, shortest_offer_ms: None, removed: None, unlimited: false, choices: Vec::new() }
     }
 }
 

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 pub use self::metadata::parse_metadata;
 pub use crate::whole::optional_whole;
-use crate::{Time, whole};
+use crate::{NewKeyedOrder, Time, whole};
 
 /// What a shop notes on an order: the fields of a JSON object.
 pub type Metadata = serde_json::Map<String, serde_json::Value>;
@@ -18,7 +18,9 @@ pub type Metadata = serde_json::Map<String, serde_json::Value>;
 /// Body of `POST /v1/orders`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CreateOrder<'a> {
+#[schema(as = CreateOrder)]
+#[non_exhaustive]
+pub struct NewOrder<'a> {
     /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
     #[serde(borrow)]
     #[schema(value_type = String, example = "buyer-17", pattern = "^[!-~]{1,255}$")]
@@ -42,6 +44,24 @@ pub struct CreateOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "metadata::optional")]
     #[schema(value_type = Option<Object>)]
     pub metadata: Option<Metadata>,
+    /// The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
+    /// claim `presale` instead.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
+    pub presale: Option<Cow<'a, str>>,
+}
+
+impl<'a> NewOrder<'a> {
+    /// An order that holds these units.
+    pub fn new(buyer: impl Into<Cow<'a, str>>, lines: Vec<CreateLine<'a>>) -> Self {
+        Self { buyer: buyer.into(), lines, confirm: false, hold_ttl_ms: None, reference: None, metadata: None, presale: None }
+    }
+
+    /// The same order for a batch.
+    pub fn keyed(self, key: impl Into<Cow<'a, str>>) -> NewKeyedOrder<'a> {
+        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale } = self;
+        NewKeyedOrder { idempotency_key: key.into(), buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale }
+    }
 }
 
 /// One line of a new order.
@@ -189,7 +209,7 @@ mod tests {
     #[test]
     fn an_order_request_borrows_and_refuses_unknown_fields() {
         let body = r#"{"buyer":"b","lines":[{"sku":"tee-m","quantity":2}]}"#;
-        let order: CreateOrder<'_> = serde_json::from_str(body).unwrap();
+        let order: NewOrder<'_> = serde_json::from_str(body).unwrap();
         assert!(matches!(order.buyer, Cow::Borrowed("b")));
         assert!(matches!(order.lines[0].sku, Cow::Borrowed("tee-m")));
         assert!(!order.confirm);
@@ -202,7 +222,7 @@ mod tests {
             r#"{"buyer":"b","lines":[{"sku":"s","quantity":99999999999}]}"#,
             r#"{"buyer":"b"}"#,
         ] {
-            assert!(serde_json::from_str::<CreateOrder<'_>>(bad).is_err(), "{bad}");
+            assert!(serde_json::from_str::<NewOrder<'_>>(bad).is_err(), "{bad}");
         }
     }
 

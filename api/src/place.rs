@@ -11,7 +11,9 @@ use crate::{Order, Party, TicketFate, whole};
 /// Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct JoinLine {
+#[schema(as = JoinLine)]
+#[non_exhaustive]
+pub struct NewPlace {
     /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
     #[schema(example = "buyer-17", pattern = "^[!-~]{1,255}$")]
     pub buyer: String,
@@ -22,6 +24,10 @@ pub struct JoinLine {
     /// Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token.
     #[serde(default, skip_serializing_if = "is_false")]
     pub confirm: bool,
+    /// Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 4)]
+    pub choices: Vec<String>,
 }
 
 /// Query of `GET /v1/places/{place}`.
@@ -29,7 +35,8 @@ pub struct JoinLine {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct PlaceQuery {
-    /// Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. Default: 0.
+    /// Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. The wait also ends when the
+    /// place becomes `final`. Default: 0.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     #[param(maximum = 30000)]
     pub wait_ms: Option<u64>,
@@ -81,6 +88,15 @@ pub struct LinePlace {
     /// In a list: the id of `order`, which a list leaves out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order_id: Option<String>,
+    /// In the line of a sale: the goods that it asks for, best first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<String>,
+    /// Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help.
+    #[serde(rename = "final", default, skip_serializing_if = "is_false")]
+    pub is_final: bool,
+    /// In the line of a sale: the choice that a served place got.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub goods: Option<String>,
 }
 
 /// Body of `PATCH /v1/places/{place}`.
@@ -109,10 +125,10 @@ pub enum PlaceStatus {
     OverLimit,
 }
 
-impl JoinLine {
+impl NewPlace {
     /// One unit, to be held.
     pub fn new(buyer: impl Into<String>) -> Self {
-        Self { buyer: buyer.into(), quantity: one(), confirm: false }
+        Self { buyer: buyer.into(), quantity: one(), confirm: false, choices: Vec::new() }
     }
 }
 
@@ -125,11 +141,11 @@ impl LowerPlace {
 
 impl From<Place> for LinePlace {
     fn from(place: Place) -> Self {
-        Self { place, fate: None, by: None, order_id: None }
+        Self { place, fate: None, by: None, order_id: None, choices: Vec::new(), is_final: false, goods: None }
     }
 }
 
-fn one() -> u32 {
+pub(crate) fn one() -> u32 {
     1
 }
 

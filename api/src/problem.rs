@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{OrderStatus, ProblemType, Puzzle, Time};
+use crate::{OrderStatus, ProblemKind, ProblemType, Puzzle, Time};
 
 /// What went wrong.
 ///
@@ -49,12 +49,14 @@ pub struct Problem {
     pub available: Option<u64>,
     /// `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that the
     /// order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
+    /// `sale-rule`: most SKUs under the sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// `buyer-limit`: units that the buyer already has, held and confirmed together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bought: Option<u64>,
-    /// `not-open`, `closed`: when the sale starts or started, if that time is set.
+    /// `not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`: when it opens for everybody.
+    /// `sale-rule`: when the last presale ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub opens_at: Option<Time>,
     /// `not-open`, `closed`: cluster time of the refusal. `overloaded`: cluster time at which the request arrived, if that was after its
@@ -85,6 +87,7 @@ pub struct Problem {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
     /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
+    /// `sale-rule`: the rule of sales that the request breaks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
     /// `rate-limited`: work that takes this order past the limit, if the operator allows that.
@@ -100,6 +103,11 @@ impl Problem {
     ///
     /// `detail` says what happened and what the caller can do.
     pub fn new(kind: ProblemType, detail: impl Into<Cow<'static, str>>) -> Self {
+        Self::of_kind(kind.into(), detail)
+    }
+
+    /// Like [`new`](Self::new), for every type that this build knows.
+    pub fn of_kind(kind: ProblemKind, detail: impl Into<Cow<'static, str>>) -> Self {
         Self {
             urn: Cow::Borrowed(kind.urn()),
             title: Cow::Borrowed(kind.title()),
@@ -110,18 +118,23 @@ impl Problem {
     }
 
     /// The problem's type; `None` if this build does not know it.
+    pub fn any_kind(&self) -> Option<ProblemKind> {
+        ProblemKind::from_urn(&self.urn)
+    }
+
+    /// The problem's type, if release 0.2.0 had it. See [`any_kind`](Self::any_kind).
     pub fn kind(&self) -> Option<ProblemType> {
         ProblemType::from_urn(&self.urn)
     }
 
     /// See [`ProblemType::retry_may_help`]. For an unknown type, the status decides.
     pub fn retry_may_help(&self) -> bool {
-        self.kind().map_or_else(|| self.status == 429 || self.status >= 500, ProblemType::retry_may_help)
+        self.any_kind().map_or_else(|| self.status == 429 || self.status >= 500, ProblemKind::retry_may_help)
     }
 
     /// See [`ProblemType::certainly_no_effect`]. For an unknown type, only a 4xx status guarantees it.
     pub fn certainly_no_effect(&self) -> bool {
-        self.kind().map_or_else(|| (400..500).contains(&self.status), ProblemType::certainly_no_effect)
+        self.any_kind().map_or_else(|| (400..500).contains(&self.status), ProblemKind::certainly_no_effect)
     }
 }
 
@@ -159,10 +172,10 @@ mod tests {
 
     #[test]
     fn every_type_round_trips() {
-        for kind in ProblemType::ALL {
-            let text = serde_json::to_string(&Problem::new(kind, "because")).unwrap();
+        for kind in ProblemKind::all() {
+            let text = serde_json::to_string(&Problem::of_kind(kind, "because")).unwrap();
             let read: Problem = serde_json::from_str(&text).unwrap();
-            assert_eq!(read.kind(), Some(kind));
+            assert_eq!((read.any_kind(), read.kind()), (Some(kind), kind.released()));
             assert_eq!(read.status, kind.status());
             assert_eq!(read.retry_may_help(), kind.retry_may_help());
             assert_eq!(read.certainly_no_effect(), kind.certainly_no_effect());

@@ -2,10 +2,23 @@
 
 use std::fmt::Write;
 
-use crate::ProblemType;
+use crate::{ProblemKind, ProblemType};
 
 /// When a node answers with this type, and the extension fields of its body.
-fn description(kind: ProblemType) -> (&'static str, &'static str) {
+fn description(kind: ProblemKind) -> (&'static str, &'static str) {
+    match kind {
+        ProblemKind::Released(kind) => of_released(kind),
+        ProblemKind::NotGoods => ("the request names a sale where it must name goods", "`sku`, `index`"),
+        ProblemKind::NotAChoice => ("a choice is not under the SKU whose line the buyer joins", "`sku`, `index`"),
+        ProblemKind::PresaleFull => ("the order would exceed the `up_to` of its presale", "`sku`, `opens_at`, `index`"),
+        ProblemKind::SaleRule => (
+            "the settings break a rule of sales: `not-a-sale`, `circle`, `sale-moves`, `too-deep`, `too-many-skus`, `has-line`, `line-runs`, `line-in-sale`, `presale-in-sale`, `presale-without-opening`, `presale-before-line` or `presale-with-line`",
+            "`rule`, `sku`, `limit`, `opens_at`, `index`",
+        ),
+    }
+}
+
+fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
     match kind {
         ProblemType::SoldOut => ("no node has a unit to sell; `final` if no order holds one either", "`sku`, `final`, `index`"),
         ProblemType::InsufficientStock => ("some units are left, but fewer than the order asks for", "`sku`, `available`, `index`"),
@@ -20,7 +33,10 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::MoreThanLeft => ("the request returns more units of a SKU than the order has left", "`sku`, `limit`, `index`"),
         ProblemType::SkuExists => ("another SKU has this name", "`sku`, `index`"),
         ProblemType::AdjustmentRefused => ("fewer units are free than the adjustment would remove", "`sku`, `takeable`, `index`"),
-        ProblemType::SkuInUse => ("a SKU is to be removed of which orders hold or bought units", "`sku`, `index`"),
+        ProblemType::SkuInUse => (
+            "a SKU of which orders hold or bought units is to be removed, or to enter or leave a sale; or a sale with SKUs is to be removed",
+            "`sku`, `index`",
+        ),
         ProblemType::OlderMember => ("a member is down, or runs a build that does not know what the request uses", ""),
         ProblemType::MemberState => (
             "the member was removed or is leaving, or the change would take the last vote, reuse an id or exceed the size of a cluster",
@@ -92,7 +108,7 @@ fn description(kind: ProblemType) -> (&'static str, &'static str) {
 pub fn reference_table() -> String {
     let mut out = String::from("| type | status | title | when | extensions | retry may help | certainly no effect |\n");
     out.push_str("|---|---|---|---|---|---|---|\n");
-    for kind in ProblemType::ALL {
+    for kind in ProblemKind::all() {
         let (when, extensions) = description(kind);
         let extensions = if extensions.is_empty() { "–" } else { extensions };
         let (retry, effect) = (yes_or_no(kind.retry_may_help()), yes_or_no(kind.certainly_no_effect()));
@@ -115,8 +131,8 @@ mod tests {
     fn every_type_has_a_row_of_seven_cells() {
         let table = reference_table();
         let rows: Vec<_> = table.lines().skip(2).collect();
-        assert_eq!(rows.len(), ProblemType::ALL.len());
-        for (row, kind) in rows.iter().zip(ProblemType::ALL) {
+        assert_eq!(rows.len(), ProblemKind::all().count());
+        for (row, kind) in rows.iter().zip(ProblemKind::all()) {
             assert!(row.starts_with(&format!("| `{}` | {} |", kind.name(), kind.status())), "{row}");
             assert_eq!(row.matches('|').count(), 8, "{row}");
         }

@@ -5,7 +5,7 @@ use std::fmt;
 /// Start of every problem's `type`.
 pub const URN_PREFIX: &str = "urn:holdfast:problem:";
 
-/// Type of a problem. Names and statuses never change.
+/// Type of a problem, as of release 0.2.0. Names and statuses never change. [`ProblemKind`](crate::ProblemKind) has the later ones too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ProblemType {
     /// No node has a unit to sell.
@@ -117,24 +117,24 @@ pub enum ProblemType {
 }
 
 /// The fixed properties of a type.
-struct Facts {
-    urn: &'static str,
-    status: u16,
-    retry: Retry,
-    effect: Effect,
-    title: &'static str,
+pub(crate) struct Facts {
+    pub(crate) urn: &'static str,
+    pub(crate) status: u16,
+    pub(crate) retry: Retry,
+    pub(crate) effect: Effect,
+    pub(crate) title: &'static str,
 }
 
 /// Whether the same request may succeed a little later.
 #[derive(PartialEq, Eq)]
-enum Retry {
+pub(crate) enum Retry {
     Helps,
     Futile,
 }
 
 /// The effect of the refused request.
 #[derive(PartialEq, Eq)]
-enum Effect {
+pub(crate) enum Effect {
     None,
     Unknown,
 }
@@ -236,7 +236,7 @@ impl ProblemType {
     }
 
     #[rustfmt::skip]
-    const fn facts(self) -> Facts {
+    pub(crate) const fn facts(self) -> Facts {
         use Effect::{None, Unknown};
         use Retry::{Futile, Helps};
         const fn facts(urn: &'static str, status: u16, retry: Retry, effect: Effect, title: &'static str) -> Facts {

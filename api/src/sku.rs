@@ -3,21 +3,24 @@
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
-use crate::{Time, whole};
+use crate::order::is_false;
+use crate::{Presale, PresaleInfo, SkuKind, Time, whole};
 
 /// Body of `POST /v1/skus`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CreateSku {
+#[schema(as = CreateSku)]
+#[non_exhaustive]
+pub struct NewSku {
     /// The SKU's name: visible text of 1–128 bytes, which may have spaces inside, but is not `.` or `..`. No other SKU may have it.
     #[schema(example = "tee-m", max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: String,
-    /// Initial stock: 0–10^12 units.
-    #[serde(deserialize_with = "whole::number")]
+    /// Initial stock: 0–10^12 units. Required, except for a sale or a SKU in one: there the default is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 0, maximum = 1_000_000_000_000_u64)]
-    pub stock: u64,
+    pub stock: Option<u64>,
     /// Maximum number of units per buyer, held and confirmed together. Default: no limit.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 1, maximum = 4_294_967_295_u64)]
@@ -43,12 +46,29 @@ pub struct CreateSku {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 500, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub title: Option<String>,
+    /// A `sale` has other SKUs under it, which share its stock, limit and hours. It has no hold times and no `late_confirm`. Default:
+    /// `goods`.
+    #[serde(default, skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale that it is in. A sale can be in a sale that is in no other.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
+    pub sale: Option<String>,
+    /// Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 8)]
+    pub presales: Vec<Presale>,
+    /// Allows a new presale outside mode `keys`, where anybody can order in it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub any_name: bool,
 }
 
 /// Body of `PATCH /v1/skus/{sku}`. An absent field leaves the setting unchanged; `null` removes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct PatchSku {
+#[schema(as = PatchSku)]
+#[non_exhaustive]
+pub struct SkuPatch {
     /// Maximum number of units per buyer, held and confirmed together.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::present")]
     #[schema(value_type = Option<u32>, minimum = 1, maximum = 4_294_967_295_u64)]
@@ -77,6 +97,34 @@ pub struct PatchSku {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<String>, max_length = 500, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub title: Option<Option<String>>,
+    /// The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[schema(value_type = Option<String>, max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
+    pub sale: Option<Option<String>>,
+    /// All presales: the list replaces the present one.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "list")]
+    #[schema(max_items = 8)]
+    pub presales: Option<Vec<Presale>>,
+    /// Allows a new presale outside mode `keys`, where anybody can order in it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub any_name: bool,
+}
+
+impl NewSku {
+    /// Goods with this name. They need a `stock` or a `sale`.
+    pub fn goods(name: impl Into<String>) -> Self {
+        Self { sku: name.into(), ..Self::default() }
+    }
+
+    /// A sale with this name, without a limit on its units.
+    pub fn sale(name: impl Into<String>) -> Self {
+        Self { kind: SkuKind::Sale, ..Self::goods(name) }
+    }
+}
+
+/// Reads a list of which `null` removes all entries.
+fn list<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<T>>, D::Error> {
+    Option::<Vec<T>>::deserialize(deserializer).map(|list| Some(list.unwrap_or_default()))
 }
 
 /// Reads a field that is present, even if it is `null`. By default serde reads `null` as absent.
@@ -90,9 +138,11 @@ pub(crate) fn value<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer
     T::deserialize(deserializer).map(Some)
 }
 
-/// A SKU, as it was at log index `index`.
+/// A SKU, as it was at log index `index`. Numbers, limit and hours are its own, whatever a sale above it allows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Sku {
+#[schema(as = Sku)]
+#[non_exhaustive]
+pub struct SkuInfo {
     /// The SKU's name.
     pub sku: String,
     /// Display name.
@@ -108,7 +158,7 @@ pub struct Sku {
     pub confirmed: u64,
     /// Where orders take their units from. The cluster switches it by itself.
     pub mode: Mode,
-    /// Whether the SKU is on sale.
+    /// Whether the SKU and every sale above it sell.
     pub state: SaleState,
     /// Maximum number of units per buyer, held and confirmed together.
     #[serde(default)]
@@ -130,16 +180,56 @@ pub struct Sku {
     pub version: u64,
     /// Log index at which these numbers were read. In the answer to a replayed adjustment, the index of the adjustment.
     pub index: u64,
+    /// Whether it is a sale. Absent for goods.
+    #[serde(default, skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale directly above it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale: Option<String>,
+    /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unlimited: bool,
+    /// Whether an operator has closed this SKU itself.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub stopped: bool,
+    /// Earlier openings for entitled buyers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub presales: Vec<PresaleInfo>,
 }
 
 /// A page of SKUs, in order of creation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct SkuList {
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = SkuList)]
+#[non_exhaustive]
+pub struct SkuPage {
     /// The SKUs of this page.
-    pub skus: Vec<Sku>,
+    pub skus: Vec<SkuInfo>,
     /// Cursor of the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
+}
+
+/// Query of `GET /v1/skus`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct SkuQuery {
+    /// Start of the page: `next` of the previous page. Opaque.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[0-9]{1,9}$")]
+    pub cursor: Option<String>,
+    /// Maximum number of entries on the page: 1–1,000. Default: 100.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
+    #[param(minimum = 1, maximum = 1000)]
+    pub limit: Option<u32>,
+    /// Only the SKUs under this sale, at any depth.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
+    pub sale: Option<String>,
+    /// Only sales, or only goods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<SkuKind>,
 }
 
 /// What confirming an expired hold does.
@@ -206,6 +296,7 @@ impl fmt::Display for SaleState {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{CreateSku, PatchSku};
 
     #[test]
     fn a_patch_distinguishes_absent_from_null() {
@@ -234,6 +325,21 @@ mod tests {
         for bad in [r#"{"sku":"a"}"#, r#"{"stock":1}"#, r#"{"sku":"a","stock":-1}"#, r#"{"sku":"a","stock":1,"late_confirm":"maybe"}"#] {
             assert!(serde_json::from_str::<CreateSku>(bad).is_err(), "{bad}");
         }
+    }
+
+    #[test]
+    fn a_released_request_has_the_same_json_as_its_successor() {
+        let create = CreateSku { sku: "a".into(), title: Some("T".into()), ..CreateSku::default() };
+        assert_eq!(serde_json::to_string(&NewSku::from(create.clone())).unwrap(), serde_json::to_string(&create).unwrap());
+        let patch = PatchSku { opens_at: Some(None), hold_ttl_ms: Some(1), ..PatchSku::default() };
+        assert_eq!(serde_json::to_string(&SkuPatch::from(patch.clone())).unwrap(), serde_json::to_string(&patch).unwrap());
+    }
+
+    #[test]
+    fn null_takes_goods_out_and_removes_all_presales() {
+        let patch: SkuPatch = serde_json::from_str(r#"{"sale":null,"presales":null}"#).unwrap();
+        assert_eq!(patch, SkuPatch { sale: Some(None), presales: Some(Vec::new()), ..SkuPatch::default() });
+        assert_eq!(serde_json::to_string(&patch).unwrap(), r#"{"sale":null,"presales":[]}"#);
     }
 
     #[test]

@@ -4,8 +4,14 @@ mod event;
 mod line;
 mod lists;
 mod order;
+mod requests;
+mod sku;
+mod stock;
 
 pub use event::*;
 pub use line::*;
 pub use lists::*;
 pub use order::*;
+pub use requests::*;
+pub use sku::*;
+pub use stock::*;

@@ -1,0 +1,115 @@
+//! Every problem type that this build knows: those of [`ProblemType`], which cannot grow, and the later ones.
+
+use std::fmt;
+
+use crate::problem_type::{Effect, Facts, Retry};
+use crate::{ProblemType, URN_PREFIX};
+
+/// Type of a problem. Names and statuses never change. It compares equal to the [`ProblemType`] that it holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum ProblemKind {
+    /// A type of release 0.2.0.
+    Released(ProblemType),
+    /// The request names a sale where it must name goods.
+    NotGoods,
+    /// A choice is not under the SKU whose line the buyer joins.
+    NotAChoice,
+    /// The order would exceed the ceiling of its presale.
+    PresaleFull,
+    /// The settings break a rule of sales.
+    SaleRule,
+}
+
+impl ProblemKind {
+    /// Every type, in the order of the reference table.
+    pub fn all() -> impl Iterator<Item = Self> + Clone {
+        ProblemType::ALL.into_iter().map(Self::Released).chain([Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule])
+    }
+
+    /// The type with this URN; `None` if this build does not know it.
+    pub fn from_urn(urn: &str) -> Option<Self> {
+        Self::all().find(|known| known.urn() == urn)
+    }
+
+    /// The same type, if release 0.2.0 had it.
+    pub const fn released(self) -> Option<ProblemType> {
+        if let Self::Released(kind) = self { Some(kind) } else { None }
+    }
+
+    /// See [`ProblemType::urn`].
+    pub const fn urn(self) -> &'static str {
+        self.facts().urn
+    }
+
+    /// See [`ProblemType::name`].
+    pub fn name(self) -> &'static str {
+        &self.urn()[URN_PREFIX.len()..]
+    }
+
+    /// The HTTP status.
+    pub const fn status(self) -> u16 {
+        self.facts().status
+    }
+
+    /// See [`ProblemType::title`].
+    pub const fn title(self) -> &'static str {
+        self.facts().title
+    }
+
+    /// See [`ProblemType::retry_may_help`].
+    pub fn retry_may_help(self) -> bool {
+        self.facts().retry == Retry::Helps
+    }
+
+    /// See [`ProblemType::certainly_no_effect`].
+    pub fn certainly_no_effect(self) -> bool {
+        self.facts().effect == Effect::None
+    }
+
+    const fn facts(self) -> Facts {
+        const fn conflict(urn: &'static str, title: &'static str) -> Facts {
+            Facts { urn, status: 409, retry: Retry::Futile, effect: Effect::None, title }
+        }
+        match self {
+            Self::Released(kind) => kind.facts(),
+            Self::NotGoods => conflict("urn:holdfast:problem:not-goods", "The SKU is a sale"),
+            Self::NotAChoice => conflict("urn:holdfast:problem:not-a-choice", "The line does not offer this choice"),
+            Self::PresaleFull => conflict("urn:holdfast:problem:presale-full", "The presale has too few units left"),
+            Self::SaleRule => conflict("urn:holdfast:problem:sale-rule", "The rules of sales do not allow this"),
+        }
+    }
+}
+
+impl From<ProblemType> for ProblemKind {
+    fn from(kind: ProblemType) -> Self {
+        Self::Released(kind)
+    }
+}
+
+impl PartialEq<ProblemType> for ProblemKind {
+    fn eq(&self, other: &ProblemType) -> bool {
+        self.released() == Some(*other)
+    }
+}
+
+impl fmt::Display for ProblemKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Problem;
+
+    #[test]
+    fn a_client_that_goes_by_the_status_judges_a_later_type_rightly() {
+        for kind in ProblemKind::all().filter(|kind| kind.released().is_none()) {
+            let unknown = Problem { status: kind.status(), ..Problem::default() };
+            assert_eq!((unknown.retry_may_help(), unknown.certainly_no_effect()), (kind.retry_may_help(), kind.certainly_no_effect()));
+            assert_eq!((ProblemType::from_urn(kind.urn()), ProblemKind::from_urn(kind.urn())), (None, Some(kind)));
+        }
+    }
+}
