@@ -42,8 +42,11 @@ impl Level {
     /// has only a share of the tables that all buyers use.
     pub const SAFEGUARDS: Self = Self(6);
 
+    /// A SKU may be a sale, whose capacity, limit, hours and line cover the SKUs under it. A SKU may have [presales](crate::Presale).
+    pub const SALES: Self = Self(7);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::SAFEGUARDS;
+    pub const NEWEST: Self = Self::SALES;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

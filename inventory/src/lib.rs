@@ -22,6 +22,7 @@
 //! | `members` | the members: what the cluster knows of them, and what its operators want |
 //! | `gaps` | lost history that an operator has accepted |
 //! | `access` | the policy of who may ask what; the acts of operators |
+//! | `sale` | SKUs above others: implied lines, presales, bounds |
 //! | `line` | the line of a SKU: its terms, places and board; the draw |
 //! | `state` | the replicated state, with one file for each command |
 //! | `view` | small copies of the state for the Desk |
@@ -59,6 +60,7 @@ pub mod planted;
 pub mod reconcile;
 mod refusal;
 mod request;
+mod sale;
 mod state;
 pub mod steward;
 mod time;
@@ -83,6 +85,7 @@ pub use params::*;
 pub use reconcile::{Action, ReconcileConfig, Reconciler, Report, SkuStock, Stock};
 pub use refusal::*;
 pub use request::*;
+pub use sale::*;
 pub use state::*;
 pub use time::*;
 pub use token::*;

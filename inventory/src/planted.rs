@@ -98,6 +98,30 @@ pub enum Planted {
     OverwritePolicy,
     /// A second payment for a confirmed order is accepted too.
     KeepBothPayments,
+    /// Returned units go back to their goods, but not to the sales above.
+    ReturnSkipsSale,
+    /// A late confirm takes no units of the sales above its goods.
+    LateConfirmSkipsSale,
+    /// Goods enter or leave a sale while orders have units of them.
+    MoveSoldGoods,
+    /// The lines of an order that share a sale are not added up.
+    JudgeLinesApart,
+    /// A partial return may name the sale.
+    ReturnImpliedLine,
+    /// A late confirm before the opening need not fit a presale.
+    LateConfirmPastPresale,
+    /// A presale sells while the sale is stopped.
+    PresaleIgnoresStop,
+    /// A Desk judges an order by its written lines only.
+    DeskForgetsSale,
+    /// A place that was set aside is served once for each of its choices.
+    ServeEachChoice,
+    /// A place gets the last of its choices that has room.
+    ServeLastChoice,
+    /// A change of goods does not wake the line of their sale.
+    RestockWakesNobody,
+    /// A place is called final although a held unit could serve it.
+    FinalDespiteHolds,
 }
 
 /// Defines `plant` and `is` for the enum `Planted` of the calling module.
@@ -200,7 +224,7 @@ mod switch {
 
     impl Planted {
         /// All of them. The simulated protocol finds each.
-        pub const ALL: [Planted; 46] = [
+        pub const ALL: [Planted; 58] = [
             Planted::AcknowledgeBeforeCommit,
             Planted::SkipSessionCheck,
             Planted::ExpireByWallClock,
@@ -247,6 +271,18 @@ mod switch {
             Planted::ForgetActs,
             Planted::OverwritePolicy,
             Planted::KeepBothPayments,
+            Planted::ReturnSkipsSale,
+            Planted::LateConfirmSkipsSale,
+            Planted::MoveSoldGoods,
+            Planted::JudgeLinesApart,
+            Planted::ReturnImpliedLine,
+            Planted::LateConfirmPastPresale,
+            Planted::PresaleIgnoresStop,
+            Planted::DeskForgetsSale,
+            Planted::ServeEachChoice,
+            Planted::ServeLastChoice,
+            Planted::RestockWakesNobody,
+            Planted::FinalDespiteHolds,
         ];
     }
 

@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{BeaconFormat, Millis, PlaceRef, SkuId, Stamp, Status, Version};
+use crate::{BeaconFormat, Millis, PlaceRef, SaleRefusal, SkuId, Stamp, Status, Version};
 
 /// Why a buyer's request was refused. Of several reasons the one with the lowest [`precedence`](Refusal::precedence) is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -142,6 +142,30 @@ pub enum Refusal {
         /// The place.
         place: PlaceRef,
     },
+    /// An order or a choice names a sale. Only the goods under it can be bought.
+    NotGoods {
+        /// The sale.
+        sku: SkuId,
+    },
+    /// A choice does not lie under the SKU of the line.
+    NotAChoice {
+        /// The choice.
+        sku: SkuId,
+        /// The SKU of the line.
+        sale: SkuId,
+    },
+    /// A join of a sale names no choice.
+    NoChoice {
+        /// The sale.
+        sku: SkuId,
+    },
+    /// The order would exceed the ceiling of its presale.
+    PresaleFull {
+        /// The SKU that has the presale.
+        sku: SkuId,
+        /// When it opens for everybody.
+        opens_at: Stamp,
+    },
 }
 
 impl Refusal {
@@ -151,7 +175,12 @@ impl Refusal {
             Refusal::KeyReused | Refusal::OtherPlace { .. } => 0,
             Refusal::TooLate => 1,
             Refusal::Capacity { .. } => 2,
-            Refusal::UnknownSku { .. } | Refusal::NoLine { .. } | Refusal::TooManyUnits { .. } => 3,
+            Refusal::UnknownSku { .. }
+            | Refusal::NoLine { .. }
+            | Refusal::TooManyUnits { .. }
+            | Refusal::NotGoods { .. }
+            | Refusal::NotAChoice { .. }
+            | Refusal::NoChoice { .. } => 3,
             Refusal::NotOpen { .. } => 4,
             Refusal::Closed { .. } => 5,
             Refusal::BuyerLimit { .. } => 6,
@@ -159,7 +188,8 @@ impl Refusal {
             Refusal::Refilling { .. } => 8,
             Refusal::InsufficientStock { .. } => 9,
             Refusal::SoldOut { .. } => 10,
-            Refusal::HoldTooLong { .. } => 11,
+            // Behind the units: a sold-out sale has nothing left for its opening.
+            Refusal::PresaleFull { .. } | Refusal::HoldTooLong { .. } => 11,
             Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
             Refusal::OrderChanged => 13,
             Refusal::OrderState { .. } | Refusal::PlaceServed { .. } | Refusal::PlaceOver { .. } | Refusal::OtherPayment => 14,
@@ -202,7 +232,7 @@ pub enum SkuRefusal {
     /// The bound on remembered adjustments is reached.
     #[error("too many adjustments were made lately")]
     Capacity,
-    /// The SKU cannot be removed: orders have units of it.
+    /// The SKU cannot be removed, or enter or leave a sale: orders have units of it.
     #[error("orders have {held} held and {confirmed} confirmed units of it")]
     InUse {
         /// Units of held orders.
@@ -251,4 +281,7 @@ pub enum SkuRefusal {
         /// The format.
         format: BeaconFormat,
     },
+    /// The command would break a rule of sales.
+    #[error(transparent)]
+    Sale(#[from] SaleRefusal),
 }

@@ -39,6 +39,12 @@ pub struct SkuView {
     pub version: Version,
     /// Places that wait in its line.
     pub waiting: u32,
+    /// Whether it is a sale. Then its held and confirmed units are the sums of those under it.
+    pub is_sale: bool,
+    /// The sale in which it lies.
+    pub sale: Option<SkuId>,
+    /// Whether it has presales, past or to come.
+    pub has_presales: bool,
 }
 
 /// Whether a SKU sells at a stamp. Written as it is: append variants, never fields.
@@ -103,6 +109,9 @@ mod tests {
             late_confirm: LateConfirm::Refuse,
             version: Version(1),
             waiting: 0,
+            is_sale: false,
+            sale: None,
+            has_presales: false,
         }
     }
 

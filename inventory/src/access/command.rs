@@ -96,11 +96,11 @@ impl OperatorCommand {
     /// needs a new level.
     pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
         let created = |create: &CreateSku, options: &SkuOptions| {
-            let said = [vec![format!("stock={}", create.stock)], settings(&create.settings, options)].concat();
+            let said = [vec![format!("stock={}", create.stock)], settings(&create.settings, options, &name)].concat();
             Deed::new("sku create", create.name.as_str(), &said.join(", "))
         };
         let patched = |patch: &PatchSku, options: &SkuOptions| {
-            Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, options).join(", "))
+            Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, options, &name).join(", "))
         };
         match self {
             Self::CreateSku { create, more } => created(create, &(*more).into()),

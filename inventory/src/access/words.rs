@@ -1,6 +1,8 @@
 //! The details of an act in history. All replicas must write the same words: changing one needs a new level.
 
-use crate::{LateConfirm, LineTerms, MemberCommand, RecordChange, SettingsPatch, SkuOption, SkuOptions, Stamp};
+use crate::{
+    LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, Presale, RecordChange, SettingsPatch, SkuId, SkuOption, SkuOptions, Stamp,
+};
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
     let change = match command {
@@ -33,7 +35,7 @@ pub(super) fn of_terms(terms: &LineTerms) -> String {
 }
 
 /// The settings that a command names, as the API calls them. The title comes last, because it may be long.
-pub(super) fn settings(patch: &SettingsPatch, options: &SkuOptions) -> Vec<String> {
+pub(super) fn settings(patch: &SettingsPatch, options: &SkuOptions, name: impl Fn(SkuId) -> String) -> Vec<String> {
     let late_confirm = patch.late_confirm.map(|late| match late {
         LateConfirm::Refuse => "refuse",
         LateConfirm::Reacquire => "reacquire",
@@ -48,9 +50,31 @@ pub(super) fn settings(patch: &SettingsPatch, options: &SkuOptions) -> Vec<Strin
         ("late_confirm", late_confirm.map(|late| Some(late.to_owned()))),
         ("title", patch.title.as_ref().map(|title| title.as_deref().map(str::to_owned))),
     ];
-    let options = options.iter().map(SkuOption::words).map(|(name, value)| (name, Some(value)));
+    let options = options.iter().map(|option| of_option(option, &name)).map(|(name, value)| (name, Some(value)));
     let set = named.into_iter().chain(options).chain(last).filter_map(|(name, value)| value.map(|value| (name, value)));
     set.map(|(name, value)| format!("{name}={}", value.as_deref().unwrap_or("null"))).collect()
+}
+
+/// The name of an option, and its value; none if it removes the setting.
+fn of_option(option: &SkuOption, name: impl Fn(SkuId) -> String) -> (&'static str, Option<String>) {
+    match option {
+        SkuOption::MaxHoldTtl(ttl) => ("max_hold_ttl_ms", ttl.map(|ttl| ttl.0.to_string())),
+        SkuOption::IsSale => ("kind", Some("sale".into())),
+        SkuOption::InSale(sale) => ("sale", sale.map(name)),
+        SkuOption::Presales(presales) => {
+            ("presales", Some(format!("[{}]", presales.iter().take(MAX_PRESALES).map(of_presale).collect::<Vec<_>>().join("; "))))
+        }
+    }
+}
+
+fn of_presale(presale: &Presale) -> String {
+    let named = [
+        Some(format!("{} opens_at={}", presale.name, utc(presale.opens_at))),
+        presale.closes_at.map(|at| format!("closes_at={}", utc(at))),
+        presale.up_to.map(|units| format!("up_to={units}")),
+        presale.per_buyer_limit.map(|limit| format!("per_buyer_limit={limit}")),
+    ];
+    named.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
 /// A time as the API writes it. The date is computed as in Howard Hinnant's `civil_from_days`: years begin in March, so that a leap day

@@ -5,6 +5,7 @@
 
 use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
+use crate::desk::sales::certain_refusal;
 use crate::desk::{Answer, Ask, ClusterTime, Desk, Effect, Records};
 use crate::planted::{self, Planted};
 use crate::{BuyerHash, Line, Moment, Refusal, Request, SaleState, SkuView, Stamp};
@@ -21,7 +22,8 @@ impl<W> Desk<W> {
             self.effects.push(Effect::Answer(waiter, Answer::KeyInProgress));
             return;
         }
-        let pending = Pending::new(now, time, self.config.request_ttl, ask, waiter);
+        let mut pending = Pending::new(now, time, self.config.request_ttl, ask, waiter);
+        pending.in_sale = self.in_sale(time, &pending, records);
         if self.is_out_of_space && (pending.is_order() || matches!(pending.ask.request.bare(), Request::Join(_))) {
             // Needs no proof: it says nothing about the state, and apply does not know of disks.
             self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
@@ -55,8 +57,7 @@ impl<W> Desk<W> {
         if self.proofs.is_ageing(now, self.config.fresh_for) {
             self.probe(now);
         }
-        let at = self.true_at(&refusal, records);
-        self.refuse(pending, refusal, at, records);
+        self.refuse_by_mirror(pending, refusal, records);
     }
 
     /// Refusals that do not depend on the units left. None without a fresh proof: settings and the buyer's units may have changed.
@@ -64,7 +65,8 @@ impl<W> Desk<W> {
         if !self.is_fresh(now) {
             return None;
         }
-        self.line_refusal((time.earliest(), time.now + time.error), pending, records)
+        let refusal = self.line_refusal(time.interval(), pending, records)?;
+        if pending.in_sale.is_some() { certain_refusal(pending, records) } else { Some(refusal) }
     }
 
     /// Why the local state would refuse an order even if it had the units. Judged by the state's own clock, which is behind: it can show
@@ -79,9 +81,10 @@ impl<W> Desk<W> {
 
     /// The refusal that apply would give for an order's lines, apart from units.
     fn line_refusal(&mut self, between: (Stamp, Stamp), pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
-        let order = pending.order()?;
-        let refusals = order.lines.iter().filter_map(|line| match self.shelves.load(line.sku, self.generation, records) {
+        let written = pending.order()?.lines.len();
+        let refusals = pending.lines().enumerate().filter_map(|(at, line)| match self.shelves.load(line.sku, self.generation, records) {
             None => Some(Refusal::UnknownSku { sku: line.sku }),
+            Some(shelf) if shelf.view.is_sale && at < written => Some(Refusal::NotGoods { sku: line.sku }),
             Some(shelf) => sale_refusal(&shelf.view, between).or_else(|| limit_refusal(&shelf.view, *line, pending.ask.buyer, records)),
         });
         // Of equal precedence, the first line's.

@@ -141,4 +141,9 @@ impl ClusterTime {
     pub fn earliest(self) -> Stamp {
         Stamp(self.now.0.saturating_sub(self.error.0))
     }
+
+    /// The lowest and the highest stamp that the leader may be giving now.
+    pub(super) fn interval(self) -> (Stamp, Stamp) {
+        (self.earliest(), self.now + self.error)
+    }
 }

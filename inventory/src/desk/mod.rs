@@ -19,6 +19,7 @@
 //! | `ask`, `records`, `config` | requests, answers and effects; what a Desk reads of the state; its configuration |
 //! | `admit` | a new request: early refusals, bounds |
 //! | `place` | where a request goes: batch, queue of a SKU, lobby, or refused |
+//! | `sales` | orders in a sale or a presale |
 //! | `batch` | when a batch is sent, and when it is proposed again |
 //! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their answers, in pieces |
 //! | `session` | opening and losing the session; snapshots |
@@ -44,6 +45,7 @@ mod proofs;
 mod rate;
 mod records;
 mod refill;
+mod sales;
 mod session;
 mod settle;
 mod shelf;

@@ -1,5 +1,6 @@
 //! A request between admission and answer.
 
+use crate::desk::sales::InSale;
 use crate::desk::{Ask, ClusterTime};
 use crate::{Line, Millis, Moment, OrderRequest, Request, SkuId};
 
@@ -16,34 +17,38 @@ pub(super) struct Pending<W> {
     pub(super) waits_for_proof: bool,
     /// Whether it takes units: an order does, a late confirm once apply refused it for lack of units in the slice.
     pub(super) draws: bool,
+    /// Of an order in a sale or a presale.
+    pub(super) in_sale: Option<Box<InSale>>,
 }
 
 impl<W> Pending<W> {
     pub(super) fn new(now: Moment, time: ClusterTime, ttl: Millis, ask: Ask, waiter: W) -> Self {
         let left = ask.request.apply_before().map_or(ttl, |stamp| (stamp - time.now).min(ttl));
         let draws = order_of(&ask.request).is_some();
-        Self { ask, waiter: Some(waiter), deadline: now.after(left), waits_since: None, waits_for_proof: false, draws }
+        Self { ask, waiter: Some(waiter), deadline: now.after(left), waits_since: None, waits_for_proof: false, draws, in_sale: None }
     }
 
     /// A return that the Desk makes itself.
     pub(super) fn give_back(sku: SkuId, units: u64) -> Self {
         let ask = Ask { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
         let deadline = Moment(u64::MAX);
-        Self { ask, waiter: None, deadline, waits_since: None, waits_for_proof: false, draws: false }
+        Self { ask, waiter: None, deadline, waits_since: None, waits_for_proof: false, draws: false, in_sale: None }
     }
 
-    /// The lines whose units it takes from slice or pool.
-    pub(super) fn lines(&self) -> &[Line] {
-        match self.ask.request.bare() {
+    /// The lines whose units it takes from slice or pool, the implied ones last.
+    #[inline]
+    pub(super) fn lines(&self) -> impl Iterator<Item = &Line> {
+        let written: &[Line] = match self.ask.request.bare() {
             _ if !self.draws => &[],
             Request::Order(order) => &order.lines,
             Request::Confirm(step) => step.content.as_ref().map_or(&[], |content| &content.lines),
             _ => &[],
-        }
+        };
+        written.iter().chain(self.in_sale.as_ref().map_or(&[][..], |in_sale| &in_sale.implied))
     }
 
     pub(super) fn units_of(&self, sku: SkuId) -> u64 {
-        self.lines().iter().filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum()
+        self.lines().filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum()
     }
 
     /// The order that it asks for.

@@ -21,9 +21,14 @@ pub(super) enum Placement {
 }
 
 impl<W> Desk<W> {
-    /// Judges `pending` by the mirror. A refusal of any line outranks a wait for an earlier line. Of several refusals it gives the one
-    /// that apply would give.
+    /// Decides where `pending` goes.
     pub(super) fn judge(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
+        let placement = self.judge_by_mirror(now, pending, records);
+        if pending.in_sale.is_some() { self.judge_in_sale(now, pending, placement, records) } else { placement }
+    }
+
+    /// A refusal of any line outranks a wait for an earlier line. Of several refusals it gives the one that apply would give.
+    fn judge_by_mirror(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
         let is_fresh = self.is_fresh(now);
         let patient = pending.waits_since.is_some_and(|since| now.since(since).0 * 2 >= self.config.refill_wait.0);
         let (mut placement, mut refused): (_, Option<Refusal>) = (Placement::Fits, None);
@@ -95,7 +100,7 @@ impl<W> Desk<W> {
     /// Judges and places a request that was admitted before.
     pub(super) fn place_again(&mut self, now: Moment, pending: Pending<W>, records: &impl Records) {
         match self.judge(now, &pending, records) {
-            Placement::Refuse(refusal) => self.refuse(pending, refusal, self.true_at(&refusal, records), records),
+            Placement::Refuse(refusal) => self.refuse_by_mirror(pending, refusal, records),
             placement => self.put(now, pending, placement),
         }
     }
@@ -172,10 +177,9 @@ impl<W> Desk<W> {
             }
             match self.judge(now, &pending, records) {
                 Placement::WaitForUnits(short) if self.has_waited_enough(now, &pending) => {
-                    let refusal = Refusal::Refilling { sku: short };
-                    self.refuse(pending, refusal, self.true_at(&refusal, records), records);
+                    self.refuse_by_mirror(pending, Refusal::Refilling { sku: short }, records);
                 }
-                Placement::Refuse(refusal) => self.refuse(pending, refusal, self.true_at(&refusal, records), records),
+                Placement::Refuse(refusal) => self.refuse_by_mirror(pending, refusal, records),
                 placement => self.put(now, pending, placement),
             }
         }
@@ -204,9 +208,11 @@ impl<W> Desk<W> {
         pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait))
     }
 
-    /// An index at which a refusal by the mirror is true. The shelf may be newer than the last entry passed to this Desk.
-    pub(super) fn true_at(&self, refusal: &Refusal, records: &impl Records) -> (LogIndex, Stamp) {
-        let read_at = match *refusal {
+    /// Answers with a refusal that no entry gave, and an index at which it is true. The shelf may be newer than the last entry passed to
+    /// this Desk.
+    pub(super) fn refuse_by_mirror(&mut self, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
+        let read_at = match refusal {
+            _ if pending.in_sale.is_some() => Some(records.applied()),
             Refusal::NotOpen { sku, .. }
             | Refusal::Closed { sku }
             | Refusal::InsufficientStock { sku, .. }
@@ -214,10 +220,12 @@ impl<W> Desk<W> {
             | Refusal::InLine { sku, .. }
             | Refusal::Refilling { sku } => self.shelves.get(sku).map(|shelf| shelf.read_at),
             // Read from the state itself, just now.
-            Refusal::BuyerLimit { .. } | Refusal::Capacity { .. } | Refusal::UnknownSku { .. } => Some(records.applied()),
+            Refusal::BuyerLimit { .. } | Refusal::Capacity { .. } | Refusal::UnknownSku { .. } | Refusal::NotGoods { .. } => {
+                Some(records.applied())
+            }
             _ => None,
         };
-        read_at.map_or(self.applied, |read_at| read_at.max(self.applied))
+        self.refuse(pending, refusal, read_at.map_or(self.applied, |read_at| read_at.max(self.applied)), records);
     }
 
     /// Answers with a refusal that is true at `at`, unless the key owns an order: a retry must not be answered "sold out" when its first

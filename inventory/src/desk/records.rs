@@ -28,6 +28,8 @@ pub trait Records {
     fn session(&self) -> Option<SessionNow>;
     /// Whether the operators want this node to sell nothing: it is drained or being removed.
     fn is_retired(&self) -> bool;
+    /// The whole state, for the orders that the mirror of one SKU cannot judge.
+    fn state(&self) -> &Inventory;
 }
 
 /// A node's latest session in the state.
@@ -100,5 +102,9 @@ impl Records for NodeRecords<'_> {
 
     fn is_retired(&self) -> bool {
         self.inventory.member_records().get(self.node).is_some_and(|record| record.drained || record.stay != Stay::Here)
+    }
+
+    fn state(&self) -> &Inventory {
+        self.inventory
     }
 }

@@ -116,7 +116,7 @@ impl<W> Desk<W> {
     fn refused_for_units(&mut self, now: Moment, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
         let is_over = pending.deadline <= now || pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait));
         let has_key_now = super::place::recorded(&pending, records).is_some();
-        let asks_for_sku = pending.lines().iter().any(|line: &Line| line.sku == sku);
+        let asks_for_sku = pending.lines().any(|line: &Line| line.sku == sku);
         if is_over || has_key_now || !asks_for_sku {
             return self.refuse(pending, Refusal::Refilling { sku }, at, records);
         }

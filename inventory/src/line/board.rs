@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{LineTerms, LogIndex, Millis, Rank, Stamp};
+use crate::{LineTerms, LogIndex, Millis, Rank, SkuId, Stamp};
 
 /// A line at one applied index. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,12 +33,31 @@ pub struct Board {
     pub ended: bool,
     /// The shortest time for which an offer was held, of those since [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
     pub shortest_offer: Option<Millis>,
-    /// Free units of the SKU.
+    /// Free units of the SKU; of a sale, as far as its goods have them.
     pub available: u64,
     /// Held units of the SKU. They may come back.
     pub held: u64,
     /// Whether only cancellations or new stock can help: nothing is held, and the free units are none or too few for each waiting place.
     pub is_final: bool,
+    /// All goods of a sale, ascending. Empty for any other SKU.
+    pub choices: Vec<ChoiceBoard>,
+}
+
+/// Goods of a sale, in that sale's line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ChoiceBoard {
+    /// The goods.
+    pub sku: SkuId,
+    /// Waiting places that name them among their choices.
+    pub waiting: u32,
+    /// The least free units on their path.
+    pub available: u64,
+    /// Units that could come back to them.
+    pub held: u64,
+    /// Whether they can serve nobody who waits for them, even if all holds come back. While nobody does: whether nothing can be left.
+    pub is_final: bool,
+    /// The highest rank that has got them.
+    pub served_to: Option<Rank>,
 }
 
 /// A draw that was made. Written as it is: never add a field.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Mark, NodeId, OrderRef, SkuId, Ticket};
+use crate::{Choices, Mark, NodeId, OrderRef, SkuId, Ticket};
 
 /// The [`Order::node`](crate::Order::node) of a served place's order. No node admitted it, and no member has this number.
 pub const BY_THE_LINE: NodeId = NodeId(0);
@@ -29,10 +29,16 @@ pub struct Place {
     pub buyer: Box<str>,
     /// Units that it asks for.
     pub quantity: u32,
+    /// The goods that it asks for in the line of a sale, best first.
+    pub choices: Choices,
+    /// The choice that it got.
+    pub goods: Option<SkuId>,
     /// Whether its order is confirmed at once.
     pub confirm: bool,
     /// Its status.
     pub status: PlaceStatus,
+    /// Whether it waits, and nothing could serve it even if all holds came back. Only cancellations or new stock can.
+    pub is_final: bool,
     /// Its public record.
     pub mark: Mark,
     /// Its receipt.

@@ -119,7 +119,11 @@ mod tests {
     #[test]
     fn the_rank_of_an_option_is_its_written_number() {
         let texts = [OrderOption::Reference, OrderOption::Metadata, OrderOption::Payment].map(|option| option("x".into()));
-        for option in [OrderOption::HoldTtl(Millis(1)), OrderOption::By(Author::Buyer)].into_iter().chain(texts) {
+        let of_sales = [OrderOption::Presale("x".into()), OrderOption::Choices(crate::Choices::new())];
+        for option in [OrderOption::HoldTtl(Millis(1)), OrderOption::By(Author::Buyer)].into_iter().chain(texts).chain(of_sales) {
+            assert_eq!(codec::encode(&option)[0], option.rank());
+        }
+        for option in [SkuOption::MaxHoldTtl(None), SkuOption::IsSale, SkuOption::InSale(None), SkuOption::Presales(Vec::new())] {
             assert_eq!(codec::encode(&option)[0], option.rank());
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
-use crate::{Level, MAX_WHO_BYTES, Millis, Request, Who};
+use crate::{Choices, Level, MAX_CHOICES, MAX_WHO_BYTES, Millis, Request, SkuId, Who, is_presale_name};
 
 /// Longest [`OrderOption::Reference`], in characters.
 pub const MAX_REFERENCE_CHARS: usize = 200;
@@ -30,6 +30,10 @@ pub enum OrderOption {
     Payment(Arc<str>),
     /// Who gives units or a place back.
     By(Author),
+    /// The presale to which the buyer of an order is entitled. It has no effect unless a presale of this name runs.
+    Presale(Arc<str>),
+    /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
+    Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
 }
 
 /// The options of a request or an event.
@@ -54,6 +58,8 @@ impl Optional for OrderOption {
             Self::Metadata(_) => 2,
             Self::Payment(_) => 3,
             Self::By(_) => 4,
+            Self::Presale(_) => 5,
+            Self::Choices(_) => 6,
         }
     }
 
@@ -61,6 +67,7 @@ impl Optional for OrderOption {
         match self {
             Self::HoldTtl(_) | Self::Reference(_) | Self::Metadata(_) => Level::SHOPS,
             Self::Payment(_) | Self::By(_) => Level::SAFEGUARDS,
+            Self::Presale(_) | Self::Choices(_) => Level::SALES,
         }
     }
 
@@ -70,6 +77,10 @@ impl Optional for OrderOption {
             Self::Metadata(text) => (1..=MAX_METADATA_BYTES).contains(&text.len()),
             Self::Payment(text) => (1..=MAX_PAYMENT_BYTES).contains(&text.len()),
             Self::By(Author::Operator(who)) => who.as_str().len() <= MAX_WHO_BYTES,
+            Self::Presale(name) => is_presale_name(name),
+            Self::Choices(goods) => {
+                (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
+            }
             Self::HoldTtl(_) | Self::By(_) => true,
         }
     }
@@ -80,14 +91,15 @@ impl OrderOption {
     pub fn is_kept(&self) -> bool {
         match self {
             Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) => true,
-            Self::HoldTtl(_) | Self::By(_) => false,
+            Self::HoldTtl(_) | Self::By(_) | Self::Presale(_) | Self::Choices(_) => false,
         }
     }
 
     fn fits(&self, request: &Request<'_>) -> bool {
         match self {
             Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
-            Self::Reference(_) | Self::Metadata(_) => matches!(request, Request::Order(_)),
+            Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) => matches!(request, Request::Order(_)),
+            Self::Choices(_) => matches!(request, Request::Join(_)),
             Self::Payment(_) => matches!(request, Request::Confirm(_)),
             Self::By(_) => true,
         }
@@ -125,6 +137,16 @@ impl OrderOptions {
     /// See [`OrderOption::By`].
     pub fn author(&self) -> &Author {
         self.iter().find_map(|option| if let OrderOption::By(author) = option { Some(author) } else { None }).unwrap_or(&Author::Shop)
+    }
+
+    /// See [`OrderOption::Presale`].
+    pub fn presale(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Presale(name) = option { Some(&**name) } else { None })
+    }
+
+    /// See [`OrderOption::Choices`]. Empty without that option.
+    pub fn choices(&self) -> &[SkuId] {
+        self.iter().find_map(|option| if let OrderOption::Choices(goods) = option { Some(&**goods) } else { None }).unwrap_or_default()
     }
 
     /// Whether `request` may have these options.

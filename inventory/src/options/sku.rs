@@ -3,13 +3,20 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
-use crate::{Level, Millis};
+use crate::sale::are_presales_in_bounds;
+use crate::{Level, Millis, Presale, SkuId};
 
 /// A setting, or in a command its change: `None` removes it. Written as it is: append variants, never fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SkuOption {
     /// The longest hold that an order may ask for. Default: [`Settings::hold_ttl`](crate::Settings::hold_ttl).
     MaxHoldTtl(Option<Millis>),
+    /// The SKU is a sale. Only at its creation.
+    IsSale,
+    /// The sale in which the SKU lies.
+    InSale(Option<SkuId>),
+    /// All presales of the SKU. An empty list removes them.
+    Presales(Vec<Presale>),
 }
 
 /// The options of a SKU, or changes of them.
@@ -26,28 +33,35 @@ impl Optional for SkuOption {
     fn rank(&self) -> u8 {
         match self {
             Self::MaxHoldTtl(_) => 0,
+            Self::IsSale => 1,
+            Self::InSale(_) => 2,
+            Self::Presales(_) => 3,
         }
     }
 
     fn level(&self) -> Level {
         match self {
             Self::MaxHoldTtl(_) => Level::SHOPS,
+            Self::IsSale | Self::InSale(_) | Self::Presales(_) => Level::SALES,
         }
     }
 
     fn is_in_bounds(&self) -> bool {
         match self {
-            // Its bound is a parameter of the cluster.
-            Self::MaxHoldTtl(_) => true,
+            // Only the state can judge these.
+            Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) => true,
+            Self::Presales(presales) => are_presales_in_bounds(presales),
         }
     }
 }
 
 impl SkuOption {
-    /// Its name in the API, and its value; none if it removes the setting. History has these words: changing one needs a new level.
-    pub(crate) fn words(&self) -> (&'static str, Option<String>) {
+    fn is_removal(&self) -> bool {
         match self {
-            Self::MaxHoldTtl(ttl) => ("max_hold_ttl_ms", ttl.map(|ttl| ttl.0.to_string())),
+            Self::MaxHoldTtl(ttl) => ttl.is_none(),
+            Self::IsSale => false,
+            Self::InSale(sale) => sale.is_none(),
+            Self::Presales(presales) => presales.is_empty(),
         }
     }
 }
@@ -58,21 +72,35 @@ impl SkuOptions {
         self.older_form().max_hold_ttl.flatten()
     }
 
+    /// See [`SkuOption::IsSale`].
+    #[inline]
+    pub fn is_sale(&self) -> bool {
+        self.iter().any(|option| matches!(option, SkuOption::IsSale))
+    }
+
+    /// See [`SkuOption::InSale`].
+    #[inline]
+    pub fn sale(&self) -> Option<SkuId> {
+        self.iter().find_map(|option| if let SkuOption::InSale(sale) = option { *sale } else { None })
+    }
+
+    /// See [`SkuOption::Presales`].
+    #[inline]
+    pub fn presales(&self) -> &[Presale] {
+        self.iter().find_map(|option| if let SkuOption::Presales(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
     /// These settings after `changes`.
     #[must_use]
     pub fn changed(&self, changes: &Self) -> Self {
-        self.iter().chain(changes.iter()).cloned().collect::<Self>().only(|option| option.words().1.is_some())
+        self.iter().chain(changes.iter()).cloned().collect::<Self>().only(|option| !option.is_removal())
     }
 
     /// The options of [`Level::SHOPS`] among them.
     pub(crate) fn older_form(&self) -> MoreSettings {
-        let mut more = MoreSettings::default();
-        for option in self.iter() {
-            match option {
-                SkuOption::MaxHoldTtl(ttl) => more.max_hold_ttl = Some(*ttl),
-            }
+        MoreSettings {
+            max_hold_ttl: self.iter().find_map(|option| if let SkuOption::MaxHoldTtl(ttl) = option { Some(*ttl) } else { None }),
         }
-        more
     }
 }
 

@@ -271,7 +271,7 @@ impl Reconciler {
 fn wanted_mode(stock: &SkuStock, (pooled_below, sliced_above): (u64, u64)) -> Option<Mode> {
     match stock.mode {
         Mode::Sliced if stock.available() < pooled_below => Some(Mode::Pooled),
-        Mode::Pooled if stock.available() >= sliced_above && !stock.has_line => Some(Mode::Sliced),
+        Mode::Pooled if stock.available() >= sliced_above && !stock.stays_pooled => Some(Mode::Sliced),
         _ => None,
     }
 }

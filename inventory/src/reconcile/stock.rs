@@ -29,8 +29,8 @@ pub struct SkuStock {
     pub sku: SkuId,
     /// Its mode.
     pub mode: Mode,
-    /// Whether it has a line, which serves from the pool alone.
-    pub has_line: bool,
+    /// See [`Sku::stays_pooled`](crate::Sku::stays_pooled).
+    pub stays_pooled: bool,
     /// Units that no node has.
     pub pool: u64,
     /// Units of each open session. Sessions without units may be missing.
@@ -69,7 +69,7 @@ impl Stock for Inventory {
     fn sku_stock(&self, sku: SkuId) -> Option<SkuStock> {
         let sku = self.sku(sku)?;
         let slices = sku.slices.iter().map(|slice| (slice.session, slice.units)).collect();
-        Some(SkuStock { sku: sku.id, mode: sku.mode, has_line: sku.waiting.is_some(), pool: sku.pool, slices })
+        Some(SkuStock { sku: sku.id, mode: sku.mode, stays_pooled: sku.stays_pooled(), pool: sku.pool, slices })
     }
 
     fn next_deadline(&self) -> Option<Stamp> {

@@ -31,6 +31,7 @@ impl Inventory {
             Entry::Command(_, command) => {
                 self.sweep(&mut cx);
                 let outcome = self.run(&mut cx, command);
+                self.touch_sales(&mut cx);
                 self.serve_lines(&mut cx);
                 outcome
             }
@@ -93,10 +94,12 @@ impl Inventory {
         for Touched { sku: id, available_before } in &touched {
             let Some(sku) = self.skus.record(*id) else { continue };
             assert!(sku.is_conserved(), "conservation of SKU {id} is broken at {}: {sku:?}", cx.index);
+            assert!(self.adds_up(sku), "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}", cx.index);
             match (*available_before, sku.available()) {
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),
                 (Some(0), 1..) if self.level >= Level::SAFEGUARDS => {
-                    cx.notice(EventKind::Restocked { sku: *id, state: sku.view(None).sale_state(cx.clock) });
+                    let state = self.offer(*id).unwrap_or_else(|| sku.view(None)).sale_state(cx.clock);
+                    cx.notice(EventKind::Restocked { sku: *id, state });
                 }
                 (Some(0), 1..) => cx.notice(EventKind::BackInStock { sku: *id }),
                 _ => {}

@@ -38,8 +38,8 @@ impl Hashes {
                 OrderOption::HoldTtl(ttl) => hash.u64(1).u64(ttl.0),
                 OrderOption::Reference(text) => hash.u64(2).bytes(text.as_bytes()),
                 OrderOption::Metadata(text) => hash.u64(3).bytes(text.as_bytes()),
-                // A retry is the same order, whoever sends it.
-                OrderOption::By(_) => &mut hash,
+                // A retry is the same order, whoever sends it and with whichever token.
+                OrderOption::By(_) | OrderOption::Presale(_) => &mut hash,
                 later => hash.u64(0).bytes(&codec::encode(later)),
             };
         }

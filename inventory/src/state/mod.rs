@@ -17,6 +17,7 @@
 //! | `apply`, `entry` | what every entry does: clock, sweep, command, lines, notices, digest |
 //! | `commands` | one file for each command |
 //! | `requests` | one file for each request of a batch |
+//! | `sales` | SKUs above others: paths, the rules of changes, presales, availability |
 //! | `lines` | the lines of SKUs: places, draw, serving |
 //! | `sweep` | expiry of holds, keys and other records |
 //! | `tables` | the records, and the collections that hold them |
@@ -36,6 +37,7 @@ mod lines;
 mod read;
 mod requests;
 mod restore;
+mod sales;
 mod snapshot;
 mod sweep;
 mod tables;
@@ -53,6 +55,7 @@ pub use tables::sku::{Sku, Slice};
 use crate::{AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogIndex, MemberRecords, NodeId, Params, Policy, Secret, Stamp};
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
+use sales::Sales;
 use tables::deadlines::Deadlines;
 use tables::gradual_map::GradualMap;
 use tables::pages::{Packed, Pages};
@@ -110,6 +113,8 @@ pub struct Inventory {
     lines: LineTable,
     /// Empty below [`Level::REPAIRS`].
     gaps: Arc<AcceptedGaps>,
+    /// Empty below [`Level::SALES`].
+    sales: Sales,
 }
 
 impl Default for Inventory {
@@ -156,6 +161,7 @@ impl Inventory {
             policy: Policy::default(),
             lines: LineTable::default(),
             gaps: Arc::default(),
+            sales: Sales::default(),
         }
     }
 }

@@ -101,7 +101,7 @@ impl Inventory {
             (Request::Return { sku, units }, _) => self.return_units(cx, proposer, *sku, *units),
             (Request::ReleasePart(part), _) => self.return_part(cx, part, Phase::Held, options.author()),
             (Request::CancelPart(part), _) => self.return_part(cx, part, Phase::Confirmed, options.author()),
-            (Request::Join(join), _) => self.join(cx, join),
+            (Request::Join(join), _) => self.join(cx, join, options.choices()),
             (Request::Leave { place, apply_before }, _) => self.leave(cx, *place, *apply_before, options.author()),
             (Request::ChangePlace(ask), _) => self.change_place(cx, ask, options.author()),
         }

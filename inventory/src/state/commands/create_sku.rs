@@ -1,4 +1,4 @@
-//! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU with little stock starts pooled.
+//! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU with little stock starts pooled, and so do a sale and its SKUs.
 
 use std::sync::Arc;
 
@@ -18,10 +18,11 @@ impl Inventory {
     ) -> Result<SkuDone, SkuRefusal> {
         let sku = self.judge_create(cx.index, create, options)?;
         // Carry out.
-        let id = sku.id;
+        let (id, sale) = (sku.id, sku.sale());
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let pushed = self.skus.push(sku);
         assert!(pushed, "the name and the number are new, as judged");
+        self.note_in_sale(id, sale, true);
         cx.touched.push(Touched { sku: id, available_before: None });
         Ok(done)
     }
@@ -46,13 +47,15 @@ impl Inventory {
         if id >= params.max_skus || create.stock > params.max_stock || !settings_in_bounds(self.level, params, &settings) {
             return Err(SkuRefusal::OutOfBounds);
         }
+        self.judge_by_sales(None, &create.settings, &settings)?;
+        let is_of_sale = settings.options.is_sale() || settings.options.sale().is_some();
         let few = params.pooled_below_per_node.saturating_mul(self.sellers().len().max(1) as u64);
         Ok(Sku {
             id: SkuId(id),
             name: Arc::new(create.name.clone()),
             settings: Arc::new(settings),
             version: Version(1),
-            mode: if create.stock < few { Mode::Pooled } else { Mode::Sliced },
+            mode: if create.stock < few || is_of_sale { Mode::Pooled } else { Mode::Sliced },
             stopped: None,
             stock: create.stock,
             pool: create.stock,

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use crate::command::RELEASED_TITLE_CHARS;
-use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Level, MAX_TITLE_CHARS, Params, PatchSku, Settings, SettingsPatch, SkuDone, SkuOptions, SkuRefusal, Version};
+use crate::state::{Inventory, Sku};
+use crate::{Level, MAX_TITLE_CHARS, Mode, Params, PatchSku, Settings, SettingsPatch, SkuDone, SkuOptions, SkuRefusal, Version};
 
 impl Inventory {
     pub(in crate::state) fn patch_sku(
@@ -16,7 +16,14 @@ impl Inventory {
         options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
         let (settings, version) = self.judge_patch(patch, options)?;
+        let (from, to) = (self.skus.get(patch.sku).and_then(Sku::sale), settings.options.sale());
         // Carry out.
+        if from != to {
+            self.set_mode(cx, &[patch.sku], Mode::Pooled);
+            from.and_then(|from| self.touch(cx, from, |_| ()));
+            self.note_in_sale(patch.sku, from, false);
+            self.note_in_sale(patch.sku, to, true);
+        }
         self.touch(cx, patch.sku, |sku| {
             sku.settings = Arc::new(settings);
             sku.version = version;
@@ -33,6 +40,7 @@ impl Inventory {
         if patch.if_version != sku.version {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
+        self.judge_by_sales(Some(sku), &patch.settings, &settings)?;
         self.judge_settings_by_line(sku, &settings)?;
         Ok((settings, Version(sku.version.0 + 1)))
     }

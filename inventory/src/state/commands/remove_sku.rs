@@ -1,5 +1,6 @@
 //! `RemoveSku`: removes a SKU of which no order has units. What is left in its pool and slices leaves the stock, with an event like that of
 //! an adjustment. Its line goes with it, and from [`Level::SAFEGUARDS`] on nobody may wait in that. Its name is free for a new SKU.
+//! A sale is removed only after the SKUs under it.
 //!
 //! The record stays, so that the number is never given again and history still finds the name. Nothing else finds the SKU: orders, grants
 //! and adjustments that are under way for it are refused or have no effect, as for a number that no SKU has.
@@ -22,6 +23,7 @@ impl Inventory {
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let (stock, slices): (u64, Vec<SessionId>) = (sku.stock, sku.slices.iter().map(|slice| slice.session).collect());
         // Carry out.
+        self.note_in_sale(id, sku.sale(), false);
         self.touch(cx, id, |sku| {
             sku.clear();
             sku.waiting = None;
@@ -46,6 +48,7 @@ impl Inventory {
         if sku.held + sku.confirmed > 0 {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }
+        self.judge_removal_by_sales(sku)?;
         match sku.waiting {
             Some(waiting @ 1..) if self.level >= Level::SAFEGUARDS => Err(SkuRefusal::BuyersWait { waiting }),
             _ => Ok(sku),

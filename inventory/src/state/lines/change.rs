@@ -62,7 +62,8 @@ impl Inventory {
         self.change_line(cx, place.sku, |line| {
             line.places.set(place.ticket, claim);
             if let Some(turns) = line.turns.as_ref().filter(|_| claim.status == PlaceStatus::Aside && !planted::is(Planted::LowerInPlace)) {
-                line.aside.insert(claim.quantity, turns.rank(place.ticket));
+                let rank = turns.rank(place.ticket);
+                claim.picks.numbers().for_each(|choice| line.aside.insert((choice, claim.quantity), rank));
             }
         });
         self.change_mark(place, |mark| if fate.is_some() { mark.with(fate, Some(by.into())) } else { mark.changed(Some(by.into())) });

@@ -12,9 +12,18 @@ impl Inventory {
         is_pending && self.level >= Level::SAFEGUARDS && !planted::is(Planted::SellBeforeTheDraw)
     }
 
-    /// Judges new settings of a SKU by its line, if it has one.
+    pub(in crate::state) fn has_running_line(&self, sku: SkuId) -> bool {
+        self.lines.running(sku).is_some()
+    }
+
+    /// Judges new settings of a SKU by its line, or by that of its top sale.
     pub(in crate::state) fn judge_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
-        self.lines.running(sku.id).map_or(Ok(()), |line| self.judge_together(sku, &line.head.terms, settings))
+        match self.lines.running(self.top(sku.id)).map(|line| &line.head) {
+            None => Ok(()),
+            Some(head) if sku.sale().is_none() => self.judge_together(sku, &head.terms, settings),
+            Some(_) if sku.is_sale() => Ok(()),
+            Some(head) => self.judge_offers(head, &sku.settings, &head.terms, settings),
+        }
     }
 
     /// Judges the terms and the settings that a SKU would have. It refuses only what changes: an older level may have allowed the rest.
@@ -30,17 +39,26 @@ impl Inventory {
         {
             return Err(SkuRefusal::DrawAfterClose { draw_at, closes_at });
         }
+        let Some(head) = head else { return Ok(()) };
+        self.goods_of(sku).try_for_each(|goods| {
+            self.judge_offers(head, &goods.settings, terms, if goods.id == sku.id { settings } else { &goods.settings })
+        })
+    }
+
+    /// Judges the time for which goods are offered, `before` under the terms of `head`, and `after` under `terms`.
+    fn judge_offers(&self, head: &Head, before: &Settings, terms: &LineTerms, after: &Settings) -> Result<(), SkuRefusal> {
         // With offers of a millisecond, an operator could run the line down to any rank. So orders that are confirmed at once stay so,
         // and offers cannot become such orders: there would be no way back.
-        let falls = |head: &Head| match (head.terms.offer_time(&sku.settings), terms.offer_time(settings)) {
+        let falls = match (head.terms.offer_time(before), terms.offer_time(after)) {
             (Some(before), Some(after)) => after < before,
             (before, after) => before != after,
         };
         // A restore may set the clock back to before a freeze.
-        let has_closed = |head: &Head| head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
-        match head.filter(|head| head.joined > 0 && has_closed(head) && !planted::is(Planted::ShortenOffers)) {
-            Some(head) if falls(head) => Err(SkuRefusal::OfferShortened),
-            _ => Ok(()),
+        let has_closed = head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
+        if falls && head.joined > 0 && has_closed && !planted::is(Planted::ShortenOffers) {
+            Err(SkuRefusal::OfferShortened)
+        } else {
+            Ok(())
         }
     }
 }

@@ -3,18 +3,20 @@
 //! A place is *live* while it waits, and while its order is held or confirmed and has its key. A join finds the buyer's live place, like a
 //! retry finds its order. A buyer who left returns to the same ticket until its turn, so leaving and joining buys no second chance in a draw.
 //!
-//! Refusals of a join, in order: unknown SKU, no line, another live place, too late, quantity, closed for good, the buyer's limit, line
-//! full, the buyer's share of the tickets. A sale that is stopped or not yet open takes joins.
+//! Refusals of a join, in order: unknown SKU, no line, wrong choices, another live place, too late, quantity, closed for good, the buyer's limit, line
+//! full, the buyer's share of the tickets. A sale that is stopped or not yet open takes joins. In a sale the limits
+//! count on the paths of all choices, and one choice that has not closed for good is enough.
 
+use super::choices::Picks;
 use super::line::WaitingLine;
 use super::places::{Claim, longest_buyer};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
-use crate::state::requests::order::judge_limit;
+use crate::state::requests::basket::judge_limit;
 use crate::state::{Hashes, Inventory, Sku};
-use crate::{Join, Level, MAX_PLACES, Outcome, PlaceRef, PlaceStatus, Refusal, Stamp, Ticket};
+use crate::{Join, Level, MAX_PLACES, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
 
-/// What a join does with its ticket.
+/// What a join does with its ticket. A claim gets its picks only when it is carried out.
 enum Plan {
     Keep,
     /// With whether the place asks for something else than before.
@@ -23,8 +25,8 @@ enum Plan {
 }
 
 impl Inventory {
-    pub(in crate::state) fn join(&mut self, cx: &mut EntryContext, join: &Join<'_>) -> Outcome {
-        let (ticket, plan) = match self.judge_join(cx.clock, join) {
+    pub(in crate::state) fn join(&mut self, cx: &mut EntryContext, join: &Join<'_>, choices: &[SkuId]) -> Outcome {
+        let (ticket, plan) = match self.judge_join(cx.clock, join, choices) {
             Ok(judged) => judged,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -33,20 +35,26 @@ impl Inventory {
         match plan {
             Plan::Keep => return Outcome::Placed { place, changed: false },
             Plan::Return(claim, is_other) => {
-                self.change_line(cx, join.sku, |line| line.places.set(ticket, claim));
+                self.change_line(cx, join.sku, |line| {
+                    let picks = line.pick(choices);
+                    line.places.set(ticket, Claim { picks, ..claim });
+                });
                 // Whoever took the place out of the line made this change possible.
                 self.change_mark(place, |mark| mark.changed(mark.by.filter(|_| is_other)).with(None, None));
             }
             Plan::Append(claim) => {
                 self.freeze_if_due(cx, join.sku);
                 let receipt = Hashes::new(*self.secret()).receipt(place, &join.buyer);
-                self.change_line(cx, join.sku, |line| line.push(&join.buyer, claim, receipt));
+                self.change_line(cx, join.sku, |line| {
+                    let picks = line.pick(choices);
+                    line.push(&join.buyer, Claim { picks, ..claim }, receipt);
+                });
             }
         }
         Outcome::Placed { place, changed: true }
     }
 
-    fn judge_join(&self, clock: Stamp, join: &Join<'_>) -> Result<(Ticket, Plan), Refusal> {
+    fn judge_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, Plan), Refusal> {
         // A longer name never passes the HTTP interface, and would not fit its page.
         let sku = self
             .skus
@@ -54,18 +62,18 @@ impl Inventory {
             .filter(|_| join.buyer.len() <= longest_buyer(self.level))
             .ok_or(Refusal::UnknownSku { sku: join.sku })?;
         let line = self.lines.running(sku.id).ok_or(Refusal::NoLine { sku: sku.id })?;
+        self.judge_choices(sku, choices)?;
+        let is_same =
+            |claim: Claim| (u32::from(claim.quantity), claim.confirm, &*line.goods(claim.picks)) == (join.quantity, join.confirm, choices);
         let latest = line.places.find(&join.buyer).and_then(|ticket| Some((PlaceRef { sku: sku.id, ticket }, line.places.get(ticket)?.1)));
         if let Some((place, claim)) = latest.filter(|(place, claim)| self.is_live(*place, claim.status)) {
-            let is_same = (u32::from(claim.quantity), claim.confirm) == (join.quantity, join.confirm);
-            return if is_same { Ok((place.ticket, Plan::Keep)) } else { Err(Refusal::OtherPlace { place }) };
+            return if is_same(claim) { Ok((place.ticket, Plan::Keep)) } else { Err(Refusal::OtherPlace { place }) };
         }
-        let claim = self.judge_claim(clock, sku, line, join)?;
+        let claim = self.judge_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
         let has_share = self.level >= Level::SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
         match latest {
-            Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => {
-                Ok((place.ticket, Plan::Return(claim, (left.quantity, left.confirm) != (claim.quantity, claim.confirm))))
-            }
+            Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => Ok((place.ticket, Plan::Return(claim, !is_same(left)))),
             _ if line.head.joined >= line.head.terms.max_places || self.lines.places() >= MAX_PLACES.into() => {
                 Err(Refusal::LineFull { sku: sku.id })
             }
@@ -76,18 +84,32 @@ impl Inventory {
         }
     }
 
-    fn judge_claim(&self, clock: Stamp, sku: &Sku, line: &WaitingLine, join: &Join<'_>) -> Result<Claim, Refusal> {
+    fn judge_choices(&self, sku: &Sku, choices: &[SkuId]) -> Result<(), Refusal> {
+        if sku.is_sale() && choices.is_empty() {
+            return Err(Refusal::NoChoice { sku: sku.id });
+        }
+        choices.iter().try_for_each(|&choice| match self.skus.get(choice) {
+            None => Err(Refusal::UnknownSku { sku: choice }),
+            Some(choice) if choice.is_sale() => Err(Refusal::NotGoods { sku: choice.id }),
+            Some(_) if !sku.is_sale() || self.top(choice) != sku.id => Err(Refusal::NotAChoice { sku: choice, sale: sku.id }),
+            Some(_) => Ok(()),
+        })
+    }
+
+    fn judge_claim(&self, clock: Stamp, line: &WaitingLine, join: &Join<'_>, goods: &[SkuId]) -> Result<Claim, Refusal> {
         if clock >= join.apply_before {
             return Err(Refusal::TooLate);
         }
         let most = line.head.terms.max_quantity;
         let quantity = u8::try_from(join.quantity).ok().filter(|_| (1..=most).contains(&join.quantity));
-        let quantity = quantity.ok_or(Refusal::TooManyUnits { sku: sku.id, most })?;
-        if sku.settings.closes_at.is_some_and(|closes_at| clock >= closes_at) {
+        let quantity = quantity.ok_or(Refusal::TooManyUnits { sku: join.sku, most })?;
+        let closed = |goods: &SkuId| self.upwards(*goods).filter(|sku| sku.settings.closes_at.is_some_and(|at| clock >= at)).last();
+        if let Some(sku) = goods.first().and_then(closed).filter(|_| goods.iter().all(|goods| closed(goods).is_some())) {
             return Err(Refusal::Closed { sku: sku.id });
         }
-        judge_limit(sku, self.buyers.get(self.buyer_hash(&join.buyer)), join.quantity)?;
-        Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting })
+        let buyer = self.buyers.get(self.buyer_hash(&join.buyer));
+        goods.iter().flat_map(|goods| self.upwards(*goods)).try_for_each(|sku| judge_limit(sku, buyer, join.quantity))?;
+        Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting, picks: Picks::NONE })
     }
 
     fn is_live(&self, place: PlaceRef, status: PlaceStatus) -> bool {

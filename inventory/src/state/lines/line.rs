@@ -3,13 +3,15 @@
 use serde::{Deserialize, Serialize};
 
 use super::aside::Aside;
+use super::choices::{Choice, Reach, Rooms};
 use super::places::{Claim, Places};
 use super::record::Record;
 use crate::planted::{self, Planted};
-use crate::state::Sku;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::limits::PACE_CREDIT;
-use crate::{DrawSecret, Drawn, EMPTY_ROLL, LineOrder, LineTerms, Millis, Rank, Receipt, Secret, Shuffle, Stamp, Ticket, codec, next_roll};
+use crate::{
+    DrawSecret, Drawn, EMPTY_ROLL, LineOrder, LineTerms, Millis, Rank, Receipt, Secret, Shuffle, SkuId, Stamp, Ticket, codec, next_roll,
+};
 
 const NANOS_PER_MILLI: u128 = 1_000_000;
 
@@ -72,6 +74,8 @@ impl Head {
 #[derive(Clone)]
 pub(super) struct WaitingLine {
     pub(super) head: Head,
+    /// Empty outside a sale.
+    pub(super) choices: Vec<Choice>,
     pub(super) places: Places,
     pub(super) aside: Aside,
     pub(super) record: Record,
@@ -81,16 +85,20 @@ pub(super) struct WaitingLine {
 
 impl StateHash for WaitingLine {
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { head, places, aside, record, turns: _ } = self;
+        let Self { head, choices, places, aside, record, turns: _ } = self;
         hash.bytes(&codec::encode(head)).u128(places.sum()).u128(aside.sum());
         record.hash_into(hash);
+        if !choices.is_empty() {
+            hash.bytes(&codec::encode(choices));
+        }
     }
 }
 
 impl WaitingLine {
     /// A line without places.
     pub(super) fn new(head: Head, secret: Secret) -> Self {
-        Self { turns: head.turns(), head, places: Places::new(secret), aside: Aside::new(secret), record: Record::new(secret) }
+        let (places, aside, record) = (Places::new(secret), Aside::new(secret), Record::new(secret));
+        Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record }
     }
 
     pub(super) fn push(&mut self, buyer: &str, claim: Claim, receipt: Receipt) {
@@ -102,23 +110,31 @@ impl WaitingLine {
     }
 
     /// The first stamp from `clock` on at which it has work to do, if nothing but time changes.
-    pub(super) fn work_at(&self, sku: &Sku, clock: Stamp) -> Option<Stamp> {
+    pub(super) fn work_at(&self, sku: SkuId, clock: Stamp, reach: impl Fn(SkuId) -> Reach) -> Option<Stamp> {
         if let Some(at) = self.head.freezes_at() {
             return Some(at.max(clock));
         }
-        if self.turns.is_none() || sku.stopped.is_some() || !self.places.any_fits(sku.pool) {
-            return None;
+        self.turns.as_ref()?;
+        let soonest = Stamp(self.head.next_turn_ns.div_ceil(NANOS_PER_MILLI).try_into().ok()?).max(clock);
+        let mut first = None;
+        for (choice, goods) in self.numbered(sku) {
+            let Reach { free, opens_at, closes_at } = reach(goods);
+            let at = soonest.max(opens_at);
+            if closes_at.is_none_or(|closes_at| at < closes_at) && self.places.any_fits(choice, free) {
+                if at == soonest {
+                    return Some(at);
+                }
+                first = first.into_iter().chain([at]).min();
+            }
         }
-        let next_turn = Stamp(self.head.next_turn_ns.div_ceil(NANOS_PER_MILLI).try_into().ok()?);
-        let at = next_turn.max(sku.settings.opens_at.unwrap_or_default()).max(clock);
-        sku.settings.closes_at.is_none_or(|closes_at| at < closes_at).then_some(at)
+        first
     }
 
-    /// Takes the next turn: of the earliest rank set aside for which `free` units are enough, or else of the front.
-    pub(super) fn take_turn(&mut self, free: u64) -> Option<(Rank, Ticket)> {
+    /// Takes the next turn: of the earliest rank set aside for which there is room, or else of the front.
+    pub(super) fn take_turn(&mut self, rooms: &Rooms) -> Option<(Rank, Ticket)> {
         let turns = self.turns.as_ref()?;
         let front = &mut self.head.front;
-        let rank = self.aside.pop(free).or_else(|| (front.0 < self.places.len()).then(|| std::mem::replace(front, Rank(front.0 + 1))))?;
+        let rank = self.aside.pop(rooms).or_else(|| (front.0 < self.places.len()).then(|| std::mem::replace(front, Rank(front.0 + 1))))?;
         Some((rank, if planted::is(Planted::ServeByTicket) { Ticket(rank.0) } else { turns.ticket(rank) }))
     }
 }

@@ -4,6 +4,7 @@
 //!
 //! * Free units go to the earliest rank that they can serve, in the entry that freed them, as far as hours, pace and
 //!   [`MAX_LOOKS`](crate::MAX_LOOKS) allow.
+//! * In the line of a sale, a place gets the best of its choices that has room.
 //! * A buyer has at most one live place in a line, and a place gets at most one order.
 //! * An entry pays only for the lines whose SKUs it touches, and for those that are due.
 //!
@@ -14,12 +15,14 @@
 //! | `serve` | what every entry does for the lines |
 //! | `read`, `written` | read access; lines in snapshots |
 //! | `line` | one line: its draw, front and pace |
+//! | `choices` | the goods that places ask for, and the room that each has |
 //! | `places`, `names`, `aside` | its places by ticket; by buyer; those that wait behind the front |
 //! | `record`, `by_ticket` | its public record; a byte for some of its tickets |
 
 mod aside;
 mod by_ticket;
 mod change;
+mod choices;
 mod guards;
 mod join;
 mod line;

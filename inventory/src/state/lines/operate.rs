@@ -62,6 +62,7 @@ impl Inventory {
         if reorders && terms.order.draw_at().is_some_and(|at| at <= clock) {
             return Err(SkuRefusal::DrawPast);
         }
+        self.judge_line_by_sales(sku)?;
         self.judge_together(sku, terms, &sku.settings)?;
         Ok(head.is_some_and(|head| head.terms == *terms))
     }

@@ -1,10 +1,12 @@
 //! The places of one line, by ticket. A place takes its buyer's name, two bytes to find it, and one byte for everything else.
+//! In the line of a sale its choices take four more.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::by_ticket::ByTicket;
+use super::choices::Picks;
 use super::names::Names;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::{FREED_PLACES, PAGE_PLACES};
@@ -22,6 +24,7 @@ pub(super) struct Claim {
     pub(super) quantity: u8,
     pub(super) confirm: bool,
     pub(super) status: PlaceStatus,
+    pub(super) picks: Picks,
 }
 
 impl Claim {
@@ -32,7 +35,7 @@ impl Claim {
     fn of_byte(byte: u8) -> Option<Self> {
         use PlaceStatus::{Aside, Gone, Left, OverLimit, Served, Waiting};
         let status = *[Waiting, Aside, Served, Left, Gone, OverLimit].get(usize::from(byte >> 5))?;
-        Some(Self { quantity: (byte & 15) + 1, confirm: byte & 16 != 0, status })
+        Some(Self { quantity: (byte & 15) + 1, confirm: byte & 16 != 0, status, picks: Picks::NONE })
     }
 }
 
@@ -83,15 +86,21 @@ impl Page {
     }
 }
 
+/// The choices of the places of one [`Page`].
+pub(super) type PicksPage = Arc<Vec<Picks>>;
+
 #[derive(Clone)]
 pub(super) struct Places {
     pages: Vec<Arc<Page>>,
+    /// Those of each page. Empty outside a sale.
+    picks: Vec<PicksPage>,
     names: Names,
     /// How many earlier tickets the buyer of each has, up to 255. Follows from the pages.
     earlier: ByTicket,
     len: u32,
-    /// Number of waiting places of each quantity.
-    waiting: [u32; MAX_PLACE_UNITS as usize],
+    /// Number of waiting places of each choice and quantity.
+    demand: Vec<[u32; MAX_PLACE_UNITS as usize]>,
+    waiting: u32,
     /// Those of them that are set aside.
     aside: u32,
     /// Sum of the hashes of all places.
@@ -101,7 +110,8 @@ pub(super) struct Places {
 
 impl Places {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { pages: Vec::new(), names: Names::default(), earlier: ByTicket::default(), len: 0, waiting: [0; _], aside: 0, sum: 0, secret }
+        let (names, earlier) = (Names::default(), ByTicket::default());
+        Self { pages: Vec::new(), picks: Vec::new(), names, earlier, len: 0, demand: Vec::new(), waiting: 0, aside: 0, sum: 0, secret }
     }
 
     pub(super) fn len(&self) -> u32 {
@@ -116,21 +126,31 @@ impl Places {
         &self.pages
     }
 
+    pub(super) fn picks(&self, page: usize) -> Option<&PicksPage> {
+        self.picks.get(page)
+    }
+
     pub(super) fn waiting(&self) -> u32 {
-        self.waiting.iter().sum()
+        self.waiting
+    }
+
+    pub(super) fn waiting_for(&self, choice: u8) -> u32 {
+        self.demand.get(usize::from(choice)).map_or(0, |demand| demand.iter().sum())
     }
 
     pub(super) fn aside(&self) -> u32 {
         self.aside
     }
 
-    /// Whether `free` units are enough for some waiting place.
-    pub(super) fn any_fits(&self, free: u64) -> bool {
-        (1..=free).zip(self.waiting).any(|(_, waiting)| waiting > 0)
+    /// Whether `free` units of a choice are enough for some place that waits for it.
+    pub(super) fn any_fits(&self, choice: u8, free: u64) -> bool {
+        self.demand.get(usize::from(choice)).is_some_and(|demand| (1..=free).zip(demand).any(|(_, waiting)| *waiting > 0))
     }
 
     pub(super) fn get(&self, ticket: Ticket) -> Option<(&str, Claim)> {
-        self.pages.get(ticket.0 as usize / PAGE_PLACES)?.get(ticket.0 as usize % PAGE_PLACES)
+        let (page, at) = (ticket.0 as usize / PAGE_PLACES, ticket.0 as usize % PAGE_PLACES);
+        let (buyer, claim) = self.pages.get(page)?.get(at)?;
+        Some((buyer, Claim { picks: self.picks.get(page).and_then(|picks| picks.get(at)).copied().unwrap_or_default(), ..claim }))
     }
 
     /// The buyer's latest ticket.
@@ -154,24 +174,31 @@ impl Places {
         let page = ticket.0 as usize / PAGE_PLACES;
         self.pages.resize_with(page + 1, Arc::default);
         Arc::make_mut(&mut self.pages[page]).push(buyer, claim);
+        if claim.picks != Picks::NONE {
+            self.picks.resize_with(page + 1, Arc::default);
+            Arc::make_mut(&mut self.picks[page]).push(claim.picks);
+        }
         self.len += 1;
         self.sum = self.sum.wrapping_add(self.hash(ticket, buyer, claim));
-        self.count(claim);
+        self.count(claim, 1);
     }
 
     pub(super) fn set(&mut self, ticket: Ticket, claim: Claim) {
         let Some((buyer, before)) = self.get(ticket) else { return };
         self.sum = self.sum.wrapping_sub(self.hash(ticket, buyer, before)).wrapping_add(self.hash(ticket, buyer, claim));
-        self.waiting[usize::from(before.quantity - 1)] -= u32::from(before.status.is_waiting());
-        self.aside -= u32::from(before.status == PlaceStatus::Aside);
-        self.count(claim);
-        Arc::make_mut(&mut self.pages[ticket.0 as usize / PAGE_PLACES]).claims[ticket.0 as usize % PAGE_PLACES] = claim.byte();
+        self.count(before, -1);
+        self.count(claim, 1);
+        let (page, at) = (ticket.0 as usize / PAGE_PLACES, ticket.0 as usize % PAGE_PLACES);
+        Arc::make_mut(&mut self.pages[page]).claims[at] = claim.byte();
+        if claim.picks != before.picks {
+            Arc::make_mut(&mut self.picks[page])[at] = claim.picks;
+        }
     }
 
-    /// Appends the places of a snapshot's page; false if one is malformed.
-    pub(super) fn push_page(&mut self, page: &Page, level: Level) -> bool {
+    /// Appends the places of a snapshot's page, each with the next of `picks`; false if one is malformed.
+    pub(super) fn push_page(&mut self, page: &Page, mut picks: impl Iterator<Item = Picks>, level: Level) -> bool {
         let mut places = page.written_places().map(|place| place.filter(|(buyer, _)| buyer.len() <= longest_buyer(level)));
-        places.all(|place| place.map(|(buyer, claim)| self.push(buyer, claim)).is_some())
+        places.all(|place| place.zip(picks.next()).map(|((buyer, claim), picks)| self.push(buyer, Claim { picks, ..claim })).is_some())
     }
 
     /// From here on [`find`](Self::find) finds nobody.
@@ -182,13 +209,24 @@ impl Places {
     /// Frees some memory of places that nobody reads any more, and returns what is left.
     pub(super) fn free_some(mut self) -> Option<Self> {
         self.pages.truncate(self.pages.len().saturating_sub(FREED_PLACES / PAGE_PLACES));
+        self.picks.truncate(self.pages.len());
         self.names.free(FREED_PLACES);
         (!self.pages.is_empty()).then_some(self)
     }
 
-    fn count(&mut self, claim: Claim) {
-        self.waiting[usize::from(claim.quantity - 1)] += u32::from(claim.status.is_waiting());
-        self.aside += u32::from(claim.status == PlaceStatus::Aside);
+    fn count(&mut self, claim: Claim, by: i32) {
+        if !claim.status.is_waiting() {
+            return;
+        }
+        let add = |count: &mut u32| *count = count.wrapping_add_signed(by);
+        add(&mut self.waiting);
+        if claim.status == PlaceStatus::Aside {
+            add(&mut self.aside);
+        }
+        for choice in claim.picks.numbers().map(usize::from) {
+            self.demand.resize(self.demand.len().max(choice + 1), [0; _]);
+            add(&mut self.demand[choice][usize::from(claim.quantity - 1)]);
+        }
     }
 
     fn find_tagged(&self, tag: u32, buyer: &str) -> Option<Ticket> {
@@ -200,20 +238,26 @@ impl Places {
     }
 
     fn hash(&self, ticket: Ticket, buyer: &str, claim: Claim) -> u128 {
-        Keyed::new(&self.secret, Domain::Record).u64(u64::from(ticket.0) << 8 | u64::from(claim.byte())).bytes(buyer.as_bytes()).wide()
+        let mut hash = Keyed::new(&self.secret, Domain::Record);
+        hash.u64(u64::from(ticket.0) << 8 | u64::from(claim.byte())).bytes(buyer.as_bytes());
+        if claim.picks != Picks::NONE {
+            hash.u64(u32::from_le_bytes(claim.picks.0).into());
+        }
+        hash.wide()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::iter::repeat;
 
     use super::*;
 
     #[test]
     fn discarded_places_are_freed_in_steps() {
         let mut places = Places::new(Secret([1; 16]));
-        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting };
+        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, picks: Picks::NONE };
         (0..=FREED_PLACES).for_each(|buyer| places.push(&buyer.to_string(), claim));
         let rest = places.free_some().unwrap();
         assert_eq!(rest.pages().len(), 1);
@@ -222,15 +266,15 @@ mod tests {
 
     #[test]
     fn pages_of_long_names_read_back() {
-        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting };
+        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, picks: Picks::NONE };
         // The last fills a page to exactly 65,536 bytes.
         for length in [MAX_BUYER_BYTES, 200, 128] {
             let (mut places, mut read) = (Places::new(Secret([1; 16])), Places::new(Secret([1; 16])));
             let name = |buyer: u32| format!("{buyer:x>length$}");
             (0..900).for_each(|buyer| places.push(&name(buyer), claim));
             let pages: Vec<Page> = places.pages().iter().map(|page| Page { beyond: 0, ..Page::clone(page) }).collect();
-            assert!(!read.push_page(&pages[0], Level::REPAIRS));
-            assert!(pages.iter().all(|page| read.push_page(page, Level::SAFEGUARDS)));
+            assert!(!read.push_page(&pages[0], repeat(Picks::NONE), Level::REPAIRS));
+            assert!(pages.iter().all(|page| read.push_page(page, repeat(Picks::NONE), Level::SAFEGUARDS)));
             assert!((0..900).all(|buyer| read.get(Ticket(buyer)) == Some((&*name(buyer), claim)) && read.find(&name(buyer)).is_some()));
             assert_eq!((read.sum(), read.pages()), (places.sum(), places.pages()));
         }
@@ -240,7 +284,7 @@ mod tests {
     fn each_buyer_finds_the_latest_ticket_also_among_equal_tags() {
         const BUYERS: u32 = 200_000;
         let mut places = Places::new(Secret([1; 16]));
-        let claim = Claim { quantity: 16, confirm: true, status: PlaceStatus::Waiting };
+        let claim = Claim { quantity: 16, confirm: true, status: PlaceStatus::Waiting, picks: Picks::NONE };
         (0..BUYERS).chain(0..1_000).for_each(|buyer| places.push(&buyer.to_string(), claim));
         let tags: BTreeSet<u32> = (0..BUYERS).map(|buyer| places.tag(&buyer.to_string())).collect();
         assert!(tags.len() < BUYERS as usize, "no two names share a tag");

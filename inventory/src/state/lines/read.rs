@@ -1,10 +1,11 @@
 //! Read access to lines. None of it shuffles, so each call is short enough for a lock on the state.
 
-use super::line::Head;
+use super::line::{Head, WaitingLine};
 use super::places::Claim;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{
-    Board, OrderRef, Place, PlaceRef, PlaceStatus, Receipt, Shuffle, SkuId, Stamp, Ticket, draw_commitment, seal_place, unseal_place,
+    Board, ChoiceBoard, OrderRef, Place, PlaceRef, PlaceStatus, Receipt, Shuffle, SkuId, Stamp, Ticket, draw_commitment, seal_place,
+    unseal_place,
 };
 
 impl Inventory {
@@ -12,9 +13,16 @@ impl Inventory {
     pub fn board(&self, sku: SkuId) -> Option<Board> {
         let (line, sku) = (self.lines.get(sku)?, self.skus.get(sku)?);
         let Head { terms, secret, joined, served, front, roll, frozen, drawn, ended, .. } = line.head.clone();
-        let (waiting, aside, available, held) = (line.places.waiting(), line.places.aside(), sku.pool, sku.held);
+        let offer = self.offer(sku.id)?;
+        let (waiting, aside, available, held) = (line.places.waiting(), line.places.aside(), offer.pool, offer.held);
         let commitment = terms.order.draw_at().map(|_| draw_commitment(&secret.0));
-        let is_final = held == 0 && (available == 0 || waiting > 0 && !line.places.any_fits(available));
+        let choices: Vec<_> =
+            self.under(sku.id).filter(|sku| !sku.is_sale()).filter_map(|goods| self.choice_board(line, goods.id)).collect();
+        let is_final = if sku.is_sale() {
+            choices.iter().all(|choice| choice.is_final || waiting > 0 && choice.waiting == 0)
+        } else {
+            held == 0 && (available == 0 || waiting > 0 && !line.places.any_fits(0, available))
+        };
         let (shortest_offer, removed) = (line.record.shortest_offer, line.record.removed);
         Some(Board {
             terms,
@@ -33,15 +41,36 @@ impl Inventory {
             available,
             held,
             is_final,
+            choices,
         })
+    }
+
+    fn choice_board(&self, line: &WaitingLine, sku: SkuId) -> Option<ChoiceBoard> {
+        let (offer, prospect) = (self.offer(sku)?, self.prospect(sku));
+        let number = (1..=u8::MAX).zip(&line.choices).find(|(_, choice)| choice.sku == sku);
+        let waiting = number.map_or(0, |(number, _)| line.places.waiting_for(number));
+        let is_final = prospect == 0 || number.is_some_and(|(number, _)| waiting > 0 && !line.places.any_fits(number, prospect));
+        let served_to = number.and_then(|(_, choice)| choice.served_to);
+        Some(ChoiceBoard { sku, waiting, available: offer.pool, held: offer.held, is_final, served_to })
     }
 
     /// A place; none once its line has ended.
     pub fn place(&self, at: PlaceRef) -> Option<Place> {
-        let (buyer, Claim { quantity, confirm, status }) = self.claim(at)?;
-        let receipt = Hashes::new(*self.secret()).receipt(at, buyer);
-        let mark = self.lines.get(at.sku)?.record.mark(at.ticket);
-        Some(Place { at, buyer: buyer.into(), quantity: quantity.into(), confirm, status, mark, receipt, order: self.order_of_place(at) })
+        let (line, (buyer, Claim { quantity, confirm, status, picks })) = (self.lines.get(at.sku)?, self.claim(at)?);
+        let mut goods = picks.numbers().map(|number| line.choice(number).map_or(at.sku, |choice| choice.sku));
+        Some(Place {
+            at,
+            buyer: buyer.into(),
+            quantity: quantity.into(),
+            choices: line.goods(picks),
+            goods: picks.got().and_then(|number| line.choice(number)).map(|choice| choice.sku),
+            confirm,
+            status,
+            is_final: status.is_waiting() && goods.all(|goods| self.prospect(goods) < quantity.into()),
+            mark: line.record.mark(at.ticket),
+            receipt: Hashes::new(*self.secret()).receipt(at, buyer),
+            order: self.order_of_place(at),
+        })
     }
 
     /// The place that [`seal_place`] gave this id. None if its ticket is another buyer's, as it may be after a restore.

@@ -145,6 +145,7 @@ impl Inventory {
 
     fn place_of_offer(&self, order: OrderRef, lines: &[Line]) -> Option<PlaceRef> {
         let &[Line { sku, .. }] = lines else { return None };
+        let sku = self.top(sku);
         Some(PlaceRef { sku, ticket: self.lines.get(sku)?.record.ticket_of(order)? })
     }
 }

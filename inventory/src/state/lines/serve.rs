@@ -2,7 +2,7 @@
 //!
 //! An entry takes at most [`MAX_LOOKS`] steps. A line with work left stays due, behind the lines that were due before, and the leader's
 //! ticks continue it. The front moves only while the free units are enough for some waiting place: one odd unit does not send it through
-//! a million buyers of pairs.
+//! a million buyers of pairs. But one unloved size does, if its only buyer is the last.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::limits::LINE_PAUSE;
-use crate::state::requests::order::judge_limit;
+use crate::state::requests::basket::judge_limit;
 use crate::{EventKind, Fate, Level, Line, MAX_LOOKS, PlaceRef, PlaceStatus, SkuId, Stamp};
 
 impl Inventory {
@@ -47,7 +47,7 @@ impl Inventory {
     }
 
     fn work_at(&self, sku: SkuId, clock: Stamp) -> Option<Stamp> {
-        self.lines.get(sku)?.work_at(self.skus.get(sku)?, clock)
+        self.lines.get(sku)?.work_at(sku, clock, |goods| self.reach(goods))
     }
 
     /// Gives one place its turn.
@@ -57,23 +57,27 @@ impl Inventory {
             // The cluster can remember no more orders. That costs nobody a place.
             return self.change_line(cx, sku, |line| line.head.pause_until(clock + LINE_PAUSE));
         }
-        let free = self.skus.get(sku).map_or(0, |sku| sku.pool);
-        let Some((rank, ticket)) = self.lines.change(sku, |line| line.take_turn(free)).flatten() else { return };
+        let rooms = self.rooms(sku, clock);
+        let Some((rank, ticket)) = self.lines.change(sku, |line| line.take_turn(&rooms)).flatten() else { return };
         let place = PlaceRef { sku, ticket };
         self.learn_refused();
         let Some((buyer, claim)) = self.claim(place) else { return };
         let is_refused = claim.status.is_waiting() && self.lines.refused.1.contains(buyer);
+        let choice = rooms.best(claim.picks, claim.quantity);
+        let goods = choice.and_then(|choice| self.lines.get(sku)?.choice(choice)).map_or(sku, |choice| choice.sku);
+        let units = Line { sku: goods, units: claim.quantity.into() };
         let mut status = match claim.status {
+            PlaceStatus::Served if planted::is(Planted::ServeEachChoice) && goods != sku => PlaceStatus::Served,
             PlaceStatus::Left if !planted::is(Planted::ServeLeftPlace) => PlaceStatus::Gone,
             PlaceStatus::Served | PlaceStatus::Gone | PlaceStatus::OverLimit => return,
             _ if is_refused => PlaceStatus::Gone,
-            _ if u64::from(claim.quantity) > free => PlaceStatus::Aside,
-            _ if self.is_over_limit(sku, buyer, claim) => PlaceStatus::OverLimit,
+            _ if choice.is_none() => PlaceStatus::Aside,
+            _ if self.is_over_limit(buyer, units) => PlaceStatus::OverLimit,
             _ => PlaceStatus::Served,
         };
         // Carry out.
         if status == PlaceStatus::Served {
-            self.serve(cx, place, buyer.into(), claim);
+            self.serve(cx, place, buyer.into(), units, claim.confirm);
             if planted::is(Planted::ServeTwice) {
                 status = PlaceStatus::Aside;
             }
@@ -82,10 +86,14 @@ impl Inventory {
             self.change_mark(place, |mark| mark.with(Some(Fate::Refused), None));
         }
         self.change_line(cx, sku, |line| {
-            line.places.set(ticket, Claim { status, ..claim });
+            let picks = choice.filter(|_| status == PlaceStatus::Served).map_or(claim.picks, |choice| claim.picks.served(choice));
+            line.places.set(ticket, Claim { status, picks, ..claim });
             match status {
-                PlaceStatus::Aside => line.aside.push(claim.quantity, rank),
-                PlaceStatus::Served => line.head.count_served(clock),
+                PlaceStatus::Aside => claim.picks.numbers().for_each(|choice| line.aside.push((choice, claim.quantity), rank)),
+                PlaceStatus::Served => {
+                    line.head.count_served(clock);
+                    line.note_served(choice.unwrap_or_default(), rank);
+                }
                 _ => {}
             }
         });
@@ -98,14 +106,13 @@ impl Inventory {
         }
     }
 
-    fn is_over_limit(&self, sku: SkuId, buyer: &str, claim: Claim) -> bool {
+    fn is_over_limit(&self, buyer: &str, Line { sku, units }: Line) -> bool {
         let buyer = self.buyers.get(self.buyer_hash(buyer));
-        self.judge_capacity(buyer).is_err() || self.skus.get(sku).is_some_and(|sku| judge_limit(sku, buyer, claim.quantity.into()).is_err())
+        self.judge_capacity(buyer).is_err() || self.upwards(sku).any(|sku| judge_limit(sku, buyer, units).is_err())
     }
 
-    fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, claim: Claim) {
-        let units = Line { sku: place.sku, units: claim.quantity.into() };
-        let line = self.lines.get(place.sku).zip(self.skus.get(place.sku)).filter(|_| !claim.confirm);
+    fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, units: Line, confirm: bool) {
+        let line = self.lines.get(place.sku).zip(self.skus.get(units.sku)).filter(|_| !confirm);
         let hold = line.and_then(|(line, sku)| line.head.terms.offer_time(&sku.settings));
         let order = self.order_for_place(cx, place, &buyer, units, hold);
         cx.record(EventKind::Served { place, order, buyer });

@@ -1,6 +1,7 @@
-//! Lines in snapshots: for each its head, its pages of places, its chunks of ranks set aside and its public record. Everything else follows
+//! Lines in snapshots: for each its head, its choices, its pages of places, its chunks of ranks set aside and its public record. Everything else follows
 //! from these. A state without a line writes nothing here.
 
+use std::iter::repeat;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -8,13 +9,14 @@ use serde::{Deserialize, Serialize};
 use super::LineTable;
 use super::aside::Chunk;
 use super::by_ticket::BytePage;
+use super::choices::{Choice, Picks};
 use super::line::{Head, WaitingLine};
-use super::places::Page;
+use super::places::{Page, PicksPage};
 use super::record::Offers;
 use crate::planted::{self, Planted};
-use crate::state::Inventory;
 use crate::state::hashing::record_hash;
-use crate::{Level, Millis, Mode, SkuId, Ticket};
+use crate::state::{Inventory, Sku};
+use crate::{Level, MAX_LINE_SKUS, Millis, Mode, SkuId, Ticket};
 
 /// A part of a snapshot. Written as it is: append variants, never fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,19 +29,32 @@ pub(in crate::state) enum LinePart {
     Marks(SkuId, Ticket, BytePage),
     Offers(SkuId, Offers),
     ShortestOffer(SkuId, Millis),
+    /// Of the line of a sale, before its places.
+    Choices(SkuId, Vec<Choice>),
+    /// What [`Places`](Self::Places) is in the line of a sale.
+    PlacesWith(SkuId, Arc<Page>, PicksPage),
+    /// What [`Aside`](Self::Aside) is in the line of a sale: with the number of the choice before the quantity.
+    AsideFor(SkuId, u8, u8, Chunk),
 }
 
 impl LineTable {
     /// All parts, in order. They share their contents with the lines.
     pub(in crate::state) fn parts(&self) -> impl Iterator<Item = LinePart> {
         self.by_sku.iter().flat_map(|(&sku, line)| {
-            let places = line.places.pages().iter().map(move |page| LinePart::Places(sku, Arc::clone(page)));
+            let choices = (!line.choices.is_empty()).then(|| LinePart::Choices(sku, line.choices.clone()));
+            let places = line.places.pages().iter().cloned().enumerate().map(move |(at, page)| match line.places.picks(at) {
+                None => LinePart::Places(sku, page),
+                Some(picks) => LinePart::PlacesWith(sku, page, Arc::clone(picks)),
+            });
             let aside = line.aside.chunks().filter(|_| !planted::is(Planted::ForgetAside));
-            let aside = aside.map(move |(quantity, chunk)| LinePart::Aside(sku, quantity, Arc::clone(chunk)));
+            let aside = aside.map(move |(wish, chunk)| match wish {
+                (0, quantity) => LinePart::Aside(sku, quantity, Arc::clone(chunk)),
+                (choice, quantity) => LinePart::AsideFor(sku, choice, quantity, Arc::clone(chunk)),
+            });
             let marks = line.record.mark_pages().map(move |(first, page)| LinePart::Marks(sku, first, Arc::clone(page)));
             let offers = line.record.offers().iter().map(move |offers| LinePart::Offers(sku, Arc::clone(offers)));
             let record = marks.chain(offers).chain(line.record.shortest_offer.map(|time| LinePart::ShortestOffer(sku, time)));
-            [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(places).chain(aside).chain(record)
+            [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(choices).chain(places).chain(aside).chain(record)
         })
     }
 
@@ -59,6 +74,7 @@ impl Inventory {
     /// Adds a part of a snapshot; false if it does not belong here.
     pub(in crate::state) fn fill_line(&mut self, part: LinePart) -> bool {
         let level = self.level;
+        let is_sale = |sku| self.skus.get(sku).is_some_and(Sku::is_sale);
         match part {
             LinePart::Head(sku, head) => {
                 let is_valid = level >= head.terms.level() && head.terms.is_in_bounds(self.params());
@@ -66,8 +82,28 @@ impl Inventory {
                 let line = WaitingLine::new(*head, *self.secret());
                 is_valid && self.lines.by_sku.insert(sku, Arc::new(line)).is_none()
             }
-            LinePart::Places(sku, page) => self.lines.change(sku, |line| line.places.push_page(&page, level)) == Some(true),
-            LinePart::Aside(sku, quantity, chunk) => self.lines.change(sku, |line| line.aside.push_chunk(quantity, chunk)) == Some(true),
+            LinePart::Places(sku, _) | LinePart::Aside(sku, ..) if is_sale(sku) => false,
+            LinePart::Choices(sku, _) | LinePart::PlacesWith(sku, ..) | LinePart::AsideFor(sku, ..) if !is_sale(sku) => false,
+            LinePart::Places(sku, page) => {
+                self.lines.change(sku, |line| line.places.push_page(&page, repeat(Picks::NONE), level)) == Some(true)
+            }
+            LinePart::Aside(sku, quantity, chunk) => {
+                self.lines.change(sku, |line| line.aside.push_chunk((0, quantity), chunk)) == Some(true)
+            }
+            LinePart::Choices(sku, choices) => {
+                self.lines.change(sku, |line| std::mem::replace(&mut line.choices, choices).is_empty()) == Some(true)
+            }
+            LinePart::PlacesWith(sku, page, picks) => {
+                let push = |line: &mut WaitingLine| {
+                    picks.iter().all(|picks| picks.is_valid(line.choices.len()))
+                        && line.places.push_page(&page, picks.iter().copied(), level)
+                };
+                self.lines.change(sku, push) == Some(true)
+            }
+            LinePart::AsideFor(sku, choice, quantity, chunk) => {
+                self.lines.change(sku, |line| line.choice(choice).is_some() && line.aside.push_chunk((choice, quantity), chunk))
+                    == Some(true)
+            }
             LinePart::Marks(..) | LinePart::Offers(..) | LinePart::ShortestOffer(..) if level < Level::SAFEGUARDS => false,
             LinePart::Marks(sku, first, page) => {
                 self.lines.change(sku, |line| line.record.push_marks(first, &page, line.places.len())) == Some(true)
@@ -79,8 +115,18 @@ impl Inventory {
         }
     }
 
-    /// Notes in each SKU how many wait for it, which is not written. False if a line has no pooled SKU.
+    /// Notes in each SKU how many wait for it, which is not written. False if a line has no pooled SKU, or a choice that is not its own.
     pub(in crate::state) fn note_waiting(&mut self) -> bool {
+        let is_sound = |(&id, line): (&SkuId, &Arc<WaitingLine>)| {
+            let is_own = |choice: &Choice| self.skus.get(choice.sku).is_some_and(|sku| !sku.is_sale()) && self.top(choice.sku) == id;
+            let is_small = self.under(id).count() <= MAX_LINE_SKUS.into();
+            (line.head.ended || is_small && self.top(id) == id)
+                && line.choices.len() <= MAX_LINE_SKUS.into()
+                && line.choices.iter().all(is_own)
+        };
+        if !self.lines.by_sku.iter().all(is_sound) {
+            return false;
+        }
         self.lines.by_sku.iter().all(|(id, line)| {
             let pooled = self.skus.get_mut(*id).filter(|sku| sku.mode == Mode::Pooled);
             pooled.map(|sku| sku.waiting = Some(line.places.waiting())).is_some()

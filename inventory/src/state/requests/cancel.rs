@@ -39,10 +39,7 @@ impl Inventory {
 
     /// Returns all units of a confirmed order.
     pub(in crate::state) fn return_confirmed(&mut self, cx: &mut EntryContext, at: Packed, order: Ended<'_>) {
-        for line in order.lines {
-            self.touch(cx, line.sku, |sku| sku.put_back(u64::from(line.units), Taken::Confirmed));
-        }
-        self.uncount(order.buyer, order.lines);
+        self.put_back(cx, order.buyer, order.lines, Taken::Confirmed);
         self.set_phase(cx, at, Phase::Cancelled, order);
         self.record_change(cx, at, None);
     }

@@ -1,7 +1,7 @@
 //! `Confirm`: makes a held order final.
 //!
 //! After the hold has expired this is a late confirm. It is refused unless the SKU of every line allows it. Then it is judged like a new
-//! order, by the per-buyer limit and the units, but not by opening hours or `max_orders`, as the order is remembered already; and it takes
+//! order, by the limits, the bounds of presales and the units, but not by opening hours or `max_orders`, as the order is remembered already; and it takes
 //! the units again.
 //!
 //! An order keeps the first payment that a confirm names, and refuses any other. So does an order that was confirmed without one: the shop
@@ -11,6 +11,9 @@
 //! A late payment that is refused gets refunded, and its notice may come again when units are back. So that refusal is final: the expired
 //! order has the fingerprint, and no confirm takes its units again.
 
+use std::borrow::Cow;
+
+use super::basket::{Basket, Hours};
 use super::transition::{Ended, Found, transitioned, wrong_state};
 use crate::planted::{self, Planted};
 use crate::state::commands::batch::Proposer;
@@ -18,7 +21,7 @@ use crate::state::entry::EntryContext;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
-use crate::{EventKind, LateConfirm, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
+use crate::{EventKind, LateConfirm, Line, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
 
 const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
@@ -85,27 +88,34 @@ impl Inventory {
         let own = found.held.as_ref().map(|held| Ended::from(&*held.order));
         let order = own.or_else(|| self.checked_content(&found.record, step).map(Ended::from));
         let order = order.ok_or(EXPIRED)?;
-        self.judge_late(proposer, order)?;
+        let all = self.judge_late(proposer, order)?;
         // Carry out.
-        self.take_units(cx, proposer.session, order.lines, Taken::Confirmed);
+        self.take_units(
+            cx,
+            proposer.session,
+            if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all },
+            Taken::Confirmed,
+        );
         if !planted::is(Planted::LateConfirmUncounted) {
-            self.count(order.buyer, found.at, order.lines);
+            self.count(order.buyer, found.at, &all);
         }
         self.set_phase(cx, found.at, Phase::Confirmed, order);
         self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()));
         Ok(())
     }
 
-    /// If other nodes have the units, the caller may try again. Every other refusal requires a refund.
-    fn judge_late(&self, proposer: Proposer, order: Ended<'_>) -> Result<(), Refusal> {
+    /// Returns the written lines and the implied ones. If other nodes have the units, the caller may try again. Every other refusal requires a refund.
+    fn judge_late<'a>(&self, proposer: Proposer, order: Ended<'a>) -> Result<Cow<'a, [Line]>, Refusal> {
         let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
         if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
             return Err(EXPIRED);
         }
         let buyer = self.buyers.get(self.buyer_hash(order.buyer));
-        self.judge_lines(None, proposer.session, buyer, order.lines).map_err(|refusal| match refusal {
-            Refusal::Refilling { .. } => refusal,
-            _ => EXPIRED,
-        })
+        self.judge_lines(Basket { hours: Hours::Late, session: Some(proposer.session), buyer }, order.lines).map_err(
+            |refusal| match refusal {
+                Refusal::Refilling { .. } => refusal,
+                _ => EXPIRED,
+            },
+        )
     }
 }

@@ -1,5 +1,6 @@
 //! One file for each request of a batch. `transition` has what the steps in an order's life share.
 
+pub(super) mod basket;
 pub(super) mod cancel;
 pub(super) mod confirm;
 pub(super) mod extend;

@@ -1,26 +1,30 @@
 //! `Order`: buys units or holds them; all lines or none.
 //!
 //! Refusals have the precedence of [`Refusal`]'s variants: the key first (a replay, or a reused key), then `apply_before`, the bounds on
-//! remembered orders, and the lines. Among lines the refusal with the lowest precedence is given, of equal ones the first line's. A
+//! remembered orders, and the lines (`basket.rs`). A
 //! malformed request (no line, too many, a SKU twice, a quantity or an option out of bounds) never passes the HTTP interface; here it is
 //! refused as "unknown SKU".
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
+use super::basket::{Basket, Hours};
 use crate::planted::{self, Planted};
 use crate::state::commands::batch::{AskHashes, Proposer};
 use crate::state::entry::EntryContext;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, OrderRecord, Phase, key_kept_until};
-use crate::state::tables::sku::{Sku, Taken};
+use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Line, Lines, Millis, Order, OrderOptions, OrderRef, OrderRequest, Outcome,
-    PlaceRef, Refusal, SaleState, SessionId, SkuId, Stamp, Status,
+    PlaceRef, Refusal, SessionId, SkuId, Stamp, Status,
 };
 
 /// The records of an accepted order.
-struct Plan {
+struct Plan<'a> {
+    /// The written lines and the implied ones.
+    all: Cow<'a, [Line]>,
     key: KeyHash,
     fingerprint: Fingerprint,
     buyer: BuyerHash,
@@ -66,20 +70,20 @@ impl Inventory {
         let (hashes, lines) = (Hashes::new(*self.secret()), Lines::from_slice(&[units]));
         let buyer = hashes.buyer(name);
         let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
-        let plan =
-            Plan { key: hashes.place_key(place), fingerprint: hashes.fingerprint(name, &lines, hold.is_none()), buyer, previous, hold };
+        let (key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));
+        let plan = Plan { all: self.with_implied(&lines), key, fingerprint, buyer, previous, hold };
         // No session has this number, so all units come from the pool.
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0
     }
 
-    fn judge_order(
+    fn judge_order<'a>(
         &self,
         clock: Stamp,
         proposer: Proposer,
-        ask: &OrderRequest<'_>,
+        ask: &'a OrderRequest<'_>,
         (options, do_fit): (&OrderOptions, bool),
         hashes: AskHashes,
-    ) -> Result<Plan, Outcome> {
+    ) -> Result<Plan<'a>, Outcome> {
         let AskHashes { key, buyer: hash } = hashes;
         let fingerprint = Hashes::new(*self.secret()).fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, options);
         if let Some(known) = self.keys.get(key) {
@@ -95,13 +99,14 @@ impl Inventory {
         if !do_fit {
             return Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU }));
         }
-        self.judge_lines(Some(clock), proposer.session, buyer, &ask.lines).map_err(Outcome::Refused)?;
+        let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer };
+        let all = self.judge_lines(basket, &ask.lines).map_err(Outcome::Refused)?;
         let hold = match options.hold_ttl() {
             Some(ttl) => self.judge_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
         };
-        Ok(Plan { key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold })
+        Ok(Plan { all, key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold })
     }
 
     pub(in crate::state) fn judge_capacity(&self, buyer: Option<&Buyer>) -> Result<(), Refusal> {
@@ -129,45 +134,6 @@ impl Inventory {
         }
     }
 
-    /// Judges the lines of an order. `hours` is the stamp at which the sale must be open, if it has to be.
-    pub(in crate::state) fn judge_lines(
-        &self,
-        hours: Option<Stamp>,
-        session: SessionId,
-        buyer: Option<&Buyer>,
-        lines: &[Line],
-    ) -> Result<(), Refusal> {
-        let mut first: Option<Refusal> = None;
-        for &line in lines {
-            let Err(refusal) = self.judge_line(hours, session, buyer, line) else { continue };
-            if first.is_none_or(|first| refusal.precedence() < first.precedence()) {
-                first = Some(refusal);
-            }
-        }
-        first.map_or(Ok(()), Err)
-    }
-
-    fn judge_line(&self, hours: Option<Stamp>, session: SessionId, buyer: Option<&Buyer>, line: Line) -> Result<(), Refusal> {
-        let Some(sku) = self.skus.get(line.sku) else { return Err(Refusal::UnknownSku { sku: line.sku }) };
-        if let Some(clock) = hours {
-            match sku.view(None).sale_state(clock) {
-                SaleState::Open => {}
-                SaleState::NotOpen { opens_at } => return Err(Refusal::NotOpen { sku: sku.id, opens_at }),
-                SaleState::Closed => return Err(Refusal::Closed { sku: sku.id }),
-            }
-        }
-        judge_limit(sku, buyer, line.units)?;
-        // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
-        if let Some(waiting) = sku.waiting
-            && (waiting > 0 || self.is_kept_for_draw(sku.id))
-            && sku.closed_since(self.clock).is_none()
-            && !planted::is(Planted::SellPastTheLine)
-        {
-            return Err(Refusal::InLine { sku: sku.id, waiting });
-        }
-        judge_units(sku, session, u64::from(line.units))
-    }
-
     /// The hold time that an order asks for, if every SKU allows it. None if that is zero: it is confirmed at once.
     fn judge_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
         let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
@@ -189,7 +155,7 @@ impl Inventory {
         proposer: Proposer,
         buyer: &str,
         lines: &Lines,
-        plan: &Plan,
+        plan: &Plan<'_>,
     ) -> (OrderRef, Status) {
         let index = if planted::is(Planted::IdOfTheEntryBefore) { self.last_index } else { cx.index };
         let order = Order {
@@ -202,14 +168,14 @@ impl Inventory {
             previous: plan.previous,
         };
         let taken = if plan.hold.is_some() { Taken::Held } else { Taken::Confirmed };
-        self.take_units(cx, proposer.session, &order.lines, taken);
+        self.take_units(cx, proposer.session, &plan.all, taken);
         let status = self.remember(cx, &order, plan);
         let at = order.at;
         cx.record(EventKind::Accepted { order, status });
         (at, status)
     }
 
-    /// Takes the units of judged lines.
+    /// Takes the units of judged lines, among which are the implied ones.
     pub(in crate::state) fn take_units(&mut self, cx: &mut EntryContext, session: SessionId, lines: &[Line], taken: Taken) {
         for line in lines {
             let had_slice = self.touch(cx, line.sku, |sku| {
@@ -224,7 +190,7 @@ impl Inventory {
     }
 
     /// Writes the records of a new order.
-    fn remember(&mut self, cx: &EntryContext, order: &Order, plan: &Plan) -> Status {
+    fn remember(&mut self, cx: &EntryContext, order: &Order, plan: &Plan<'_>) -> Status {
         let at = packed(order.at);
         let phase = if plan.hold.is_some() { Phase::Held } else { Phase::Confirmed };
         let content = hashing::order_fingerprint(self.secret(), order);
@@ -243,36 +209,11 @@ impl Inventory {
         self.orders.push(at, record);
         self.keys.add(plan.key, KeyEntry { order: at, fingerprint: plan.fingerprint, buyer: plan.buyer });
         if plan.previous.is_none() {
-            self.buyers.add(plan.buyer, Buyer::bought_first(at, &order.lines));
+            self.buyers.add(plan.buyer, Buyer::bought_first(at, &plan.all));
         } else {
-            self.buyers.update(plan.buyer, |buyer| buyer.note(at, &order.lines));
+            self.buyers.update(plan.buyer, |buyer| buyer.note(at, &plan.all));
         }
         status
-    }
-}
-
-/// Whether a buyer may have so many more units.
-#[inline]
-pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
-    if let Some(limit) = sku.settings.per_buyer_limit {
-        let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
-        let most = (limit + u32::from(planted::is(Planted::LimitOffByOne))) - u32::from(planted::is(Planted::LimitTooStrict));
-        if bought.saturating_add(units) > most {
-            return Err(Refusal::BuyerLimit { sku: sku.id, limit, bought });
-        }
-    }
-    Ok(())
-}
-
-/// Whether the session's slice and the pool have enough units.
-fn judge_units(sku: &Sku, session: SessionId, units: u64) -> Result<(), Refusal> {
-    if sku.pool.saturating_add(sku.slice(session)) >= units || planted::is(Planted::SellWhatIsNotThere) {
-        return Ok(());
-    }
-    match sku.available() {
-        available if available >= units => Err(Refusal::Refilling { sku: sku.id }),
-        0 => Err(Refusal::SoldOut { sku: sku.id, is_final: sku.held == 0 }),
-        available => Err(Refusal::InsufficientStock { sku: sku.id, available }),
     }
 }
 

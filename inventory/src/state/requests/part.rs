@@ -13,6 +13,7 @@
 use std::sync::Arc;
 
 use super::transition::{Ended, Found, transitioned, wrong_state};
+use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_PARTS, MAX_PARTS_OF_BUYER};
 use crate::state::tables::records::{PartEntry, Phase};
@@ -104,7 +105,9 @@ impl Inventory {
         if phase == Phase::Confirmed && cx.clock >= found.record.since + self.params().cancel_window {
             return Err(Refusal::UnknownOrder);
         }
-        Ok((found, rest(&content.lines, &part.lines)?))
+        // The written lines only: a return that names the sale would lower the buyer's count and keep the goods.
+        let lines = if planted::is(Planted::ReturnImpliedLine) { self.with_implied(&content.lines) } else { content.lines[..].into() };
+        Ok((found, rest(&lines, &part.lines)?))
     }
 
     /// Returns the units, and lets the order go on with the rest. Its status stays.
@@ -114,10 +117,7 @@ impl Inventory {
             Some(held) => (held.status(), Taken::Held),
             None => (Status::Confirmed, Taken::Confirmed),
         };
-        for line in &part.lines {
-            self.touch(cx, line.sku, |sku| sku.put_back(u64::from(line.units), from));
-        }
-        self.uncount(&content.buyer, &part.lines);
+        self.put_back(cx, &content.buyer, &part.lines, from);
         let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() });
         self.orders.update(found.at, |record| record.content = fingerprint);
         let order = found.held.map(|held| Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }));

@@ -84,15 +84,12 @@ impl Inventory {
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.held.remove(at) else { return };
         let order = held.order;
-        for line in &order.lines {
-            let units = u64::from(line.units);
-            self.touch(cx, line.sku, |sku| match phase {
-                Phase::Confirmed => sku.confirm(units),
-                _ => sku.put_back(units, Taken::Held),
-            });
-        }
-        if phase != Phase::Confirmed {
-            self.uncount(&order.buyer, &order.lines);
+        if phase == Phase::Confirmed {
+            for line in self.with_implied(&order.lines).iter() {
+                self.touch(cx, line.sku, |sku| sku.confirm(line.units.into()));
+            }
+        } else {
+            self.put_back(cx, &order.buyer, &order.lines, Taken::Held);
         }
         self.set_phase(cx, at, phase, Ended::from(&*order));
         self.push_key_deadline(at, order.key);
@@ -121,17 +118,21 @@ impl Inventory {
         self.note_phase_of_offer(at.order(), order.lines, phase);
     }
 
-    /// Subtracts an order's units from its buyer's count.
-    pub(in crate::state) fn uncount(&mut self, buyer: &str, lines: &[Line]) {
+    /// Returns the units of written lines to the pools on their paths, and subtracts them from the buyer's counts.
+    pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, buyer: &str, written: &[Line], from: Taken) {
+        let lines = if planted::is(Planted::ReturnSkipsSale) { written.into() } else { self.with_implied(written) };
+        for line in lines.iter() {
+            self.touch(cx, line.sku, |sku| sku.put_back(line.units.into(), from));
+        }
         let hash = self.buyer_hash(buyer);
         self.buyers.update(hash, |buyer| {
-            for line in lines {
+            for line in lines.iter() {
                 buyer.subtract(line.sku, line.units);
             }
         });
     }
 
-    /// Adds an order's units to its buyer's count.
+    /// Adds an order's units, with its implied lines, to its buyer's counts.
     pub(in crate::state) fn count(&mut self, buyer: &str, order: Packed, lines: &[Line]) {
         let hash = self.buyer_hash(buyer);
         let mut buyer = self.buyers.get(hash).cloned().unwrap_or_else(|| Buyer::new(order));

@@ -1,5 +1,5 @@
 //! Reads a state from the bytes of a snapshot, which may be cut anywhere. The state is checked before it is returned: no key twice, sums as
-//! written, every SKU conserved, held units as in the holds.
+//! written, every SKU conserved, every sale the sum of its SKUs, held units as in the holds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -95,11 +95,14 @@ impl SnapshotReader {
         if !state.skus.records().all(|sku| sku.is_conserved() && !(sku.removed && sku.stock > 0)) {
             return Err(SnapshotError::Damaged("the units of a SKU do not add up"));
         }
+        if !state.note_sales() {
+            return Err(SnapshotError::Damaged("a sale differs from the SKUs under it"));
+        }
         if !state.holds_add_up() {
             return Err(SnapshotError::Damaged("a SKU's held units differ from its holds"));
         }
         if !state.note_waiting() {
-            return Err(SnapshotError::Damaged("a line has no pooled SKU"));
+            return Err(SnapshotError::Damaged("a line does not fit its SKU"));
         }
         state.note_slices();
         Ok(*state)
@@ -221,9 +224,11 @@ impl Inventory {
     /// Whether each SKU's held units are those of the holds. Otherwise a hold would return units that the SKU does not count as held.
     fn holds_add_up(&self) -> bool {
         let mut held = BTreeMap::<SkuId, u64>::new();
-        for line in self.held.values().flat_map(|held| &held.order.lines) {
-            let units = held.entry(line.sku).or_default();
-            *units = units.saturating_add(line.units.into());
+        for hold in self.held.values() {
+            for line in self.with_implied(&hold.order.lines).iter() {
+                let units = held.entry(line.sku).or_default();
+                *units = units.saturating_add(line.units.into());
+            }
         }
         self.skus.iter().all(|sku| sku.held == held.remove(&sku.id).unwrap_or(0)) && held.is_empty()
     }

@@ -1,7 +1,7 @@
 //! Forgets units per buyer that no limit needs, and buyers of whom nothing else is left. Each tick sweeps one shard of buyers. An event keeps
 //! a forgotten buyer's latest order, so that the buyer's orders can still be listed.
 //!
-//! Units of a SKU are forgotten `buyer_retention` after the SKU closed. From [`Level::SHOPS`] on, units of a SKU without a buyer
+//! Units of a SKU are forgotten `buyer_retention` after the SKU or a sale above it closed. From [`Level::SHOPS`] on, units of a SKU without a buyer
 //! limit are forgotten while it sells too: `buyer_retention` after the buyer's last order, and at least that long after a key of that age
 //! would have expired. So a shop that never closes a SKU does not grow for ever.
 //!
@@ -61,11 +61,13 @@ impl Inventory {
     }
 
     fn is_long_closed(&self, cx: &EntryContext, sku: SkuId) -> bool {
-        let closed = self.skus.get(sku).and_then(|sku| sku.closed_since(cx.clock));
+        let closed = self.upwards(sku).filter_map(|sku| sku.closed_since(cx.clock)).min();
         closed.is_some_and(|closed| closed + self.params().buyer_retention <= cx.clock)
     }
 
     fn is_unlimited(&self, sku: SkuId) -> bool {
-        self.skus.get(sku).is_none_or(|sku| sku.settings.per_buyer_limit.is_none())
+        self.skus.get(sku).map(|sku| &sku.settings).is_none_or(|settings| {
+            settings.per_buyer_limit.is_none() && settings.options.presales().iter().all(|presale| presale.per_buyer_limit.is_none())
+        })
     }
 }

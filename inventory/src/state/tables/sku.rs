@@ -136,6 +136,7 @@ impl Sku {
     }
 
     /// A copy of the numbers, with the slice of one session.
+    #[inline]
     pub fn view(&self, session: Option<SessionId>) -> SkuView {
         SkuView {
             sku: self.id,
@@ -154,7 +155,27 @@ impl Sku {
             late_confirm: self.settings.late_confirm,
             version: self.version,
             waiting: self.waiting.unwrap_or(0),
+            is_sale: self.is_sale(),
+            sale: self.sale(),
+            has_presales: !self.settings.options.presales().is_empty(),
         }
+    }
+
+    /// Whether it is a sale, and not goods.
+    #[inline]
+    pub fn is_sale(&self) -> bool {
+        self.settings.options.is_sale()
+    }
+
+    /// The sale in which it lies.
+    #[inline]
+    pub fn sale(&self) -> Option<SkuId> {
+        self.settings.options.sale()
+    }
+
+    /// Whether it never gets slices: it has had a line, is a sale, or lies in one.
+    pub fn stays_pooled(&self) -> bool {
+        self.waiting.is_some() || self.is_sale() || self.sale().is_some()
     }
 
     /// Whether `stock = pool + Σ slice + held + confirmed`. Adds the slices up anew.

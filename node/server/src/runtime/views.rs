@@ -23,7 +23,7 @@ impl<'a> StateRecords<'a> {
     }
 
     fn look(&self) -> NodeRecords<'_> {
-        NodeRecords::new(self.guard.get_or_init(|| read(self.state)), self.node)
+        NodeRecords::new(self.state(), self.node)
     }
 }
 
@@ -58,5 +58,9 @@ impl Records for StateRecords<'_> {
 
     fn is_retired(&self) -> bool {
         self.look().is_retired()
+    }
+
+    fn state(&self) -> &Inventory {
+        self.guard.get_or_init(|| read(self.state))
     }
 }

@@ -1,0 +1,19 @@
+//! Bounds of sales. `apply` decides by them: change one only together with a level.
+
+/// Most SKUs on a path: goods, their sale, and the sale above that.
+pub const MAX_PATH: usize = 3;
+
+/// Most SKUs under a top sale, at any depth.
+pub const MAX_SALE_SKUS: u16 = 256;
+
+/// Most SKUs under a sale whose line runs. Each look at a place reads them all.
+pub const MAX_LINE_SKUS: u16 = 64;
+
+/// Most presales of one SKU.
+pub const MAX_PRESALES: usize = 8;
+
+/// Longest name of a presale, in bytes.
+pub const MAX_PRESALE_NAME_BYTES: usize = 64;
+
+/// Most goods that one place names.
+pub const MAX_CHOICES: usize = 4;

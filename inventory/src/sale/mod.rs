@@ -1,0 +1,59 @@
+//! Sales: one capacity, limit, opening and line over many SKUs.
+//!
+//! A *sale* is a SKU with other SKUs under it. All other SKUs are *goods*. The *path* of a SKU is itself and the sales above it. An order
+//! names goods only, and also takes its units from each sale on their paths. These *implied lines* are computed and never written. With them
+//! the order is a basket, which is judged all or nothing.
+//!
+//! Goods enter or leave a sale only while no order has units of them, so units always return along the path that they came from. A sale and
+//! everything under it stay pooled: with slices, one order could wait for three refills in a row.
+//!
+//! All of this exists from [`Level::SALES`](crate::Level::SALES) on. The rules are in `state/sales`.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `presale` | an earlier opening for entitled buyers |
+//! | `refusal` | why a change of a sale is refused |
+//! | `limits` | the bounds |
+
+mod limits;
+mod presale;
+mod refusal;
+
+use std::borrow::Cow;
+
+use smallvec::SmallVec;
+
+pub use limits::*;
+pub use presale::*;
+pub use refusal::*;
+
+use crate::{Line, SkuId};
+
+/// A SKU, then the sales above it.
+pub type Path = SmallVec<[SkuId; MAX_PATH]>;
+
+/// The goods that a place asks for, best first.
+pub type Choices = SmallVec<[SkuId; MAX_CHOICES]>;
+
+/// The written lines, then one line for each sale above them. `sale_of` gives the sale in which a SKU lies.
+///
+/// Lines outside all sales are not copied.
+#[inline]
+pub(crate) fn with_implied(written: &[Line], mut sale_of: impl FnMut(SkuId) -> Option<SkuId>) -> Cow<'_, [Line]> {
+    let mut all = Cow::Borrowed(written);
+    for &Line { mut sku, units } in written {
+        while let Some(sale) = sale_of(sku) {
+            if matches!(all, Cow::Borrowed(_)) {
+                all = Cow::Owned(Vec::with_capacity(written.len() + MAX_PATH));
+                all.to_mut().extend(written);
+            }
+            let all = all.to_mut();
+            match all[written.len()..].iter_mut().find(|implied| implied.sku == sale) {
+                Some(implied) => implied.units = implied.units.saturating_add(units),
+                None => all.push(Line { sku: sale, units }),
+            }
+            sku = sale;
+        }
+    }
+    all
+}

@@ -1,0 +1,48 @@
+//! A presale: an earlier opening of a SKU for orders that name it.
+//!
+//! Its bounds apply to the SKU's ordinary counts. So a presale stores nothing, returns need no rule of their own, and `up_to` includes what
+//! earlier presales sold.
+
+use serde::{Deserialize, Serialize};
+
+use super::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES};
+use crate::Stamp;
+
+/// A presale. Written as it is: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Presale {
+    /// The name that entitles an order; see [`is_presale_name`].
+    pub name: Box<str>,
+    /// First stamp at which it sells.
+    pub opens_at: Stamp,
+    /// First stamp at which it sells no more. It ends at the SKU's opening at the latest.
+    pub closes_at: Option<Stamp>,
+    /// Most units of the SKU that may be held and confirmed after one of its orders.
+    pub up_to: Option<u64>,
+    /// Most units of the SKU that a buyer may have after one of its orders.
+    pub per_buyer_limit: Option<u32>,
+}
+
+impl Presale {
+    /// First stamp at which it sells no more, for a SKU that opens at `opening`.
+    pub fn ends_at(&self, opening: Option<Stamp>) -> Stamp {
+        let opening = opening.unwrap_or_default();
+        self.closes_at.map_or(opening, |closes_at| closes_at.min(opening))
+    }
+
+    fn is_in_bounds(&self) -> bool {
+        let has_hours = self.closes_at.is_none_or(|closes_at| self.opens_at < closes_at);
+        is_presale_name(&self.name) && has_hours && self.up_to != Some(0) && self.per_buyer_limit != Some(0)
+    }
+}
+
+/// Whether a text has 1 to [`MAX_PRESALE_NAME_BYTES`] of `a-z A-Z 0-9 . _ -`.
+pub fn is_presale_name(text: &str) -> bool {
+    (1..=MAX_PRESALE_NAME_BYTES).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+pub(crate) fn are_presales_in_bounds(presales: &[Presale]) -> bool {
+    let is_valid =
+        |(at, presale): (usize, &Presale)| presale.is_in_bounds() && presales[..at].iter().all(|other| other.name != presale.name);
+    presales.len() <= MAX_PRESALES && presales.iter().enumerate().all(is_valid)
+}

@@ -1,0 +1,68 @@
+//! Why an operator's command would break the rules of sales.
+
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use crate::{SkuId, Stamp};
+
+/// The cases of [`SkuRefusal::Sale`](crate::SkuRefusal::Sale). Written as it is: append variants, never fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
+pub enum SaleRefusal {
+    /// The SKU that the command names as the sale is goods.
+    #[error("only a sale can have SKUs under it")]
+    NotASale {
+        /// Those goods.
+        sku: SkuId,
+    },
+    /// A sale would lie in itself, or in a sale under it.
+    #[error("a sale cannot lie in itself, or in a sale under it")]
+    Circle,
+    /// A sale would enter or leave another.
+    #[error("a sale stays where it was created")]
+    SaleMoves,
+    /// A path would have more than [`MAX_PATH`](crate::MAX_PATH) SKUs.
+    #[error("a sale that lies in another sale can have only goods under it")]
+    TooDeep,
+    /// The top sale would have too many SKUs under it.
+    #[error("a sale has at most {most} SKUs under it{}", if *most == crate::MAX_LINE_SKUS { " while it has a line" } else { "" })]
+    TooManySkus {
+        /// The bound, which is lower with a line.
+        most: u16,
+    },
+    /// A sale would get a hold time or `late_confirm`.
+    #[error("hold times and late_confirm belong to the goods of a sale")]
+    HoldOfSale,
+    /// Goods would become a sale.
+    #[error("goods cannot become a sale")]
+    KindFixed,
+    /// A sale cannot be removed before its SKUs.
+    #[error("{skus} SKUs lie under the sale")]
+    NotEmpty {
+        /// Their number, at any depth.
+        skus: u16,
+    },
+    /// Goods would enter a sale while their own line runs.
+    #[error("goods with a line of their own cannot enter a sale")]
+    HasLine,
+    /// A SKU would leave a sale, or be removed, while that sale's line runs.
+    #[error("no SKU leaves a sale while its line runs")]
+    LineRuns,
+    /// A SKU in a sale would get a line.
+    #[error("only the top sale can have a line")]
+    LineInSale,
+    /// A SKU in a sale would have a presale.
+    #[error("only the top sale can have presales")]
+    PresaleInSale,
+    /// A presale would not begin before the SKU's opening.
+    #[error("each presale must begin before the opening")]
+    PresaleWithoutOpening,
+    /// A line would begin before the presales have ended.
+    #[error("a line cannot be set before all presales have ended")]
+    PresaleBeforeLine {
+        /// When the last one ends.
+        until: Stamp,
+    },
+    /// A presale would be still to end while a line runs.
+    #[error("no presale can run beside a line")]
+    PresaleWithLine,
+}

@@ -1,0 +1,143 @@
+//! The choices of a line, and the room that each has.
+//!
+//! The line of a sale numbers its goods from 1 as buyers first name them. No goods leave a sale while its line runs, so a number keeps its
+//! meaning. Any other line has the single choice 0, its own SKU. So one set of rules serves both kinds.
+
+use serde::{Deserialize, Serialize};
+
+use super::line::WaitingLine;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::{Choices, MAX_CHOICES, MAX_LINE_SKUS, MAX_PLACE_UNITS, Rank, SkuId, Stamp};
+
+/// The numbers of a place's choices, best first, filled up with zeros. The one that it got has the bit [`GOT`]. Written as it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Picks(pub(super) [u8; MAX_CHOICES]);
+
+const GOT: u8 = 0x80;
+
+/// Goods that some place has named. Written and hashed as it is: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Choice {
+    pub(super) sku: SkuId,
+    pub(super) served_to: Option<Rank>,
+}
+
+/// How many units a place could get of each choice now, up to [`MAX_PLACE_UNITS`].
+pub(super) struct Rooms([u8; MAX_LINE_SKUS as usize + 1]);
+
+/// What the path of a choice allows.
+#[derive(Clone, Copy)]
+pub(super) struct Reach {
+    /// The least pool.
+    pub(super) free: u64,
+    pub(super) opens_at: Stamp,
+    /// Zero while a SKU is stopped.
+    pub(super) closes_at: Option<Stamp>,
+}
+
+impl Picks {
+    /// Those of a place outside a sale.
+    pub(super) const NONE: Self = Self([0; MAX_CHOICES]);
+
+    pub(super) fn numbers(self) -> impl DoubleEndedIterator<Item = u8> {
+        self.0.into_iter().enumerate().filter(|(at, number)| *at == 0 || *number != 0).map(|(_, number)| number & !GOT)
+    }
+
+    /// The choice that the place got. None outside a sale.
+    pub(super) fn got(self) -> Option<u8> {
+        self.0.into_iter().find(|number| number & GOT != 0).map(|number| number & !GOT)
+    }
+
+    pub(super) fn served(self, choice: u8) -> Self {
+        Self(self.0.map(|number| if number == choice && choice != 0 { number | GOT } else { number }))
+    }
+
+    /// Whether it has 1 or more different numbers, none above `most`, and zeros only behind them.
+    pub(super) fn is_valid(self, most: usize) -> bool {
+        let all = self.0.map(|number| number & !GOT);
+        let follows = |at: usize| all[at] == 0 || all[at - 1] != 0 && !all[..at].contains(&all[at]);
+        (1..MAX_CHOICES).all(follows) && self.numbers().all(|number| (1..=most).contains(&number.into()))
+    }
+}
+
+impl Rooms {
+    pub(super) fn fits(&self, number: u8, quantity: u8) -> bool {
+        self.0.get(usize::from(number)).is_some_and(|room| quantity <= *room)
+    }
+
+    /// The best choice with room for all units.
+    pub(super) fn best(&self, picks: Picks, quantity: u8) -> Option<u8> {
+        let mut fitting = picks.numbers().filter(|number| self.fits(*number, quantity));
+        if planted::is(Planted::ServeLastChoice) { fitting.next_back() } else { fitting.next() }
+    }
+}
+
+impl WaitingLine {
+    /// The number and the SKU of each choice. `own` is the SKU of the line.
+    pub(super) fn numbered(&self, own: SkuId) -> impl Iterator<Item = (u8, SkuId)> {
+        let own = self.choices.is_empty().then_some((0, own));
+        own.into_iter().chain((1..=u8::MAX).zip(self.choices.iter().map(|choice| choice.sku)))
+    }
+
+    /// The goods of a choice; none for the line's own SKU.
+    pub(super) fn choice(&self, number: u8) -> Option<&Choice> {
+        self.choices.get(usize::from(number).checked_sub(1)?)
+    }
+
+    pub(super) fn goods(&self, picks: Picks) -> Choices {
+        picks.numbers().filter_map(|number| Some(self.choice(number)?.sku)).collect()
+    }
+
+    /// Numbers the goods that have no number yet.
+    pub(super) fn pick(&mut self, goods: &[SkuId]) -> Picks {
+        let mut picks = Picks::NONE;
+        for (pick, &sku) in picks.0.iter_mut().zip(goods) {
+            if !self.choices.iter().any(|choice| choice.sku == sku) {
+                self.choices.push(Choice { sku, served_to: None });
+            }
+            *pick = self.numbered(sku).find(|(_, goods)| *goods == sku).map_or(0, |(number, _)| number);
+        }
+        picks
+    }
+
+    pub(super) fn note_served(&mut self, number: u8, rank: Rank) {
+        if let Some(choice) = usize::from(number).checked_sub(1).and_then(|at| self.choices.get_mut(at)) {
+            choice.served_to = choice.served_to.max(Some(rank));
+        }
+    }
+}
+
+impl Inventory {
+    pub(super) fn reach(&self, goods: SkuId) -> Reach {
+        self.upwards(goods).fold(Reach { free: u64::MAX, opens_at: Stamp(0), closes_at: None }, |reach, sku| {
+            let closes_at = sku.stopped.map(|_| Stamp(0)).or(sku.settings.closes_at);
+            Reach {
+                free: reach.free.min(sku.pool),
+                opens_at: reach.opens_at.max(sku.settings.opens_at.unwrap_or_default()),
+                closes_at: closes_at.into_iter().chain(reach.closes_at).min(),
+            }
+        })
+    }
+
+    pub(super) fn rooms(&self, sku: SkuId, clock: Stamp) -> Rooms {
+        let mut rooms = Rooms([0; _]);
+        for (number, goods) in self.lines.get(sku).into_iter().flat_map(|line| line.numbered(sku)) {
+            let Reach { free, opens_at, closes_at } = self.reach(goods);
+            if opens_at <= clock && closes_at.is_none_or(|closes_at| clock < closes_at) {
+                rooms.0[usize::from(number)] = u8::try_from(free.min(MAX_PLACE_UNITS.into())).unwrap_or(u8::MAX);
+            }
+        }
+        rooms
+    }
+
+    /// The most units that goods could have free if all holds came back. Zero once a SKU on their path has closed for good.
+    pub(super) fn prospect(&self, goods: SkuId) -> u64 {
+        let units = self.upwards(goods).map(|sku| match sku.settings.closes_at {
+            Some(closes_at) if closes_at <= self.clock => 0,
+            _ if planted::is(Planted::FinalDespiteHolds) => sku.pool,
+            _ => sku.pool + sku.held,
+        });
+        units.min().unwrap_or(0)
+    }
+}

@@ -1,0 +1,146 @@
+//! Judges the lines of an order or a late confirm, the implied ones too: hours, limits, waiting buyers, units.
+//!
+//! The refusal with the lowest precedence is given, of equal ones the first line's. But on one path the stricter SKU decides: the one with
+//! fewer units, or with the later opening. Otherwise a buyer would read "1 left" of a sold-out sale.
+
+use std::borrow::Cow;
+
+use crate::planted::{self, Planted};
+use crate::state::sales::presales;
+use crate::state::tables::records::Buyer;
+use crate::state::{Inventory, Sku};
+use crate::{BuyerHash, Line, Presale, Refusal, SaleState, SessionId, SkuId, Stamp};
+
+/// Who asks for lines, and when.
+#[derive(Clone, Copy)]
+pub(in crate::state) struct Basket<'a> {
+    pub(in crate::state) hours: Hours<'a>,
+    /// The session whose slices count beside the pool. None: all slices count.
+    pub(in crate::state) session: Option<SessionId>,
+    pub(in crate::state) buyer: Option<&'a Buyer>,
+}
+
+/// Which rules of time count.
+#[derive(Clone, Copy)]
+pub(in crate::state) enum Hours<'a> {
+    /// Each SKU must sell at this stamp, to everybody or in the presale of this name.
+    At(Stamp, Option<&'a str>),
+    /// A late confirm needs no open sale, but keeps the bounds of presales.
+    Late,
+    /// None of them.
+    Any,
+}
+
+impl Inventory {
+    /// Returns the written lines and the implied ones.
+    #[inline]
+    pub(in crate::state) fn judge_lines<'a>(&self, basket: Basket<'_>, written: &'a [Line]) -> Result<Cow<'a, [Line]>, Refusal> {
+        let all = self.with_implied(written);
+        if planted::is(Planted::JudgeLinesApart) && all.len() > written.len() && written.len() > 1 {
+            return written.chunks(1).try_for_each(|line| self.judge_lines(basket, line).map(drop)).map(|()| all);
+        }
+        let judged = |(at, line): (usize, &Line)| self.judge_line(basket, *line, at < written.len()).err();
+        let refusals = all.iter().enumerate().filter_map(judged);
+        let decides = |refusal: &Refusal| all.len() == written.len() || !refusals.clone().any(|other| self.is_stricter(&other, refusal));
+        let first = refusals.clone().filter(decides).min_by_key(Refusal::precedence);
+        first.map_or(Ok(all), Err)
+    }
+
+    /// The refusal that an order would get for its lines at every stamp from `earliest` to `latest`, at any node.
+    pub(crate) fn certain_refusal(
+        &self,
+        lines: &[Line],
+        presale: Option<&str>,
+        buyer: Option<BuyerHash>,
+        (earliest, latest): (Stamp, Stamp),
+    ) -> Option<Refusal> {
+        let buyer = buyer.and_then(|buyer| self.buyers.get(buyer));
+        let judged = |hours| self.judge_lines(Basket { hours, session: None, buyer }, lines).err();
+        let first = judged(Hours::At(earliest, presale))?;
+        let mut presales = lines.iter().filter_map(|line| presales::named(self.skus.get(self.top(line.sku))?, presale));
+        let begins_between = presales.any(|presale| earliest < presale.opens_at && presale.opens_at <= latest);
+        if !begins_between && judged(Hours::At(latest, presale)) == Some(first) { Some(first) } else { judged(Hours::Any) }
+    }
+
+    #[inline]
+    fn judge_line(&self, Basket { hours, session, buyer }: Basket<'_>, line: Line, is_written: bool) -> Result<(), Refusal> {
+        let Some(sku) = self.skus.get(line.sku) else { return Err(Refusal::UnknownSku { sku: line.sku }) };
+        if is_written && sku.is_sale() {
+            return Err(Refusal::NotGoods { sku: sku.id });
+        }
+        let presale = match hours {
+            Hours::At(clock, name) => judge_hours(sku, clock, name)?,
+            Hours::Late => presales::judge_late(sku, self.clock, buyer, line.units).map(|()| None)?,
+            Hours::Any => None,
+        };
+        judge_limit(sku, buyer, line.units)?;
+        presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, line.units))?;
+        // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
+        if let Some(waiting) = sku.waiting
+            && (waiting > 0 || self.is_kept_for_draw(sku.id))
+            && sku.closed_since(self.clock).is_none()
+            && !planted::is(Planted::SellPastTheLine)
+        {
+            return Err(Refusal::InLine { sku: sku.id, waiting });
+        }
+        judge_units(sku, session, u64::from(line.units))?;
+        presale.map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, line.units))
+    }
+
+    /// Whether both refusals are of one kind and on one path, and `one` leaves the buyer less.
+    fn is_stricter(&self, one: &Refusal, other: &Refusal) -> bool {
+        let share_a_path = |one: SkuId, other: SkuId| self.path(one).contains(&other) || self.path(other).contains(&one);
+        match (*one, *other) {
+            (Refusal::NotOpen { sku: one, opens_at: later }, Refusal::NotOpen { sku, opens_at }) => {
+                later > opens_at && share_a_path(one, sku)
+            }
+            (Refusal::SoldOut { sku: one, .. }, Refusal::InsufficientStock { sku, .. }) => share_a_path(one, sku),
+            (Refusal::InsufficientStock { sku: one, available: fewer }, Refusal::InsufficientStock { sku, available }) => {
+                fewer < available && share_a_path(one, sku)
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Whether the SKU sells at `clock`; with the presale, if only that lets the order in.
+#[inline]
+fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
+    match sku.view(None).sale_state(clock) {
+        SaleState::Open => Ok(None),
+        SaleState::Closed => Err(Refusal::Closed { sku: sku.id }),
+        // "Not open" hides a stop.
+        SaleState::NotOpen { opens_at } => match presales::running(sku, presale, clock) {
+            Some(_) if sku.stopped.is_some() && !planted::is(Planted::PresaleIgnoresStop) => Err(Refusal::Closed { sku: sku.id }),
+            Some(presale) => Ok(Some(presale)),
+            None => Err(Refusal::NotOpen { sku: sku.id, opens_at }),
+        },
+    }
+}
+
+/// Whether a buyer may have so many more units.
+#[inline]
+pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
+    if let Some(limit) = sku.settings.per_buyer_limit {
+        let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
+        let most = (limit + u32::from(planted::is(Planted::LimitOffByOne))) - u32::from(planted::is(Planted::LimitTooStrict));
+        if bought.saturating_add(units) > most {
+            return Err(Refusal::BuyerLimit { sku: sku.id, limit, bought });
+        }
+    }
+    Ok(())
+}
+
+/// Whether the session's slice and the pool have enough units.
+#[inline]
+fn judge_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
+    let sliced = session.map_or(sku.sliced(), |session| sku.slice(session));
+    if sku.pool.saturating_add(sliced) >= units || planted::is(Planted::SellWhatIsNotThere) {
+        return Ok(());
+    }
+    match sku.available() {
+        available if available >= units => Err(Refusal::Refilling { sku: sku.id }),
+        0 => Err(Refusal::SoldOut { sku: sku.id, is_final: sku.held == 0 }),
+        available => Err(Refusal::InsufficientStock { sku: sku.id, available }),
+    }
+}

@@ -1,0 +1,98 @@
+//! What sales demand of the commands that create, change and remove SKUs, and that set a line.
+
+use crate::planted::{self, Planted};
+use crate::state::{Inventory, Sku};
+use crate::{MAX_LINE_SKUS, MAX_PATH, MAX_SALE_SKUS, SaleRefusal, Settings, SettingsPatch, SkuId, SkuRefusal, Stamp};
+
+impl Inventory {
+    /// Judges the settings that `patch` leads to. `before`: none for a new SKU.
+    pub(in crate::state) fn judge_by_sales(&self, before: Option<&Sku>, patch: &SettingsPatch, after: &Settings) -> Result<(), SkuRefusal> {
+        let (is_sale, sale) = (after.options.is_sale(), after.options.sale());
+        if before.is_some_and(|sku| sku.is_sale() != is_sale) {
+            return Err(SaleRefusal::KindFixed.into());
+        }
+        if is_sale && (patch.hold_ttl.is_some() || patch.late_confirm.is_some() || after.options.max_hold_ttl().is_some()) {
+            return Err(SaleRefusal::HoldOfSale.into());
+        }
+        if sale != before.and_then(Sku::sale) {
+            sale.map_or(Ok(()), |sale| self.judge_entry(before, is_sale, sale))?;
+            before.map_or(Ok(()), |sku| self.judge_move(sku))?;
+        }
+        Ok(self.judge_presales(before, after)?)
+    }
+
+    /// Judges the removal of a SKU.
+    pub(in crate::state) fn judge_removal_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
+        match self.count_under(sku.id) {
+            0 if sku.sale().is_some() && self.has_running_line(self.top(sku.id)) => Err(SaleRefusal::LineRuns),
+            0 => Ok(()),
+            skus => Err(SaleRefusal::NotEmpty { skus }),
+        }
+    }
+
+    /// Judges a line for a SKU. While anybody waits, or a draw is to come, a line refuses all direct orders: those of a presale too.
+    pub(in crate::state) fn judge_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
+        if sku.sale().is_some() {
+            return Err(SaleRefusal::LineInSale);
+        }
+        if self.count_under(sku.id) > MAX_LINE_SKUS {
+            return Err(SaleRefusal::TooManySkus { most: MAX_LINE_SKUS });
+        }
+        self.presales_end(&sku.settings).map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
+    }
+
+    /// Whether `sale` can take a SKU.
+    fn judge_entry(&self, before: Option<&Sku>, is_sale: bool, sale: SkuId) -> Result<(), SkuRefusal> {
+        if !self.skus.get(sale).ok_or(SkuRefusal::Unknown)?.is_sale() {
+            return Err(SaleRefusal::NotASale { sku: sale }.into());
+        }
+        let (path, top) = (self.path(sale), self.top(sale));
+        let most = if self.has_running_line(top) { MAX_LINE_SKUS } else { MAX_SALE_SKUS };
+        let is_new_there = before.is_none_or(|sku| self.top(sku.id) != top);
+        Err(SkuRefusal::Sale(match before {
+            Some(sku) if path.contains(&sku.id) => SaleRefusal::Circle,
+            Some(_) if is_sale => SaleRefusal::SaleMoves,
+            // A new sale needs room for goods under it.
+            _ if path.len() + 1 + usize::from(is_sale) > MAX_PATH => SaleRefusal::TooDeep,
+            _ if is_new_there && self.count_under(top) >= most => SaleRefusal::TooManySkus { most },
+            _ => return Ok(()),
+        }))
+    }
+
+    /// Whether a SKU can get another path.
+    fn judge_move(&self, sku: &Sku) -> Result<(), SkuRefusal> {
+        if sku.is_sale() {
+            return Err(SaleRefusal::SaleMoves.into());
+        }
+        if sku.held + sku.confirmed > 0 && !planted::is(Planted::MoveSoldGoods) {
+            return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
+        }
+        match sku.sale() {
+            _ if !self.has_running_line(self.top(sku.id)) => Ok(()),
+            Some(_) => Err(SaleRefusal::LineRuns.into()),
+            None => Err(SaleRefusal::HasLine.into()),
+        }
+    }
+
+    fn judge_presales(&self, before: Option<&Sku>, after: &Settings) -> Result<(), SaleRefusal> {
+        let presales = after.options.presales();
+        if !presales.is_empty() && after.options.sale().is_some() {
+            return Err(SaleRefusal::PresaleInSale);
+        }
+        if presales.iter().any(|presale| after.opens_at.is_none_or(|opening| opening <= presale.opens_at)) {
+            return Err(SaleRefusal::PresaleWithoutOpening);
+        }
+        // A later opening can revive a presale that has ended.
+        let revives = |sku: &Sku| self.presales_end(after) > self.presales_end(&sku.settings);
+        if before.is_some_and(|sku| self.has_running_line(sku.id) && revives(sku)) { Err(SaleRefusal::PresaleWithLine) } else { Ok(()) }
+    }
+
+    /// When the last presale ends, if that is still to come.
+    fn presales_end(&self, settings: &Settings) -> Option<Stamp> {
+        settings.options.presales().iter().map(|presale| presale.ends_at(settings.opens_at)).max().filter(|end| *end > self.clock)
+    }
+
+    fn count_under(&self, sale: SkuId) -> u16 {
+        u16::try_from(self.under(sale).count()).unwrap_or(u16::MAX)
+    }
+}

@@ -1,0 +1,121 @@
+//! The sales of the state: which SKUs lie under each.
+//!
+//! Promises:
+//!
+//! * A sale's held and confirmed units are the sums of those directly under it. That is asserted after each entry that touches it.
+//! * An entry that touches a SKU touches the sales above it. So the digest, lines and readers need watch only the top sale.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `guards` | what sales demand of operators' commands |
+//! | `presales` | what presales allow and refuse |
+//! | `offer` | what a buyer can get of a SKU, along its path |
+
+mod guards;
+mod offer;
+pub(super) mod presales;
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::entry::EntryContext;
+use super::{Inventory, Sku};
+use crate::planted::{self, Planted};
+use crate::{Line, MAX_PATH, Mode, Path, SkuId};
+
+/// For each sale that is not empty, the SKUs under it at any depth, ascending. Follows from the SKUs' settings and is not written.
+#[derive(Clone, Default)]
+pub(super) struct Sales(Arc<BTreeMap<SkuId, Arc<Vec<SkuId>>>>);
+
+impl Inventory {
+    /// A SKU, then the sales above it. Empty if there is no such SKU.
+    pub fn path(&self, sku: SkuId) -> Path {
+        self.upwards(sku).map(|sku| sku.id).collect()
+    }
+
+    /// The goods and sales under a sale, at any depth, ascending.
+    pub fn skus_under(&self, sale: SkuId) -> Vec<SkuId> {
+        self.under(sale).map(|sku| sku.id).collect()
+    }
+
+    /// The written lines of an order, then one line for each sale above them.
+    #[inline]
+    pub fn with_implied<'a>(&self, lines: &'a [Line]) -> Cow<'a, [Line]> {
+        if self.sales.0.is_empty() { Cow::Borrowed(lines) } else { crate::sale::with_implied(lines, |sku| self.skus.get(sku)?.sale()) }
+    }
+
+    /// The records of [`path`](Self::path).
+    pub(super) fn upwards(&self, sku: SkuId) -> impl Iterator<Item = &Sku> + Clone {
+        std::iter::successors(self.skus.get(sku), |sku| self.skus.get(sku.sale()?))
+    }
+
+    /// The end of a SKU's path. Only that SKU may have a line or presales.
+    pub(super) fn top(&self, sku: SkuId) -> SkuId {
+        self.upwards(sku).last().map_or(sku, |top| top.id)
+    }
+
+    /// The records of [`skus_under`](Self::skus_under).
+    pub(super) fn under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {
+        self.sales.0.get(&sale).into_iter().flat_map(|under| under.iter()).filter_map(|sku| self.skus.get(*sku))
+    }
+
+    /// What can be ordered of a SKU: the goods under a sale, or else the SKU itself.
+    pub(super) fn goods_of<'a>(&'a self, sku: &'a Sku) -> impl Iterator<Item = &'a Sku> {
+        [sku].into_iter().chain(self.under(sku.id)).filter(|sku| !sku.is_sale())
+    }
+
+    /// Notes that a SKU lies in `sale` from now on, or that it no longer does.
+    pub(super) fn note_in_sale(&mut self, sku: SkuId, sale: Option<SkuId>, is_in: bool) {
+        for sale in sale.map(|sale| self.path(sale)).unwrap_or_default() {
+            let sales = Arc::make_mut(&mut self.sales.0);
+            let under = Arc::make_mut(sales.entry(sale).or_default());
+            match under.binary_search(&sku) {
+                Err(at) if is_in => under.insert(at, sku),
+                Ok(at) if !is_in => _ = under.remove(at),
+                _ => {}
+            }
+            if under.is_empty() {
+                sales.remove(&sale);
+            }
+        }
+    }
+
+    /// Touches the sales above each SKU that the entry has touched.
+    pub(super) fn touch_sales(&mut self, cx: &mut EntryContext) {
+        // The list grows meanwhile.
+        let mut at = 0;
+        while let Some(touched) = cx.touched.get(at).filter(|_| self.level >= crate::Level::SALES) {
+            if let Some(sale) = self.skus.record(touched.sku).and_then(Sku::sale).filter(|_| !planted::is(Planted::RestockWakesNobody)) {
+                self.touch(cx, sale, |_| ());
+            }
+            at += 1;
+        }
+    }
+
+    /// Whether a sale's held and confirmed units are those of the SKUs directly under it. True of goods.
+    pub(super) fn adds_up(&self, sale: &Sku) -> bool {
+        let sum = |units: fn(&Sku) -> u64| self.directly_under(sale.id).try_fold(0_u64, |sum, sku| sum.checked_add(units(sku)));
+        !sale.is_sale() || (sum(|sku| sku.held), sum(|sku| sku.confirmed)) == (Some(sale.held), Some(sale.confirmed))
+    }
+
+    /// Finds the sales of a state that was read from a snapshot. False if they break a rule on which `apply` relies.
+    pub(super) fn note_sales(&mut self) -> bool {
+        let skus = self.skus.clone();
+        let is_sound = |sku: &Sku| {
+            // A circle would make the path endless.
+            let is_short = self.upwards(sku.id).nth(MAX_PATH).is_none();
+            let has_sale = sku.sale().is_none_or(|sale| skus.get(sale).is_some_and(Sku::is_sale));
+            is_short && has_sale && sku.settings.options.level() <= self.level && (sku.mode == Mode::Pooled || !sku.stays_pooled())
+        };
+        if !skus.iter().all(is_sound) {
+            return false;
+        }
+        skus.iter().for_each(|sku| self.note_in_sale(sku.id, sku.sale(), true));
+        skus.iter().all(|sku| self.adds_up(sku))
+    }
+
+    fn directly_under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {
+        self.under(sale).filter(move |sku| sku.sale() == Some(sale))
+    }
+}

@@ -1,0 +1,52 @@
+//! What presales allow and refuse. An order that names a running presale passes the SKU's opening; all other rules still count.
+
+use crate::planted::{self, Planted};
+use crate::state::tables::records::Buyer;
+use crate::state::{Inventory, Sku};
+use crate::{Presale, Refusal, SkuId, Stamp};
+
+/// The SKU's presale of this name, if it sells at `clock`.
+#[inline]
+pub(in crate::state) fn running<'a>(sku: &'a Sku, name: Option<&str>, clock: Stamp) -> Option<&'a Presale> {
+    named(sku, name).filter(|presale| (presale.opens_at..presale.ends_at(sku.settings.opens_at)).contains(&clock))
+}
+
+#[inline]
+pub(in crate::state) fn named<'a>(sku: &'a Sku, name: Option<&str>) -> Option<&'a Presale> {
+    name.and_then(|name| sku.settings.options.presales().iter().find(|presale| *presale.name == *name))
+}
+
+/// Whether a buyer may have so many more units in a presale.
+pub(in crate::state) fn judge_limit(sku: &Sku, presale: &Presale, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
+    let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
+    let exceeded = presale.per_buyer_limit.filter(|limit| bought.saturating_add(units) > *limit);
+    exceeded.map_or(Ok(()), |limit| Err(Refusal::BuyerLimit { sku: sku.id, limit, bought }))
+}
+
+/// Whether a presale may sell so many more units.
+pub(in crate::state) fn judge_ceiling(sku: &Sku, presale: &Presale, units: u32) -> Result<(), Refusal> {
+    if presale.up_to.is_some_and(|most| (sku.held + sku.confirmed).saturating_add(units.into()) > most) {
+        return Err(Refusal::PresaleFull { sku: sku.id, opens_at: sku.settings.opens_at.unwrap_or_default() });
+    }
+    Ok(())
+}
+
+/// Before the opening, a late confirm must fit a presale that has begun. Otherwise expired holds would get around the bounds.
+pub(in crate::state) fn judge_late(sku: &Sku, clock: Stamp, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
+    let presales = sku.settings.options.presales();
+    let Some(opens_at) = sku.settings.opens_at.filter(|opening| clock < *opening && !presales.is_empty()) else { return Ok(()) };
+    let fits = |presale: &Presale| {
+        presale.opens_at <= clock && judge_limit(sku, presale, buyer, units).and_then(|()| judge_ceiling(sku, presale, units)).is_ok()
+    };
+    if presales.iter().any(fits) || planted::is(Planted::LateConfirmPastPresale) {
+        return Ok(());
+    }
+    Err(Refusal::PresaleFull { sku: sku.id, opens_at })
+}
+
+impl Inventory {
+    /// The ceiling of the SKU's presale of this name, if that sells at `clock`.
+    pub(crate) fn presale_ceiling(&self, sku: SkuId, name: &str, clock: Stamp) -> Option<u64> {
+        running(self.skus.get(sku)?, Some(name), clock)?.up_to
+    }
+}
