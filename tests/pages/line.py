@@ -2,19 +2,12 @@
 """The line on the shop page and in the console, behind deploy/nginx/shop.conf. Needs what shop.py needs."""
 
 import json
-import time
-from datetime import datetime, timedelta, timezone
 from typing import Any
 
-import jwt
 from harness import http, until
 from playwright.sync_api import expect
-from shop import choose, orders, says, sell, start_nginx, visit
-from stage import PAGES, Stage, staged
-
-
-def after(seconds: int) -> str:
-    return (datetime.now(timezone.utc) + timedelta(seconds=seconds)).isoformat(timespec="seconds")
+from shopping import after, choose, give_up, orders, patch, says, sell, set_up_shop, sign_in, start_nginx, visit
+from stage import Stage, staged
 
 
 def join(stage: Stage, sku: str, buyer: str) -> Any:
@@ -44,11 +37,11 @@ def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
     says(page, "Yours at about")
     stage.look(page, "line-drawn")
     assert not any("/v1/places/" in url for url in asked), "a waiting page asked a node"
-    draw = json.loads(stage.run("line", "verify", "drawn", "--json", "--api", stage.front))["draw"]
-    rank_of = "async (given) => (await import('/shop/page/line.js')).rankOf(...given)"
-    for place in others[:5]:
-        assert page.evaluate(rank_of, [place["ticket"], 31, draw["seed"]]) == stage.call("GET", f"/v1/places/{place['id']}")["rank"]
-    assert page.request.patch(f"{stage.url(1, 'admin')}/v1/skus/drawn", data={"opens_at": None}, headers={"If-Match": "*"}).ok
+    assert json.loads(stage.run("line", "verify", "drawn", "--json", "--api", stage.front))["draw"]["drawn"] == len(others) + 1
+    # The page computes the rank by itself; a node must agree.
+    place = page.evaluate("JSON.parse(Object.entries(localStorage).find(([name]) => name.endsWith('place'))[1])")
+    assert place["rank"] == stage.call("GET", f"/v1/places/{place['id']}")["rank"]
+    patch(stage, "drawn", opens_at=None)
     says(page, "It is yours, for now")
     says(page, "10:")  # The minute of the offer, extended by the SKU's ten.
 
@@ -62,7 +55,7 @@ def a_waiting_list_for_two_together(stage: Stage) -> None:
     choose(page, "Join the line")
     says(page, "At most 1 ahead; 2 held units may come back.")
     stage.look(page, "line-waiting")
-    choose(page, "Leave the line")
+    give_up(page, "Leave the line")
     says(page, "You are not in line any more.")
     choose(page, "Join the line")
     says(page, "Ticket 3,")
@@ -84,23 +77,29 @@ def a_waiting_list_for_two_together(stage: Stage) -> None:
 
 def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stage) -> None:
     stage.ask_for_keys()
-    name, secret = stage.run("key", "create", "web", "--role", "shop").rsplit(".", 1)
-    token = jwt.encode({"sub": "ann", "exp": int(time.time()) + 600}, secret, headers={"kid": name})
-    (stage.dir / "shop.html").write_text((PAGES / "shop.html").read_text().replace('data-token-url=""', 'data-token-url="/token"'))
-    (stage.dir / "line.js").write_text((PAGES / "line.js").read_text().replace("Join the line", "Queue up"))
+    key = stage.run("key", "create", "web", "--role", "shop")
+    set_up_shop(stage, token_url="/token", texts={"en": {"joinLine": "Queue up"}})
     url = sell(stage, "signed", stock=1)
     stage.run("line", "set", "signed", "--max-quantity", "2")
     bob = join(stage, "signed", "bob")
-    for quantity in "12":
-        page = stage.page()
-        page.context.unroute_all()
-        page.route("**/token", lambda route: route.fulfill(body=token))
+    desk, phone = stage.page(), stage.page()
+    for page in (desk, phone):
+        sign_in(page, key, sub="ann")
         page.goto(url)
-        page.get_by_label("How many?").select_option(quantity)
-        choose(page, "Queue up")
-        says(page, "Ticket 1,")
+        says(page, "Queue up")
+    choose(desk, "Queue up")
+    says(desk, "Ticket 1,")
+    phone.get_by_label("How many?").select_option("2")
+    choose(phone, "Queue up")
+    says(phone, "You had a place already.")
+    says(phone, "Ticket 1,")
+    stage.run("line", "remove", "signed", "--buyer", "ann")
+    for page in (desk, phone):
+        says(page, "The shop has ended your place.")
+    choose(desk, "Queue up")
+    says(desk, "Ticket 2,")
     stage.run("order", "release", bob["order"]["id"])
-    says(page, "It is yours, for now")
+    says(desk, "It is yours, for now")
     until("one order each", lambda: [order["buyer"] for order in orders(stage, "signed")] == ["ann", "bob"])
 
 

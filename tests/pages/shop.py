@@ -2,75 +2,21 @@
 """The shop page in Chromium, behind deploy/nginx/shop.conf. Needs chromium, nginx and `pip install playwright pyjwt`."""
 
 import json
-import shutil
 import time
-from datetime import datetime, timedelta, timezone
-from typing import Any
-from urllib.parse import quote
+from datetime import UTC, datetime, timedelta
 
-import jwt
-from harness import TOP, http, until
-from playwright.sync_api import Page, Route, expect
-from stage import PAGES, Stage, press, serving, staged
-
-NGINX_CONF = """daemon off; master_process off; pid nginx.pid; error_log stderr crit; events {}
-http {
-    log_format asked '$request_uri $upstream_addr'; access_log asked.log asked;
-    client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
-    include shop.conf;
-}"""
-
-
-def start_nginx(stage: Stage) -> None:
-    conf = (TOP / "deploy/nginx/shop.conf").read_text()
-    address = stage.front.removeprefix("http://")
-    for theirs, ours in [("listen 80 ", f"listen {address} "), ("/var/cache", str(stage.dir)), ("/var/www/holdfast", str(stage.dir))]:
-        assert theirs in conf
-        conf = conf.replace(theirs, ours)
-    (stage.dir / "shop.conf").write_text(conf)
-    (stage.dir / "nginx.conf").write_text(NGINX_CONF)
-    (stage.dir / "holdfast-servers.conf").write_text(stage.run("deploy", "nginx"))
-    stage.start("nginx", shutil.which("nginx") or "/usr/sbin/nginx", "-p", stage.dir, "-c", "nginx.conf")
-    until("nginx", lambda: http("GET", f"{stage.front}/v1/time")[0] == 200)
-
-
-def sell(stage: Stage, sku: str, **settings: object) -> str:
-    """Creates a SKU, and returns the address of its page."""
-    stage.call("POST", "/v1/skus", {"sku": sku, "title": "Tour shirt, M", "stock": 3486, **settings})
-    return f"{stage.front}/shop/{quote(sku, safe='')}?utm_source=mail"
-
-
-def visit(stage: Stage, url: str) -> Page:
-    page = stage.page()
-    page.goto(url)
-    return page
-
-
-def choose(page: Page, name: str) -> None:
-    page.wait_for_timeout(650)  # The page takes anything faster for a double click.
-    press(page.get_by_role("button", name=name))
-
-
-def says(page: Page, text: str) -> None:
-    expect(page.locator("main")).to_contain_text(text, use_inner_text=True)
-
-
-def orders(stage: Stage, sku: str, node: int = 1) -> Any:
-    return stage.call("GET", f"/v1/orders?sku={quote(sku, safe='')}", node=node)["orders"]
-
-
-def sign_in(page: Page, shop_key: str, **claims: object) -> None:
-    """Plays the shop's server, which gives the page its token."""
-    name, secret = shop_key.rsplit(".", 1)
-    token = jwt.encode({"exp": int(time.time()) + 900, **claims}, secret, headers={"kid": name})
-    page.route("**/token", lambda route: route.fulfill(body=token))
+from harness import http, until
+from playwright.sync_api import Route, expect
+from shopping import choose, give_up, orders, saved_page, says, sell, sign_in, start_nginx, visit
+from stage import Stage, serving, staged
 
 
 def nginx_passes_only_what_buyers_need(stage: Stage) -> None:
     front, order = stage.front, {"buyer": "ann", "lines": [{"sku": "demo", "quantity": 1}]}
     own = "/v1/orders/" + json.loads(http("POST", f"{front}/v1/orders", order)[1])["id"]
     left = "/v1/skus/demo/availability"
-    reads = ["/v1/orders?buyer=ann", "/v1/events?buyer=ann", "/v1/skus/demo", f"{left}?consistency=linearizable", "/openapi.json", "/console"]
+    reads = ["/v1/orders?buyer=ann", "/v1/events?buyer=ann", "/v1/skus/demo", f"{left}?consistency=linearizable", "/openapi.json"]
+    reads += ["/console", "/v1/me", "/v1/me/skus/demo?buyer=ann"]
     for method, paths in [("GET", reads), ("POST", [f"{own}/confirm", f"{own}/cancel", "/v1/orders/batch"])]:
         for path in paths:
             status, text = http(method, front + path)
@@ -113,18 +59,18 @@ def two_clicks_a_killed_node_and_a_reload_make_one_order(stage: Stage) -> None:
 def a_sale_from_countdown_to_sold_out_on_a_wrong_clock(stage: Stage) -> None:
     ann = stage.page()
     ann.add_init_script("{ const right = Date.now; Date.now = () => right() + 3600e3 }")
-    opens = datetime.now(timezone.utc) + timedelta(seconds=12)
+    opens = datetime.now(UTC) + timedelta(seconds=12)
     url = sell(stage, "last", stock=2, per_buyer_limit=2, opens_at=opens.isoformat(timespec="milliseconds"))
     ann.goto(url)
     expect(ann.get_by_role("timer")).to_contain_text("00:")
     expect(ann.locator("#go")).to_be_disabled()
-    ann.keyboard.press("Tab")
+    ann.get_by_label("How many?").focus()
     ann.keyboard.press("2")
     stage.look(ann, "shop-countdown")
     place = ann.locator("#go").bounding_box()
     expect(ann.locator("#go")).to_be_enabled()
     assert ann.locator("#go").bounding_box() == place, "the button must stay under the buyer's finger"
-    assert datetime.now(timezone.utc) > opens - timedelta(seconds=1)
+    assert datetime.now(UTC) > opens - timedelta(seconds=1)
     stage.look(ann, "shop-open")
     choose(ann, "Hold for me")
     says(ann, "2 are yours, for now")
@@ -133,7 +79,7 @@ def a_sale_from_countdown_to_sold_out_on_a_wrong_clock(stage: Stage) -> None:
     bob = visit(stage, url)
     says(bob, "2 are only held and may come back")
     stage.look(bob, "shop-taken")
-    choose(ann, "Give back")
+    give_up(ann, "Give back")
     says(ann, "was given back")
     bob.get_by_role("combobox").select_option("2")
     choose(bob, "Hold for me")
@@ -181,7 +127,7 @@ def problems_that_the_page_does_not_know_get_true_texts(stage: Stage) -> None:
     page = visit(stage, sell(stage, "odd"))
     page.route("**/v1/orders", answer)
     choose(page, "Hold for me")
-    says(page, "The shop refused this order. Nothing was ordered.")
+    says(page, "The shop refused this. Nothing was ordered.")
     stage.look(page, "shop-refused")
     choose(page, "Hold for me")
     says(page, "Too many requests")
@@ -199,14 +145,15 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     choose(page, "Hold for me")
     says(page, "Please sign in to the shop first. Nothing was ordered.")
 
-    copy = (PAGES / "shop.html").read_text().replace('data-token-url=""', 'data-token-url="/token"')
-    (stage.dir / "shop.html").write_text(copy.replace('data-checkout=""', 'data-checkout="/pay?order={order}"'))
+    (stage.dir / "shop.html").write_text(saved_page(stage, token_url="/token", checkout="/pay?order={order}"))
     page = stage.page()
     page.context.unroute_all()
+    page.route("**/token", lambda route: route.fulfill(status=401))
     page.goto(url)
-    says(page, "Please sign in")
+    says(page, "Sign in to take part")
+    page.unroute("**/token")
     sign_in(page, stage.run("key", "create", "web", "--role", "shop"), sub="ann")
-    says(page, "On sale now")
+    says(page, "Hold for me")
     sign_in(page, stage.run("key", "rotate", "web"), sub="ann")
     choose(page, "Hold for me")
     says(page, "It is yours")
@@ -217,8 +164,7 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     expect(page).to_have_url(f"{stage.front}/pay?order={order['id']}")
     page.evaluate("localStorage.clear()")
     page.goto(url)
-    choose(page, "Hold for me")
-    says(page, "The limit is 1 a person, and you have 1.")
+    says(page, f"Order {order['id']}")
 
 
 def standing_and_rate_limits_are_explained(stage: Stage) -> None:
@@ -229,13 +175,14 @@ def standing_and_rate_limits_are_explained(stage: Stage) -> None:
     page.context.unroute_all()
     sign_in(page, key, sub="bob", standing=1)
     page.goto(url)
-    choose(page, "Hold for me")
-    says(page, "Your account does not qualify for this sale. Nothing was ordered.")
+    says(page, "Your account does not qualify for this sale.")
+    expect(page.locator("#go")).to_be_hidden()
     stage.run("limit", "buyer", "1/10m")
     sign_in(page, key, sub="bob", standing=2)
     page.reload()
-    for button in ("Hold for me", "Give back", "Hold for me"):
-        choose(page, button)
+    choose(page, "Hold for me")
+    give_up(page, "Give back")
+    choose(page, "Hold for me")
     says(page, "Too many requests. Nothing was ordered. Try again in")
     assert len(orders(stage, "members")) == 1
 

@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import re
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -82,9 +83,9 @@ class Stage(Site):
             self.start(f"node-{node}", self.program, "serve", *place)
         until("all nodes", lambda: all(call(f"{self.url(node)}/readyz") for node in NODES))
 
-    def page(self) -> Page:
+    def page(self, locale: str = "en-US") -> Page:
         """The page of a new visitor."""
-        page = self.browser.new_context(viewport={"width": 1280, "height": 720}, reduced_motion="reduce").new_page()
+        page = self.browser.new_context(viewport={"width": 1280, "height": 720}, reduced_motion="reduce", locale=locale).new_page()
         page.on("pageerror", lambda error: self.errors.append(str(error)))
         page.on("console", lambda line: self.errors.append(line.text) if "Content Security Policy" in line.text else None)
         if self.options.from_disk:
@@ -119,8 +120,19 @@ class Stage(Site):
 
 
 def from_disk(route: Route) -> None:
-    path = urlsplit(route.request.url).path.replace("/shop/page/", "/")
-    route.fulfill(path=PAGES / ("shop.html" if path.startswith("/shop/") else "console/index.html" if path == "/console" else path[1:]))
+    path = urlsplit(route.request.url).path
+    if path.startswith("/shop/"):
+        return route.fallback() if path.startswith("/shop/page/") else route.fulfill(body=shop_page_from_disk(), content_type="text/html")
+    route.fulfill(path=PAGES / ("console/index.html" if path == "/console" else path[1:]))
+
+
+def shop_page_from_disk() -> str:
+    """Joins the files as pages/shop/mod.rs does."""
+    shop = PAGES / "shop"
+    modules = re.findall(r'^    include_str!\("(.*\.js)"\),', (shop / "mod.rs").read_text(), re.MULTILINE)
+    script = re.sub(r"^import .*", "", "".join((shop / module).read_text() for module in modules), flags=re.MULTILINE)
+    page = (shop / "page.html").read_text().replace(' src="main.js">', f">{script}")
+    return page.replace('<link rel="stylesheet" href="page.css">', f"<style>{(shop / 'page.css').read_text()}</style>")
 
 
 @contextmanager

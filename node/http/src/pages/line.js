@@ -1,5 +1,5 @@
 // @ts-check
-// The line on the shop page, which loads this file for a SKU that has one.
+// The line for copies of the shop page of 0.2.0, which load this file from the nodes. Its exports and `Page` must stay as they are.
 //
 // A waiting page reads only the board, which a cache serves, and computes its own rank. It asks a node for its place when its turn has come.
 

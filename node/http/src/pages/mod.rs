@@ -3,6 +3,8 @@
 //! Pages are not calls. They contain nothing of the cluster, so they need no key, and they ignore the parameters that newsletters add to
 //! links. The scripts in `tests/pages` try them in a browser.
 
+mod shop;
+
 use axum::response::{IntoResponse, Redirect, Response};
 use holdfast_api::paths;
 use http::Method;
@@ -42,12 +44,8 @@ pub(crate) fn find(listener: Listener, head: &Parts) -> Option<Response> {
         return None;
     }
     let path = head.uri.path();
-    if path.strip_prefix("/shop/").is_some_and(|sku| !sku.is_empty() && !sku.contains('/')) {
-        return Some(file(HTML, include_str!("shop.html"), ONE_FILE_POLICY, "max-age=300"));
-    }
-    // No SKU's page has a second segment.
-    if path == "/shop/page/line.js" {
-        return Some(file(SCRIPT, include_str!("line.js"), ONE_FILE_POLICY, "max-age=300"));
+    if let Some(response) = path.strip_prefix("/shop/").and_then(shop::find) {
+        return Some(response);
     }
     let of_console = path.strip_prefix(paths::CONSOLE).filter(|_| listener == Listener::Admin);
     if let Some((_, kind, content)) = CONSOLE.iter().find(|(name, ..)| Some(*name) == of_console) {

@@ -30,6 +30,7 @@ mod planted_bugs;
 mod policy_change;
 mod roles;
 mod shares;
+mod shop_page;
 mod signatures;
 mod starting;
 mod stock;

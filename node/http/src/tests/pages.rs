@@ -1,13 +1,6 @@
 //! The pages for browsers, as far as no browser is needed.
 
-use std::collections::BTreeSet;
-
-use holdfast_api::ProblemType;
-
 use super::{Shop, call, get, json};
-use crate::orders::CREATE_ORDER;
-
-const SHOP_PAGE: &str = include_str!("../pages/shop.html");
 
 #[tokio::test]
 async fn every_file_of_the_console_is_served_by_the_admin_listener_only() {
@@ -45,35 +38,5 @@ async fn only_a_browser_is_shown_the_way() {
     assert!(shop.api(browse("GET")).await.header("content-type").starts_with("text/html"));
     for reply in [shop.api(get("/")).await, shop.get("/").await, shop.api(browse("POST")).await] {
         assert_eq!(reply.problem(), "not-found");
-    }
-}
-
-#[tokio::test]
-async fn the_shop_page_is_small_and_the_same_for_every_sku() {
-    let shop = Shop::selling(1);
-    for path in ["/shop/tee", "/shop/Gig%20%2F%20floor?utm_source=mail"] {
-        let reply = shop.api(get(path)).await;
-        assert_eq!((reply.body.as_str(), reply.header("cache-control")), (Some(SHOP_PAGE), "max-age=300"));
-    }
-    assert!(SHOP_PAGE.len() < 15 << 10 && !SHOP_PAGE.contains("innerHTML"));
-    let left = shop.api(get("/v1/skus/tee/availability")).await.body;
-    assert_eq!((left["per_buyer_limit"].as_u64(), left["hold_ttl_ms"].as_u64()), (Some(2), Some(600_000)));
-}
-
-/// The page repeats an order after a 5xx, a 429 and `key-in-progress`. Everything else ends the purchase, with its own text or a general one.
-#[test]
-fn the_shop_page_agrees_with_the_contract_about_problems() {
-    let table = SHOP_PAGE.split_once("const REFUSALS = {").unwrap().1.split_once("\n};").unwrap().0;
-    let explained: BTreeSet<_> = table.lines().filter_map(|line| line.split('"').nth(1)).collect();
-    let problems = CREATE_ORDER.all_problems();
-    for name in &explained {
-        assert!(problems.iter().any(|kind| kind.to_string() == *name), "no order is answered {name}");
-    }
-    for kind in problems {
-        let is_repeated = kind.status() >= 500 || kind.status() == 429 || kind == ProblemType::KeyInProgress;
-        assert_eq!(is_repeated, kind.retry_may_help(), "{kind}");
-        assert!(is_repeated || kind.certainly_no_effect(), "{kind}: the page would say that nothing was ordered");
-        let is_about_the_sale = kind.status() == 409 && !is_repeated && kind != ProblemType::OlderMember;
-        assert!(!is_about_the_sale || explained.contains(kind.to_string().as_str()), "{kind} needs a text in REFUSALS");
     }
 }

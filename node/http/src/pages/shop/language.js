@@ -1,0 +1,68 @@
+// Chooses the language, fills in texts, and writes numbers and times as the buyer's locale does.
+
+import { now } from "./clock.js";
+import { shop } from "./settings.js";
+import { TEXTS } from "./texts/table.js";
+
+/** @import { TextName } from "./texts/table.js" */
+
+/** @param {string} locale */
+const formatsOf = (locale) => ({
+  number: new Intl.NumberFormat(locale),
+  minute: new Intl.DateTimeFormat(locale, { timeStyle: "short" }),
+  second: new Intl.DateTimeFormat(locale, { timeStyle: "medium" }),
+  day: new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeStyle: "short" }),
+  locale,
+});
+
+let language = "en";
+let formats = formatsOf(language);
+
+/** The link's `lang` comes first, then the shop's language, then the browser's. Returns the language. */
+export function chooseLanguage() {
+  const primary = (tag = "") => tag.toLowerCase().split("-")[0];
+  const isKnown = (tag = "") => /^[a-z]{2,3}$/.test(primary(tag)) && (primary(tag) in TEXTS || primary(tag) in shop.texts());
+  const asked = [new URLSearchParams(location.search).get("lang") ?? "", shop.language()].find(isKnown);
+  language = primary(asked ?? navigator.languages.find(isKnown) ?? "en");
+  try {
+    formats = formatsOf(navigator.languages.find((tag) => primary(tag) === language) ?? (asked ? language : navigator.language));
+  } catch {
+    formats = formatsOf(language);
+  }
+  return language;
+}
+
+/** @param {TextName} name @param {Record<string, string | number | undefined>} [values] */
+export function t(name, values = {}) {
+  const forms = String(shop.texts()[language]?.[name] ?? (TEXTS[language] ?? TEXTS.en)[name]).split("|");
+  const written = (/** @type {string | number} */ value) => (typeof value === "number" ? formats.number.format(value) : value);
+  return forms[values.count === 1 ? 0 : forms.length - 1].replace(/\{(\w+)\}/g, (_, key) => written(values[key] ?? ""));
+}
+
+/** Joins those that are there. @param {unknown[]} all */
+export const sentences = (...all) => all.filter(Boolean).join(language === "zh" ? "" : " ");
+
+/** A time of day, with its date unless that is today. @param {number} ms */
+export function timeText(ms) {
+  const at = new Date(ms);
+  if (at.toDateString() !== new Date(now()).toDateString()) return formats.day.format(at);
+  return (at.getSeconds() ? formats.second : formats.minute).format(at);
+}
+
+/** A length of time, rounded down. @param {number} ms */
+export function spanText(ms) {
+  const [unit, unitMs] = ms < 120000 ? ["second", 1000] : ms < 7200000 ? ["minute", 60000] : ["hour", 3600000];
+  return Math.floor(ms / unitMs).toLocaleString(formats.locale.startsWith(language) ? formats.locale : language, {
+    style: "unit",
+    unit,
+    unitDisplay: "long",
+  });
+}
+
+/** Empty once the time has come. @param {number} until */
+export function countdown(until) {
+  const left = Math.ceil((until - now()) / 1000);
+  if (!(left > 0)) return "";
+  const rest = new Date((left % 86400) * 1000).toISOString().slice(left < 3600 ? 14 : 11, 19);
+  return left < 86400 ? rest : t("days", { count: Math.floor(left / 86400), rest });
+}

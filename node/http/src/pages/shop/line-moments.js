@@ -1,0 +1,115 @@
+// What the page says about a line: only what the board proves.
+
+import { msOf, now } from "./clock.js";
+import { holdings } from "./holdings.js";
+import { sentences, spanText, t, timeText } from "./language.js";
+import { isAside, join, mayBeServed, prospectsOf } from "./line.js";
+import { allGoods, chosenGoods, goodsName, isOver } from "./sale.js";
+import { session } from "./session.js";
+import { myPlace, page } from "./state.js";
+
+/** @import { Availability, Board, KeptPlace, Moment } from "./types.js" */
+
+const lookingUp = () => ({ head: t("oneMoment"), text: t("lookingUp") });
+
+/** Nobody is served before this time. @param {Board} board */
+const lineOpening = (board) => Math.max(msOf(board.opens_at) || 0, msOf(board.draw?.draw_at) || 0);
+
+/** @param {Board} board */
+const sameChance = (board) => t("sameChance", { time: timeText(msOf(board.draw?.draw_at)) });
+
+/** @param {Board} board @param {number} least A cached board may not count this buyer yet. */
+function crowd(board, least = 0) {
+  const people = t("peopleWait", { count: Math.max(board.waiting, least) });
+  if (board.unlimited) return t("crowdOnly", { people });
+  const units = board.available || !board.held ? t("units", { count: board.available }) : t("heldUnits", { count: board.held });
+  return t("crowd", { people, units });
+}
+
+/** For a visitor without a waiting place. @param {Availability} sale @param {Board} board @returns {Moment} */
+export function outsideLine(sale, board) {
+  const isChosen = chosenGoods().length > 0;
+  const offer = (/** @type {string} */ go) => ({ go: isChosen ? go : t("chooseFirst"), action: isChosen ? join : undefined, choice: true });
+  const paused = sale.stopped && t("pausedJoin");
+  const ends = msOf(board.draw?.draw_at);
+  const head = t("joinDraw");
+  if (ends > now()) return { head, text: sentences(crowd(board), sameChance(board), paused), until: ends, ...offer(head) };
+  // Only the cluster knows whether this visitor has joined on another device.
+  const isSure = session.state === "guest" || holdings.areKnown;
+  const elsewhere = !isSure && t(session.state === "in" ? "joinedElsewhere" : "joinedSignIn");
+  if (sale.final) {
+    const text = sentences(t("crowdOnly", { people: t("peopleWait", { count: board.waiting }) }), t("hopeless"), elsewhere);
+    return { head: t("soldOut"), text, ...offer(t("joinLine")) };
+  }
+  const until = lineOpening(board);
+  const rule = t(board.draw ? (isSure ? "drawClosedYou" : "drawClosed") : "firstCome");
+  const text = sentences(crowd(board), rule, until > now() && t("opensAt", { time: timeText(until) }), paused, elsewhere);
+  return { head: t("soldInTurn"), text, until, ...offer(t("joinLine")) };
+}
+
+/** @param {Availability} sale @param {Board} board @param {KeptPlace} place @returns {Moment} */
+export function insideLine(sale, board, place) {
+  const names = place.choices?.map(goodsName).join(t("orElse"));
+  const terms = sentences(names && t("yourChoices", { names }), place.quantity > 1 && t("yourQuantity", { count: place.quantity }));
+  return { ...waitingMoment(sale, board, place), terms, place };
+}
+
+/** @param {Availability} sale @param {Board} board @param {KeptPlace} place @returns {Moment} */
+function waitingMoment(sale, board, place) {
+  if (mayBeServed(board, place) && !isAside(place)) return lookingUp();
+  if (isOver(sale)) return { head: t("saleClosed"), text: t("keepPlaceInCase") };
+  const until = lineOpening(board);
+  if (sale.stopped && until <= now()) return { head: t("salePaused"), text: t("keepPlaceInCase") };
+  const holdTimes = allGoods().flatMap(({ sku, hold_ttl_ms = 0 }) => (place.choices?.includes(sku) === false ? [] : [hold_ttl_ms]));
+  const ttl = board.offer_ttl_ms ?? (holdTimes.length ? Math.min(...holdTimes) : 0);
+  const waits = ttl ? t("offerWaits", { span: spanText(ttl) }) : t("orderAtTurn");
+  const stay = until > now() ? t("mayClose", { time: timeText(until), waits }) : t("keepOpen", { waits });
+  const advice = sentences(stay, sale.stopped && t("pausedEarly"));
+  if (board.draw && !board.draw.seed) {
+    const stage = msOf(board.draw.draw_at) > now() ? sameChance(board) : t("resultPending");
+    return { head: t(place.rank === undefined ? "inDraw" : "behindDraw"), text: sentences(crowd(board, 1), stage, advice), until };
+  }
+  if (place.rank === undefined) return { head: t("lineDrawn"), text: t("lookingUp") };
+  return { until, ...rankMoment(board, place, place.rank, advice) };
+}
+
+/** @param {Board} board @param {KeptPlace} place @param {number} rank @param {string} advice @returns {Moment} */
+function rankMoment(board, place, rank, advice) {
+  const prospects = prospectsOf(board, place);
+  const { quantity } = place;
+  const wasInDraw = place.ticket < (board.draw?.drawn ?? 0);
+  const opening = lineOpening(board);
+  // `final` speaks only of the places that the board has counted.
+  const isCounted = board.index >= (place.since ?? place.index);
+  if (prospects.every((one) => (one.final && isCounted) || one.available + one.held === 0)) {
+    if (mayBeServed(board, place)) return lookingUp();
+    const head = t(wasInDraw ? "notDrawn" : "soldOut");
+    return { head, text: sentences(place.choices && t("choicesGone", { count: prospects.length }), t("hopeless"), t("keepPlace")) };
+  }
+  // Choices share the capacity of their sale.
+  const total = (/** @type {"available" | "held"} */ part) => Math.min(board[part], prospects.reduce((sum, one) => sum + one[part], 0));
+  const back = t("mayComeBack", { count: total("held") });
+  const isShort = prospects.every((one) => one.available < quantity);
+  const wasPassed = place.choices ? prospects.some((one) => one.available > 0 || (one.served_to ?? -1) > rank) : true;
+  if (quantity > 1 && rank < board.front && isShort && wasPassed) {
+    return { head: t("together", { count: quantity }), text: sentences(t("tooFewFree", { back }), advice) };
+  }
+  // Those who were set aside before the front come first, too.
+  const before = Math.max(Math.min(rank, rank < board.front ? board.aside - 1 : rank - board.front + board.aside), 0);
+  if (prospects.some((one) => (before + 1) * board.max_quantity <= one.available)) {
+    const at = Math.max(opening, board.as_of_ms) + (board.per_second ? (1000 * before) / board.per_second : 0);
+    return { head: t("yoursAt", { time: timeText(Math.ceil(at / 1000) * 1000) }), text: advice };
+  }
+  const ahead = before ? t("ahead", { count: before }) : t("next");
+  const units = t("units", { count: total("available") + total("held") });
+  const text = total("available") ? t("aheadFor", { ahead, units }) : t("aheadBack", { ahead, back });
+  return { head: t(wasInDraw && isShort ? "notDrawnYet" : "inLine"), text: sentences(text, advice) };
+}
+
+/** How the buyer's last place ended, if no order says so. @param {boolean} hasOrders */
+export function placeNote(hasOrders) {
+  const { status, fate } = (page.board && myPlace()) ?? {};
+  if (status === "left") return t(fate === "removed" || fate === "refused" ? "placeEnded" : "placeLeft");
+  if (status === "over_limit") return t("placeOverLimit");
+  return status === "served" && !hasOrders ? t("placeServedEarlier") : "";
+}

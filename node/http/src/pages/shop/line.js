@@ -1,0 +1,149 @@
+// The buyer's place in a line or draw.
+//
+// A waiting page reads only the board, which a cache serves, and computes its own rank. It asks a node for its place when the board shows
+// that the place may have been served. In a sale the front says nothing about that: one unloved size sends it past everybody.
+
+import { call, read, skuPath } from "./calls.js";
+import { pause } from "./clock.js";
+import { sentences, spanText, t } from "./language.js";
+import { goOn, keepOrder } from "./orders.js";
+import { refusalText } from "./refusals.js";
+import { chosenGoods, hasLine } from "./sale.js";
+import { session, signIn } from "./session.js";
+import { canHash, rankOf } from "./shuffle.js";
+import { myPlace, page, waitingPlace } from "./state.js";
+
+/** @import { Answer, Board, KeptPlace, Place, Prospect } from "./types.js" */
+
+const JOIN_TRIES = 6;
+const LONGEST_JOIN_PAUSE_MS = 10000;
+export const ROLL_PAGE = 1000;
+
+/** The `turnMark` for which a node has said that the place still waits. */
+let waitedAt = "";
+/** The board's count of removed places at the last look, and when the roll was last searched for this one. */
+let removedSeen = 0;
+let removedChecked = 0;
+
+export const linePath = () => `${skuPath(page.sku)}/line`;
+
+/** Returns whether the cluster answered. */
+export async function readBoard() {
+  if (!hasLine()) {
+    page.board = undefined;
+    return true;
+  }
+  const { status, body } = await read(linePath());
+  if (status === 200 && !(page.board && body.as_of_ms < page.board.as_of_ms)) page.board = body;
+  return status === 200;
+}
+
+/** @param {Board} board @param {Place} place @returns {Prospect[]} */
+export const prospectsOf = (board, { choices }) => (choices ? (board.choices ?? []).filter(({ sku }) => choices.includes(sku)) : [board]);
+
+/**
+ * Empty while the place cannot have been served. Otherwise it changes whenever that may have happened.
+ * @param {Board} board @param {Place} place
+ */
+function turnMark(board, place) {
+  const { id, rank = Infinity, choices } = place;
+  if (!choices) return rank < board.front ? `${id} ${board.served}` : "";
+  const reached = prospectsOf(board, place).filter(({ served_to = -1 }) => rank <= served_to);
+  // Later places were served, so this one needs more units than were free. Its choices are served again only if units come back.
+  return reached.length ? `${id} ${reached.map(({ waiting, available, held }) => [waiting, available, held])}` : "";
+}
+
+/** Whether the board is ahead of what the page knows about its place. @param {Board} board @param {Place} place */
+export const mayBeServed = (board, place) => ![waitedAt, ""].includes(turnMark(board, place));
+
+/** Whether a node has said that the place waits although its turn has come. @param {Place} place */
+export const isAside = ({ id }) => waitedAt.startsWith(id);
+
+/** Follows a waiting place by the board. */
+export async function followPlace() {
+  const { board } = page;
+  await learnRank();
+  const place = waitingPlace();
+  if (!board || !place) return;
+  // A ticket that the board lacks is that of a removed SKU, or was lost in a restore.
+  const mayBeLost = board.index >= place.index && place.ticket >= board.joined;
+  const needsRank = place.rank === undefined && board.draw?.seed;
+  if (!(mayBeLost || needsRank || mayBeServed(board, place) || (await isRemoved(board, place.ticket)))) return;
+  const answer = await call("GET", `places/${place.id}`);
+  await takePlace(answer);
+  if (answer.body.status === "waiting" && answer.body.index >= board.index) waitedAt = turnMark(board, answer.body);
+}
+
+async function learnRank() {
+  const place = waitingPlace();
+  const { seed, drawn } = page.board?.draw ?? {};
+  if (!place || place.rank !== undefined || !seed || !canHash()) return;
+  const rank = await rankOf(place.ticket, drawn ?? 0, seed);
+  const latest = waitingPlace();
+  if (latest?.id === place.id) myPlace({ ...latest, rank });
+}
+
+/**
+ * Searches the roll, which a cache serves too. It waits for one look after a removal, because the cached roll may be older than the board.
+ * @param {Board} board @param {number} ticket
+ */
+async function isRemoved({ removed = 0 }, ticket) {
+  const isDue = removed === removedSeen && removed !== removedChecked;
+  removedSeen = removed;
+  if (!isDue) return false;
+  const { status, body } = await read(`${linePath()}/roll?from=${ticket - (ticket % ROLL_PAGE)}`);
+  const found = body.record?.some((/** @type {Place} */ told) => told.ticket === ticket && told.fate === "removed");
+  if (status === 200 && !found) removedChecked = removed;
+  return found;
+}
+
+/** Takes in a place and its order, unless a later answer is known. @param {Place} given */
+export function keepPlace({ order, ...place }) {
+  const old = myPlace();
+  if (old && place.index < old.index) return;
+  const goesOn = old?.id === place.id && old.status === "waiting";
+  myPlace({ rank: goesOn ? old.rank : undefined, ...place, since: goesOn ? (old.since ?? old.index) : place.index });
+  if (order) keepOrder(order);
+}
+
+/** Returns whether the answer was definite. @param {Answer} answer @returns {Promise<boolean>} */
+async function takePlace({ status, kind, body }) {
+  if (kind === "place-state") return takePlace(await call("GET", `places/${body.place}`));
+  if (kind === "unknown-place") {
+    page.note = t("placeGone");
+    myPlace({});
+  } else if (status === 200 || status === 202) keepPlace(body);
+  else return false;
+  return true;
+}
+
+export async function join() {
+  const choices = page.sale?.kind === "sale" ? chosenGoods().map(({ sku }) => sku) : undefined;
+  const json = { buyer: session.buyer, quantity: page.quantity, choices };
+  goOn();
+  for (let tries = 0; tries < JOIN_TRIES; tries++) {
+    const answer = await call("POST", linePath(), { json });
+    page.note = answer.kind === "place-state" ? t("hadPlace") : "";
+    if (await takePlace(answer)) return;
+    const wait = answer.body.retry_after_ms ?? 250 * 2 ** tries;
+    page.note = answer.status === 401 && session.token && tries === 0 ? "" : joinRefusal(answer, wait);
+    if (page.note) return;
+    page.note = t("askingAgain");
+    await pause(Math.min(wait, LONGEST_JOIN_PAUSE_MS));
+    await signIn();
+  }
+  page.note = t("mayNotBeInLine");
+}
+
+/** Empty if asking again may help. @param {Answer} answer @param {number} wait */
+function joinRefusal(answer, wait) {
+  const { status, kind, body } = answer;
+  if (kind === "line-full") return t(body.limit ? "joinedTooOften" : "lineFull");
+  if (status === 429) return wait > LONGEST_JOIN_PAUSE_MS ? sentences(t("tooMany"), t("tryAgainIn", { span: spanText(wait) })) : "";
+  return status >= 400 && status < 500 && !body.retry_after_ms ? refusalText(answer) : "";
+}
+
+/** @param {KeptPlace} place */
+export async function leave({ id }) {
+  if (!(await takePlace(await call("DELETE", `places/${id}`)))) page.note = t("mayHaveFailed");
+}

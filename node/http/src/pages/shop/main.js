@@ -1,0 +1,150 @@
+// Starts the shop page, looks at the cluster every few seconds, and runs the buyer's actions one at a time.
+
+import { syncClock } from "./calls.js";
+import { now, pause } from "./clock.js";
+import { element, write } from "./dom.js";
+import { holdings, readHoldings } from "./holdings.js";
+import { t } from "./language.js";
+import { followPlace, leave, readBoard } from "./line.js";
+import { moment } from "./moments.js";
+import { askForStep, extendOffers, isOffer, readOrders, urgentHold } from "./orders.js";
+import { watchPicker } from "./picker.js";
+import { checkDraw } from "./proof.js";
+import { settle } from "./purchase.js";
+import { readSale } from "./sale.js";
+import { session, signIn } from "./session.js";
+import { loadSettings } from "./settings.js";
+import { myPlace, myPurchase, page, waitingPlace } from "./state.js";
+import { draw, translate } from "./view.js";
+
+/** @import { TextName } from "./texts/table.js" */
+
+/** With its random part, a look every 3 to 6 seconds. That also keeps the connection open. */
+const LOOK_EVERY_MS = 3000;
+const DRAW_EVERY_MS = 500;
+/** The page shows what it has if its first look takes longer. */
+const FIRST_LOOK_MS = 4000;
+const DOUBLE_CLICK_MS = 600;
+/** Returns to the tab that come faster than this count as one. */
+const RETURN_MS = 1000;
+
+const question = /** @type {HTMLDialogElement} */ (element("question"));
+let hasSettings = false;
+let hasResumed = false;
+let clickedAt = -Infinity;
+let returnedAt = -Infinity;
+/** The order or place that the open question is about. */
+let askedAbout = "";
+
+async function look() {
+  if (!hasSettings) {
+    hasSettings = await loadSettings();
+    translate();
+  }
+  await syncClock();
+  const signedIn = hasSettings && signIn();
+  const isAnswered = (await readSale()) && (await readBoard());
+  page.trouble = isAnswered && hasSettings ? "" : t("noAnswer");
+  // A slow token address must not hold up a buyer who has a token.
+  if (!session.buyer) await signedIn;
+  await readHoldings();
+  await Promise.all([readOrders(), followPlace()]);
+  await extendOffers();
+  page.isReady = true;
+  if (session.buyer && !hasResumed && myPurchase().since) run(settle);
+  hasResumed ||= session.buyer !== "";
+  draw();
+}
+
+/** @param {() => unknown} action */
+async function run(action) {
+  if (page.isBusy) return;
+  Object.assign(page, { isBusy: true, note: "" });
+  try {
+    const done = action();
+    draw();
+    await done;
+    await extendOffers();
+  } finally {
+    page.isBusy = false;
+  }
+  // A refusal may come from what the buyer did on another device.
+  if (page.note) holdings.due = 0;
+  draw();
+  look();
+}
+
+/** A second click must not hit the button that has taken the place of the first. @param {string} id @param {() => unknown} clicked */
+function onClick(id, clicked) {
+  element(id).addEventListener("click", () => {
+    if (page.isBusy || (performance.now() - clickedAt >= DOUBLE_CLICK_MS && clicked())) clickedAt = performance.now();
+  });
+}
+
+/** @param {string} id @param {TextName} head @param {TextName} text @param {() => unknown} action */
+function askFirst(id, head, text, action) {
+  askedAbout = id;
+  write(element("question-head"), t(head));
+  write(element("question-text"), t(text));
+  question.returnValue = "";
+  question.onclose = () => question.returnValue === "give-up" && run(action);
+  question.showModal();
+  return true;
+}
+
+function tick() {
+  const { until = 0, order, place } = draw();
+  if (question.open && askedAbout !== (order ?? place)?.id) question.close("");
+  // On the second, so that the button wakes up with the countdown's end.
+  setTimeout(tick, until > now() ? (until - now()) % DRAW_EVERY_MS || DRAW_EVERY_MS : DRAW_EVERY_MS);
+}
+
+/** The buyer may have signed in, paid or joined elsewhere. */
+async function comeBack() {
+  if (document.hidden || !page.isReady || performance.now() - returnedAt < RETURN_MS) return;
+  returnedAt = performance.now();
+  session.due = 0;
+  holdings.due = 0;
+  await Promise.all([syncClock(true), extendOffers()]);
+  await look();
+}
+
+onClick("go", () => {
+  const { action } = moment();
+  return action && run(action);
+});
+onClick("extend", () => {
+  const { order } = moment();
+  return order && run(() => askForStep(order, "extend"));
+});
+onClick("release", () => {
+  const { order } = moment();
+  return order && askFirst(order.id, "askGiveBack", isOffer(order) ? "offerIsLost" : "holdIsLost", () => askForStep(order, "release"));
+});
+onClick("leave", () => {
+  const { place } = moment();
+  return place && askFirst(place.id, "askLeave", "placeIsLost", () => leave(place));
+});
+onClick("notify", () => Notification.requestPermission());
+element("check").addEventListener("click", async () => {
+  const [lots, place] = [page.board?.draw, myPlace()];
+  if (!lots || !place || element("check").ariaDisabled) return;
+  element("check").ariaDisabled = "true";
+  const tell = (/** @type {string} */ text) => write(element("checked"), text);
+  tell(await checkDraw(lots, place, tell));
+  element("check").ariaDisabled = null;
+});
+watchPicker(draw);
+document.addEventListener("visibilitychange", comeBack);
+addEventListener("focus", comeBack);
+addEventListener("storage", draw);
+addEventListener("resize", draw);
+
+translate();
+tick();
+setTimeout(() => Object.assign(page, { isReady: true }), FIRST_LOOK_MS);
+for (;;) {
+  // An error in one look must not end the next.
+  if (!document.hidden || !page.sale || waitingPlace() || urgentHold()) await look().catch(reportError);
+  await pause(LOOK_EVERY_MS);
+}

@@ -1,0 +1,86 @@
+// Decides what the page says and offers: first the buyer's own orders, then her place, then the sale.
+
+import { byButton } from "./button-moments.js";
+import { msOf, now } from "./clock.js";
+import { holdings, myUnits } from "./holdings.js";
+import { sentences, t, timeText } from "./language.js";
+import { insideLine, outsideLine, placeNote } from "./line-moments.js";
+import { isOffer, pay, unitsIn, urgentHold } from "./orders.js";
+import { buy } from "./purchase.js";
+import { goodsName, hasLine, isOver, limitNow } from "./sale.js";
+import { session } from "./session.js";
+import { shop } from "./settings.js";
+import { myOrders, myPlace, myPurchase, page, waitingPlace } from "./state.js";
+
+/** @import { KeptOrder, Moment, Order } from "./types.js" */
+
+/** @returns {Moment} */
+export function moment() {
+  const { sale, board } = page;
+  const { since } = myPurchase();
+  const hold = urgentHold();
+  if (since && (page.isBusy || !page.isReady)) return { head: t("ordering"), text: t("notTwice"), go: t("oneMoment") };
+  if (!page.isReady) return { head: t("oneMoment") };
+  if (hold) return holdMoment(hold);
+  if (since) return { head: t("mayHaveOrdered"), text: t("notTwice"), go: t("askAgain"), action: buy };
+  const place = waitingPlace();
+  if (sale && board && place) return insideLine(sale, board, place);
+  const paid = myOrders().filter((order) => order.status === "confirmed");
+  if (paid.length && !(page.wantsMore && canOrderMore())) return paidMoment(paid);
+  if (sale === null) return { head: t("notForSale"), text: t("checkLink") };
+  if (!sale || (hasLine() && !board)) return { head: t("oneMoment") };
+  if (isOver(sale)) return { head: t("saleClosed") };
+  const limit = limitNow();
+  const terms = limit < Infinity ? t("limit", { count: limit }) : "";
+  return { terms, ...forThisBuyer(board ? outsideLine(sale, board) : byButton(sale)) };
+}
+
+/** What an order has, unless the page's title says it all. @param {Order} order */
+export function contentOf({ lines }) {
+  if (lines.length === 1 && lines[0].sku === page.sku) return "";
+  return lines.map(({ sku, quantity }) => (quantity === 1 ? goodsName(sku) : `${quantity} × ${goodsName(sku)}`)).join(", ");
+}
+
+/** @param {KeptOrder} order @returns {Moment} */
+function holdMoment(order) {
+  const until = msOf(order.expires_at);
+  if (until <= now()) return { head: t("timeUp"), text: t("checkingOrder") };
+  const wasDrawn = (myPlace()?.ticket ?? Infinity) < (page.board?.draw?.drawn ?? 0);
+  const button = shop.checkout() ? { go: t("payNow"), action: () => pay(order) } : { go: t("heldForYou") };
+  const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), t("payInTime"));
+  return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: contentOf(order), until, order, ...button };
+}
+
+/** @param {KeptOrder[]} paid @returns {Moment} */
+function paidMoment(paid) {
+  const more = { go: t("orderMore"), action: () => Object.assign(page, { wantsMore: true }) };
+  const terms = paid.length === 1 ? contentOf(paid[0]) : "";
+  const head = t("yours", { count: unitsIn(paid) });
+  return { head, text: t("confirmed", { count: paid.length }), terms, ...(canOrderMore() ? more : {}) };
+}
+
+function canOrderMore() {
+  const { sale } = page;
+  // A line gives a buyer with a live order the same place again.
+  return Boolean(sale?.available && !hasLine() && !isOver(sale) && !sale.stopped && myUnits() < (sale.per_buyer_limit ?? Infinity));
+}
+
+/** Puts the button to sleep for a visitor who cannot use it. @param {Moment} open @returns {Moment} */
+function forThisBuyer(open) {
+  const barred = (/** @type {string} */ why) => ({ ...open, text: why, go: "", action: undefined });
+  if (session.state === "out") return { ...open, go: "", action: undefined };
+  if (!open.go) return open;
+  if (session.state === "unknown" || session.state === "failing") return { ...open, go: t("waitingForSignIn"), action: undefined };
+  if (!holdings.hasStanding) return barred(t("noStanding"));
+  if (myUnits() < limitNow()) return open;
+  const later = myUnits() < (page.sale?.per_buyer_limit ?? Infinity) && t("everybodyAt", { time: timeText(msOf(page.sale?.opens_at)) });
+  return barred(sentences(t("limitReached", { limit: limitNow(), count: myUnits() }), later));
+}
+
+/** The one remark under the buttons. */
+export function remark() {
+  const [newest] = myOrders();
+  const ended = newest && newest.status !== "held" && newest.status !== "confirmed" && !newest.seen && !waitingPlace() && t(newest.status);
+  const failing = session.state === "failing" && t("signInFailing");
+  return page.note || page.trouble || failing || (page.isReady && !urgentHold() && (ended || placeNote(Boolean(newest)))) || "";
+}

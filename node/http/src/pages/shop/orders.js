@@ -1,0 +1,106 @@
+// The orders that the buyer has: keeps them current, and extends, pays and gives back a hold.
+
+import { call } from "./calls.js";
+import { msOf, now } from "./clock.js";
+import { t } from "./language.js";
+import { allGoods } from "./sale.js";
+import { session } from "./session.js";
+import { shop } from "./settings.js";
+import { myOrders, myPurchase, page } from "./state.js";
+
+/** @import { Answer, KeptOrder, Order } from "./types.js" */
+
+const MOST_KEPT_ORDERS = 24;
+/** A node that does not answer must not keep a buyer from the checkout. */
+const BEFORE_PAYMENT_MS = 4000;
+
+export const isLive = (/** @type {Order} */ order) => order.status === "held" || order.status === "confirmed";
+export const isOffer = (/** @type {Order} */ order) => order.node === 0;
+
+/** The hold that ends first. */
+export function urgentHold() {
+  const holds = myOrders().filter((order) => order.status === "held");
+  return holds.sort((a, b) => msOf(a.expires_at) - msOf(b.expires_at)).at(0);
+}
+
+/** The units that these orders have of the page's goods: a basket may have others too. @param {Order[]} orders */
+export function unitsIn(orders) {
+  const isHere = (/** @type {string} */ sku) => !page.sale || allGoods().some((goods) => goods.sku === sku);
+  return orders.flatMap((order) => order.lines).reduce((sum, line) => sum + (isHere(line.sku) ? line.quantity : 0), 0);
+}
+
+/** Takes in an order, unless a later answer is known. @param {KeptOrder} order */
+export function keepOrder(order) {
+  const all = myOrders();
+  const old = all.find(({ id }) => id === order.id);
+  if (order.buyer !== session.buyer || (old && old.index > order.index)) return;
+  // "Nothing was ordered" must not stand beside a new order.
+  if (!old && isLive(order)) Object.assign(page, { note: "", wantsMore: false });
+  const extended = old?.extended || order.extended || msOf(order.expires_at) > msOf(old?.expires_at);
+  const kept = { missed: isOffer(order) && document.hidden, ...old, ...order, extended };
+  const newestFirst = [kept, ...all.filter((other) => other !== old)].sort((a, b) => msOf(b.created_at) - msOf(a.created_at));
+  myOrders(newestFirst.filter((one, at) => at === 0 || isLive(one) || one === kept).slice(0, MOST_KEPT_ORDERS));
+}
+
+/** @param {string} id @param {Partial<KeptOrder>} marks */
+function markOrder(id, marks) {
+  myOrders(myOrders().map((order) => (order.id === id ? { ...order, ...marks } : order)));
+}
+
+/** The page stops saying how the last order ended. */
+export function goOn() {
+  for (const order of myOrders()) if (!isLive(order)) markOrder(order.id, { seen: true });
+}
+
+/** @param {string} id @param {Answer} answer */
+function takeOrder(id, { status, kind, body }) {
+  if (status === 200) keepOrder(body);
+  if (kind === "unknown-order" || kind === "malformed") myOrders(myOrders().filter((order) => order.id !== id));
+}
+
+/** @param {string} id @param {AbortSignal} [signal] */
+export const readOrder = async (id, signal) => takeOrder(id, await call("GET", `orders/${id}`, signal && { signal }));
+
+/** Reads the holds and the newest order. Even an expired one may still be paid late. */
+export async function readOrders() {
+  const { order: older, ...purchase } = myPurchase();
+  if (older) {
+    keepOrder(older);
+    myPurchase(purchase);
+  }
+  const mayChange = (/** @type {KeptOrder} */ order) => order.status === "confirmed" || (order.status === "expired" && !order.seen);
+  await Promise.all(myOrders().map((order, at) => (order.status === "held" || (at === 0 && mayChange(order))) && readOrder(order.id)));
+}
+
+/** Returns whether the answer was definite. @param {string} id @param {"extend" | "release"} name @param {AbortSignal} [signal] */
+async function step(id, name, signal) {
+  const answer = await call("POST", `orders/${id}/${name}`, signal && { signal });
+  takeOrder(id, answer);
+  if (answer.status === 200 && name === "extend") markOrder(id, { extended: true });
+  if (answer.status === 409) await readOrder(id);
+  return answer.status === 200 || answer.status === 409;
+}
+
+/** @param {Order} order @param {"extend" | "release"} name */
+export async function askForStep(order, name) {
+  const isSame = (/** @type {Order} */ kept) => kept.id === order.id && kept.status === "held" && kept.expires_at === order.expires_at;
+  if (!(await step(order.id, name))) page.note = t("mayHaveFailed");
+  else if (name === "extend" && myOrders().some(isSame)) page.note = t("extendedBefore");
+}
+
+/** An offer is short so that absent buyers do not stall the line. This buyer is here. */
+export async function extendOffers() {
+  for (const order of myOrders()) {
+    const isShort = page.board?.offer_ttl_ms || order.missed;
+    if (!document.hidden && order.status === "held" && isOffer(order) && isShort && !order.extended) await step(order.id, "extend");
+  }
+}
+
+/** Leads to the checkout, unless the order was paid or has ended elsewhere. @param {KeptOrder} order */
+export async function pay(order) {
+  const { id, extended } = order;
+  const signal = AbortSignal.timeout(BEFORE_PAYMENT_MS);
+  await (isOffer(order) && !extended ? step(id, "extend", signal) : readOrder(id, signal));
+  const latest = myOrders().find((one) => one.id === id);
+  if (latest?.status === "held" && msOf(latest.expires_at) > now()) location.assign(shop.checkout().replaceAll("{order}", id));
+}

@@ -1,0 +1,80 @@
+// The choice of goods and quantity: one SKU for the button, up to four in their order for a line.
+
+import { now } from "./clock.js";
+import { element, resize, show, write } from "./dom.js";
+import { myUnits } from "./holdings.js";
+import { t, timeText } from "./language.js";
+import { allGoods, chosenGoods, goodsName, hasLine, isOver, limitNow, MOST_CHOICES, openingOf } from "./sale.js";
+import { ownLook } from "./settings.js";
+import { page } from "./state.js";
+
+/** @import { Offer } from "./types.js" */
+
+const MOST_OFFERED_UNITS = 10;
+/** Longer names get a row each. */
+const SHORT_NAME = 9;
+/** Above this, the number of units that are left is only noise. */
+const FEW_UNITS = 99;
+
+/** Calls `changed` after each choice of the buyer. @param {() => void} changed */
+export function watchPicker(changed) {
+  element("options").addEventListener("change", ({ target }) => {
+    if (!(target instanceof HTMLInputElement)) return;
+    const others = hasLine() ? page.picked.filter((sku) => sku !== target.value) : [];
+    page.picked = target.checked ? [...others, target.value] : others;
+    changed();
+  });
+  element("quantity").addEventListener("change", changed);
+}
+
+/** @param {boolean} isShown */
+export function drawPicker(isShown) {
+  const all = allGoods();
+  const chosen = chosenGoods();
+  show("goods", isShown && all.length > 1);
+  if (isShown && all.length > 1) drawOptions(all, chosen);
+  const select = /** @type {HTMLSelectElement} */ (element("quantity"));
+  const limits = [limitNow() - myUnits(), ...chosen.map((goods) => goods.per_buyer_limit ?? Infinity)];
+  const most = Math.max(Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, ...limits), 1);
+  if (isShown) resize(select, most, () => new Option(String(select.length + 1)));
+  page.quantity = Number(select.value) || 1;
+  show("choice", isShown && most > 1);
+}
+
+function newOption() {
+  const option = document.createElement("label");
+  option.append(...["input", "b", "small", "i"].map((tag) => document.createElement(tag)));
+  return option;
+}
+
+/** @param {Offer[]} all @param {Offer[]} chosen */
+function drawOptions(all, chosen) {
+  const isRanked = hasLine();
+  write(element("legend"), t(isRanked ? "chooseUpTo" : "choose", { count: Math.min(all.length, MOST_CHOICES) }));
+  const prices = all.map(({ sku }) => ownLook("price", sku));
+  element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => goodsName(sku).length > SHORT_NAME));
+  for (const [at, option] of resize(element("options"), all.length, newOption).entries()) {
+    const goods = all[at];
+    const [first, name, detail, badge] = Array.from(option.children);
+    const input = /** @type {HTMLInputElement} */ (first);
+    const place = chosen.indexOf(goods) + 1;
+    // A line takes a choice that is sold out: cancellations go to those who wait.
+    const isBarred = isOver(goods) || (isRanked ? chosen.length >= MOST_CHOICES : goods.final);
+    const type = isRanked ? "checkbox" : "radio";
+    const wanted = { type, name: "goods", value: goods.sku, checked: place > 0, disabled: isBarred && !place };
+    for (const [key, value] of Object.entries(wanted)) if (Reflect.get(input, key) !== value) Reflect.set(input, key, value);
+    option.className = goods.sold_out || input.disabled ? "option gone" : "option";
+    write(name, goodsName(goods.sku));
+    write(detail, [prices[at], stateText(goods)].filter(Boolean).join(" · "));
+    write(badge, isRanked && place ? String(place) : "");
+  }
+}
+
+/** @param {Offer} goods */
+function stateText(goods) {
+  if (isOver(goods)) return t("optionClosed");
+  if (goods.sold_out) return t(goods.final ? "optionSoldOut" : "optionTaken");
+  if (goods.stopped && !page.sale?.stopped) return t("optionPaused");
+  if (goods.opens_at !== page.sale?.opens_at && openingOf(goods) > now()) return t("optionFrom", { time: timeText(openingOf(goods)) });
+  return goods.available > FEW_UNITS ? t("optionAvailable") : t("left", { count: goods.available });
+}

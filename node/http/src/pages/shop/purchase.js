@@ -1,0 +1,74 @@
+// Places one order. Its key is stored before it is sent, so a second click, a reload or a dead node makes no second order.
+
+import { call, syncClock } from "./calls.js";
+import { msOf, now, pause } from "./clock.js";
+import { sentences, spanText, t } from "./language.js";
+import { goOn, keepOrder } from "./orders.js";
+import { refusalText } from "./refusals.js";
+import { chosenGoods, myPresale } from "./sale.js";
+import { session, signIn } from "./session.js";
+import { myPurchase, page } from "./state.js";
+import { randomId } from "./store.js";
+
+/** @import { Answer } from "./types.js" */
+
+const ORDER_PATIENCE_MS = 300000;
+const APPLY_WITHIN_MS = 8000;
+const LONGEST_ORDER_PAUSE_MS = 60000;
+
+export function buy() {
+  const last = myPurchase();
+  const { goods = page.sku, quantity } = last.since ? last : { goods: chosenGoods()[0].sku, quantity: page.quantity };
+  const isSame = last.key && quantity === last.quantity && goods === (last.goods ?? page.sku);
+  goOn();
+  myPurchase({ key: isSame ? last.key : randomId(), goods, quantity, doubt: last.doubt, since: now() });
+  return settle();
+}
+
+/** Whether a refusal will pass by itself. @param {Answer} answer @param {number} tries @param {number} deadline */
+function passesSoon({ status, kind, body }, tries, deadline) {
+  const openings = [body.opens_at, myPresale()?.opens_at].map(msOf);
+  const opensSoon = kind === "not-open" && openings.some((at) => at < deadline && !(at < msOf(body.server_time)));
+  return status === 429 || (status === 401 && session.token !== "" && tries === 0) || opensSoon;
+}
+
+/** Asks with the stored key until the answer is final. */
+export async function settle() {
+  for (let tries = 0; now() < (myPurchase().since ?? 0) + ORDER_PATIENCE_MS; tries++) {
+    const before = myPurchase();
+    const { key = "", goods = page.sku, quantity } = before;
+    const deadline = Math.max(now() + APPLY_WITHIN_MS, (before.doubt ?? 0) + 1);
+    const giveUp = (/** @type {string} */ note) => {
+      page.note = note;
+      myPurchase({ key, goods, quantity });
+    };
+    myPurchase({ ...before, doubt: deadline });
+    const headers = { "Idempotency-Key": key, "Apply-Before": String(deadline) };
+    const answer = await call("POST", "orders", { headers, json: { buyer: session.buyer, lines: [{ sku: goods, quantity }] } });
+    const { status, kind, stamp, body } = answer;
+    page.note = "";
+    if (status === 201) keepOrder(body);
+    // Another tab has the answer.
+    if (myPurchase().key !== key) return;
+    if (status === 201) return void myPurchase({});
+    const isRefused = status >= 400 && status < 500 && kind !== "key-in-progress";
+    if (isRefused && myPurchase().doubt === deadline) myPurchase(before);
+    if (isRefused && !passesSoon(answer, tries, deadline)) {
+      if (stamp >= (myPurchase().doubt ?? 0)) return giveUp(sentences(refusalText(answer), t("nothingOrdered")));
+      if (!stamp) {
+        page.note = refusalText(answer);
+        return;
+      }
+    }
+    const wait = Math.max(body.retry_after_ms ?? 0, Math.min(250 * 2 ** tries, 2000));
+    if (status === 429 && wait > LONGEST_ORDER_PAUSE_MS && !myPurchase().doubt) {
+      return giveUp(sentences(t("tooMany"), t("nothingOrdered"), t("tryAgainIn", { span: spanText(Math.ceil(wait / 60000) * 60000) })));
+    }
+    page.note = status === 429 ? sentences(t("tooMany"), t("askingAgainIn", { span: spanText(wait + 999) })) : t("askingAgain");
+    await pause(wait);
+    await Promise.all([syncClock(true), signIn()]);
+  }
+  const { since, doubt } = myPurchase();
+  page.note = since && !doubt ? sentences(t("nothingOrdered"), t("tryAgain")) : "";
+  if (page.note) myPurchase({});
+}

@@ -1,0 +1,71 @@
+// What is for sale, and on which terms for this buyer. A cache may have answered, so times are judged by the clock.
+
+import { read, skuPath } from "./calls.js";
+import { msOf, now } from "./clock.js";
+import { t } from "./language.js";
+import { session } from "./session.js";
+import { page } from "./state.js";
+
+/** @import { Offer } from "./types.js" */
+
+export const MOST_CHOICES = 4;
+
+/** Returns whether the cluster answered. @returns {Promise<boolean>} */
+export async function readSale() {
+  const { status, kind, body } = page.sku ? await read(`${skuPath(page.sku)}/availability`) : { status: 0, kind: "malformed", body: {} };
+  if (kind === "unknown-sku" || kind === "malformed") page.sale = null;
+  else if (status !== 200) return false;
+  else if (body.top_sale && body.top_sale !== page.sku && body.waiting >= 0) {
+    // Only the top sale has the line.
+    page.picked = body.kind === "sale" ? [] : [page.sku];
+    page.sku = body.top_sale;
+    return readSale();
+  } else page.sale = body;
+  return true;
+}
+
+export const hasLine = () => page.sale?.waiting !== undefined;
+
+/** Everything that can be ordered here. @returns {Offer[]} */
+export const allGoods = () => (page.sale?.kind === "sale" ? (page.sale.skus ?? []) : page.sale ? [page.sale] : []).filter(isGoods);
+
+const isGoods = (/** @type {Offer} */ offer) => offer.kind !== "sale";
+
+/** What the buyer has chosen, best first. A single SKU needs no choice. */
+export function chosenGoods() {
+  const all = allGoods();
+  if (all.length === 1) return all;
+  return page.picked.flatMap((sku) => all.filter((goods) => goods.sku === sku)).slice(0, hasLine() ? MOST_CHOICES : 1);
+}
+
+/** The title of goods, without that of the sale in front, and with that of an inner sale. @param {string} sku @returns {string} */
+export function goodsName(sku) {
+  const goods = page.sale?.skus?.find((one) => one.sku === sku);
+  if (!goods) return (sku === page.sku && page.sale?.title) || sku;
+  const whole = goods.title || sku;
+  const front = page.sale?.title;
+  const name = (front && whole.startsWith(front) && /^\s*[,:/·–-]\s*(.+)/.exec(whole.slice(front.length))?.[1]) || whole;
+  return goods.sale && goods.sale !== page.sku ? t("within", { sale: goodsName(goods.sale), name }) : name;
+}
+
+/** @param {Offer} offer */
+export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped);
+
+/** The presales that have not ended, earliest first. */
+export const comingPresales = () =>
+  (page.sale?.presales ?? []).filter((presale) => msOf(presale.closes_at) > now()).sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
+
+export const myPresale = () => comingPresales().find((presale) => presale.name === session.presale);
+
+/** When this buyer may order these goods. A presale passes only the opening of the whole sale. @param {Offer} offer */
+export function openingOf(offer) {
+  const presale = myPresale();
+  const isEarly = presale && presale.available > 0 && offer.opens_at === page.sale?.opens_at;
+  return (isEarly ? msOf(presale.opens_at) : offer.state === "not_open" && msOf(offer.opens_at)) || 0;
+}
+
+/** The presale in which the buyer would order next. */
+export const usablePresale = () => (myPresale()?.available ? myPresale() : undefined);
+
+/** Most units that the buyer may have of the page's SKU now. */
+export const limitNow = () => Math.min(page.sale?.per_buyer_limit ?? Infinity, usablePresale()?.per_buyer_limit ?? Infinity);

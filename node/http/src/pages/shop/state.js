@@ -1,0 +1,48 @@
+// What the page knows. The buyer's own records are in the browser's storage, so that all tabs see the same.
+
+import { session } from "./session.js";
+import { namedSku } from "./settings.js";
+import { stored } from "./store.js";
+
+/** @import { Availability, Board, KeptOrder, KeptPlace, Purchase } from "./types.js" */
+
+export const page = {
+  /** The SKU of the address, or the sale above it if that has a line. */
+  sku: namedSku(),
+  /** `null`: there is no such SKU. @type {Availability | null | undefined} */
+  sale: undefined,
+  /** @type {Board | undefined} */
+  board: undefined,
+  /** The goods that the buyer has chosen, best first. @type {string[]} */
+  picked: [],
+  quantity: 1,
+  /** Whether the first look is complete, or has taken too long to wait for. */
+  isReady: false,
+  isBusy: false,
+  /** A buyer with a confirmed order has asked for the button again. */
+  wantsMore: false,
+  /** The result of the last action. */
+  note: "",
+  /** Why the page may be out of date. */
+  trouble: "",
+};
+
+/** @param {string} part @param {unknown} [next] */
+const own = (part, next) => (session.buyer ? stored(`${session.buyer} ${page.sku}${part}`, next) : undefined);
+
+/** Each of these reads a record, or replaces it first. @type {(next?: Purchase) => Purchase} */
+export const myPurchase = (next) => own("", next) ?? {};
+
+/** Newest first. @type {(next?: KeptOrder[]) => KeptOrder[]} */
+export const myOrders = (next) => own("\norders", next) ?? [];
+
+/** @param {KeptPlace | Record<string, never>} [next] @returns {KeptPlace | undefined} */
+export function myPlace(next) {
+  const place = own("\nplace", next);
+  return place?.id ? place : undefined;
+}
+
+export function waitingPlace() {
+  const place = myPlace();
+  return page.board && place?.status === "waiting" ? place : undefined;
+}

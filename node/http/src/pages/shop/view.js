@@ -1,0 +1,110 @@
+// Puts the present moment on the screen.
+
+import { announce, mayAskToNotify } from "./announce.js";
+import { useColour } from "./colour.js";
+import { element, resize, show, write } from "./dom.js";
+import { chooseLanguage, countdown, sentences, t } from "./language.js";
+import { contentOf, moment, remark } from "./moments.js";
+import { isLive, unitsIn } from "./orders.js";
+import { drawPicker } from "./picker.js";
+import { verifyCommand } from "./proof.js";
+import { chosenGoods } from "./sale.js";
+import { session } from "./session.js";
+import { lookOf, shop } from "./settings.js";
+import { canHash } from "./shuffle.js";
+import { myOrders, myPlace, page } from "./state.js";
+
+/** @import { Look, Moment } from "./types.js" */
+/** @import { TextName } from "./texts/table.js" */
+
+let colourInUse = "";
+/** The height above the button, and the width of the window at which it was measured. */
+let kept = { height: 0, width: 0 };
+
+/** Writes the texts that never change. */
+export function translate() {
+  document.documentElement.lang = chooseLanguage();
+  for (const target of Array.from(document.querySelectorAll("[data-text]"))) {
+    write(target, t(/** @type {TextName} */ (target.getAttribute("data-text"))));
+  }
+}
+
+export function draw() {
+  const shown = moment();
+  const { head, text, terms, until = 0, figure, go, action, order, place } = shown;
+  const title = page.sale?.title || (page.sale === undefined ? "" : page.sku) || t("shop");
+  const texts = { title, terms, head, text, go, timer: countdown(until) || figure, note: remark() };
+  for (const [id, value] of Object.entries(texts)) write(element(id), value);
+  announce(title, order);
+  drawLook(shown);
+  drawPicker(Boolean(shown.choice));
+  drawOrders(shown);
+  drawProof();
+  show("go", go);
+  // Unlike `disabled`, this keeps the focus.
+  element("go").setAttribute("aria-disabled", String(page.isBusy || !action));
+  show("sign-in", session.state === "out" && page.sale);
+  element("sign-in").setAttribute("href", shop.signIn().replaceAll("{page}", encodeURIComponent(location.pathname + location.search)));
+  show("release", order);
+  show("extend", order && !order.extended);
+  show("leave", place);
+  show("notify", place && mayAskToNotify());
+  holdButtonStill(Boolean(shown.choice));
+  return shown;
+}
+
+/** The button must not jump away when the sale opens. @param {boolean} isChoosing */
+function holdButtonStill(isChoosing) {
+  const above = document.getElementsByTagName("section")[0];
+  if (!isChoosing || kept.width !== innerWidth) {
+    above.style.minHeight = "";
+    kept = { height: 0, width: innerWidth };
+  }
+  const { height } = above.getBoundingClientRect();
+  if (!isChoosing || height <= kept.height) return;
+  kept.height = height;
+  above.style.minHeight = `${height}px`;
+}
+
+/** @param {Moment} shown */
+function drawLook({ order, choice }) {
+  const around = [page.sku, page.sale?.sale ?? "", page.sale?.top_sale ?? ""];
+  const goods = (order ?? myOrders().find(isLive))?.lines[0]?.sku;
+  const look = (/** @type {keyof Look} */ part) => lookOf(part, [(choice ? chosenGoods()[0]?.sku : goods) ?? "", ...around]);
+  const colour = lookOf("colour", around);
+  if (colour !== colourInUse) useColour(colour);
+  colourInUse = colour;
+  write(element("price"), page.sale ? look("price") : "");
+  const picture = /** @type {HTMLImageElement} */ (element("picture"));
+  const source = page.sale === null ? "" : look("picture");
+  if (source && picture.getAttribute("src") !== source) picture.src = source;
+  const isShown = source !== "" && !(picture.complete && picture.naturalWidth === 0);
+  show("picture", isShown);
+  picture.parentElement?.classList.toggle("pictured", isShown);
+}
+
+/** The small print, and a list if the moment is not about the buyer's only order. @param {Moment} shown */
+function drawOrders({ place, choice }) {
+  const live = page.isReady ? myOrders().filter(isLive) : [];
+  const listed = live.length > 1 || place || choice ? live : [];
+  show("others", listed.length);
+  for (const [at, item] of resize(element("orders"), listed.length, () => document.createElement("li")).entries()) {
+    const order = listed[at];
+    const content = contentOf(order) || t("units", { count: unitsIn([order]) });
+    write(item, `${t(order.status === "held" ? "listedHeld" : "listedConfirmed", { content })}\n${t("order", { id: order.id })}`);
+  }
+  const ticket = place && t("ticket", { ticket: String(place.ticket), receipt: place.receipt });
+  write(element("small"), ticket || (live.length > listed.length ? t("order", { id: live[0].id }) : ""));
+}
+
+function drawProof() {
+  const { seed, drawn, beacon, number } = page.board?.draw ?? {};
+  const place = myPlace();
+  const tookPart = seed && drawn && place && place.ticket < drawn;
+  show("proof", tookPart);
+  if (!tookPart) return;
+  const turn = place.rank !== undefined && t("proofTurn", { ticket: String(place.ticket), turn: place.rank + 1, count: drawn });
+  write(element("proof-text"), sentences(turn, beacon ? t("proofBeacon", { beacon, number: number ?? "" }) : t("proofNoBeacon")));
+  write(element("command"), verifyCommand(place));
+  show("check", canHash());
+}
