@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use holdfast_api::{CreateLine, CreateOrder, KeyError, KeyedOrder, Metadata, key_header, parse_key};
+use holdfast_api::{CreateLine, KeyError, Metadata, NewKeyedOrder, NewOrder, key_header, parse_key};
 use thiserror::Error;
 
 use crate::cluster_clock::millis;
@@ -60,6 +60,7 @@ pub struct OrderDraft {
     pub(crate) hold_ttl_ms: Option<u64>,
     pub(crate) reference: Option<String>,
     pub(crate) metadata: Option<Metadata>,
+    pub(crate) presale: Option<String>,
     pub(crate) fate: Fate,
 }
 
@@ -74,6 +75,7 @@ impl OrderDraft {
             hold_ttl_ms: None,
             reference: None,
             metadata: None,
+            presale: None,
             fate: Fate::Settled,
         }
     }
@@ -113,6 +115,14 @@ impl OrderDraft {
         self
     }
 
+    /// Orders in this presale, to which the shop has found the buyer entitled. It has no effect unless such a presale runs. A buyer's token
+    /// must not send this: it names its presale itself.
+    #[must_use]
+    pub fn presale(mut self, name: impl Into<String>) -> Self {
+        self.presale = Some(name.into());
+        self
+    }
+
     /// Uses this key instead: one that you stored before a restart, for example.
     ///
     /// A draft that is rebuilt with a stored key does not know its earlier attempts. For
@@ -129,27 +139,18 @@ impl OrderDraft {
         &self.key
     }
 
-    pub(crate) fn body(&self) -> CreateOrder<'_> {
-        CreateOrder {
-            buyer: self.buyer.as_str().into(),
-            lines: create_lines(&self.lines),
-            confirm: self.confirm,
-            hold_ttl_ms: self.hold_ttl_ms,
-            reference: self.reference.as_deref().map(Into::into),
-            metadata: self.metadata.clone(),
-        }
+    pub(crate) fn body(&self) -> NewOrder<'_> {
+        let mut order = NewOrder::new(self.buyer.as_str(), create_lines(&self.lines));
+        order.confirm = self.confirm;
+        order.hold_ttl_ms = self.hold_ttl_ms;
+        order.reference = self.reference.as_deref().map(Into::into);
+        order.metadata.clone_from(&self.metadata);
+        order.presale = self.presale.as_deref().map(Into::into);
+        order
     }
 
-    pub(crate) fn keyed_body(&self) -> KeyedOrder<'_> {
-        KeyedOrder {
-            idempotency_key: self.key.as_str().into(),
-            buyer: self.buyer.as_str().into(),
-            lines: create_lines(&self.lines),
-            confirm: self.confirm,
-            hold_ttl_ms: self.hold_ttl_ms,
-            reference: self.reference.as_deref().map(Into::into),
-            metadata: self.metadata.clone(),
-        }
+    pub(crate) fn keyed_body(&self) -> NewKeyedOrder<'_> {
+        self.body().keyed(self.key.as_str())
     }
 }
 

@@ -98,7 +98,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
-//! | `client`, `orders`, `place`, `place_many`, `skus`, `cluster`, `access`, `events` | the calls |
+//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `cluster`, `access`, `events` | the calls |
 //! | `call`, `verdict`, `fate`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
@@ -129,6 +129,7 @@ mod orders;
 mod pace;
 mod place;
 mod place_many;
+mod sales;
 mod skus;
 mod sse;
 mod transport;

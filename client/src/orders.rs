@@ -91,12 +91,7 @@ impl Client {
 
     /// How many units of a SKU can be bought now. `consistency` says how fresh the answer must be.
     pub async fn availability(&self, sku: &str, consistency: Consistency) -> Result<Availability, ClientError> {
-        let word = match consistency {
-            Consistency::Local => "local",
-            Consistency::Linearizable => "linearizable",
-        };
-        let target = with_query(&paths::fill(paths::AVAILABILITY, sku), &[("consistency", Some(word.to_owned()))]);
-        self.answer(&Call::read(Listener::Api, target)).await
+        self.availability_info(sku, consistency).await.map(Availability::from)
     }
 
     async fn return_units(&self, pattern: &str, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {

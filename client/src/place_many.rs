@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use holdfast_api::limits::MAX_BATCH_ORDERS;
-use holdfast_api::{BatchAnswer, BatchResult, CreateOrders, Order, Problem, paths};
+use holdfast_api::{BatchAnswer, BatchResult, NewOrders, Order, Problem, paths};
 
 use crate::call::{Attempt, Call, give_up, read_body, read_problem};
 use crate::endpoints::Listener;
@@ -76,7 +76,7 @@ impl<'a> Batch<'a> {
         self.open().for_each(|(draft, state)| state.before = draft.fate);
         let open = self.drafts.iter().zip(&self.states).filter(|(_, state)| state.result.is_none());
         let orders = open.map(|(draft, _)| draft.keyed_body()).collect();
-        Call::write(Listener::Api, Effect::Bounded, paths::ORDERS_BATCH.to_owned()).with_body(&CreateOrders { orders })
+        Call::write(Listener::Api, Effect::Bounded, paths::ORDERS_BATCH.to_owned()).with_body(&NewOrders::new(orders))
     }
 
     fn note_sent(&mut self, effect: Effect, until: Option<u64>) {

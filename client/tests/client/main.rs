@@ -14,6 +14,7 @@ mod operators;
 #[cfg(feature = "oracle")]
 mod oracle;
 mod orders;
+mod sales;
 mod scenarios;
 mod script;
 

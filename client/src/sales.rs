@@ -1,0 +1,92 @@
+//! Sales and presales: the calls of SKUs in the types that know them.
+//!
+//! A sale is a SKU with other SKUs under it, so it has no calls of its own. The methods of `skus` send the same requests in the released types.
+
+use holdfast_api::{AdjustStock, AuditInfo, AvailabilityInfo, Consistency, NewSku, SkuInfo, SkuPage, SkuPatch, SkuQuery, headers, paths};
+use http::Method;
+
+use crate::call::Call;
+use crate::endpoints::Listener;
+use crate::fate::Effect;
+use crate::orders::with_query;
+use crate::{Client, ClientError, IdempotencyKey};
+
+impl Client {
+    /// Like [`create_sku`](Self::create_sku), and also creates a sale, goods in a sale, or a SKU with presales.
+    ///
+    /// ```no_run
+    /// # async fn create(client: holdfast_client::Client) -> Result<(), holdfast_client::ClientError> {
+    /// use holdfast_client::api::NewSku;
+    ///
+    /// let mut sale = NewSku::sale("runner");
+    /// sale.per_buyer_limit = Some(1);
+    /// client.add_sku(&sale).await?;
+    /// let mut size = NewSku::goods("runner-42");
+    /// (size.sale, size.stock) = (Some("runner".into()), Some(800));
+    /// client.add_sku(&size).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn add_sku(&self, sku: &NewSku) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::SKUS.to_owned()).with_body(sku)?).await
+    }
+
+    /// Like [`sku`](Self::sku), with its kind, its sale and its presales.
+    pub async fn sku_info(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::read(Listener::Admin, paths::fill(paths::SKU, sku))).await
+    }
+
+    /// Like [`skus`](Self::skus), and can list only the SKUs under a sale, or those of one kind.
+    pub async fn sku_page(&self, query: &SkuQuery) -> Result<SkuPage, ClientError> {
+        let values = [
+            ("cursor", query.cursor.clone()),
+            ("limit", query.limit.map(|limit| limit.to_string())),
+            ("sale", query.sale.clone()),
+            ("kind", query.kind.map(|kind| kind.to_string())),
+        ];
+        self.answer(&Call::read(Listener::Admin, with_query(paths::SKUS, &values))).await
+    }
+
+    /// Like [`patch_sku`](Self::patch_sku), and also moves goods into or out of a sale, and replaces the list of presales.
+    pub async fn change_sku(&self, sku: &str, version: u64, patch: &SkuPatch) -> Result<SkuInfo, ClientError> {
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::SKU, sku))
+            .with_body(patch)?
+            .with_header("if-match", format!("\"{version}\""));
+        call.request.method = Method::PATCH;
+        self.answer(&call).await
+    }
+
+    /// Like [`adjust_stock`](Self::adjust_stock). The stock of a sale is its capacity.
+    pub async fn adjust_sku(&self, sku: &str, key: &IdempotencyKey, adjustment: &AdjustStock) -> Result<SkuInfo, ClientError> {
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ADJUSTMENTS, sku))
+            .with_body(adjustment)?
+            .with_header(headers::IDEMPOTENCY_KEY, key.header());
+        call.key = Some(key.as_str().to_owned());
+        self.answer(&call).await
+    }
+
+    /// Like [`close_sku`](Self::close_sku). Stopping a sale stops everything under it, and its presales.
+    pub async fn stop_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::CLOSE, sku))).await
+    }
+
+    /// Like [`open_sku`](Self::open_sku). The hours and stops of the sales above it still apply.
+    pub async fn resume_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::OPEN, sku))).await
+    }
+
+    /// Like [`audit`](Self::audit). That of a sale also has the units of everything under it, at the same log index.
+    pub async fn audit_info(&self, sku: &str) -> Result<AuditInfo, ClientError> {
+        self.answer(&Call::read(Listener::Admin, paths::fill(paths::AUDIT, sku))).await
+    }
+
+    /// Like [`availability`](Self::availability), with the presales. That of a sale also has everything under it, at the same log index.
+    pub async fn availability_info(&self, sku: &str, consistency: Consistency) -> Result<AvailabilityInfo, ClientError> {
+        let word = match consistency {
+            Consistency::Local => "local",
+            Consistency::Linearizable => "linearizable",
+        };
+        let target = with_query(&paths::fill(paths::AVAILABILITY, sku), &[("consistency", Some(word.to_owned()))]);
+        self.answer(&Call::read(Listener::Api, target)).await
+    }
+}
