@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
-use holdfast_client::api::{Metadata, parse_metadata};
-use holdfast_client::{IdempotencyKey, OrderDraft};
+use holdfast_client::api::{Metadata, ProblemType, parse_metadata};
+use holdfast_client::{ClientError, IdempotencyKey, OrderDraft};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -33,6 +33,9 @@ pub(crate) struct BuyArgs {
     /// What else to note on the order: a JSON object of up to 1 KiB, for example '{"channel":"web"}'.
     #[arg(long, value_name = "JSON", value_parser = read_metadata)]
     metadata: Option<Metadata>,
+    /// Order in this presale. It has no effect unless such a presale runs. Not with a buyer's token, which names its presale itself.
+    #[arg(long, value_name = "NAME")]
+    presale: Option<String>,
     /// Idempotency key. Repeating the command with the same key never orders twice. Random if omitted.
     #[arg(long, value_name = "KEY", value_parser = read_key)]
     key: Option<IdempotencyKey>,
@@ -49,7 +52,15 @@ impl BuyArgs {
 /// Places the order and shows it.
 pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     let endpoints = args.endpoints.clone();
-    let placed = endpoints.client()?.place(&mut draft(args)).await?;
+    let advice = args.presale.as_ref().map(|name| format!("`holdfast presale list` shows whether the presale {name} runs."));
+    let placed = endpoints.client()?.place(&mut draft(args)).await.map_err(|mut error| {
+        if let (ClientError::Refused(problem), Some(advice), false) = (&mut error, advice, endpoints.json)
+            && problem.kind() == Some(ProblemType::NotOpen)
+        {
+            problem.detail = format!("{} {advice}", problem.detail).into();
+        }
+        error
+    })?;
     if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order.into()) }
 }
 
@@ -66,6 +77,9 @@ fn draft(args: BuyArgs) -> OrderDraft {
     }
     if let Some(metadata) = args.metadata {
         draft = draft.metadata(metadata);
+    }
+    if let Some(presale) = args.presale {
+        draft = draft.presale(presale);
     }
     if let Some(key) = args.key {
         draft = draft.under(key);

@@ -38,6 +38,12 @@ impl Endpoints {
         Client::new(self.config())
     }
 
+    /// A client that sends every call to the admin addresses. For commands of operators: --api may be a cache, or left at its default.
+    pub(crate) fn admin_client(&self) -> Result<Client, ClientError> {
+        let config = self.config();
+        Client::new(ClientConfig { api: config.admin.clone(), ..config })
+    }
+
     /// A client with short timeouts, so that `status` answers soon even if nodes hang.
     pub(crate) fn impatient_client(&self) -> Result<Client, ClientError> {
         Client::new(ClientConfig { attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..self.config() })

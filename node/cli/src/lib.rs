@@ -25,7 +25,9 @@ pub mod list;
 mod member;
 pub mod order;
 pub mod output;
+mod presale;
 pub mod progress;
+mod sale;
 mod screen;
 pub mod sku;
 mod spreadsheet;
@@ -69,6 +71,8 @@ macro_rules! commands {
 
 commands! {
     Sku(sku::SkuArgs),
+    Sale(sale::SaleArgs),
+    Presale(presale::PresaleArgs),
     Buy(buy::BuyArgs),
     Line(line::LineArgs),
     Order(order::OrderArgs),

@@ -38,6 +38,8 @@ pub const EXPORT_START_BYTES: u64 = 4 << 10;
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
 /// How often `sku set` tries if somebody else changes the settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
+/// How often `sku import` and `sku set` may change a SKU from the same stock while the cluster remembers the keys.
+pub const MAX_EQUAL_UPDATES: u32 = 1_000;
 /// Most orders of one run of `order cancel --sku`, which keeps them in memory.
 pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 /// Requests that `order cancel --sku` has under way.

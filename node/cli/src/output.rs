@@ -62,6 +62,19 @@ pub(crate) fn table_lines<const N: usize>(head: [&str; N], rows: &[[String; N]])
     [&head].into_iter().chain(rows).map(aligned).collect()
 }
 
+/// Like [`table_lines`], without the last column if no row has anything in it.
+pub(crate) fn trimmed_table_lines<const N: usize>(mut head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
+    if rows.iter().all(|row| row[N - 1].is_empty()) {
+        head[N - 1] = "";
+    }
+    table_lines(head, rows)
+}
+
+/// A number of units. That of a SKU without a limit is huge and means nothing.
+pub(crate) fn units(number: u64, is_unlimited: bool) -> String {
+    if is_unlimited { "no limit".to_owned() } else { number.to_string() }
+}
+
 /// A number with its noun, which gets an `s` unless the number is 1.
 pub fn counted(number: u64, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })

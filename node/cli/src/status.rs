@@ -2,7 +2,7 @@
 
 use clap::Args;
 use holdfast_api::alarms::{cluster_alarms, health_alarms, in_words};
-use holdfast_client::api::{Access, AccessMode, Audit, ClusterHealth, ClusterStatus, Member, MemberChange, ProblemType, Standing};
+use holdfast_client::api::{Access, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, ProblemType, Standing};
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use serde::Serialize;
@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::limits::STATUS_WATCH_PAUSE;
 use crate::output::{self, or_dash};
 use crate::screen::Screen;
-use crate::sku;
+use crate::{sale, sku};
 
 /// Show members, leader, stock and alarms.
 #[derive(Debug, Args)]
@@ -38,7 +38,7 @@ impl StatusArgs {
 struct Status {
     cluster: ClusterStatus,
     /// Empty if the stock cannot be read now; `alarms` then says why.
-    audits: Vec<Audit>,
+    audits: Vec<AuditInfo>,
     alarms: Vec<String>,
     /// The changes of members that are not complete.
     changes: Vec<MemberChange>,
@@ -174,7 +174,7 @@ fn lines(status: &Status) -> Vec<String> {
     let mut blocks = vec![output::field_lines(&fields), members];
     if !status.audits.is_empty() {
         let rows: Vec<_> = status.audits.iter().map(stock_row).collect();
-        blocks.push(output::table_lines(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED"], &rows));
+        blocks.push(output::trimmed_table_lines(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED", "SALE"], &rows));
     }
     let changes = status.changes.iter().filter(|change| !change.blocked).map(|change| change.detail.clone());
     let alarms = status.alarms.iter().map(|alarm| format!("ALARM {alarm}"));
@@ -195,10 +195,11 @@ fn member_row(member: &Member, leader: Option<u64>) -> [String; 8] {
     [member.id.to_string(), role, alive, lag, session, or_dash(clock), member.api.clone(), member.admin.clone()]
 }
 
-fn stock_row(audit: &Audit) -> [String; 7] {
+fn stock_row(audit: &AuditInfo) -> [String; 8] {
     let slices: Vec<_> = audit.slices.iter().map(|slice| format!("{}:{}", slice.node, slice.units)).collect();
     let slices = or_dash(Some(slices.join(" ")).filter(|text| !text.is_empty()));
     let conserved = if sku::conserved(audit) { "yes" } else { "NO" }.to_owned();
-    let [stock, pool, held, confirmed] = [audit.stock, audit.pool, audit.held, audit.confirmed].map(|units| units.to_string());
-    [audit.sku.clone(), stock, pool, slices, held, confirmed, conserved]
+    let [stock, pool] = [audit.stock, audit.pool].map(|number| output::units(number, audit.unlimited));
+    let [held, confirmed] = [audit.held, audit.confirmed].map(|units| units.to_string());
+    [audit.sku.clone(), stock, pool, slices, held, confirmed, conserved, sale::part(audit.kind, audit.sale.as_deref())]
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use holdfast_client::IdempotencyKey;
 use holdfast_client::api::Time;
+use holdfast_client::api::limits::MAX_STOCK;
 use jiff::SpanRelativeTo;
 use jiff::fmt::friendly::SpanParser;
 use serde::de::DeserializeOwned;
@@ -60,6 +61,12 @@ pub(crate) fn or_none<T>(text: &str, read: impl Fn(&str) -> Result<T, String>) -
 /// Reads a limit of units. The cluster refuses 0.
 pub(crate) fn read_limit(text: &str) -> Result<OrNone<u32>, String> {
     or_none(text, |text| text.parse().map_err(|_| "write a number of units, or `none` for no limit".to_owned()))
+}
+
+/// Reads a stock or a ceiling.
+pub(crate) fn read_stock(text: &str) -> Result<OrNone<u64>, String> {
+    let wrong = || format!("write a number of units up to {MAX_STOCK}, or `none` for no limit");
+    or_none(text, |text| text.parse().ok().filter(|units| *units <= MAX_STOCK).ok_or_else(wrong))
 }
 
 /// Reads a word of the contract. The error lists those that it knows.

@@ -6,8 +6,8 @@ use holdfast_client::draw::{Examined, FateCount};
 use crate::limits::{HASTY_OFFER_MS, WINNERS_SHOWN};
 use crate::output::counted;
 
-/// What became of a ticket, as it reads behind a count.
-pub(super) fn words(fate: TicketFate, by: Option<Party>) -> String {
+/// What became of a ticket, as it reads behind a count. `has_choices`: the line is that of a sale.
+pub(super) fn words(fate: TicketFate, by: Option<Party>, has_choices: bool) -> String {
     let who = match by {
         Some(Party::Buyer) => "the buyer",
         Some(Party::Shop) => "the shop",
@@ -19,6 +19,7 @@ pub(super) fn words(fate: TicketFate, by: Option<Party>) -> String {
         TicketFate::Returned | TicketFate::Left => format!("ended by {who}"),
         TicketFate::Removed => format!("removed by {who}"),
         TicketFate::Refused => "refused by an operator".into(),
+        TicketFate::Aside if has_choices => "waiting for chosen units".into(),
         TicketFate::Aside => "waiting for several units".into(),
         TicketFate::OverLimit => "over a limit per buyer".into(),
         TicketFate::Served | TicketFate::Unknown => "not recorded".into(),
@@ -34,9 +35,9 @@ pub(super) fn tickets(mut all: impl Iterator<Item = u32>) -> String {
 }
 
 /// How offers ended, and why ranks were passed over.
-pub(super) fn counts(examined: &Examined) -> Vec<(&'static str, String)> {
+pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static str, String)> {
     let listed = |counts: &[FateCount]| {
-        let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by))).collect();
+        let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by, has_choices))).collect();
         (!each.is_empty()).then(|| each.join(", "))
     };
     let shortest = examined.shortest_offer_ms.map(|ms| format!("; each could wait at least {ms} ms")).unwrap_or_default();

@@ -5,7 +5,7 @@ use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
 use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery};
 
-use super::show::status;
+use super::show::{choices, status};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_PLACES;
@@ -13,7 +13,8 @@ use crate::output::{self, or_dash};
 use crate::spreadsheet::{Cell, Target};
 use crate::values::read_word;
 
-const HEADINGS: [&str; 10] = ["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order"];
+const HEADINGS: [&str; 13] =
+    ["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "result", "choices", "goods"];
 
 #[derive(Debug, Args)]
 struct Which {
@@ -84,9 +85,11 @@ impl ListArgs {
                 place.quantity.to_string(),
                 place.id.clone(),
                 status(shown),
+                choices(shown),
             ]
         };
-        output::table(["TICKET", "RANK", "BUYER", "UNITS", "PLACE", "STATUS"], &found.places.iter().map(row).collect::<Vec<_>>())?;
+        let rows: Vec<_> = found.places.iter().map(row).collect();
+        output::lines(&output::trimmed_table_lines(["TICKET", "RANK", "BUYER", "UNITS", "PLACE", "STATUS", "CHOICES"], &rows))?;
         found.next.map_or(Ok(()), |next| output::line(&format!("There may be more places: continue with --from {next}")))
     }
 }
@@ -98,15 +101,30 @@ impl ExportArgs {
             for shown in self.which.page(client, &mut query, MAX_PAGE).await? {
                 let (place, status) = (&shown.place, shown.place.status.to_string());
                 let (fate, by) = (shown.fate.map(|fate| fate.to_string()), shown.by.map(|by| by.to_string()));
-                let [fate, by, order] = [&fate, &by, &shown.order_id].map(|text| text.as_deref().map_or(Cell::Empty, Cell::Text));
+                let choices = (!shown.choices.is_empty()).then(|| shown.choices.join(", "));
+                let [fate, by, order, choices, goods] =
+                    [&fate, &by, &shown.order_id, &choices, &shown.goods].map(|text| text.as_deref().map_or(Cell::Empty, Cell::Text));
                 let [id, status, buyer, sku] = [&place.id, &status, &place.buyer, &place.sku].map(|text| Cell::Text(text));
                 let numbers = [Some(place.quantity), Some(place.ticket), place.rank];
                 let [units, ticket, rank] = numbers.map(|number| number.map_or(Cell::Empty, |number| Cell::Number(number.into())));
-                export.record(&shown, [[id, status, buyer, sku, units, ticket, rank, fate, by, order]])?;
+                export.record(
+                    &shown,
+                    [[id, status, buyer, sku, units, ticket, rank, fate, by, order, Cell::Text(result(&shown)), choices, goods]],
+                )?;
             }
             if query.from.is_none() || export.is_unread() {
                 return export.finish("place");
             }
         }
+    }
+}
+
+/// What the shop's mail should tell the buyer.
+fn result(shown: &LinePlace) -> &'static str {
+    match shown.place.status {
+        PlaceStatus::Served => "won",
+        PlaceStatus::Waiting if !shown.is_final => "waiting",
+        PlaceStatus::Waiting | PlaceStatus::OverLimit => "lost",
+        PlaceStatus::Left => "left",
     }
 }

@@ -1,4 +1,4 @@
-//! `holdfast line`: sells a SKU in turn.
+//! `holdfast line`: sells a SKU or a sale in turn.
 
 mod fates;
 mod list;
@@ -8,7 +8,7 @@ mod verify;
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
-use holdfast_client::api::{Board, JoinLine, LinePlace, PlaceStatus};
+use holdfast_client::api::{Board, LinePlace, NewPlace, PlaceStatus};
 use holdfast_client::limits::LONGEST_POLL;
 
 use crate::endpoints::Endpoints;
@@ -23,7 +23,7 @@ pub(crate) struct LineArgs {
 
 #[derive(Debug, Subcommand)]
 enum LineCommand {
-    /// Give a SKU a line, or change its line. Settings that you leave out stay as they are.
+    /// Give a SKU or a sale a line, or change its line. Settings that you leave out stay as they are.
     Set(set::SetArgs),
     /// Show the board of a line, or one place.
     Show(ShowArgs),
@@ -35,7 +35,7 @@ enum LineCommand {
     Lower(LowerArgs),
     /// List the places of a line by ticket, or find that of a buyer.
     List(list::ListArgs),
-    /// Write the places of a line as a spreadsheet.
+    /// Write the places of a line as a spreadsheet: buyers, their choices, and who has won or lost.
     Export(list::ExportArgs),
     /// Remove the place of a buyer for good. The public record shows it.
     Remove(RemoveArgs),
@@ -66,13 +66,16 @@ struct JoinArgs {
     /// Id of the buyer.
     #[arg(long)]
     buyer: String,
+    /// In the line of a sale: a SKU that the buyer would take. Give it up to four times, best first.
+    #[arg(long = "choice", value_name = "SKU")]
+    choices: Vec<String>,
     /// Number of units, which are served together.
     #[arg(long, default_value_t = 1, value_name = "UNITS")]
     quantity: u32,
     /// Confirm the order when the turn comes, instead of holding it.
     #[arg(long)]
     confirm: bool,
-    /// Return only when the place waits no more. Ctrl-C keeps the place.
+    /// Return only when the place waits no more, or has lost all its choices. Ctrl-C keeps the place.
     #[arg(long)]
     wait: bool,
     #[command(flatten)]
@@ -161,12 +164,12 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
         LineCommand::Show(ShowArgs { place: Some(id), .. }) => show::place(&client.read_place(&id, std::time::Duration::ZERO).await?, json),
         LineCommand::Show(args) => show::board(&client.line_board(&args.sku.unwrap_or_default()).await?, json),
         LineCommand::Join(args) => show::place(&join(&client, args).await?, json),
-        LineCommand::Leave(args) => show::place(&client.leave_line(&args.place).await?.into(), json),
+        LineCommand::Leave(args) => show::place(&client.leave_place(&args.place).await?, json),
         LineCommand::Lower(args) => show::place(&client.lower_place(&args.place, args.quantity).await?, json),
         LineCommand::List(args) => args.run(&client).await,
         LineCommand::Export(args) => args.run(&client).await,
         LineCommand::Remove(args) => show::place(&client.remove_place(&args.sku, &args.buyer).await?, json),
-        LineCommand::Draw(args) => show::board(&client.draw_line(&args.sku, &args.beacon).await?.into(), json),
+        LineCommand::Draw(args) => show::board(&client.enter_number(&args.sku, &args.beacon).await?, json),
         LineCommand::Verify(args) => args.run(&client).await,
         LineCommand::End(args) => show::board(&end(&client, &args).await?.into(), json),
     }
@@ -181,9 +184,12 @@ async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
     Ok(client.end_line(&args.sku).await?)
 }
 
-async fn join(client: &Client, JoinArgs { sku, buyer, quantity, confirm, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {
-    let mut shown = LinePlace::from(client.join_line(&sku, &JoinLine { buyer, quantity, confirm }).await?);
-    while wait && shown.place.status == PlaceStatus::Waiting {
+async fn join(client: &Client, JoinArgs { sku, buyer, choices, quantity, confirm, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {
+    let mut wanted = NewPlace::new(buyer);
+    (wanted.choices, wanted.quantity, wanted.confirm) = (choices, quantity, confirm);
+    let mut shown = client.take_place(&sku, &wanted).await?;
+    // In a plain line it waits for cancellations too, as scripts expect.
+    while wait && shown.place.status == PlaceStatus::Waiting && (!shown.is_final || shown.choices.is_empty()) {
         let read = client.read_place(&shown.place.id, LONGEST_POLL).await;
         shown = read.map_err(|error| {
             Failure::Failed(format!("place {} is kept, but cannot be read: {}", shown.place.id, Failure::from(error).detail()))

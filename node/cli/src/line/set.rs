@@ -1,15 +1,16 @@
 //! `holdfast line set`: creates or changes a line.
 
 use clap::Args;
-use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Problem, ProblemType, Time};
-use holdfast_client::{Client, ClientConfig, ClientError};
+use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Problem, ProblemType, SkuKind, Time};
+use holdfast_client::{Client, ClientError};
 
 use crate::endpoints::Endpoints;
+use crate::output::{self, word};
 use crate::values::{read_time, read_word};
 
 #[derive(Debug, Args)]
 pub(super) struct SetArgs {
-    /// Name of the SKU.
+    /// Name of the SKU, or of a sale that is in no other.
     sku: String,
     /// `arrival` or `draw`. Default: `draw` with --draw-at, otherwise `arrival`.
     #[arg(long, value_parser = read_word::<LineOrder>)]
@@ -45,9 +46,7 @@ pub(super) struct SetArgs {
 
 impl SetArgs {
     pub(super) async fn send(self) -> Result<LineBoard, ClientError> {
-        // The settings are read where they are written: --api may be a cache, or left at its default.
-        let config = self.endpoints.config();
-        let client = Client::new(ClientConfig { api: config.admin.clone(), ..config })?;
+        let client = self.endpoints.admin_client()?;
         let mut line = match client.line_board(&self.sku).await {
             Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => LineSettings::default(),
             board => board?.settings(),
@@ -62,6 +61,18 @@ impl SetArgs {
         line.max_quantity = self.max_quantity.or(line.max_quantity);
         line.max_places = self.max_places.or(line.max_places);
         line.any_name = self.any_name;
-        client.put_line(&self.sku, &line).await
+        let board = client.put_line(&self.sku, &line).await?;
+        warn_without_limit(&client, &self.sku).await;
+        Ok(board)
+    }
+}
+
+/// A winner can join again once the key of the order is forgotten. From then on only the sale's limit prevents a second win.
+async fn warn_without_limit(client: &Client, name: &str) {
+    if client.sku_info(name).await.is_ok_and(|sku| sku.kind == SkuKind::Sale && sku.per_buyer_limit.is_none()) {
+        let way_out = format!("holdfast sale set {} --per-buyer-limit UNITS", word(name));
+        output::warning(&format!(
+            "warning: {name} has no limit per buyer, so a winner can later join and win again. To prevent that: {way_out}"
+        ));
     }
 }

@@ -1,11 +1,13 @@
 //! Prints boards and places.
 
-use holdfast_client::api::{Board, LineBoard, LinePlace, PlaceStatus, SaleState, TicketFate};
+use holdfast_client::api::{Board, ChoiceBoard, LineBoard, LinePlace, PlaceStatus, SaleState, TicketFate};
 
 use super::fates;
 use crate::failure::Failure;
 use crate::order;
-use crate::output::{self, counted, or_dash};
+use crate::output::{self, counted, or_dash, units, word};
+
+const LOST: &str = "lost: only cancellations or new stock can help";
 
 pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     if json {
@@ -20,7 +22,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
         ("now", moment(board)),
         ("places", format!("{} waiting, {} served; {} of at most {} joined", board.waiting, board.served, board.joined, board.max_places)),
         ("front", board.front.to_string()),
-        ("units", format!("{} available, {} held", board.available, board.held)),
+        ("units", format!("{} available, {} held", units(board.available, shown.unlimited), board.held)),
         ("offers", format!("up to {}, held {hold}{pace}", counted(board.max_quantity.into(), "unit"))),
     ];
     if let Some(draw) = board.draw.clone() {
@@ -37,7 +39,18 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
         ];
         fields.extend(later.into_iter().filter_map(|(name, value)| Some((name, value?))));
     }
-    output::fields(&fields)
+    output::fields(&fields)?;
+    if shown.choices.is_empty() {
+        return Ok(());
+    }
+    output::line("")?;
+    let rows: Vec<_> = shown.choices.iter().map(choice_row).collect();
+    output::table(["CHOICE", "WAITING", "AVAILABLE", "HELD", "FINAL", "SERVED TO"], &rows)
+}
+
+fn choice_row(choice: &ChoiceBoard) -> [String; 6] {
+    let (available, is_final) = (units(choice.available, choice.unlimited), if choice.is_final { "yes" } else { "no" });
+    [choice.sku.clone(), choice.waiting.to_string(), available, choice.held.to_string(), is_final.to_owned(), or_dash(choice.served_to)]
 }
 
 /// What the line waits for.
@@ -45,7 +58,7 @@ fn moment(board: &Board) -> String {
     match (board.draw.as_ref().filter(|draw| draw.seed.is_none()), board.state) {
         _ if board.ended => "ended".into(),
         (Some(draw), _) if draw.drawn.is_some() => {
-            format!("waits for the number: holdfast line draw {} --beacon NUMBER", output::word(&board.sku))
+            format!("waits for the number: holdfast line draw {} --beacon NUMBER", word(&board.sku))
         }
         (_, SaleState::Closed) => "the sale is closed".into(),
         (Some(_), _) => "buyers join for the draw".into(),
@@ -60,9 +73,16 @@ fn moment(board: &Board) -> String {
 pub(super) fn status(shown: &LinePlace) -> String {
     let status = shown.place.status;
     match shown.fate.filter(|fate| *fate != TicketFate::Served && status != PlaceStatus::OverLimit) {
-        Some(fate) => format!("{status} ({})", fates::words(fate, shown.by)),
+        _ if shown.is_final => format!("{status} ({LOST})"),
+        Some(fate) => format!("{status} ({})", fates::words(fate, shown.by, !shown.choices.is_empty())),
         None => status.to_string(),
     }
+}
+
+/// The choices of a place, best first, and the one that it got.
+pub(super) fn choices(shown: &LinePlace) -> String {
+    let got = shown.goods.as_ref().map(|goods| format!("; got {}", word(goods))).unwrap_or_default();
+    shown.choices.iter().map(|choice| word(choice)).collect::<Vec<_>>().join(" ") + &got
 }
 
 pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
@@ -74,12 +94,12 @@ pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
         ("place", place.id.clone()),
         ("status", place.status.to_string()),
         ("buyer", place.buyer.clone()),
-        ("wants", format!("{}:{}", output::word(&place.sku), place.quantity)),
-        ("ticket", place.ticket.to_string()),
-        ("receipt", place.receipt.clone()),
-        ("rank", or_dash(place.rank)),
+        ("wants", format!("{}:{}", word(&place.sku), place.quantity)),
     ];
-    fields.extend(shown.fate.map(|fate| ("record", fates::words(fate, shown.by))));
+    fields.extend((!shown.choices.is_empty()).then(|| ("choices", choices(shown))));
+    fields.extend([("ticket", place.ticket.to_string()), ("receipt", place.receipt.clone()), ("rank", or_dash(place.rank))]);
+    fields.extend(shown.fate.map(|fate| ("record", fates::words(fate, shown.by, !shown.choices.is_empty()))));
+    fields.extend(shown.is_final.then(|| ("result", LOST.to_owned())));
     output::fields(&fields)?;
     place.order.as_ref().map_or(Ok(()), |order| output::line("").and_then(|()| order::show(&order.clone().into())))
 }

@@ -39,11 +39,15 @@ struct Report {
     /// Of `--ticket`.
     rank: Option<u32>,
     warnings: Vec<String>,
+    /// The line is that of a sale. Choices are not public, so nothing proves that a place was rightly passed over.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_choices: bool,
 }
 
 impl VerifyArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let mut examiner = Examiner::new(&client.line_board(&self.sku).await?)?;
+        let board = client.line_board(&self.sku).await?;
+        let mut examiner = Examiner::new(&board)?;
         if let Some(file) = &self.frozen {
             examiner.compare(&saved(file)?)?;
         }
@@ -59,11 +63,11 @@ impl VerifyArgs {
             return Err(Failure::Unsound("the roll does not have your receipt at your ticket".into()));
         }
         let (rank, found) = (self.ticket.map(|ticket| examiner.shuffle().rank(ticket)), examiner.finish()?);
-        let report = Report { rank, warnings: fates::warnings(&found), examined: found };
+        let report = Report { rank, warnings: fates::warnings(&found), examined: found, has_choices: !board.choices.is_empty() };
         if self.endpoints.json { output::json(&report) } else { self.show(report) }
     }
 
-    fn show(&self, Report { examined, rank, warnings }: Report) -> Result<(), Failure> {
+    fn show(&self, Report { examined, rank, warnings, has_choices }: Report) -> Result<(), Failure> {
         let Verified { draw, winners, passed_over } = &examined.verified;
         let tickets = counted(draw.drawn.unwrap_or(0).into(), "ticket");
         let mut fields = vec![
@@ -71,7 +75,7 @@ impl VerifyArgs {
             ("served", format!("{}, none before its turn; {passed_over} passed over", winners.len())),
             ("winners", fates::tickets(winners.iter().map(|winner| winner.ticket))),
         ];
-        fields.extend(fates::counts(&examined));
+        fields.extend(fates::counts(&examined, has_choices));
         fields.extend(warnings.into_iter().map(|warning| ("warning", warning)));
         fields.extend(rank.map(|rank| ("yours", format!("the roll has your receipt, and your rank is {rank}"))));
         if let Some((number, beacon)) = draw.number.as_ref().zip(draw.beacon.as_ref()) {
@@ -87,6 +91,7 @@ impl VerifyArgs {
         } else {
             fields.push(("not proved", "that the shop did not steer the draw: it has no beacon".into()));
         }
+        fields.extend(has_choices.then(|| ("not proved", "that a place was rightly passed over: choices are not public".into())));
         output::fields(&fields)
     }
 }

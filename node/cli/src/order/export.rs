@@ -19,8 +19,8 @@ const HEADINGS: [&str; 9] = ["order", "status", "buyer", "reference", "sku", "un
 pub(super) struct ExportArgs {
     #[command(flatten)]
     target: Target,
-    /// Only orders that contain this SKU, with all their lines.
-    #[arg(long)]
+    /// Only orders that contain this SKU, with all their lines. Also --sale: any SKU of this sale.
+    #[arg(long, alias = "sale")]
     sku: Option<String>,
     /// Only orders of this buyer.
     #[arg(long)]

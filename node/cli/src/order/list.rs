@@ -17,8 +17,8 @@ pub(super) const UNKNOWN: &str = "unknown";
 #[derive(Debug, Args)]
 #[allow(missing_docs, reason = "clap would show them as help")]
 pub struct ListArgs {
-    /// Only orders that contain this SKU.
-    #[arg(long)]
+    /// Only orders that contain this SKU. Also --sale: any SKU of this sale.
+    #[arg(long, alias = "sale")]
     sku: Option<String>,
     /// Only orders of this buyer.
     #[arg(long)]

@@ -37,7 +37,7 @@ enum OrderCommand {
     },
     /// Release a held order, or some of its units: they return to sale.
     Release(ReleaseArgs),
-    /// Cancel a confirmed order, or some of its units: they return to sale. With --sku: all orders of a SKU.
+    /// Cancel a confirmed order, or some of its units: they return to sale. With --sku or --sale: all orders of a SKU or a sale.
     Cancel(CancelArgs),
     /// Extend the hold of an order. Possible once per order.
     Extend(OneOrder),

@@ -1,7 +1,7 @@
 //! `holdfast sku adjust`: adds or removes stock.
 
 use clap::Args;
-use holdfast_client::api::{AdjustStock, Sku};
+use holdfast_client::api::{AdjustStock, SkuInfo};
 use holdfast_client::{Client, ClientError, IdempotencyKey};
 
 use crate::endpoints::Endpoints;
@@ -28,9 +28,9 @@ pub(super) struct AdjustArgs {
 }
 
 impl AdjustArgs {
-    pub(super) async fn send(self, client: &Client) -> Result<Sku, ClientError> {
+    pub(super) async fn send(self, client: &Client) -> Result<SkuInfo, ClientError> {
         let key = self.key.unwrap_or_else(IdempotencyKey::random);
         let adjustment = AdjustStock { delta: self.delta, reason: self.reason, reference: self.reference };
-        client.adjust_stock(&self.sku, &key, &adjustment).await
+        client.adjust_sku(&self.sku, &key, &adjustment).await
     }
 }

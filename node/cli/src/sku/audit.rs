@@ -2,12 +2,12 @@
 
 use clap::Args;
 use holdfast_client::Client;
-use holdfast_client::api::Audit;
+use holdfast_client::api::{AuditInfo, SkuKind};
 
 use super::list::all;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::output::{self, or_dash};
+use crate::output::{self, or_dash, units};
 
 #[derive(Debug, Args)]
 pub(super) struct AuditArgs {
@@ -21,7 +21,7 @@ impl AuditArgs {
     /// Prints the audits. Fails if one does not add up, so that scripts can rely on the exit code.
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let audits = match &self.sku {
-            Some(sku) => vec![client.audit(sku).await?],
+            Some(sku) => vec![client.audit_info(sku).await?],
             None => audits(client).await?,
         };
         match &audits[..] {
@@ -30,7 +30,7 @@ impl AuditArgs {
             _ => audits.iter().try_for_each(show)?,
         }
         match audits.iter().find(|audit| !conserved(audit)) {
-            Some(Audit { sku, .. }) => Err(Failure::Failed(format!(
+            Some(AuditInfo { sku, .. }) => Err(Failure::Failed(format!(
                 "the units of {sku} do not add up: close it (holdfast sku close {}), and keep the data directories of all nodes",
                 output::word(sku)
             ))),
@@ -40,30 +40,39 @@ impl AuditArgs {
 }
 
 /// Audits every SKU.
-pub(crate) async fn audits(client: &Client) -> Result<Vec<Audit>, Failure> {
+pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
     let mut audits = Vec::new();
     for sku in all(client).await? {
-        audits.push(client.audit(&sku.sku).await?);
+        audits.push(client.audit_info(&sku.sku).await?);
     }
     Ok(audits)
 }
 
-/// Whether the units add up. The node's own verdict is checked against its numbers.
-pub(crate) fn conserved(audit: &Audit) -> bool {
+/// Whether the units add up, and those of a sale are the sums under it. The node's own verdict is checked against its numbers.
+pub(crate) fn conserved(audit: &AuditInfo) -> bool {
     audit.conserved && audit.adds_up()
 }
 
-fn show(audit: &Audit) -> Result<(), Failure> {
+fn show(audit: &AuditInfo) -> Result<(), Failure> {
     let slices = audit.slices.iter().map(|slice| format!("node {} has {} (session {})", slice.node, slice.units, slice.session));
-    output::fields(&[
-        ("sku", audit.sku.clone()),
-        ("stock", audit.stock.to_string()),
-        ("pool", audit.pool.to_string()),
+    let mut fields = vec![("sku", audit.sku.clone())];
+    fields.extend(audit.sale.clone().map(|sale| ("in sale", sale)));
+    fields.extend([
+        ("stock", units(audit.stock, audit.unlimited)),
+        ("pool", units(audit.pool, audit.unlimited)),
         ("slices", or_dash(Some(slices.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty()))),
         ("held", audit.held.to_string()),
         ("confirmed", audit.confirmed.to_string()),
+    ]);
+    if audit.kind == SkuKind::Sale {
+        let goods: Vec<_> = audit.skus.iter().filter(|sku| sku.kind == SkuKind::Goods).collect();
+        let (held, confirmed) = (goods.iter().map(|sku| sku.held).sum::<u64>(), goods.iter().map(|sku| sku.confirmed).sum::<u64>());
+        fields.push(("under it", format!("{} with {held} held and {confirmed} confirmed", output::counted(goods.len() as u64, "SKU"))));
+    }
+    fields.extend([
         ("conserved", if conserved(audit) { "yes" } else { "NO" }.to_owned()),
         ("index", audit.index.to_string()),
         ("digest", audit.digest.clone()),
-    ])
+    ]);
+    output::fields(&fields)
 }

@@ -1,7 +1,7 @@
 //! `holdfast sku create`: creates a SKU.
 
 use clap::Args;
-use holdfast_client::api::{CreateSku, LateConfirm, Time};
+use holdfast_client::api::{LateConfirm, NewSku, Time};
 
 use crate::endpoints::Endpoints;
 use crate::values::{OrNone, read_limit, read_millis, read_time};
@@ -10,9 +10,12 @@ use crate::values::{OrNone, read_limit, read_millis, read_time};
 pub(super) struct CreateArgs {
     /// Name of the SKU: visible text of 1 to 128 bytes, which may have spaces inside, but is not . or .. by itself. No other SKU may have it.
     sku: String,
-    /// Number of units on sale.
+    /// Number of units on sale. With --sale you may leave it out: then only the sale's capacity limits them.
+    #[arg(long, required_unless_present = "sale")]
+    stock: Option<u64>,
+    /// Put it into this sale, whose capacity, limit per buyer and hours then apply too.
     #[arg(long)]
-    stock: u64,
+    sale: Option<String>,
     #[command(flatten)]
     terms: Terms,
     /// Title for people.
@@ -48,16 +51,19 @@ pub(super) struct Terms {
 }
 
 impl Terms {
-    pub(super) fn of(&self, sku: String, stock: u64, title: Option<String>) -> CreateSku {
-        let Self { per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm } = *self;
-        let per_buyer_limit = per_buyer_limit.and_then(|limit| limit.0);
-        let late_confirm = late_confirm.then_some(LateConfirm::Reacquire);
-        CreateSku { sku, stock, per_buyer_limit, hold_ttl_ms, max_hold_ttl_ms, opens_at, closes_at, late_confirm, title }
+    pub(super) fn of(&self, name: String, stock: Option<u64>, title: Option<String>, sale: Option<String>) -> NewSku {
+        let mut sku = NewSku::goods(name);
+        (sku.stock, sku.title, sku.sale) = (stock, title, sale);
+        sku.per_buyer_limit = self.per_buyer_limit.and_then(|limit| limit.0);
+        (sku.hold_ttl_ms, sku.max_hold_ttl_ms) = (self.hold_ttl_ms, self.max_hold_ttl_ms);
+        (sku.opens_at, sku.closes_at) = (self.opens_at, self.closes_at);
+        sku.late_confirm = self.late_confirm.then_some(LateConfirm::Reacquire);
+        sku
     }
 }
 
-impl From<CreateArgs> for CreateSku {
+impl From<CreateArgs> for NewSku {
     fn from(args: CreateArgs) -> Self {
-        args.terms.of(args.sku, args.stock, args.title)
+        args.terms.of(args.sku, args.stock, args.title, args.sale)
     }
 }

@@ -1,34 +1,54 @@
 //! `holdfast sku list`: lists all SKUs.
 
 use holdfast_client::Client;
-use holdfast_client::api::{PageQuery, Sku};
+use holdfast_client::api::limits::MAX_PATH;
+use holdfast_client::api::{SkuInfo, SkuKind, SkuQuery};
 
 use crate::failure::Failure;
-use crate::output;
+use crate::output::{self, units};
+use crate::sale;
 
-/// Reads all SKUs, page by page.
-pub(crate) async fn all(client: &Client) -> Result<Vec<Sku>, Failure> {
-    let (mut skus, mut cursor) = (Vec::new(), None);
+const OWN_NUMBERS: &str =
+    "A sale's HELD and CONFIRMED are the sums under it. AVAILABLE ignores the sales above: `holdfast sale show` has what buyers can get.";
+
+/// Reads all SKUs.
+pub(crate) async fn all(client: &Client) -> Result<Vec<SkuInfo>, Failure> {
+    matching(client, SkuQuery::default()).await
+}
+
+/// Reads the SKUs that `query` asks for, page by page.
+pub(crate) async fn matching(client: &Client, mut query: SkuQuery) -> Result<Vec<SkuInfo>, Failure> {
+    let mut skus = Vec::new();
     loop {
-        let page = client.skus(&PageQuery { cursor, limit: None }).await?;
+        let page = client.sku_page(&query).await?;
         skus.extend(page.skus);
-        cursor = page.next;
-        if cursor.is_none() {
+        query.cursor = page.next;
+        if query.cursor.is_none() {
             return Ok(skus);
         }
     }
 }
 
+/// A SKU, followed by the sales above it.
+pub(crate) async fn path(client: &Client, sku: SkuInfo) -> Result<Vec<SkuInfo>, Failure> {
+    let mut path = vec![sku];
+    while let Some(sale) = path.last().and_then(|sku| sku.sale.clone()).filter(|_| path.len() < MAX_PATH) {
+        path.push(client.sku_info(&sale).await?);
+    }
+    Ok(path)
+}
+
 /// Prints a list as a table, or as JSON.
-pub(super) fn show(skus: &[Sku], json: bool) -> Result<(), Failure> {
+pub(super) fn show(skus: &[SkuInfo], json: bool) -> Result<(), Failure> {
     if json {
         return output::json(&skus);
     }
-    let row = |sku: &Sku| {
-        let numbers = [sku.stock, sku.available, sku.held, sku.confirmed].map(|units| units.to_string());
-        let [stock, available, held, confirmed] = numbers;
-        [sku.sku.clone(), sku.state.to_string(), sku.mode.to_string(), stock, available, held, confirmed]
+    let row = |sku: &SkuInfo| {
+        let [stock, available] = [sku.stock, sku.available].map(|number| units(number, sku.unlimited));
+        let (held, confirmed, part) = (sku.held.to_string(), sku.confirmed.to_string(), sale::part(sku.kind, sku.sale.as_deref()));
+        [sku.sku.clone(), sku.state.to_string(), sku.mode.to_string(), stock, available, held, confirmed, part]
     };
     let rows: Vec<_> = skus.iter().map(row).collect();
-    output::table(["SKU", "STATE", "MODE", "STOCK", "AVAILABLE", "HELD", "CONFIRMED"], &rows)
+    output::lines(&output::trimmed_table_lines(["SKU", "STATE", "MODE", "STOCK", "AVAILABLE", "HELD", "CONFIRMED", "SALE"], &rows))?;
+    if skus.iter().any(|sku| sku.kind == SkuKind::Sale) { output::line(OWN_NUMBERS) } else { Ok(()) }
 }

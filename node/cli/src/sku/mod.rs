@@ -5,12 +5,13 @@ mod audit;
 mod create;
 mod import;
 mod list;
+mod open;
 mod remove;
 mod set;
+mod stock;
 
 use clap::{Args, Subcommand};
-use holdfast_client::Client;
-use holdfast_client::api::{SaleState, Sku};
+use holdfast_client::api::{SkuInfo, SkuKind};
 
 use self::adjust::AdjustArgs;
 use self::audit::AuditArgs;
@@ -19,13 +20,13 @@ use self::create::CreateArgs;
 use self::import::ImportArgs;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use self::import::fuzz;
-pub(crate) use self::list::all;
+pub(crate) use self::list::{all, matching, path};
 use self::remove::RemoveSkuArgs;
 use self::set::SetArgs;
-pub(crate) use self::set::patch;
+pub(crate) use self::set::{Change, Rules, patch, patch_by};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::output::{self, or_dash};
+use crate::output::{self, or_dash, units};
 
 /// Create, show, change and remove SKUs.
 #[derive(Debug, Args)]
@@ -44,17 +45,17 @@ enum SkuCommand {
     List(EndpointsOnly),
     /// Show a SKU.
     Show(OneSku),
-    /// Change the settings of a SKU. Those that you leave out stay as they are.
+    /// Change the settings or the stock of a SKU. Those that you leave out stay as they are.
     #[command(override_usage = "holdfast sku set [OPTIONS] <SKU>")]
     Set(SetArgs),
     /// Add or remove stock.
     Adjust(AdjustArgs),
-    /// Stop the sale of a SKU at once. Held orders can still be confirmed.
+    /// Stop the sale of a SKU, or of everything in a sale, at once. Held orders can still be confirmed.
     Close(OneSku),
     /// Resume the sale of a SKU. Its opening hours still apply.
     Open(OneSku),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
-    /// it, or buyers wait in its line.
+    /// it, or buyers wait in its line. A sale must be empty.
     Remove(RemoveSkuArgs),
     /// Show where every unit of a SKU is and check that they add up. Without a name: of all SKUs.
     Audit(AuditArgs),
@@ -100,10 +101,15 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
     let json = args.json();
     let client = args.command.endpoints().client()?;
     let sku = match args.command {
-        SkuCommand::Create(args) => client.create_sku(&args.into()).await?,
-        SkuCommand::Show(args) => client.sku(&args.sku).await?,
-        SkuCommand::Close(args) => client.close_sku(&args.sku).await?,
-        SkuCommand::Open(args) => return open(&client, &args.sku, json).await,
+        SkuCommand::Create(args) => client.add_sku(&args.into()).await?,
+        SkuCommand::Show(args) => client.sku_info(&args.sku).await?,
+        SkuCommand::Close(args) => client.stop_sku(&args.sku).await?,
+        SkuCommand::Open(args) => {
+            let sku = client.resume_sku(&args.sku).await?;
+            show(&sku, json)?;
+            open::warn(&client, sku).await;
+            return Ok(());
+        }
         SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
         SkuCommand::Remove(args) => return args.run(&client).await,
@@ -111,40 +117,35 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::List(_) => return list::show(&all(&client).await?, json),
         SkuCommand::Audit(args) => return args.run(&client).await,
     };
-    if json { output::json(&sku) } else { show(&sku) }
+    show(&sku, json)
 }
 
-/// Opens a SKU, and warns if it is still not on sale.
-async fn open(client: &Client, name: &str, json: bool) -> Result<(), Failure> {
-    let sku = client.open_sku(name).await?;
-    if json { output::json(&sku) } else { show(&sku) }?;
-    let (cause, flag) = match (sku.state, sku.opens_at, sku.closes_at) {
-        (SaleState::NotOpen, Some(opens_at), _) => (format!("opens at {opens_at}"), "--opens-at"),
-        (SaleState::Closed, _, Some(closes_at)) => (format!("ended at {closes_at}"), "--closes-at"),
-        _ => return Ok(()),
-    };
-    let way_out = format!("holdfast sku set {} {flag} none", output::word(&sku.sku));
-    output::warning(&format!("warning: {} is not on sale, because its sale {cause}. To sell now: {way_out}", sku.sku));
-    Ok(())
-}
-
-fn show(sku: &Sku) -> Result<(), Failure> {
+fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
+    if json {
+        return output::json(sku);
+    }
     let longest = sku.max_hold_ttl_ms.map(|ms| format!("; orders may ask for up to {ms} ms"));
-    output::fields(&[
-        ("sku", sku.sku.clone()),
-        ("title", or_dash(sku.title.as_ref())),
-        ("state", sku.state.to_string()),
-        ("mode", sku.mode.to_string()),
-        ("stock", sku.stock.to_string()),
-        ("available", sku.available.to_string()),
-        ("held", sku.held.to_string()),
-        ("confirmed", sku.confirmed.to_string()),
-        ("per buyer", or_dash(sku.per_buyer_limit)),
-        ("hold", format!("{} ms{}", sku.hold_ttl_ms, longest.unwrap_or_default())),
-        ("opens", or_dash(sku.opens_at)),
-        ("closes", or_dash(sku.closes_at)),
-        ("late confirm", sku.late_confirm.to_string()),
-        ("version", sku.version.to_string()),
-        ("index", sku.index.to_string()),
-    ])
+    let is_sale = sku.kind == SkuKind::Sale;
+    let presales: Vec<_> = sku.presales.iter().map(|presale| presale.name.as_str()).collect();
+    let fields = [
+        ("sku", Some(sku.sku.clone())),
+        ("title", Some(or_dash(sku.title.as_ref()))),
+        ("kind", is_sale.then(|| format!("sale: `holdfast sale show {}` lists what is in it", output::word(&sku.sku)))),
+        ("in sale", sku.sale.as_ref().map(|sale| format!("{sale}, whose capacity, limit and hours apply too"))),
+        ("state", Some(sku.state.to_string())),
+        ("mode", Some(sku.mode.to_string())),
+        ("stock", Some(units(sku.stock, sku.unlimited))),
+        ("available", Some(units(sku.available, sku.unlimited))),
+        ("held", Some(sku.held.to_string())),
+        ("confirmed", Some(sku.confirmed.to_string())),
+        ("per buyer", Some(or_dash(sku.per_buyer_limit))),
+        ("hold", (!is_sale).then(|| format!("{} ms{}", sku.hold_ttl_ms, longest.unwrap_or_default()))),
+        ("opens", Some(or_dash(sku.opens_at))),
+        ("closes", Some(or_dash(sku.closes_at))),
+        ("presales", (!presales.is_empty()).then(|| presales.join(", "))),
+        ("late confirm", (!is_sale).then(|| sku.late_confirm.to_string())),
+        ("version", Some(sku.version.to_string())),
+        ("index", Some(sku.index.to_string())),
+    ];
+    output::fields(&fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect::<Vec<_>>())
 }

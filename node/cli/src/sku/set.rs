@@ -1,84 +1,164 @@
-//! `holdfast sku set`: changes the settings of a SKU.
+//! `holdfast sku set` and `sale set`: change the settings of a SKU, and its stock.
 
 use clap::Args;
-use holdfast_client::api::{LateConfirm, PatchSku, ProblemType, Sku, Time};
+use holdfast_client::api::limits::MAX_STOCK;
+use holdfast_client::api::{LateConfirm, ProblemType, SkuInfo, SkuKind, SkuPatch, Time};
 use holdfast_client::{Client, ClientError};
 
+use super::stock;
 use crate::endpoints::Endpoints;
+use crate::failure::Failure;
 use crate::limits::PATCH_ATTEMPTS;
-use crate::values::{OrNone, or_none, read_limit, read_millis, read_time, read_word};
+use crate::output::counted;
+use crate::values::{OrNone, or_none, read_limit, read_millis, read_stock, read_time, read_word};
 
 #[derive(Debug, Args)]
+#[command(mut_group("Rules", |group| group.required(true).args(["hold_ttl_ms", "max_hold_ttl_ms", "late_confirm"])))]
 pub(super) struct SetArgs {
     /// Name of the SKU.
     sku: String,
     #[command(flatten)]
-    changes: Changes,
-    /// Refuse the change unless the settings still have this version, which `holdfast sku show` prints.
-    #[arg(long, value_name = "VERSION")]
-    if_version: Option<u64>,
-    #[command(flatten)]
-    pub(super) endpoints: Endpoints,
-}
-
-#[derive(Debug, Args)]
-#[group(required = true, multiple = true)]
-struct Changes {
-    /// Title for people. An empty text removes it.
-    #[arg(long)]
-    title: Option<String>,
-    /// Most units that one buyer may order, or `none` for no limit.
-    #[arg(long, value_name = "UNITS", value_parser = read_limit)]
-    per_buyer_limit: Option<OrNone<u32>>,
+    rules: Rules,
     /// How long new orders are held: milliseconds, or a time such as 10m. 0 confirms orders at once.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ttl_ms: Option<u64>,
     /// Longest hold that a single order may ask for: milliseconds, a time such as 3d, or `none` for the hold of the SKU.
     #[arg(long, value_name = "MS", value_parser = |text: &str| or_none(text, read_millis))]
     max_hold_ttl_ms: Option<OrNone<u64>>,
+    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough.
+    #[arg(long, value_name = "RULE", value_parser = read_word::<LateConfirm>)]
+    late_confirm: Option<LateConfirm>,
+    /// Refuse the change unless the settings still have this version, which `holdfast sku show` prints.
+    #[arg(long, value_name = "VERSION", conflicts_with = "stock")]
+    if_version: Option<u64>,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+// What goods and sales both have.
+#[derive(Debug, Args)]
+pub(crate) struct Rules {
+    /// Title for people. An empty text removes it.
+    #[arg(long)]
+    title: Option<String>,
+    /// All units that may ever be sold, including those that are held or sold already. For a sale or a SKU in one also `none`: no limit.
+    #[arg(long, value_name = "UNITS", value_parser = read_stock)]
+    stock: Option<OrNone<u64>>,
+    /// Most units that one buyer may order, or `none` for no limit.
+    #[arg(long, value_name = "UNITS", value_parser = read_limit)]
+    per_buyer_limit: Option<OrNone<u32>>,
     /// Start of the sale, for example 2026-11-20T12:00:00Z, or `none`.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| or_none(text, read_time))]
     opens_at: Option<OrNone<Time>>,
     /// End of the sale, or `none`.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| or_none(text, read_time))]
     closes_at: Option<OrNone<Time>>,
-    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough.
-    #[arg(long, value_name = "RULE", value_parser = read_word::<LateConfirm>)]
-    late_confirm: Option<LateConfirm>,
+}
+
+/// A new stock, new settings, or both.
+pub(crate) struct Change {
+    stock: Option<OrNone<u64>>,
+    settings: SkuPatch,
 }
 
 impl SetArgs {
-    pub(super) async fn send(self, client: &Client) -> Result<Sku, ClientError> {
-        let changes = PatchSku::from(self.changes);
+    pub(super) async fn send(self, client: &Client) -> Result<SkuInfo, Failure> {
+        let mut change = Change::from(self.rules);
+        let settings = &mut change.settings;
+        (settings.hold_ttl_ms, settings.late_confirm) = (self.hold_ttl_ms, self.late_confirm);
+        settings.max_hold_ttl_ms = self.max_hold_ttl_ms.map(|hold| hold.0);
         match self.if_version {
-            Some(version) => client.patch_sku(&self.sku, version, &changes).await,
-            None => patch(client, &self.sku, &changes).await,
+            Some(version) => Ok(client.change_sku(&self.sku, version, settings).await?),
+            None => change.send(client, &self.sku).await,
         }
     }
 }
 
+impl Change {
+    /// The stock comes first, so that an earlier opening never sells the old stock.
+    pub(crate) async fn send(self, client: &Client, sku: &str) -> Result<SkuInfo, Failure> {
+        let Some(OrNone(stock)) = self.stock else { return patch(client, sku, &self.settings).await };
+        set_stock(client, sku, stock).await?;
+        let rest = if self.settings == SkuPatch::default() {
+            client.sku_info(sku).await.map_err(Failure::from)
+        } else {
+            patch(client, sku, &self.settings).await
+        };
+        rest.map_err(|failure| Failure::Failed(format!("the stock of {sku} is set, but then: {}", failure.detail())))
+    }
+}
+
+/// `None` is no limit.
+async fn set_stock(client: &Client, sku: &str, stock: Option<u64>) -> Result<(), Failure> {
+    let read = client.audit_info(sku).await?;
+    let (to, ordered) = (stock.unwrap_or(MAX_STOCK), read.held + read.confirmed);
+    let refused = |reason: String| Err(Failure::Failed(format!("{reason}. Nothing was changed")));
+    match stock {
+        None if read.unlimited => return Ok(()),
+        None if read.kind != SkuKind::Sale && read.sale.is_none() => return refused(format!("{sku} is in no sale, so it needs a stock")),
+        _ if to < ordered => return refused(format!("orders have {} of {sku}, and --stock must include them", counted(ordered, "unit"))),
+        _ => {}
+    }
+    stock::change(client, sku, read.stock, to, &format!("stock set to {to}")).await.map_err(|failure| match failure {
+        Failure::Client(ClientError::Unknown { detail, .. }) => {
+            Failure::Failed(format!("the outcome is unknown: {}. Repeat the command: it does nothing twice", detail.trim_end_matches('.')))
+        }
+        Failure::Client(ClientError::Refused(problem)) if stock.is_none() && problem.kind() == Some(ProblemType::AdjustmentRefused) => {
+            Failure::Failed("this cluster has a lower stock.max_stock than the default: give that number as --stock".into())
+        }
+        other => other,
+    })
+}
+
 /// Changes these settings, whatever has happened to the others.
-pub(crate) async fn patch(client: &Client, sku: &str, changes: &PatchSku) -> Result<Sku, ClientError> {
-    let attempt = async || client.patch_sku(sku, client.sku(sku).await?.version, changes).await;
+pub(crate) async fn patch(client: &Client, sku: &str, changes: &SkuPatch) -> Result<SkuInfo, Failure> {
+    patch_by(client, sku, |_| Ok(changes.clone())).await
+}
+
+/// Makes the changes that follow from the SKU's present settings.
+pub(crate) async fn patch_by(
+    client: &Client,
+    sku: &str,
+    changes: impl Fn(&SkuInfo) -> Result<SkuPatch, Failure>,
+) -> Result<SkuInfo, Failure> {
+    let attempt = async || {
+        let present = client.sku_info(sku).await?;
+        Ok(client.change_sku(sku, present.version, &changes(&present)?).await?)
+    };
     for _ in 1..PATCH_ATTEMPTS {
         match attempt().await {
-            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::VersionStale) => {}
+            Err(Failure::Client(ClientError::Refused(problem))) if problem.kind() == Some(ProblemType::VersionStale) => {}
             outcome => return outcome,
         }
     }
     attempt().await
 }
 
-impl From<Changes> for PatchSku {
-    fn from(changes: Changes) -> Self {
-        Self {
-            title: changes.title.map(|title| Some(title).filter(|title| !title.is_empty())),
-            per_buyer_limit: changes.per_buyer_limit.map(|limit| limit.0),
-            hold_ttl_ms: changes.hold_ttl_ms,
-            max_hold_ttl_ms: changes.max_hold_ttl_ms.map(|hold| hold.0),
-            opens_at: changes.opens_at.map(|time| time.0),
-            closes_at: changes.closes_at.map(|time| time.0),
-            late_confirm: changes.late_confirm,
+impl From<Rules> for Change {
+    fn from(rules: Rules) -> Self {
+        let mut settings = SkuPatch::default();
+        settings.title = rules.title.map(|title| Some(title).filter(|title| !title.is_empty()));
+        settings.per_buyer_limit = rules.per_buyer_limit.map(|limit| limit.0);
+        (settings.opens_at, settings.closes_at) = (rules.opens_at.map(|time| time.0), rules.closes_at.map(|time| time.0));
+        Self { stock: rules.stock, settings }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Subcommand as _;
+
+    use crate::Command;
+
+    #[test]
+    fn any_one_change_is_enough_and_a_sale_has_no_holds() {
+        let mut program = Command::augment_subcommands(clap::Command::new("holdfast"));
+        let mut parses = |line: &str| program.try_get_matches_from_mut(format!("holdfast {line}").split(' ')).is_ok();
+        for line in ["sku set a --hold-ttl-ms 1", "sku set a --stock 1 --late-confirm refuse", "sale set a --stock none --title t"] {
+            assert!(parses(line), "{line}");
+        }
+        for line in ["sku set a", "sale set a", "sku set a --stock 1 --if-version 1", "sale set a --hold-ttl-ms 1", "sku create a"] {
+            assert!(!parses(line), "{line}");
         }
     }
 }

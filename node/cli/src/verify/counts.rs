@@ -4,13 +4,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use holdfast_client::api::{Audit, HistoryGap};
+use holdfast_client::api::{AuditInfo, HistoryGap, SkuKind};
 
 use super::report::{SkuReport, by_status, in_words};
 
 /// The units of one SKU.
 #[derive(Debug, PartialEq)]
 pub(super) struct Units {
+    kind: SkuKind,
+    sale: Option<String>,
+    is_unlimited: bool,
     pub(super) stock: u64,
     pub(super) pool: u64,
     pub(super) slices: Vec<(u64, u64)>,
@@ -18,10 +21,19 @@ pub(super) struct Units {
     pub(super) confirmed: u64,
 }
 
-impl From<&Audit> for Units {
-    fn from(audit: &Audit) -> Self {
+impl From<&AuditInfo> for Units {
+    fn from(audit: &AuditInfo) -> Self {
         let slices = audit.slices.iter().map(|slice| (slice.session, slice.units)).collect();
-        Self { stock: audit.stock, pool: audit.pool, slices, held: audit.held, confirmed: audit.confirmed }
+        Self {
+            kind: audit.kind,
+            sale: audit.sale.clone(),
+            is_unlimited: audit.unlimited,
+            stock: audit.stock,
+            pool: audit.pool,
+            slices,
+            held: audit.held,
+            confirmed: audit.confirmed,
+        }
     }
 }
 
@@ -33,6 +45,9 @@ impl Units {
     pub(super) fn report(&self, sku: &str, index: u64) -> SkuReport {
         SkuReport {
             sku: sku.to_owned(),
+            kind: self.kind,
+            sale: self.sale.clone(),
+            is_unlimited: self.is_unlimited,
             index,
             stock: self.stock,
             confirmed: self.confirmed,
@@ -50,7 +65,8 @@ impl fmt::Display for Units {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let slices: Vec<_> = self.slices.iter().map(|(session, units)| format!("{units} of session {session}")).collect();
         let slices = if slices.is_empty() { "none".to_owned() } else { slices.join(" and ") };
-        write!(f, "stock {}, pool {}, slices {slices}, held {}, confirmed {}", self.stock, self.pool, self.held, self.confirmed)
+        write!(f, "stock {}, pool {}, slices {slices}, held {}, confirmed {}", self.stock, self.pool, self.held, self.confirmed)?;
+        self.sale.as_ref().map_or(Ok(()), |sale| write!(f, ", in the sale {sale}"))
     }
 }
 

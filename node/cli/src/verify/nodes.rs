@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
-use holdfast_client::api::{Audit, OrderQuery, ProblemType, limits::MAX_PAGE};
+use holdfast_client::api::{AuditInfo, OrderQuery, ProblemType, SkuKind, limits::MAX_PAGE};
 use holdfast_client::{Client, ClientConfig, ClientError, Trust};
 use tokio::time::{Instant, sleep};
 
@@ -51,8 +51,8 @@ impl Node {
     }
 
     /// Audits a SKU; none if the node does not know it. Fails if its units do not add up.
-    async fn audit(&self, name: &str) -> Result<Option<Audit>, Failure> {
-        let audit = match self.client.audit(name).await {
+    async fn audit(&self, name: &str) -> Result<Option<AuditInfo>, Failure> {
+        let audit = match self.client.audit_info(name).await {
             Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::UnknownSku) => return Ok(None),
             audit => audit?,
         };
@@ -60,7 +60,8 @@ impl Node {
             return Ok(Some(audit));
         }
         let (index, units) = (audit.index, Units::from(&audit));
-        Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up: {units}", self.id)))
+        let sums = if audit.kind == SkuKind::Sale { ", or are not the sums under it" } else { "" };
+        Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up{sums}: {units}", self.id)))
     }
 
     /// Counts the newest orders. They belong to one log index only if no entry was applied meanwhile.
@@ -157,7 +158,7 @@ impl Reports {
             Observed::Digest(node, index, digest) => self.digests.record(node, index, digest),
             Observed::Units(node, audit) => {
                 self.digests.record(node, audit.index, audit.digest.clone());
-                self.skus.entry(audit.sku.clone()).and_modify(|sku| sku.record(node, audit.index, Units::from(&audit)));
+                self.skus.entry(audit.sku.clone()).and_modify(|sku| sku.record(node, audit.index, Units::from(&*audit)));
             }
             Observed::Unknown(node, name) => drop(self.unknown.insert(name, node)),
         }
@@ -239,7 +240,7 @@ enum Observed {
     /// The digest at an index.
     Digest(u64, u64, String),
     /// The units of a SKU, with the digest at the same index.
-    Units(u64, Audit),
+    Units(u64, Box<AuditInfo>),
     /// It does not know the SKU of this name.
     Unknown(u64, String),
 }
@@ -250,7 +251,7 @@ async fn ask(node: &Node, skus: &[String]) -> Result<Vec<Observed>, Failure> {
     let mut observed = vec![Observed::Digest(node.id, digest.index, digest.value)];
     for name in skus {
         let audit = node.audit(name).await?;
-        observed.push(audit.map_or_else(|| Observed::Unknown(node.id, name.clone()), |audit| Observed::Units(node.id, audit)));
+        observed.push(audit.map_or_else(|| Observed::Unknown(node.id, name.clone()), |audit| Observed::Units(node.id, Box::new(audit))));
     }
     Ok(observed)
 }

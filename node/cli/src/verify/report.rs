@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_client::api::OrderStatus;
+use holdfast_client::api::{OrderStatus, SkuKind};
 use serde::Serialize;
 
 use crate::failure::Failure;
 use crate::output::{self, or_dash};
+use crate::sale;
 
 /// Number of orders by status, including statuses without orders.
 pub type ByStatus = BTreeMap<&'static str, u64>;
@@ -48,6 +49,15 @@ pub struct Report {
 pub struct SkuReport {
     /// Name of the SKU.
     pub sku: String,
+    /// Absent for goods. The held and sold units of a sale are the sums under it, so leave sales out of a total.
+    #[serde(skip_serializing_if = "SkuKind::is_goods")]
+    pub kind: SkuKind,
+    /// The sale directly above it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sale: Option<String>,
+    /// Whether it has no stock of its own: `stock`, `available` and `pool` are then huge.
+    #[serde(rename = "unlimited", skip_serializing_if = "std::ops::Not::not")]
+    pub is_unlimited: bool,
     /// Log index of the numbers.
     pub index: u64,
     /// Units added less units removed.
@@ -105,7 +115,10 @@ impl Report {
         if !self.skus.is_empty() {
             output::line("")?;
             let rows: Vec<_> = self.skus.iter().map(SkuReport::row).collect();
-            output::table(["SKU", "INDEX", "STOCK", "SOLD", "HELD", "AVAILABLE", "ADJUSTED", "ORDERS"], &rows)?;
+            output::lines(&output::trimmed_table_lines(
+                ["SKU", "INDEX", "STOCK", "SOLD", "HELD", "AVAILABLE", "ADJUSTED", "ORDERS", "SALE"],
+                &rows,
+            ))?;
         }
         output::line("")?;
         output::line(&self.result)
@@ -113,11 +126,21 @@ impl Report {
 }
 
 impl SkuReport {
-    fn row(&self) -> [String; 8] {
-        let [index, stock, sold, held, available] =
-            [self.index, self.stock, self.confirmed, self.held, self.available].map(|number| number.to_string());
+    fn row(&self) -> [String; 9] {
+        let [index, sold, held] = [self.index, self.confirmed, self.held].map(|number| number.to_string());
+        let [stock, available] = [self.stock, self.available].map(|number| output::units(number, self.is_unlimited));
         let adjusted = self.adjusted.map(|adjusted| format!("{:+} in {}", adjusted.units, adjusted.times));
         let orders = self.orders.as_ref().map(|orders| orders.values().sum::<u64>());
-        [self.sku.clone(), index, stock, sold, held, available, or_dash(adjusted), or_dash(orders)]
+        [
+            self.sku.clone(),
+            index,
+            stock,
+            sold,
+            held,
+            available,
+            or_dash(adjusted),
+            or_dash(orders),
+            sale::part(self.kind, self.sale.as_deref()),
+        ]
     }
 }

@@ -1,4 +1,4 @@
-//! `holdfast order cancel --sku`: returns the units of a SKU from all its orders, as when an event is called off.
+//! `holdfast order cancel --sku`: returns the units of a SKU or a sale from all its orders, as when an event is called off.
 //!
 //! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
 //! two people at once.
@@ -10,7 +10,7 @@ mod tests;
 use clap::Args;
 use futures_util::{StreamExt as _, future, stream};
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{LateConfirm, Line, OrderQuery, OrderStatus, PatchSku, ProblemType, Sku};
+use holdfast_client::api::{LateConfirm, Line, OrderQuery, OrderStatus, ProblemType, SkuInfo, SkuKind, SkuPatch};
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use tokio_util::sync::CancellationToken;
@@ -21,7 +21,7 @@ use crate::failure::Failure;
 use crate::limits::{CANCEL_ATTEMPTS, CANCELS_AT_ONCE, MAX_CANCELLED_ORDERS};
 use crate::output::counted;
 use crate::progress::Progress;
-use crate::{history, output, sku};
+use crate::{history, output, sale, sku};
 
 const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
 
@@ -29,8 +29,8 @@ const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
 #[derive(Debug, Args)]
 pub(super) struct AllOrders {
     /// In place of an id: close the sale of this SKU, and return its units from all confirmed and held orders. Shows what it would do until
-    /// you add --apply.
-    #[arg(long, conflicts_with = "key")]
+    /// you add --apply. Also --sale: the same for all SKUs of this sale.
+    #[arg(long, alias = "sale", conflicts_with = "key")]
     sku: Option<String>,
     /// With --sku: make the changes.
     #[arg(long)]
@@ -42,27 +42,30 @@ pub(super) struct AllOrders {
 
 impl AllOrders {
     pub(super) async fn run(&self, client: &Client, json: bool) -> Result<(), Failure> {
-        let mut sku = client.sku(self.sku.as_deref().unwrap_or_default()).await?;
+        let sku = client.sku_info(self.sku.as_deref().unwrap_or_default()).await?;
+        let mut goods = if sku.kind == SkuKind::Sale { sale::under(client, &sku.sku).await? } else { vec![sku.clone()] };
+        goods.retain(|sku| sku.kind == SkuKind::Goods);
         if self.apply {
             // First, or the returned units would be sold again.
-            sku = end_sale(client, &sku.sku).await?;
+            end_sale(client, &sku.sku, &goods).await?;
         }
-        let job = Job { client, sku: &sku.sku, whole_orders: self.whole_orders };
+        let job = Job { client, sku: &sku.sku, goods: &goods, whole_orders: self.whole_orders };
         let mut report = job.plan().await.map_err(|failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure })?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         report.is_applied = self.apply;
-        if json { output::json(&report) } else { report.show(&sku) }.and(outcome)
+        if json { output::json(&report) } else { report.show(&sku, &goods) }.and(outcome)
     }
 }
 
 /// A late confirm takes units even from a closed SKU, so that is turned off too.
-async fn end_sale(client: &Client, name: &str) -> Result<Sku, Failure> {
-    let sku = client.close_sku(name).await?;
-    if sku.late_confirm == LateConfirm::Refuse {
-        return Ok(sku);
+async fn end_sale(client: &Client, name: &str, goods: &[SkuInfo]) -> Result<(), Failure> {
+    client.stop_sku(name).await?;
+    let mut changes = SkuPatch::default();
+    changes.late_confirm = Some(LateConfirm::Refuse);
+    for sku in goods.iter().filter(|sku| sku.late_confirm != LateConfirm::Refuse) {
+        sku::patch(client, &sku.sku, &changes).await.map_err(|failure| broken_off(name, &failure))?;
     }
-    let changes = PatchSku { late_confirm: Some(LateConfirm::Refuse), ..PatchSku::default() };
-    sku::patch(client, name, &changes).await.map_err(|error| broken_off(name, &error.into()))
+    Ok(())
 }
 
 /// A failure after the sale was closed. Its own sentence may say that nothing was done.
@@ -73,6 +76,8 @@ fn broken_off(sku: &str, failure: &Failure) -> Failure {
 struct Job<'a> {
     client: &'a Client,
     sku: &'a str,
+    /// The SKU itself, or the goods of the sale.
+    goods: &'a [SkuInfo],
     whole_orders: bool,
 }
 
@@ -105,15 +110,16 @@ impl Job<'_> {
 
     /// Notes what to return of an order. False if there is nothing.
     fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[Line]) -> bool {
+        let is_ours = |line: &Line| self.goods.iter().any(|sku| sku.sku == line.sku);
         entry.action = match status {
-            _ if lines.iter().all(|line| line.sku != self.sku) => return false,
+            _ if !lines.iter().any(is_ours) => return false,
             OrderStatus::Held => Action::Release,
             OrderStatus::Confirmed => Action::Cancel,
             OrderStatus::Released | OrderStatus::Expired | OrderStatus::Cancelled => return false,
         };
         // The buyer of a held basket may be paying for all of it. Only a refused confirm makes the shop refund.
         let is_whole = self.whole_orders || status == OrderStatus::Held;
-        (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| is_whole || line.sku == self.sku);
+        (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| is_whole || is_ours(line));
         true
     }
 

@@ -1,6 +1,6 @@
 //! What `order cancel --sku` does with each order. With `--json` this is its output.
 
-use holdfast_client::api::{HistoryGap, LateConfirm, Line, SaleState, Sku};
+use holdfast_client::api::{HistoryGap, LateConfirm, Line, SaleState, SkuInfo};
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -81,16 +81,16 @@ impl Report {
     }
 
     /// Prints a table. Refused orders come last, so that they stay on the screen.
-    pub(super) fn show(&self, sku: &Sku) -> Result<(), Failure> {
+    pub(super) fn show(&self, sku: &SkuInfo, goods: &[SkuInfo]) -> Result<(), Failure> {
         let mut orders: Vec<&Entry> = self.orders.iter().collect();
         orders.sort_by_key(|entry| entry.action == Action::Refused);
         let rows: Vec<_> = orders.into_iter().map(Entry::row).collect();
         output::table(["ORDER", "ACTION", "BUYER", "REFERENCE", "PAYMENT", "RETURNS", "KEEPS", "NOTE"], &rows)?;
         let remarks = [history::passed(&self.gaps, "orders"), self.has_more.then(|| "There are more orders than one run takes.".into())];
-        output::lines(&remarks.into_iter().flatten().chain(self.summary(sku)).collect::<Vec<_>>())
+        output::lines(&remarks.into_iter().flatten().chain(self.summary(sku, goods)).collect::<Vec<_>>())
     }
 
-    fn summary(&self, sku: &Sku) -> Vec<String> {
+    fn summary(&self, sku: &SkuInfo, goods: &[SkuInfo]) -> Vec<String> {
         let name = &self.sku;
         if self.is_applied {
             let (cancelled, released) = (counted(self.count(Action::Cancelled), "order"), self.count(Action::Released));
@@ -98,7 +98,7 @@ impl Report {
         }
         let remarks = [
             (sku.state != SaleState::Closed).then(|| format!("--apply first closes the sale of {name}.")),
-            (sku.late_confirm != LateConfirm::Refuse).then(|| "--apply turns late confirms off.".to_owned()),
+            goods.iter().any(|sku| sku.late_confirm != LateConfirm::Refuse).then(|| "--apply turns late confirms off.".to_owned()),
         ];
         let (cancel, release) = (counted(self.count(Action::Cancel), "order"), self.count(Action::Release));
         let last = format!("{cancel} to cancel, {release} to release. Nothing was changed: repeat with --apply.");

@@ -14,8 +14,6 @@ pub(super) const MAX_PLAN_TEXT_BYTES: usize = 128 << 20;
 pub(super) const HEADER_WITHIN_ROWS: usize = 20;
 /// Most characters of a cell, or of a list of cells, that a message repeats.
 pub(super) const MAX_SHOWN_CHARS: usize = 200;
-/// How often imports may change a SKU from the same stock while the cluster remembers the keys.
-pub(super) const MAX_EQUAL_UPDATES: u32 = 1_000;
 /// Most bytes of all parts of a workbook when they are unpacked, and of the rows of its sheet.
 pub(super) const MAX_UNPACKED_BYTES: u64 = 256 << 20;
 /// Most parts of a workbook. Each picture is one.

@@ -8,7 +8,7 @@
 //! | bytes to rows | `file` |
 //! | the columns, and the program that wrote them | `header`, `source`, `hints` |
 //! | rows to entries, led by `sheet` | `shape`, `draft` and `cells` for one row; `settle` and `sums` across rows |
-//! | entries to changes | `plan`, `apply` |
+//! | entries to changes | `plan`, `into_sale`, `apply` |
 
 mod apply;
 mod cells;
@@ -18,6 +18,7 @@ mod file;
 pub mod fuzz;
 mod header;
 mod hints;
+mod into_sale;
 mod limits;
 mod plan;
 mod settle;
@@ -36,6 +37,7 @@ use holdfast_client::Client;
 use holdfast_node_process::bounded_file;
 
 use self::hints::Hints;
+use self::into_sale::Target;
 use self::limits::MAX_SHEET_BYTES;
 use super::create::Terms;
 use crate::endpoints::Endpoints;
@@ -56,6 +58,9 @@ pub(super) struct ImportArgs {
     /// Import the other lines although some are wrong, for example those of a SKU that is repeated with different units.
     #[arg(long)]
     skip_wrong_lines: bool,
+    /// Put the new SKUs into this sale, whose capacity, limit per buyer and hours then apply too.
+    #[arg(long)]
+    sale: Option<String>,
     #[command(flatten)]
     hints: Hints,
     #[command(flatten)]
@@ -75,20 +80,26 @@ impl ImportArgs {
             let reason = "its numbers fall with every sale, so sold units would be taken away twice";
             return Err(Failure::Usage(format!("--update is for your own sheets, not for {}: {reason}", plan.source.layout().name)));
         }
-        plan.compare(&super::all(client).await?, self.update);
+        let existing = super::all(client).await?;
+        let target = self.sale.as_deref().map(|name| Target::find(name, &existing)).transpose().map_err(Failure::Failed)?;
+        plan.compare(&existing, self.update);
         if self.skip_wrong_lines {
             plan.skip_wrong();
         }
-        let outcome = match plan.fault() {
+        if let Some(target) = &target {
+            target.note(&mut plan);
+        }
+        let outcome = match plan.fault().or_else(|| target.as_ref()?.fault(&plan)) {
             Some(fault) => Err(Failure::Failed(format!("{} {fault}", self.file.display()))),
-            None if self.apply => apply::all(client, &mut plan, &self.terms).await,
+            None if self.apply => apply::all(client, &mut plan, &self.terms, self.sale.as_deref()).await,
             None => Ok(()),
         };
         if self.endpoints.json {
             return output::json(&plan).and(outcome);
         }
         plan.show().and(outcome)?;
-        output::lines(&[plan.remarks(&self.terms), vec![plan.summary()]].concat())
+        let of_sale = target.map(|target| target.remarks(&plan));
+        output::lines(&[plan.remarks(&self.terms, of_sale.is_some()), of_sale.unwrap_or_default(), vec![plan.summary()]].concat())
     }
 }
 

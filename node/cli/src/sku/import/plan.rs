@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use holdfast_api::{SaleState, Sku};
+use holdfast_api::{SaleState, SkuInfo, SkuKind};
 use serde::Serialize;
 
 use super::cells::is_digits;
@@ -122,9 +122,9 @@ impl Entry {
 
 impl Plan {
     /// Decides about the SKUs that exist already.
-    pub(super) fn compare(&mut self, existing: &[Sku], update: bool) {
+    pub(super) fn compare(&mut self, existing: &[SkuInfo], update: bool) {
         let spellings: HashMap<String, &str> = existing.iter().map(|sku| (spelling(&sku.sku), sku.sku.as_str())).collect();
-        let existing: HashMap<&str, &Sku> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
+        let existing: HashMap<&str, &SkuInfo> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
         for entry in &mut self.entries {
             let sku = existing.get(entry.sku.as_str());
             if entry.is_off_sale && sku.is_some_and(|sku| sku.state != SaleState::Closed) {
@@ -138,20 +138,29 @@ impl Plan {
                 }
                 continue;
             };
+            if sku.kind == SkuKind::Sale {
+                entry.leave_out(Action::Wrong, "this is the name of a sale: `holdfast sale set` changes its capacity");
+                continue;
+            }
             let (here, ordered) = (sku.stock, sku.held + sku.confirmed);
-            let change = format!("{} {}", if wanted > here { "adds" } else { "removes" }, wanted.abs_diff(here));
+            let change = match (sku.unlimited, wanted > here) {
+                (true, _) => format!("sets {wanted}"),
+                (_, true) => format!("adds {}", wanted - here),
+                (_, false) => format!("removes {}", here - wanted),
+            };
+            let shown = output::units(here, sku.unlimited);
             entry.stock_before = Some(here);
             (entry.action, entry.note) = if wanted == here {
                 (Action::Same, String::new())
             } else if self.source.is_shop() {
-                (Action::Exists, format!("keeps its stock of {here}"))
+                (Action::Exists, format!("keeps its stock of {shown}"))
             } else if wanted < ordered {
                 let action = if update { Action::Wrong } else { Action::Exists };
                 (action, format!("{ordered} are held or sold already: the number must include them"))
             } else if update {
-                (Action::Update, format!("from {here}: {change}"))
+                (Action::Update, format!("from {shown}: {change}"))
             } else {
-                (Action::Exists, format!("{here} in the cluster: --update {change}"))
+                (Action::Exists, format!("{shown} in the cluster: --update {change}"))
             };
         }
     }
@@ -202,7 +211,7 @@ impl Plan {
     }
 
     /// What the user may not expect.
-    pub(super) fn remarks(&self, terms: &Terms) -> Vec<String> {
+    pub(super) fn remarks(&self, terms: &Terms, has_sale: bool) -> Vec<String> {
         let old = self.entries.iter().filter(|entry| entry.stock_before.is_some()).count() as u64;
         let differing = if self.source.is_shop() { 0 } else { self.count(Action::Exists) };
         let hidden = self.entries.iter().filter(|entry| entry.is_hidden && entry.action != Action::Skipped).count() as u64;
@@ -210,7 +219,7 @@ impl Plan {
             (hidden > 0, format!("The sheet has {}. Such rows count like the others.", counted(hidden, "hidden or filtered row"))),
             (self.is_encoding_guessed, format!("{} is a guess: if names or titles look wrong, add --encoding.", self.encoding)),
             (
-                self.count(Action::New) > 0 && terms.opens_at.is_none(),
+                self.count(Action::New) > 0 && terms.opens_at.is_none() && !has_sale,
                 "New SKUs are on sale at once, unless you add --opens-at.".to_owned(),
             ),
             (differing > 0, format!("The stock of {} differs from the file: add --update to change it.", counted(differing, "SKU"))),

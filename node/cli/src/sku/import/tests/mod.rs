@@ -1,6 +1,7 @@
 //! Sheets are read as they were meant, or the line is named.
 
 mod encodings;
+mod into_sale;
 mod shops;
 mod slips;
 mod workbooks;

@@ -1,6 +1,6 @@
 //! What people and spreadsheets do to a sheet of one's own.
 
-use holdfast_api::Sku;
+use holdfast_api::SkuInfo;
 
 use super::cells::DecimalMark;
 use super::*;
@@ -57,7 +57,7 @@ fn a_sum_in_any_language_is_no_sku() {
 fn a_number_beside_its_twin_with_zeros_gets_a_note_and_no_change_is_no_fault() {
     let sku = r#"{"sku":"00123","stock":8,"available":8,"held":0,"confirmed":0,"mode":"sliced","state":"open","hold_ttl_ms":0,
                   "late_confirm":"refuse","version":1,"index":1}"#;
-    let existing: [Sku; 1] = [serde_json::from_str(sku).unwrap()];
+    let existing: [SkuInfo; 1] = [serde_json::from_str(sku).unwrap()];
     let compared = |text: &str| {
         let mut plan = sheet::read(text.as_bytes(), &Hints::default()).unwrap();
         plan.compare(&existing, false);

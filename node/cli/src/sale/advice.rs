@@ -1,0 +1,24 @@
+//! The command that helps after a refusal that concerns a sale. A node explains the rule, but in the words of the HTTP API.
+
+use holdfast_client::api::{Problem, ProblemKind};
+
+use crate::output::word;
+
+/// A sentence to follow the problem's own.
+pub(crate) fn of(problem: &Problem) -> Option<String> {
+    let sku = problem.sku.as_deref().map_or_else(|| "SALE".into(), word);
+    Some(match (problem.any_kind()?, problem.rule.as_deref().or(problem.pointer.as_deref())) {
+        (ProblemKind::NotGoods, _) => format!("`holdfast sale show {sku}` lists what is in it."),
+        (ProblemKind::NotAChoice, _) => "`holdfast line show` lists the choices of a line.".to_owned(),
+        (ProblemKind::PresaleFull, _) => format!("`holdfast presale set {sku} NAME --up-to UNITS` raises its ceiling."),
+        (ProblemKind::SaleRule, Some("not-a-sale")) => "`holdfast sale list` shows the sales.".to_owned(),
+        (ProblemKind::SaleRule, Some("line-runs" | "presale-with-line")) => "`holdfast line end` ends a line for ever.".to_owned(),
+        (ProblemKind::SaleRule, Some("line-in-sale" | "presale-in-sale")) => format!("`holdfast sku show {sku}` names its sale."),
+        (ProblemKind::SaleRule, Some("presale-without-opening")) => {
+            format!("Set a later opening with `holdfast sku set {sku} --opens-at TIME`, or use `holdfast presale remove`.")
+        }
+        (ProblemKind::SaleRule, Some("presale-before-line")) => format!("`holdfast presale list {sku}` shows when they end."),
+        (ProblemKind::Released(_), Some("/choices")) => "Give --choice once for each SKU, best first.".to_owned(),
+        _ => return None,
+    })
+}

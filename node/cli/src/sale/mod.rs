@@ -1,0 +1,154 @@
+//! `holdfast sale`: gives many SKUs one limit, one capacity and one opening.
+
+pub(crate) mod advice;
+mod goods;
+mod show;
+
+use clap::{Args, Subcommand};
+use holdfast_client::Client;
+use holdfast_client::api::{NewSku, SkuInfo, SkuKind, SkuQuery, Time};
+
+use self::goods::GoodsArgs;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output;
+use crate::sku::{self, Change, Rules};
+use crate::values::{OrNone, read_limit, read_stock, read_time};
+
+/// Sell many SKUs as one: sizes or ticket kinds with one limit per buyer, one capacity and one opening.
+///
+/// A sale is a SKU with other SKUs under it. So `holdfast sku close`, `open`, `adjust`, `audit` and `remove` take its name too.
+#[derive(Debug, Args)]
+pub(crate) struct SaleArgs {
+    #[command(subcommand)]
+    command: SaleCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum SaleCommand {
+    /// Create a sale. Then fill it with `holdfast sku create --sale`, `holdfast sku import --sale` or `holdfast sale add`.
+    Create(CreateArgs),
+    /// Put SKUs that exist into a sale. Refused while held or confirmed orders have units of them.
+    Add(GoodsArgs),
+    /// Take SKUs out of a sale: they are then sold by their own settings alone. Refused while held or confirmed orders have units of them.
+    TakeOut(GoodsArgs),
+    /// Show a sale, everything in it and its presales, with the units that buyers can get.
+    Show(ShowArgs),
+    /// List all sales.
+    List(Endpoints),
+    /// Change the capacity or the settings of a sale. Those that you leave out stay as they are.
+    #[command(override_usage = "holdfast sale set [OPTIONS] <SALE>")]
+    Set(SetArgs),
+}
+
+#[derive(Debug, Args)]
+struct CreateArgs {
+    /// Name of the sale, like that of a SKU. No SKU or sale may have it already.
+    #[arg(value_name = "SALE")]
+    name: String,
+    /// Put it into this sale, for example the floor into a concert.
+    #[arg(long, value_name = "SALE")]
+    sale: Option<String>,
+    /// Its capacity: most units of all its SKUs together. Default: `none`, no limit.
+    #[arg(long, value_name = "UNITS", value_parser = read_stock)]
+    stock: Option<OrNone<u64>>,
+    /// Most units that one buyer may order of all its SKUs together. Default: `none`, no limit.
+    #[arg(long, value_name = "UNITS", value_parser = read_limit)]
+    per_buyer_limit: Option<OrNone<u32>>,
+    /// Start of the sale, for example 2026-11-20T12:00:00Z. Default: now.
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    opens_at: Option<Time>,
+    /// End of the sale. Default: none.
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    closes_at: Option<Time>,
+    /// Title for people.
+    #[arg(long)]
+    title: Option<String>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct ShowArgs {
+    /// Name of the sale.
+    sale: String,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+#[command(mut_group("Rules", |group| group.required(true)))]
+struct SetArgs {
+    /// Name of the sale.
+    sale: String,
+    #[command(flatten)]
+    rules: Rules,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl SaleArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.endpoints().json
+    }
+
+    fn endpoints(&self) -> &Endpoints {
+        match &self.command {
+            SaleCommand::Create(args) => &args.endpoints,
+            SaleCommand::Add(args) | SaleCommand::TakeOut(args) => &args.endpoints,
+            SaleCommand::Show(args) => &args.endpoints,
+            SaleCommand::List(endpoints) => endpoints,
+            SaleCommand::Set(args) => &args.endpoints,
+        }
+    }
+}
+
+pub(crate) async fn run(args: SaleArgs) -> Result<(), Failure> {
+    let (json, client) = (args.json(), args.endpoints().admin_client()?);
+    let sale = match args.command {
+        SaleCommand::Create(args) => client.add_sku(&args.into()).await?,
+        SaleCommand::Add(args) => return args.add(&client).await,
+        SaleCommand::TakeOut(args) => return args.take_out(&client).await,
+        SaleCommand::Show(args) => return show::one(&client, &args.sale, json).await,
+        SaleCommand::List(_) => return show::all(&client, json).await,
+        SaleCommand::Set(args) => Change::from(args.rules).send(&client, &find(&client, &args.sale).await?.sku).await?,
+    };
+    if json { output::json(&sale) } else { output::fields(&show::fields(&sale, None)) }
+}
+
+/// Reads a sale. Fails if the name is that of goods.
+pub(crate) async fn find(client: &Client, name: &str) -> Result<SkuInfo, Failure> {
+    let sku = client.sku_info(name).await?;
+    match (sku.kind, &sku.sale) {
+        (SkuKind::Sale, _) => Ok(sku),
+        (_, Some(sale)) => Err(Failure::Failed(format!("{name} is not a sale, but a SKU in the sale {sale}"))),
+        _ => Err(Failure::Failed(format!("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales"))),
+    }
+}
+
+/// The SKUs under a sale at any depth, in order of creation.
+pub(crate) async fn under(client: &Client, sale: &str) -> Result<Vec<SkuInfo>, Failure> {
+    let mut query = SkuQuery::default();
+    query.sale = Some(sale.to_owned());
+    sku::matching(client, query).await
+}
+
+/// What a table says about the part that a SKU has in sales. Empty for a plain SKU.
+pub(crate) fn part(kind: SkuKind, sale: Option<&str>) -> String {
+    match (kind, sale) {
+        (SkuKind::Sale, Some(sale)) => format!("is a sale in {sale}"),
+        (SkuKind::Sale, None) => "is a sale".to_owned(),
+        (_, Some(sale)) => format!("in {sale}"),
+        (_, None) => String::new(),
+    }
+}
+
+impl From<CreateArgs> for NewSku {
+    fn from(args: CreateArgs) -> Self {
+        let mut sale = Self::sale(args.name);
+        (sale.sale, sale.title) = (args.sale, args.title);
+        (sale.stock, sale.per_buyer_limit) = (args.stock.and_then(|stock| stock.0), args.per_buyer_limit.and_then(|limit| limit.0));
+        (sale.opens_at, sale.closes_at) = (args.opens_at, args.closes_at);
+        sale
+    }
+}

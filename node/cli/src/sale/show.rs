@@ -1,0 +1,93 @@
+//! `holdfast sale show` and `list`.
+//!
+//! Settings and stock come from the SKUs. What buyers can get depends on the whole path, so it comes from the availability.
+
+use holdfast_client::Client;
+use holdfast_client::api::{AvailabilityInfo, Consistency, SkuInfo, SkuKind, SkuQuery};
+use serde::Serialize;
+
+use crate::failure::Failure;
+use crate::output::{self, or_dash, units, word};
+use crate::{presale, sku};
+
+/// The output of `--json`.
+#[derive(Serialize)]
+struct Shown {
+    #[serde(flatten)]
+    sale: SkuInfo,
+    availability: AvailabilityInfo,
+    /// Only in `sale show`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    skus: Option<Vec<SkuInfo>>,
+}
+
+pub(super) async fn one(client: &Client, name: &str, json: bool) -> Result<(), Failure> {
+    let availability = client.availability_info(name, Consistency::Linearizable).await?;
+    let (sale, skus) = (super::find(client, name).await?, super::under(client, name).await?);
+    if json {
+        return output::json(&Shown { sale, availability, skus: Some(skus) });
+    }
+    let mut blocks = vec![output::field_lines(&fields(&sale, Some(&availability)))];
+    blocks.push(if skus.is_empty() {
+        vec![format!("The sale is empty. To fill it: holdfast sku create SKU --sale {}", word(name))]
+    } else {
+        let rows: Vec<_> = skus.iter().map(|sku| sku_row(sku, &availability)).collect();
+        output::table_lines(["SKU", "SALE", "STATE", "STOCK", "AVAILABLE", "HELD", "CONFIRMED", "PER BUYER"], &rows)
+    });
+    blocks.extend((!sale.presales.is_empty()).then(|| presale::table(&[(&sale, Some(&availability))])));
+    output::lines(&blocks.join(&String::new()))
+}
+
+pub(super) async fn all(client: &Client, json: bool) -> Result<(), Failure> {
+    let (mut query, mut sales) = (SkuQuery::default(), Vec::new());
+    query.kind = Some(SkuKind::Sale);
+    for sale in sku::matching(client, query).await? {
+        sales.push(Shown { availability: client.availability_info(&sale.sku, Consistency::Local).await?, sale, skus: None });
+    }
+    if json {
+        return output::json(&sales);
+    }
+    let row = |Shown { sale, availability, .. }: &Shown| {
+        let goods = availability.skus.iter().filter(|sku| sku.kind == SkuKind::Goods).count();
+        [
+            sale.sku.clone(),
+            or_dash(sale.sale.as_ref()),
+            sale.state.to_string(),
+            goods.to_string(),
+            units(sale.stock, sale.unlimited),
+            units(availability.available, availability.unlimited),
+            sale.held.to_string(),
+            sale.confirmed.to_string(),
+        ]
+    };
+    let rows: Vec<_> = sales.iter().map(row).collect();
+    output::table(["SALE", "IN", "STATE", "SKUS", "CAPACITY", "AVAILABLE", "HELD", "CONFIRMED"], &rows)
+}
+
+/// The settings of a sale, and with its availability also its numbers.
+pub(super) fn fields(sale: &SkuInfo, availability: Option<&AvailabilityInfo>) -> Vec<(&'static str, String)> {
+    let mut fields = vec![("sale", sale.sku.clone()), ("title", or_dash(sale.title.as_ref()))];
+    fields.extend(sale.sale.clone().map(|above| ("in sale", above)));
+    fields.extend([("state", sale.state.to_string()), ("capacity", units(sale.stock, sale.unlimited))]);
+    if let Some(now) = availability {
+        fields.push(("available", units(now.available, now.unlimited)));
+        fields.extend([("held", sale.held.to_string()), ("confirmed", sale.confirmed.to_string())]);
+        fields.extend(now.waiting.map(|waiting| ("in line", waiting.to_string())));
+    }
+    fields.extend([("per buyer", or_dash(sale.per_buyer_limit)), ("opens", or_dash(sale.opens_at)), ("closes", or_dash(sale.closes_at))]);
+    fields
+}
+
+fn sku_row(sku: &SkuInfo, of_sale: &AvailabilityInfo) -> [String; 8] {
+    let now = of_sale.skus.iter().find(|now| now.sku == sku.sku);
+    [
+        sku.sku.clone(),
+        super::part(sku.kind, sku.sale.as_deref()),
+        sku.state.to_string(),
+        units(sku.stock, sku.unlimited),
+        or_dash(now.map(|now| units(now.available, now.unlimited))),
+        sku.held.to_string(),
+        sku.confirmed.to_string(),
+        or_dash(now.and_then(|now| now.per_buyer_limit)),
+    ]
+}

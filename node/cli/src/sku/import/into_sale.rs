@@ -1,0 +1,70 @@
+//! What an import into a sale checks and says, beyond any other import.
+
+use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
+use holdfast_api::{SaleState, SkuInfo, SkuKind};
+
+use super::plan::{Action, Entry, Plan};
+use crate::output::{counted, word};
+
+/// The sale that gets the new SKUs.
+pub(super) struct Target<'a> {
+    sale: &'a SkuInfo,
+    /// All SKUs of the cluster.
+    existing: &'a [SkuInfo],
+}
+
+impl<'a> Target<'a> {
+    pub(super) fn find(name: &str, existing: &'a [SkuInfo]) -> Result<Self, String> {
+        match existing.iter().find(|sku| sku.sku == name) {
+            Some(sale) if sale.kind == SkuKind::Sale => Ok(Self { sale, existing }),
+            Some(_) => Err(format!("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales")),
+            None => Err(format!("there is no sale {name}: first run `holdfast sale create {}`", word(name))),
+        }
+    }
+
+    /// Notes the rows whose SKU exists outside the sale, where an import leaves it.
+    pub(super) fn note(&self, plan: &mut Plan) {
+        let inside = self.under(self.sale);
+        for entry in plan.entries.iter_mut().filter(|entry| is_outside(entry, &inside)) {
+            entry.add_note(&format!("not in {}", self.sale.sku));
+        }
+    }
+
+    /// What the user may not expect.
+    pub(super) fn remarks(&self, plan: &Plan) -> Vec<String> {
+        let (name, inside) = (&self.sale.sku, self.under(self.sale));
+        let outside = plan.entries.iter().filter(|entry| is_outside(entry, &inside)).count() as u64;
+        let when = match self.sale.state {
+            SaleState::Open => "is open",
+            SaleState::NotOpen => "has not opened yet",
+            SaleState::Closed => "is closed",
+        };
+        let remarks = [
+            (plan.count(Action::New) > 0).then(|| format!("New SKUs go into the sale {name}, which {when}.")),
+            (outside > 0).then(|| {
+                format!("Not moved into {name}: {}. Use `holdfast sale add {} SKU`.", counted(outside, "existing SKU"), word(name))
+            }),
+        ];
+        remarks.into_iter().flatten().collect()
+    }
+
+    /// Why the new SKUs do not fit, in words that follow the name of the file.
+    pub(super) fn fault(&self, plan: &Plan) -> Option<String> {
+        let top = self.path(self.sale).last()?;
+        let (new, room) = (plan.count(Action::New), MAX_SALE_SKUS.saturating_sub(self.under(top).len()) as u64);
+        (new > room).then(|| format!("has {}, but the sale {} has room for {room}; nothing was changed", counted(new, "new SKU"), top.sku))
+    }
+
+    fn under(&self, sale: &SkuInfo) -> Vec<&'a SkuInfo> {
+        self.existing.iter().filter(|sku| self.path(sku).skip(1).any(|above| above.sku == sale.sku)).collect()
+    }
+
+    fn path(&self, sku: &'a SkuInfo) -> impl Iterator<Item = &'a SkuInfo> {
+        let above = |sku: &&SkuInfo| sku.sale.as_ref().and_then(|sale| self.existing.iter().find(|other| other.sku == *sale));
+        std::iter::successors(Some(sku), above).take(MAX_PATH)
+    }
+}
+
+fn is_outside(entry: &Entry, inside: &[&SkuInfo]) -> bool {
+    entry.stock_before.is_some() && inside.iter().all(|sku| sku.sku != entry.sku)
+}

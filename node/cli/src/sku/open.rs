@@ -1,0 +1,53 @@
+//! `holdfast sku open`: says what still keeps a SKU from being on sale.
+
+use holdfast_client::Client;
+use holdfast_client::api::{SaleState, SkuInfo};
+
+use crate::output::{self, word};
+
+/// Warns if a SKU that was just opened is not on sale.
+pub(super) async fn warn(client: &Client, sku: SkuInfo) {
+    if sku.state == SaleState::Open {
+        return;
+    }
+    let (name, state) = (sku.sku.clone(), sku.state);
+    let path = super::path(client, sku).await.unwrap_or_default();
+    let cause = cause(&path, state).unwrap_or_else(|| format!("a sale above it is {state}"));
+    output::warning(&format!("warning: {name} is not on sale, because {cause}"));
+}
+
+/// The stop or the time that decides on a path, and the way out.
+fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
+    let (sku, what, flag) = match (state, path.iter().find(|sku| sku.stopped)) {
+        (_, Some(sale)) => return Some(format!("the sale {} is closed. To sell now: holdfast sku open {}", sale.sku, word(&sale.sku))),
+        (SaleState::NotOpen, _) => {
+            let sku = path.iter().max_by_key(|sku| sku.opens_at)?;
+            (sku, format!("opens at {}", sku.opens_at?), "--opens-at")
+        }
+        _ => {
+            let sku = path.iter().filter(|sku| sku.closes_at.is_some()).min_by_key(|sku| sku.closes_at)?;
+            (sku, format!("ended at {}", sku.closes_at?), "--closes-at")
+        }
+    };
+    let whose = if sku.sku == path.first()?.sku { "its sale".to_owned() } else { format!("the sale {}", sku.sku) };
+    Some(format!("{whose} {what}. To sell now: holdfast sku set {} {flag} none", word(&sku.sku)))
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_client::api::Time;
+
+    use super::*;
+
+    #[test]
+    fn the_way_out_names_the_sku_on_the_path_that_decides() {
+        let text = r#"{"sku":"adult","stock":8,"available":8,"held":0,"confirmed":0,"mode":"pooled","state":"open","hold_ttl_ms":0,
+                       "late_confirm":"refuse","version":1,"index":1}"#;
+        let mut path: [SkuInfo; 2] = [text.to_owned(), text.replace("adult", "tour")].map(|text| serde_json::from_str(&text).unwrap());
+        (path[0].opens_at, path[0].closes_at, path[1].opens_at) = (Some(Time(1)), Some(Time(9)), Some(Time(2)));
+        assert!(cause(&path, SaleState::NotOpen).unwrap().ends_with("holdfast sku set tour --opens-at none"));
+        assert!(cause(&path, SaleState::Closed).unwrap().starts_with("its sale ended at"));
+        path[1].stopped = true;
+        assert!(cause(&path, SaleState::Closed).unwrap().ends_with("holdfast sku open tour"));
+    }
+}
