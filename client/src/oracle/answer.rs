@@ -58,11 +58,11 @@ impl Answer<'_> {
 
     fn problem(&self, names: &mut Names) -> Option<Read> {
         let parsed: Problem = self.json()?;
-        let problem = parsed.kind().filter(|kind| kind.status() == self.status)?;
+        let problem = parsed.any_kind().filter(|kind| kind.status() == self.status)?;
         let oddity = (problem == ProblemType::Internal).then(|| format!("an internal error: {parsed}"));
         let sku = parsed.sku.as_deref().map(|sku| names.number(sku));
         let is_final = parsed.is_final.unwrap_or(false);
-        let heard = Heard::Refused { problem, sku, index: parsed.index, available: parsed.available, is_final };
+        let heard = Heard::refusal(problem, sku, parsed.index, parsed.available, is_final)?;
         Some(Read { oddity, ..Read::of(heard) })
     }
 }
@@ -91,6 +91,8 @@ mod tests {
         let parsed = read(409, sold_out);
         assert!(matches!(parsed.heard, Heard::Refused { problem: ProblemType::SoldOut, index: Some(7), is_final: true, .. }));
         assert_eq!(parsed.oddity, None);
+        let full = read(409, r#"{"type":"urn:holdfast:problem:presale-full","status":409,"sku":"tee","index":7}"#);
+        assert!(full.heard.is_final_no() && full.heard.problem() == Some(holdfast_api::ProblemKind::PresaleFull));
         assert!(read(503, sold_out).oddity.is_some(), "another status than its type's");
         assert!(read(500, r#"{"type":"urn:holdfast:problem:internal","status":500}"#).oddity.is_some());
         let parsed = read(201, r#"{"id":"a"}"#);

@@ -2,7 +2,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use holdfast_api::{Order, OrderStatus, ProblemType};
+use holdfast_api::{Order, OrderStatus, ProblemKind, ProblemType};
 
 use super::body::BodyId;
 use super::names::Name;
@@ -124,7 +124,7 @@ pub enum Heard {
     },
     /// A problem.
     Refused {
-        /// Its type.
+        /// Its type, or the one that stands in for a newer type: see [`Heard::problem`].
         problem: ProblemType,
         /// The SKU it is about.
         sku: Option<Name>,
@@ -139,7 +139,27 @@ pub enum Heard {
     Nothing,
 }
 
+/// Newer problems, and the released type that stands in for each. It has `available` 0 then, which it never has by itself.
+const STAND_INS: [(ProblemKind, ProblemType); 2] =
+    [(ProblemKind::PresaleFull, ProblemType::NotOpen), (ProblemKind::NotGoods, ProblemType::UnknownSku)];
+
 impl Heard {
+    /// A refusal. `None` for a newer problem that no recorded call can get.
+    pub fn refusal(kind: ProblemKind, sku: Option<Name>, index: Option<u64>, available: Option<u64>, is_final: bool) -> Option<Self> {
+        let (problem, available) = match kind {
+            ProblemKind::Released(problem) => (problem, available),
+            _ => (STAND_INS.iter().find(|(newer, _)| *newer == kind)?.1, Some(0)),
+        };
+        Some(Self::Refused { problem, sku, index, available, is_final })
+    }
+
+    /// The problem of a refusal. [`Heard::Refused`] holds `presale-full` as `not-open`, and `not-goods` as `unknown-sku`, with `available` 0.
+    pub fn problem(self) -> Option<ProblemKind> {
+        let Self::Refused { problem, available, .. } = self else { return None };
+        let newer = STAND_INS.iter().find(|(_, stand_in)| *stand_in == problem && available == Some(0));
+        Some(newer.map_or(ProblemKind::Released(problem), |(newer, _)| *newer))
+    }
+
     /// The log index in the answer.
     pub fn index(self) -> Option<u64> {
         match self {

@@ -6,6 +6,7 @@ use super::known::KnownIndexes;
 use super::ledger::{Ledger, LedgerOrder};
 use super::names::Name;
 use super::replay::{Replay, describe};
+use super::sales::Sales;
 use super::terms::Terms;
 
 /// The input of every check.
@@ -13,6 +14,7 @@ pub(super) struct Case<'a> {
     pub(super) history: &'a History,
     pub(super) ledger: &'a Ledger,
     pub(super) terms: &'a [Terms],
+    pub(super) sales: &'a Sales,
     pub(super) replay: &'a Replay,
     pub(super) known: &'a KnownIndexes,
     pub(super) hold_terms: &'a HoldTerms,

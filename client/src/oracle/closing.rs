@@ -8,6 +8,7 @@ use super::call::{Asked, Heard};
 use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::names::Name;
+use super::offers;
 use super::replay::Moment;
 
 /// Reports of the nodes, taken after the last call ended, all faults were healed and the reclaim time had passed.
@@ -41,7 +42,7 @@ pub struct SkuCounters {
     pub sku: Name,
     /// `holdfast_stock_units`.
     pub stock: u64,
-    /// `holdfast_pool_units` plus `holdfast_slice_units`.
+    /// `holdfast_pool_units` plus `holdfast_slice_units`; of a sale, `holdfast_sale_available_units`.
     pub available: u64,
     /// `holdfast_held_units`.
     pub held: u64,
@@ -70,6 +71,9 @@ fn check_audit(case: &Case<'_>, sku: Name, audit: &Audit, closing: &Closing, jud
         judgement
             .violation(Invariant::I18, || format!("{slice:?} of {} belongs to none of the sessions {:?}", audit.sku, closing.sessions));
     }
+    if case.sales.has(sku) && audit.slices.iter().any(|slice| slice.units > 0) {
+        judgement.violation(Invariant::I18, || format!("a sale and its SKUs stay pooled: {audit:?}"));
+    }
     if !audit.adds_up() {
         judgement.violation(Invariant::I2, || format!("the audit does not add up: {audit:?}"));
     }
@@ -93,8 +97,9 @@ fn check_counters(case: &Case<'_>, counters: &Counters, judgement: &mut Judgemen
     }
     for reported in &counters.skus {
         let Some(end) = at_end(case, reported.sku) else { continue };
-        let expected =
-            SkuCounters { sku: reported.sku, stock: end.stock, available: end.available(), held: end.held, confirmed: end.confirmed };
+        let is_sale = !case.sales.under(reported.sku).is_empty();
+        let available = if is_sale { offers::room(case, reported.sku, u64::MAX, Moment::available) } else { end.available() };
+        let expected = SkuCounters { sku: reported.sku, stock: end.stock, available, held: end.held, confirmed: end.confirmed };
         if *reported != expected {
             judgement.violation(Invariant::I24, || format!("node {node} reports {reported:?} instead of {expected:?}"));
         }

@@ -1,5 +1,7 @@
 //! All calls of a run.
 
+use holdfast_api::ProblemKind;
+
 use super::body::{Body, BodyId, Line};
 use super::call::{Asked, Call, Heard};
 use super::names::{Name, Names};
@@ -80,10 +82,11 @@ impl History {
             }
             Heard::Available { index, available, held } => format!("{available} available, {held} held at index {index}"),
             Heard::Adjusted { index } => format!("adjusted at index {index}"),
-            Heard::Refused { problem, index, available, is_final, .. } => {
+            Heard::Refused { sku, index, available, is_final, .. } => {
+                let about = sku.map(|sku| format!(" ({})", self.names.text(sku))).unwrap_or_default();
                 let at = index.map(|index| format!(" at index {index}")).unwrap_or_default();
                 let left = available.map(|units| format!(", {units} left")).unwrap_or_default();
-                format!("{}{}{at}{left}", problem.name(), if is_final { " (final)" } else { "" })
+                format!("{}{}{at}{left}{about}", heard.problem().map_or("", ProblemKind::name), if is_final { " (final)" } else { "" })
             }
             Heard::Nothing => "no answer".into(),
         }

@@ -8,6 +8,7 @@ use super::judgement::{Invariant, Judgement};
 use super::known::KnownIndexes;
 use super::ledger::Ledger;
 use super::replay::replay;
+use super::sales::Sales;
 use super::settle::Settled;
 use super::terms::Terms;
 use super::{adjustments, clock, holds, keys, real_time, refusals, steps};
@@ -15,15 +16,20 @@ use super::{adjustments, clock, holds, keys, real_time, refusals, steps};
 /// Checks `history` against `ledger`, and both against `closing`, the nodes' reports after the run. `terms` must have those of every SKU in
 /// them.
 pub fn judge(history: &History, ledger: &Ledger, terms: &[Terms], closing: Option<&Closing>) -> Judgement {
+    judge_with_sales(history, ledger, terms, &Sales::default(), closing)
+}
+
+/// Like [`judge`], for SKUs of which some lie in sales or have presales. An order counts for each sale above its goods.
+pub fn judge_with_sales(history: &History, ledger: &Ledger, terms: &[Terms], sales: &Sales, closing: Option<&Closing>) -> Judgement {
     let mut judgement = Judgement::default();
     judgement.count(history, ledger);
     for flaw in ledger.flaws() {
         judgement.violation(Invariant::I10, || flaw.clone());
     }
-    let replay = replay(history, ledger, terms, &mut judgement);
+    let replay = replay(history, ledger, terms, sales, &mut judgement);
     let known = KnownIndexes::of(history);
     let hold_terms = HoldTerms::of(history, terms);
-    let case = Case { history, ledger, terms, replay: &replay, known: &known, hold_terms: &hold_terms };
+    let case = Case { history, ledger, terms, sales, replay: &replay, known: &known, hold_terms: &hold_terms };
     let settled = Settled::of(&case, &mut judgement);
     keys::check(&case, &settled, &mut judgement);
     let causes = steps::check(&case, &mut judgement);

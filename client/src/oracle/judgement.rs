@@ -13,13 +13,13 @@ use super::limits::MAX_TOLD;
 /// What must hold. Each invariant has one check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Invariant {
-    /// Held and confirmed units never exceed the stock.
+    /// Held and confirmed units never exceed the stock, or the ceiling of a presale.
     I2,
     /// An acknowledged order is in the ledger with the same content.
     I5,
     /// It stays there: no call reports it missing or with a status that its history does not have.
     I6,
-    /// Every order in the ledger was requested, and applied before the deadline of an attempt.
+    /// Every order in the ledger was requested by a buyer who was admitted then, and applied before the deadline of an attempt.
     I7,
     /// One key has at most one order. Its owner gets that order and no refusal.
     I8,

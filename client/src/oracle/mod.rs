@@ -3,7 +3,7 @@
 //! A [`History`] has every call: when it began and ended, what it requested, what was answered. A [`Ledger`] has every change that the
 //! cluster reports, in log order: the change feed from its beginning. [`judge`] replays the ledger and compares the two. It settles calls
 //! with an unknown outcome: if the order is in the ledger it was placed, otherwise it was not. A [`Closing`] adds reports of the nodes
-//! after the run.
+//! after the run. [`judge_with_sales`] also takes the [`Sales`] that the SKUs lie in.
 //!
 //! Promises: a correct cluster gives no violation, however many answers its clients missed. Each [`Violation`] names its invariant and the
 //! calls involved. Every check sorts and scans, O(n log n) in calls and changes. Memory is about 300 bytes for a call and for an order. At
@@ -21,6 +21,8 @@
 //! | `ledger`, `reductions` | what the cluster reports; partial returns of orders |
 //! | `replay` | the ledger by itself: stock (I2), ids (I10), limits (I11), life cycle of orders (I12), log time (I13) |
 //! | `case`, `known`, `hold_terms`, `terms` | the checks' input; which index was known when; how long orders are held; the SKUs' terms |
+//! | `sales`, `presales`, `offers` | sales and the lines that they imply; orders before an opening; availability in a sale |
+//! | `choices` | a line over a sale, which is judged by itself |
 //! | `settle`, `keys` | calls against orders: nothing lost (I5, I6), nothing invented (I7), one order for a key (I8) |
 //! | `adjustments` | the same for adjustments of stock |
 //! | `steps` | confirm, release, cancel, extend and reads against the order's life cycle (I5, I7, I16) |
@@ -36,6 +38,7 @@ mod answer;
 mod body;
 mod call;
 mod case;
+mod choices;
 mod clock;
 mod closing;
 mod history;
@@ -48,10 +51,13 @@ mod known;
 mod ledger;
 pub mod limits;
 mod names;
+mod offers;
+mod presales;
 mod real_time;
 mod reductions;
 mod refusals;
 mod replay;
+mod sales;
 mod settle;
 mod steps;
 mod terms;
@@ -59,11 +65,14 @@ mod terms;
 pub use answer::{Answer, Read};
 pub use body::{Body, BodyId, Line};
 pub use call::{Asked, Call, Content, Heard, Step};
+pub use choices::ChoiceLine;
 pub use closing::{Closing, Counters, SkuCounters};
 pub use history::History;
-pub use judge::judge;
+pub use judge::{judge, judge_with_sales};
 pub use judgement::{Counts, Invariant, Judgement, Violation};
 pub use ledger::{Change, Entry, Ledger, LedgerOrder, Place};
 pub use names::{Name, Names};
+pub use presales::PresaleTerms;
 pub use reductions::Reduction;
+pub use sales::Sales;
 pub use terms::Terms;

@@ -6,6 +6,8 @@ use super::call::{Asked, Call, Heard};
 use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::limits::{CLOCK_FACTOR, CLOCK_STEP_US, EXPIRY_LAG_MS};
+use super::offers;
+use super::replay::Moment;
 use super::settle::Settled;
 use super::steps::{Causes, step_to};
 
@@ -38,11 +40,13 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
     if known > index {
         judgement.violation(Invariant::I16, || format!("a client had seen index {known} before: {}", case.history.tell(call)));
     }
-    if let (Asked::Look { sku }, Heard::Available { available, held, .. }) = (call.asked, call.heard) {
-        let moment = case.replay.moments_at(sku, index).last();
-        if moment.is_some_and(|moment| (moment.available(), moment.held) != (available, held)) {
-            judgement.violation(Invariant::I16, || format!("the ledger has {moment:?} at that index: {}", case.history.tell(call)));
-        }
+    if let (Asked::Look { sku }, Heard::Available { available, held, .. }) = (call.asked, call.heard)
+        && !offers::is_true(case, sku, index, (available, held))
+    {
+        let (moment, room) = (case.replay.moments_at(sku, index).last(), offers::room(case, sku, index, Moment::available));
+        judgement.violation(Invariant::I16, || {
+            format!("the ledger has {moment:?} at that index, and {room} to offer: {}", case.history.tell(call))
+        });
     }
 }
 

@@ -1,14 +1,16 @@
 //! Checks that refusals were justified: the SKU had too few units at the index in the answer, and that state was recent; the SKU did not
-//! exist or was not on sale (I17); the buyer had reached the limit (I11).
+//! exist or was not on sale (I17); the buyer had reached the limit (I11). A refusal may name a sale above the ordered goods.
 
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemKind, ProblemType};
 
+use super::body::Line;
 use super::call::{Asked, Call, Heard};
 use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::ledger::Change;
 use super::limits::FRESH_FOR_US;
 use super::names::Name;
+use super::presales::PresaleTerms;
 
 /// Checks every refusal about a SKU, and every "sold out" of the ledger.
 pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
@@ -27,6 +29,12 @@ pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
 fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
     let Heard::Refused { problem, sku, index, available, is_final } = call.heard else { return };
     let is_true = match (problem, sku, index) {
+        _ if call.heard.problem() == Some(ProblemKind::PresaleFull) => {
+            sku.zip(index).is_some_and(|(sku, index)| is_fresh(case, call, index) && is_presale_full(case, call, sku, index))
+        }
+        _ if call.heard.problem() == Some(ProblemKind::NotGoods) => {
+            written(case, call).iter().any(|line| Some(line.sku) == sku && !case.sales.under(line.sku).is_empty())
+        }
         (ProblemType::BuyerLimit, _, _) => return check_limit(case, call, sku, index, judgement),
         (ProblemType::SoldOut, Some(sku), Some(index)) => {
             is_fresh(case, call, index)
@@ -37,8 +45,12 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
             let reported = available.filter(|available| asked_units(case, call, sku).is_some_and(|asked| *available < asked));
             is_fresh(case, call, index)
                 && reported.is_some_and(|reported| case.replay.moments_at(sku, index).iter().any(|moment| moment.available() == reported))
+                && reported.is_some_and(|reported| has_fewest(case, call, sku, index, reported))
         }
         (ProblemType::SoldOut | ProblemType::InsufficientStock, _, _) => false,
+        (ProblemType::NotOpen, Some(sku), Some(index)) if case.sales.opening(sku).is_some() => {
+            asked_units(case, call, sku).is_some() && is_early(case, call, sku, index)
+        }
         (ProblemType::NotOpen | ProblemType::Closed, sku, _) => {
             sku.is_some_and(|sku| case.terms_of(sku).is_none_or(|terms| !terms.is_always_open))
         }
@@ -59,7 +71,8 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
 fn check_limit(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u64>, judgement: &mut Judgement) {
     let Asked::Order { body, .. } = call.asked else { return };
     let is_true = sku.zip(index).is_some_and(|(sku, index)| {
-        let limit = case.terms_of(sku).and_then(|terms| terms.per_buyer_limit);
+        let of_presale = presale_at(case, call, sku, index).and_then(|presale| presale.per_buyer_limit);
+        let limit = case.terms_of(sku).and_then(|terms| terms.per_buyer_limit).into_iter().chain(of_presale).min();
         let bought = case.replay.bought_at(case.history.body_of(body).buyer, sku, index);
         let asked = asked_units(case, call, sku);
         is_fresh(case, call, index) && limit.zip(asked).is_some_and(|(limit, asked)| bought + asked > u64::from(limit))
@@ -69,13 +82,55 @@ fn check_limit(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u6
     }
 }
 
+/// Whether `sku` lies on an ordered path where no other SKU was short and had fewer than `reported` units. Otherwise the buyer would ask
+/// for the reported units in vain.
+fn has_fewest(case: &Case<'_>, call: &Call, sku: Name, index: u64, reported: u64) -> bool {
+    let has_fewer = |other: Name| {
+        let least = asked_units(case, call, other).map_or(0, |asked| asked.min(reported));
+        case.replay.moments_at(other, index).iter().all(|moment| moment.available() < least)
+    };
+    written(case, call).iter().any(|line| case.sales.path(line.sku).any(|on| on == sku) && !case.sales.path(line.sku).any(has_fewer))
+}
+
+/// Whether the order would have passed the ceiling of its buyer's presale.
+fn is_presale_full(case: &Case<'_>, call: &Call, sku: Name, index: u64) -> bool {
+    let up_to = presale_at(case, call, sku, index).and_then(|presale| presale.up_to);
+    let Some((up_to, asked)) = up_to.zip(asked_units(case, call, sku)) else { return false };
+    case.replay.moments_at(sku, index).iter().any(|moment| moment.held + moment.confirmed + asked > up_to)
+}
+
+/// Whether `sku` may not have opened for this buyer at `index`. A presale that lasts until the opening opens it for good.
+fn is_early(case: &Case<'_>, call: &Call, sku: Name, index: u64) -> bool {
+    let Some(opening) = case.sales.opening(sku) else { return false };
+    let lasting = presale_at(case, call, sku, index).filter(|presale| opening.end_of(presale) == opening.at_ms);
+    earliest_ms(case, index) < lasting.map_or(opening.at_ms, |presale| presale.opens_at_ms)
+}
+
+/// The presale of `sku` to which the call's buyer is entitled, unless it had ended by `index`.
+fn presale_at<'a>(case: &Case<'a>, call: &Call, sku: Name, index: u64) -> Option<&'a PresaleTerms> {
+    let Asked::Order { body, .. } = call.asked else { return None };
+    let presale = case.sales.presale(sku, case.history.body_of(body).buyer)?;
+    (earliest_ms(case, index) < case.sales.opening(sku)?.end_of(presale)).then_some(presale)
+}
+
+/// The least stamp that `index` can have: that of the ledger's last entry up to there.
+fn earliest_ms(case: &Case<'_>, index: u64) -> u64 {
+    let entries = case.ledger.entries();
+    entries[..entries.partition_point(|entry| entry.place.0 <= index)].last().map_or(0, |entry| entry.at_ms)
+}
+
 /// Whether no client had seen a later index than `index` a second before the call.
 fn is_fresh(case: &Case<'_>, call: &Call, index: u64) -> bool {
     case.known.index_before(call.began_us.saturating_sub(FRESH_FOR_US)) <= index
 }
 
-/// Units of `sku` that the call requested.
+/// Units of `sku` that the call requested, or of the goods under it.
 fn asked_units(case: &Case<'_>, call: &Call, sku: Name) -> Option<u64> {
-    let Asked::Order { body, .. } = call.asked else { return None };
-    case.history.body_of(body).lines.iter().find(|line| line.sku == sku).map(|line| u64::from(line.units))
+    case.sales.with_implied(written(case, call)).iter().find(|line| line.sku == sku).map(|line| u64::from(line.units))
+}
+
+/// The lines that the call requested.
+fn written<'a>(case: &Case<'a>, call: &Call) -> &'a [Line] {
+    let Asked::Order { body, .. } = call.asked else { return &[] };
+    &case.history.body_of(body).lines
 }

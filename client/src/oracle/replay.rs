@@ -1,4 +1,5 @@
-//! Replays the ledger by itself: stock (I2), ids (I10), limits (I11), life cycle of orders (I12), log time (I13).
+//! Replays the ledger by itself: stock (I2), ids (I10), limits (I11), life cycle of orders (I12), log time (I13). The numbers of a sale
+//! are the sums of the orders under it.
 
 use std::collections::HashMap;
 
@@ -9,7 +10,9 @@ use super::history::History;
 use super::judgement::{Invariant, Judgement};
 use super::ledger::{Change, Entry, Ledger, LedgerOrder};
 use super::names::Name;
+use super::presales::Taken;
 use super::reductions::Reduction;
+use super::sales::Sales;
 use super::terms::Terms;
 
 /// A SKU's numbers after one entry of the ledger.
@@ -25,6 +28,11 @@ impl Moment {
     /// Units that can be bought: pool and slices.
     pub(super) fn available(&self) -> u64 {
         self.stock.saturating_sub(self.held + self.confirmed)
+    }
+
+    /// Units that could be bought if all holds came back.
+    pub(super) fn unconfirmed(&self) -> u64 {
+        self.stock.saturating_sub(self.confirmed)
     }
 }
 
@@ -42,7 +50,7 @@ pub(super) struct Phase {
 pub(super) struct Replay {
     /// The numbers of every SKU, in log order. The first is from its creation.
     pub(super) moments: HashMap<Name, Vec<Moment>>,
-    /// For SKUs with a limit: how many units each buyer had, from which index on.
+    /// For SKUs with a limit or an opening: how many units each buyer had, from which index on.
     bought: HashMap<(Name, Name), Vec<(u64, u64)>>,
     /// All statuses, by order, then in log order.
     phases: Vec<Phase>,
@@ -86,6 +94,7 @@ impl Replay {
 struct Replayer<'a> {
     history: &'a History,
     ledger: &'a Ledger,
+    sales: &'a Sales,
     judgement: &'a mut Judgement,
     replay: Replay,
     now: Vec<Option<OrderStatus>>,
@@ -95,7 +104,7 @@ struct Replayer<'a> {
 }
 
 /// Replays the ledger and reports what is wrong with it.
-pub(super) fn replay(history: &History, ledger: &Ledger, terms: &[Terms], judgement: &mut Judgement) -> Replay {
+pub(super) fn replay(history: &History, ledger: &Ledger, terms: &[Terms], sales: &Sales, judgement: &mut Judgement) -> Replay {
     let mut moments = HashMap::new();
     for terms in terms {
         moments.insert(terms.sku, vec![Moment { index: 0, stock: terms.stock, held: 0, confirmed: 0 }]);
@@ -103,6 +112,7 @@ pub(super) fn replay(history: &History, ledger: &Ledger, terms: &[Terms], judgem
     let mut replayer = Replayer {
         history,
         ledger,
+        sales,
         judgement,
         replay: Replay { moments, ..Replay::default() },
         now: vec![None; ledger.orders().len()],
@@ -159,6 +169,31 @@ impl<'a> Replayer<'a> {
         self.replay.phases.push(Phase { order: number, index: entry.place.0, at_ms: entry.at_ms, status: to });
         let lines = self.left.get(&number).copied().unwrap_or(&order.lines);
         self.move_units(entry, order, lines, from, Some(to));
+        if let Some(line) = lines.iter().find(|line| from.is_none() && !self.sales.under(line.sku).is_empty()) {
+            let sale = self.history.names.text(line.sku);
+            self.judgement.violation(Invariant::I7, || format!("{sale} is a sale, and has {}", describe(self.history, order)));
+        }
+        if is_live(to) && !from.is_some_and(is_live) {
+            self.check_openings(entry, order, lines, from.is_some());
+        }
+    }
+
+    /// Checks an order that has just taken its units against the openings and presales on its paths.
+    fn check_openings(&mut self, entry: &Entry, order: &LedgerOrder, lines: &[Line], is_late_confirm: bool) {
+        for line in &*self.sales.with_implied(lines) {
+            let Some(opening) = self.sales.opening(line.sku) else { continue };
+            let by_all = self.replay.moments_at(line.sku, entry.place.0).last().map_or(0, |moment| moment.held + moment.confirmed);
+            let by_buyer = self.replay.bought.get(&(order.buyer, line.sku)).and_then(|known| known.last()).map_or(0, |(_, units)| *units);
+            let taken = Taken { at_ms: entry.at_ms, by_all, by_buyer };
+            let breach = if is_late_confirm {
+                opening.judge_late_confirm(taken)
+            } else {
+                opening.judge_order(self.sales.presale(line.sku, order.buyer), taken)
+            };
+            if let Some((invariant, what)) = breach {
+                self.judgement.violation(invariant, || format!("{} {what}: {taken:?}, {opening:?}", describe(self.history, order)));
+            }
+        }
     }
 
     /// Returns a part of an order, whose status stays.
@@ -176,7 +211,7 @@ impl<'a> Replayer<'a> {
 
     /// Moves units of an order from one status to another; from or to stock if that is none.
     fn move_units(&mut self, entry: &Entry, order: &LedgerOrder, lines: &[Line], from: Option<OrderStatus>, to: Option<OrderStatus>) {
-        for line in lines {
+        for line in &*self.sales.with_implied(lines) {
             let units = u64::from(line.units);
             let had = from.is_some_and(is_live);
             let moments = self.replay.moments.entry(line.sku).or_default();
@@ -195,7 +230,8 @@ impl<'a> Replayer<'a> {
             moments.push(moment);
             if moment.held + moment.confirmed > moment.stock {
                 self.judgement.violation(Invariant::I2, || {
-                    format!("oversold by {} at index {}: {moment:?}", describe(self.history, order), entry.place.0)
+                    let sku = self.history.names.text(line.sku);
+                    format!("oversold by {} at index {}: {sku} has {moment:?}", describe(self.history, order), entry.place.0)
                 });
             }
             self.count_buyer(entry, order, line.sku, units, had, to.is_some_and(is_live));
@@ -203,7 +239,8 @@ impl<'a> Replayer<'a> {
     }
 
     fn count_buyer(&mut self, entry: &Entry, order: &LedgerOrder, sku: Name, units: u64, had: bool, has: bool) {
-        let Some(&limit) = self.limits.get(&sku) else { return };
+        let unlimited = || self.sales.opening(sku).map(|_| u32::MAX);
+        let Some(limit) = self.limits.get(&sku).copied().or_else(unlimited) else { return };
         let known = self.replay.bought.entry((order.buyer, sku)).or_default();
         let before = known.last().map_or(0, |(_, units)| *units);
         let bought = match (had, has) {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_client::api::{Audit, Change, Event, Line as ApiLine, Order, OrderStatus, ProblemType, SliceUnits, Time};
+use holdfast_client::api::{Audit, Change, Event, Line as ApiLine, Order, OrderStatus, ProblemKind, ProblemType, SliceUnits, Time};
 use holdfast_client::oracle::{
-    Asked, BodyId, Call, Closing, Content, Counters, Heard, History, Invariant, Judgement, Ledger, Line, Name, SkuCounters, Step, Terms,
-    judge,
+    Asked, BodyId, Call, Closing, Content, Counters, Heard, History, Invariant, Judgement, Ledger, Line, Name, Sales, SkuCounters, Step,
+    Terms, judge_with_sales,
 };
 
 /// The default hold in the terms of every SKU. Longer than any history that is not about time.
@@ -16,6 +16,7 @@ pub(crate) struct World {
     pub(crate) history: History,
     ledger: Ledger,
     terms: Vec<Terms>,
+    pub(crate) sales: Sales,
     position: (u64, u16),
     orders: BTreeMap<String, Order>,
     pub(crate) closing: Option<Closing>,
@@ -35,6 +36,13 @@ impl World {
     pub(crate) fn sku(&mut self, sku: &str, stock: u64, per_buyer_limit: Option<u32>) {
         let sku = self.name(sku);
         self.terms.push(Terms { sku, stock, per_buyer_limit, hold_ttl_ms: HOLD_MS, is_always_open: true });
+    }
+
+    /// Adds a SKU that lies in `sale`.
+    pub(crate) fn sku_in(&mut self, sale: &str, sku: &str, stock: u64, per_buyer_limit: Option<u32>) {
+        self.sku(sku, stock, per_buyer_limit);
+        let (sku, sale) = (self.name(sku), self.name(sale));
+        self.sales.put(sku, sale);
     }
 
     /// Sets the hold in the terms of all SKUs; 0: sold at once.
@@ -195,6 +203,36 @@ impl World {
         self.about_tee(ProblemType::SoldOut, Some(index))
     }
 
+    // ---- both
+
+    /// An order that is held at `index`, and whose buyer hears that. Its id is `o` and the index.
+    pub(crate) fn holds(&mut self, index: u64, buyer: &str, lines: Lines<'_>) {
+        let id = format!("o{index}");
+        self.held(index, &id, buyer, lines);
+        let got = self.got(&id, index, OrderStatus::Held);
+        self.order((index - 1, index), &id, buyer, lines, got);
+    }
+
+    /// A step of that order at `index`, which is acknowledged.
+    pub(crate) fn takes(&mut self, index: u64, id: &str, step: Step, status: OrderStatus) {
+        self.becomes(index, id, status);
+        let got = self.got(id, index, status);
+        self.step((index - 1, index), id, step, got);
+    }
+
+    /// An order that is refused at `index` for `sku`, with the units that are said to be left.
+    pub(crate) fn denies(
+        &mut self,
+        index: u64,
+        buyer: &str,
+        lines: Lines<'_>,
+        (problem, sku): (impl Into<ProblemKind>, &str),
+        left: Option<u64>,
+    ) {
+        let heard = Heard::refusal(problem.into(), Some(self.name(sku)), Some(index), left, false).unwrap();
+        self.order((index - 1, index), &format!("k{index}"), buyer, lines, heard);
+    }
+
     // ---- the end of the run
 
     /// Sets an audit and metrics of one node with these numbers. All other units are in its slice.
@@ -210,7 +248,7 @@ impl World {
     }
 
     pub(crate) fn judge(&self) -> Judgement {
-        judge(&self.history, &self.ledger, &self.terms, self.closing.as_ref())
+        judge_with_sales(&self.history, &self.ledger, &self.terms, &self.sales, self.closing.as_ref())
     }
 
     /// Fails unless this invariant, and no other, is violated, and the description contains `told`.
@@ -229,7 +267,7 @@ impl World {
     }
 }
 
-fn new_order(index: u64, id: &str, buyer: &str, lines: Lines<'_>) -> Order {
+pub(crate) fn new_order(index: u64, id: &str, buyer: &str, lines: Lines<'_>) -> Order {
     Order {
         id: id.into(),
         status: OrderStatus::Held,

@@ -1,0 +1,256 @@
+//! Judges a line over a sale by what its buyers heard and by the change feed. Nobody places its orders, so [`judge`](super::judge) must not
+//! get their events.
+//!
+//! A place gets one order, of its first choice with room, and a buyer has one such order at a time (I7, I11). No SKU on the path is
+//! oversold (I2). Nobody overtakes a place that fits (I16), and no unit idles that a place could take (I18). A place is `final` exactly if
+//! it would not fit when all holds came back (I17).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
+
+use holdfast_api::{Change, Event, Order, OrderStatus};
+
+use super::judgement::{Invariant, Violation};
+use crate::draw::Shuffle;
+
+/// A line over a sale that is open throughout, and what its buyers asked for and heard. They return whole orders only, and reach no limit.
+#[derive(Clone, Debug, Default)]
+pub struct ChoiceLine {
+    skus: BTreeMap<String, Units>,
+    /// By buyer.
+    wishes: BTreeMap<String, Wish>,
+    readings: Vec<Reading>,
+    is_paced: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Units {
+    sale: Option<String>,
+    stock: u64,
+    held: u64,
+    confirmed: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Wish {
+    quantity: u32,
+    choices: Vec<String>,
+    /// Ticket and log index of an acknowledged place that its buyer keeps.
+    place: Option<(u32, u64)>,
+}
+
+/// A read that showed a place as waiting.
+#[derive(Clone, Debug)]
+struct Reading {
+    buyer: String,
+    ticket: u32,
+    index: u64,
+    is_final: bool,
+}
+
+impl ChoiceLine {
+    /// Adds the sale of the line, or a SKU that lies directly in `sale`.
+    pub fn sku(&mut self, sku: &str, stock: u64, sale: Option<&str>) {
+        self.skus.insert(sku.to_owned(), Units { sale: sale.map(str::to_owned), stock, held: 0, confirmed: 0 });
+    }
+
+    /// States that the line has a pace. Then units may idle until the end of the feed.
+    pub fn pace(&mut self) {
+        self.is_paced = true;
+    }
+
+    /// Notes what every join of `buyer` asks for. Call it before the first attempt.
+    pub fn wish(&mut self, buyer: &str, quantity: u32, choices: &[impl ToString]) {
+        self.wishes.insert(buyer.to_owned(), Wish { quantity, choices: choices.iter().map(ToString::to_string).collect(), place: None });
+    }
+
+    /// Notes an acknowledged place. Leave out those that a buyer will try to give up.
+    pub fn joined(&mut self, buyer: &str, ticket: u32, index: u64) {
+        if let Some(wish) = self.wishes.get_mut(buyer) {
+            wish.place = Some((ticket, index));
+        }
+    }
+
+    /// Notes that a read at `index` showed a place as waiting.
+    pub fn waits(&mut self, buyer: &str, ticket: u32, index: u64, is_final: bool) {
+        self.readings.push(Reading { buyer: buyer.to_owned(), ticket, index, is_final });
+    }
+
+    /// Whether an event is about one of its SKUs.
+    pub fn concerns(&self, event: &Event) -> bool {
+        match &event.change {
+            Change::OrderHeld { order }
+            | Change::OrderConfirmed { order }
+            | Change::OrderReleased { order }
+            | Change::OrderExpired { order }
+            | Change::OrderCancelled { order }
+            | Change::OrderReduced { order, .. } => order.lines.iter().any(|line| self.skus.contains_key(&line.sku)),
+            Change::StockAdjusted { sku, .. }
+            | Change::SoldOut { sku }
+            | Change::BackInStock { sku }
+            | Change::PlaceServed { sku, .. }
+            | Change::LineDrawn { sku, .. } => self.skus.contains_key(sku),
+            Change::Unknown => false,
+        }
+    }
+
+    /// Returns the served tickets in the order of their turns, or the first violation. A draw has a `shuffle`. The feed must end after the
+    /// last answer, when the line has nothing left to do. Events of other SKUs are skipped.
+    pub fn judge(&self, shuffle: Option<&Shuffle>, feed: &[Event]) -> Result<Vec<u32>, Violation> {
+        let (is_serving, skus, live, offered) = (shuffle.is_none(), self.skus.clone(), BTreeMap::new(), BTreeSet::new());
+        let mut replay = Replay { line: self, shuffle, is_serving, skus, live, offered, served: Vec::new(), offer: None };
+        let mut readings: Vec<&Reading> = self.readings.iter().collect();
+        readings.sort_by_key(|reading| reading.index);
+        let mut readings = readings.into_iter().peekable();
+        let events: Vec<&Event> = feed.iter().filter(|event| self.concerns(event)).collect();
+        for entry in events.chunk_by(|one, next| one.index == next.index) {
+            let index = entry[0].index;
+            while let Some(reading) = readings.next_if(|reading| reading.index < index) {
+                replay.check_reading(reading)?;
+            }
+            entry.iter().try_for_each(|event| replay.take(event))?;
+            demand(replay.offer.is_none(), Invariant::I7, || format!("{:?} has no place", replay.offer))?;
+            if !self.is_paced {
+                replay.check_idle(index)?;
+            }
+        }
+        readings.try_for_each(|reading| replay.check_reading(reading))?;
+        demand(replay.is_serving, Invariant::I18, || "the feed lacks the draw".into())?;
+        replay.check_idle(u64::MAX)?;
+        Ok(replay.served)
+    }
+}
+
+/// The line as the feed tells it, up to some event.
+struct Replay<'a> {
+    line: &'a ChoiceLine,
+    shuffle: Option<&'a Shuffle>,
+    is_serving: bool,
+    skus: BTreeMap<String, Units>,
+    /// The held and confirmed orders, by id.
+    live: BTreeMap<&'a str, &'a Order>,
+    /// The ids of all orders of the line.
+    offered: BTreeSet<&'a str>,
+    served: Vec<u32>,
+    /// An order of the line. It takes its units with the next event, which names its place.
+    offer: Option<&'a Order>,
+}
+
+impl<'a> Replay<'a> {
+    fn take(&mut self, event: &'a Event) -> Result<(), Violation> {
+        let index = event.index;
+        match &event.change {
+            Change::LineDrawn { .. } => self.is_serving = true,
+            Change::StockAdjusted { sku, stock, .. } => self.skus.get_mut(sku).into_iter().for_each(|units| units.stock = *stock),
+            Change::OrderHeld { order } | Change::OrderConfirmed { order } if order.node == 0 && !self.offered.contains(&*order.id) => {
+                self.offered.insert(&order.id);
+                let other = self.offer.replace(order);
+                demand(other.is_none(), Invariant::I7, || format!("{other:?} has no place"))?;
+            }
+            Change::PlaceServed { ticket, order_id, .. } => {
+                let order = self.offer.take().filter(|order| order.id == *order_id);
+                let order = order.ok_or_else(|| violation(Invariant::I7, format!("ticket {ticket} is served without an order")))?;
+                self.serve(*ticket, order, index)?;
+                self.count(order, index)?;
+            }
+            Change::OrderHeld { order } | Change::OrderConfirmed { order } if !self.live.contains_key(&*order.id) => {
+                let passed = self.waiting(index.saturating_sub(1)).next();
+                demand(passed.is_none(), Invariant::I16, || format!("{order:?} gets units at index {index}, past {passed:?}"))?;
+                self.count(order, index)?;
+            }
+            Change::OrderConfirmed { order }
+            | Change::OrderReleased { order }
+            | Change::OrderExpired { order }
+            | Change::OrderCancelled { order } => self.count(order, index)?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn serve(&mut self, ticket: u32, order: &Order, index: u64) -> Result<(), Violation> {
+        let told = |what: &str| format!("ticket {ticket} {what} at index {index}: {order:?}");
+        demand(self.is_serving, Invariant::I16, || told("is served before the draw"))?;
+        demand(!self.served.contains(&ticket), Invariant::I7, || told("is served twice"))?;
+        let mut owners = self.line.wishes.iter().filter(|(_, wish)| wish.place.is_some_and(|place| place.0 == ticket));
+        let wish = self.line.wishes.get(&order.buyer).filter(|_| owners.all(|(buyer, _)| *buyer == order.buyer));
+        let wish = wish.ok_or_else(|| violation(Invariant::I7, told("goes to another buyer")))?;
+        let best = self.best(wish, Units::available);
+        let is_best = matches!(&order.lines[..], [line] if Some(&line.sku) == best && line.quantity == wish.quantity);
+        demand(is_best, Invariant::I7, || told(&format!("wants {wish:?}, has room in {best:?}, and gets something else")))?;
+        let has_won = self.live.values().any(|live| live.node == 0 && live.buyer == order.buyer);
+        demand(!has_won, Invariant::I11, || told("is the second win of its buyer"))?;
+        let rank = |ticket| self.shuffle.map_or(ticket, |shuffle| shuffle.rank(ticket));
+        let passed = self.fitting(index).find(|(other, _)| rank(*other) < rank(ticket));
+        demand(passed.is_none(), Invariant::I16, || told(&format!("overtakes {passed:?}")))?;
+        self.served.push(ticket);
+        Ok(())
+    }
+
+    /// Moves the units of an order to its new status, on the whole path of each line.
+    fn count(&mut self, order: &'a Order, index: u64) -> Result<(), Violation> {
+        let is_live = matches!(order.status, OrderStatus::Held | OrderStatus::Confirmed);
+        let before = if is_live { self.live.insert(&order.id, order) } else { self.live.remove(&*order.id) };
+        for line in &order.lines {
+            let path: BTreeSet<String> = self.path(&line.sku).map(|(sku, _)| sku.clone()).collect();
+            for (sku, units) in self.skus.iter_mut().filter(|(sku, _)| path.contains(*sku)) {
+                let of =
+                    |order: Option<&Order>, status| order.filter(|order| order.status == status).map_or(0, |_| u64::from(line.quantity));
+                for (count, status) in [(&mut units.held, OrderStatus::Held), (&mut units.confirmed, OrderStatus::Confirmed)] {
+                    *count = count.saturating_sub(of(before, status)) + of(Some(order), status);
+                }
+                demand(units.held + units.confirmed <= units.stock, Invariant::I2, || format!("{sku} is oversold at index {index}"))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_idle(&self, index: u64) -> Result<(), Violation> {
+        let idle = self.fitting(index).find(|_| self.is_serving);
+        demand(idle.is_none(), Invariant::I18, || format!("units idle at index {index}, and {idle:?} waits: {:?}", self.skus))
+    }
+
+    fn check_reading(&self, reading: &Reading) -> Result<(), Violation> {
+        demand(!self.served.contains(&reading.ticket), Invariant::I6, || format!("a served place is shown as waiting: {reading:?}"))?;
+        let wish = self.line.wishes.get(&reading.buyer);
+        let is_true = wish.is_some_and(|wish| reading.is_final == self.best(wish, Units::unconfirmed).is_none());
+        demand(is_true, Invariant::I17, || format!("`final` is wrong in {reading:?} of {wish:?}: {:?}", self.skus))
+    }
+
+    /// The tickets that had certainly joined by an entry, and still wait.
+    fn waiting(&self, index: u64) -> impl Iterator<Item = (u32, &'a Wish)> {
+        let places = self.line.wishes.values().filter_map(move |wish| Some((wish.place.filter(|place| place.1 <= index)?.0, wish)));
+        places.filter(|(ticket, _)| !self.served.contains(ticket))
+    }
+
+    /// Those of them for which there is room.
+    fn fitting(&self, index: u64) -> impl Iterator<Item = (u32, &'a Wish)> {
+        self.waiting(index).filter(|(_, wish)| self.best(wish, Units::available).is_some())
+    }
+
+    /// The first choice whose whole path has the `room`.
+    fn best<'w>(&self, wish: &'w Wish, room: fn(&Units) -> u64) -> Option<&'w String> {
+        wish.choices.iter().find(|choice| self.path(choice).all(|(_, units)| room(units) >= wish.quantity.into()))
+    }
+
+    fn path(&self, sku: &str) -> impl Iterator<Item = (&String, &Units)> + use<'_> {
+        successors(self.skus.get_key_value(sku), |(_, units)| self.skus.get_key_value(units.sale.as_ref()?)).take(self.skus.len())
+    }
+}
+
+impl Units {
+    fn available(&self) -> u64 {
+        self.unconfirmed().saturating_sub(self.held)
+    }
+
+    fn unconfirmed(&self) -> u64 {
+        self.stock.saturating_sub(self.confirmed)
+    }
+}
+
+fn demand(holds: bool, invariant: Invariant, told: impl FnOnce() -> String) -> Result<(), Violation> {
+    if holds { Ok(()) } else { Err(violation(invariant, told())) }
+}
+
+fn violation(invariant: Invariant, told: String) -> Violation {
+    Violation { invariant, told }
+}

@@ -1,0 +1,27 @@
+//! What buyers can get of a SKU at a log index. In a sale that depends on the SKUs above it and under it.
+
+use super::case::Case;
+use super::names::Name;
+use super::replay::Moment;
+
+/// Whether a read of availability at `index` may show these numbers.
+pub(super) fn is_true(case: &Case<'_>, sku: Name, index: u64, (available, held): (u64, u64)) -> bool {
+    let Some(own) = case.replay.moments_at(sku, index).last() else { return true };
+    if !case.sales.has(sku) {
+        return (own.available(), own.held) == (available, held);
+    }
+    // In a sale `held` only has to tell whether a sell-out is final.
+    let is_final = room(case, sku, index, Moment::unconfirmed) == 0;
+    available == room(case, sku, index, Moment::available) && (available > 0 || is_final == (held == 0))
+}
+
+/// The least `units` on the path of `sku`, and of a sale at most those of all that lies in it.
+pub(super) fn room(case: &Case<'_>, sku: Name, index: u64, units: fn(&Moment) -> u64) -> u64 {
+    let own = |sku| case.replay.moments_at(sku, index).last().map_or(0, units);
+    case.sales.path(sku).map(own).fold(within(case, sku, &own), u64::min)
+}
+
+fn within(case: &Case<'_>, sku: Name, own: &impl Fn(Name) -> u64) -> u64 {
+    let under = case.sales.under(sku).iter().map(|under| within(case, *under, own)).reduce(u64::saturating_add);
+    own(sku).min(under.unwrap_or(u64::MAX))
+}

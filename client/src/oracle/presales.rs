@@ -1,0 +1,75 @@
+//! Presales: before an opening only entitled buyers get units (I7), within the presale's ceiling (I2) and its limit (I11).
+
+use super::judgement::Invariant;
+use super::names::Name;
+
+/// The settings of a presale. Times are in milliseconds of cluster time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PresaleTerms {
+    /// Its name.
+    pub name: Name,
+    /// Its start.
+    pub opens_at_ms: u64,
+    /// Its end, if that is before the opening of its SKU.
+    pub closes_at_ms: Option<u64>,
+    /// Most held and confirmed units of its SKU, those of other presales included.
+    pub up_to: Option<u64>,
+    /// Most units for one buyer.
+    pub per_buyer_limit: Option<u32>,
+}
+
+/// The opening of a SKU, and its presales.
+#[derive(Clone, Debug)]
+pub(super) struct Opening {
+    pub(super) at_ms: u64,
+    pub(super) presales: Vec<PresaleTerms>,
+}
+
+/// The units of a SKU after an order took its own.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Taken {
+    pub(super) at_ms: u64,
+    pub(super) by_all: u64,
+    pub(super) by_buyer: u64,
+}
+
+/// A violated invariant, and what was wrong with the order.
+type Breach = (Invariant, &'static str);
+
+impl PresaleTerms {
+    /// A presale without bounds that lasts until the opening.
+    pub fn new(name: Name, opens_at_ms: u64) -> Self {
+        Self { name, opens_at_ms, closes_at_ms: None, up_to: None, per_buyer_limit: None }
+    }
+
+    fn breach(&self, taken: Taken) -> Option<Breach> {
+        if self.up_to.is_some_and(|most| taken.by_all > most) {
+            return Some((Invariant::I2, "exceeds the ceiling of the presale"));
+        }
+        let is_over = self.per_buyer_limit.is_some_and(|most| taken.by_buyer > most.into());
+        is_over.then_some((Invariant::I11, "exceeds the limit of the presale"))
+    }
+}
+
+impl Opening {
+    /// When a presale ends.
+    pub(super) fn end_of(&self, presale: &PresaleTerms) -> u64 {
+        presale.closes_at_ms.map_or(self.at_ms, |at| at.min(self.at_ms))
+    }
+
+    /// Judges a new order, whose buyer is entitled to `presale`.
+    pub(super) fn judge_order(&self, presale: Option<&PresaleTerms>, taken: Taken) -> Option<Breach> {
+        match presale.filter(|presale| (presale.opens_at_ms..self.end_of(presale)).contains(&taken.at_ms)) {
+            Some(running) => running.breach(taken),
+            None => (taken.at_ms < self.at_ms).then_some((Invariant::I7, "came before the opening without a running presale")),
+        }
+    }
+
+    /// Judges a late confirm. It names no presale, and must fit one that has begun.
+    pub(super) fn judge_late_confirm(&self, taken: Taken) -> Option<Breach> {
+        let mut begun = self.presales.iter().filter(|presale| presale.opens_at_ms <= taken.at_ms);
+        let fits = taken.at_ms >= self.at_ms || begun.any(|presale| presale.breach(taken).is_none());
+        (!fits).then_some((Invariant::I2, "was confirmed late, and fits no presale"))
+    }
+}

@@ -1,0 +1,109 @@
+//! A line over a sale: each place gets its best choice in its turn, and losers learn that they lost.
+
+use holdfast_client::api::{Change, Event, Order, OrderStatus, Time};
+use holdfast_client::oracle::{ChoiceLine, Invariant};
+
+use self::Told::{Added, Direct, Paid, Released, Served};
+use super::world::new_order;
+
+/// By ticket: buyer and choices. Each wants one unit.
+const WISHES: [(&str, &[&str]); 4] = [("ann", &["s", "m"]), ("bob", &["s"]), ("cy", &["s", "m"]), ("di", &["m"])];
+
+/// What the feed tells.
+#[derive(Clone, Copy)]
+enum Told {
+    /// A ticket gets these goods. Ticket 4 is ann's second.
+    Served(u32, &'static str),
+    Paid(u32, &'static str),
+    Released(u32, &'static str),
+    /// A SKU gets this stock.
+    Added(&'static str, u64),
+    /// An order past the line.
+    Direct(&'static str),
+}
+
+/// The sale has two units, of which one may be `s`. All have joined at index 1.
+fn line() -> ChoiceLine {
+    let mut line = ChoiceLine::default();
+    line.sku("drop", 2, None);
+    line.sku("s", 1, Some("drop"));
+    line.sku("m", 5, Some("drop"));
+    for (ticket, (buyer, choices)) in (0..).zip(WISHES) {
+        line.wish(buyer, 1, choices);
+        line.joined(buyer, ticket, 1);
+    }
+    line
+}
+
+/// The entries have the indexes 10, 20 and so on.
+fn feed(entries: &[&[Told]]) -> Vec<Event> {
+    let order = |ticket: u32, sku, status| Order {
+        node: 0,
+        status,
+        ..new_order(1, &format!("o{ticket}{sku}"), WISHES[ticket as usize % WISHES.len()].0, &[(sku, 1)])
+    };
+    let changes = |told: &Told| match *told {
+        Served(ticket, sku) => vec![
+            Change::OrderHeld { order: order(ticket, sku, OrderStatus::Held) },
+            Change::PlaceServed { sku: "drop".into(), place: String::new(), ticket, order_id: format!("o{ticket}{sku}") },
+        ],
+        Paid(ticket, sku) => vec![Change::OrderConfirmed { order: order(ticket, sku, OrderStatus::Confirmed) }],
+        Released(ticket, sku) => vec![Change::OrderReleased { order: order(ticket, sku, OrderStatus::Released) }],
+        Added(sku, stock) => vec![Change::StockAdjusted { sku: sku.into(), delta: 1, stock, reason: String::new(), reference: None }],
+        Direct(sku) => vec![Change::OrderHeld { order: new_order(1, "direct", "eve", &[(sku, 1)]) }],
+    };
+    let events = |(number, entry): (u64, &&[Told])| -> Vec<Event> {
+        entry.iter().flat_map(changes).map(|change| Event { index: number * 10, position: 0, at: Time(0), change }).collect()
+    };
+    (1..).zip(entries).flat_map(events).collect()
+}
+
+const FIRST: &[Told] = &[Served(0, "s"), Served(2, "m")];
+
+#[track_caller]
+fn refused(line: &ChoiceLine, entries: &[&[Told]], invariant: Invariant, told: &str) {
+    let violation = line.judge(None, &feed(entries)).unwrap_err();
+    assert!(violation.invariant == invariant && violation.told.contains(told), "{violation:?}");
+}
+
+#[test]
+fn returned_and_added_units_go_to_the_first_place_that_they_fit() {
+    let entries = [FIRST, &[Released(0, "s"), Served(1, "s")], &[Paid(1, "s")], &[Added("drop", 3), Served(3, "m")]];
+    assert_eq!(line().judge(None, &feed(&entries)).unwrap(), [0, 2, 1, 3]);
+}
+
+#[test]
+fn a_place_gets_one_order_of_its_best_choice_with_room() {
+    refused(&line(), &[&[Served(0, "m")]], Invariant::I7, "gets something else");
+    refused(&line(), &[&[Served(0, "s"), Served(0, "m")]], Invariant::I7, "served twice");
+    refused(&line(), &[&[Served(0, "s"), Served(4, "m")]], Invariant::I11, "second win");
+    refused(&line(), &[FIRST, &[Served(3, "m")]], Invariant::I7, "has room in None");
+}
+
+#[test]
+fn nobody_overtakes_and_no_wanted_unit_idles() {
+    refused(&line(), &[&[Served(0, "s"), Served(3, "m")]], Invariant::I16, "overtakes");
+    refused(&line(), &[&[Direct("m")]], Invariant::I16, "past");
+    refused(&line(), &[FIRST, &[Added("drop", 3)]], Invariant::I18, "units idle");
+    let slowly: [&[Told]; 2] = [&[Served(0, "s")], &[Served(2, "m")]];
+    refused(&line(), &slowly, Invariant::I18, "units idle at index 10");
+    let mut paced = line();
+    paced.pace();
+    assert_eq!(paced.judge(None, &feed(&slowly)).unwrap(), [0, 2]);
+    refused(&paced, &slowly[..1], Invariant::I18, "units idle");
+}
+
+#[test]
+fn a_place_is_final_exactly_if_no_hold_could_serve_it() {
+    let entries = [FIRST, &[Paid(0, "s")], &[Paid(2, "m")]];
+    for (buyer, ticket, index, is_final) in [("bob", 1, 19, false), ("bob", 1, 20, true), ("di", 3, 20, false), ("di", 3, 30, true)] {
+        let (mut right, mut wrong) = (line(), line());
+        right.waits(buyer, ticket, index, is_final);
+        wrong.waits(buyer, ticket, index, !is_final);
+        assert!(right.judge(None, &feed(&entries)).is_ok());
+        refused(&wrong, &entries, Invariant::I17, "`final` is wrong");
+    }
+    let mut forgetful = line();
+    forgetful.waits("ann", 0, 10, false);
+    refused(&forgetful, &entries, Invariant::I6, "shown as waiting");
+}
