@@ -45,8 +45,11 @@ impl Level {
     /// A SKU may be a sale, whose capacity, limit, hours and line cover the SKUs under it. A SKU may have [presales](crate::Presale).
     pub const SALES: Self = Self(7);
 
+    /// The [policy](crate::Policy) may have keys of merchants, which an older build would refuse. `apply` decides as before.
+    pub const MERCHANTS: Self = Self(8);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::SALES;
+    pub const NEWEST: Self = Self::MERCHANTS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {
