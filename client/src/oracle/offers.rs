@@ -10,9 +10,8 @@ pub(super) fn is_true(case: &Case<'_>, sku: Name, index: u64, (available, held):
     if !case.sales.has(sku) {
         return (own.available(), own.held) == (available, held);
     }
-    // In a sale `held` only has to tell whether a sell-out is final.
-    let is_final = room(case, sku, index, Moment::unconfirmed) == 0;
-    available == room(case, sku, index, Moment::available) && (available > 0 || is_final == (held == 0))
+    // In a sale `held` is what could come back to this SKU.
+    (available, available.saturating_add(held)) == (room(case, sku, index, Moment::available), room(case, sku, index, Moment::unconfirmed))
 }
 
 /// The least `units` on the path of `sku`, and of a sale at most those of all that lies in it.

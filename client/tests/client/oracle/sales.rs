@@ -108,7 +108,7 @@ fn availability_is_the_least_on_the_path_and_at_most_what_lies_under_a_sale() {
         world
     };
     shown(tour(), "adult", 3, 0).accepted();
-    shown(nearly_full(), "tee", 1, 2).accepted();
+    shown(nearly_full(), "tee", 1, 3).accepted();
     shown(nearly_full(), "tee", 2, 2).refused(Invariant::I16, "1 to offer");
     let roomy = || {
         let mut world = World::with_tees(9, None);
