@@ -1,13 +1,14 @@
 //! Checks a cluster after a sale: the oracle compares what the buyers were answered with the change feed, and all nodes must agree.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 use std::net::SocketAddr;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{self, Event, headers};
-use holdfast_client::oracle::{self, Asked, Heard, History, Ledger, LedgerOrder, Line, Names, Terms, judge};
+use holdfast_client::api::{self, Event, SkuInfo, SkuKind, SkuPage, headers};
+use holdfast_client::oracle::{self, Asked, Heard, History, Ledger, LedgerOrder, Line, Names, Sales, Terms, judge_with_sales};
 use serde_json::json;
 
 use crate::cluster::Cluster;
@@ -22,28 +23,31 @@ use crate::sale::Sale;
 use crate::wait;
 
 /// Checks all running nodes after sales of `sku`, and returns the audit that they agree on. `report` must have every order of this SKU.
+/// If it is a sale or lies in one, all SKUs of its top sale are checked together, and `report` must have the orders of all of them.
 pub async fn all(cluster: &Cluster, sku: &str, report: &SaleReport) -> Result<Audit> {
     let admins: Vec<SocketAddr> = cluster.up().iter().map(|&id| cluster.admin(id)).collect();
     replicas_agree(&admins).await?;
     let audit = one_audit(&admins, sku).await?;
+    let skus = family(admins[0], sku).await?;
     let mut history = history(cluster.members(), report, &read_again(cluster, report).await?)?;
 
     let end = end_of_feed(admins[0]).await?;
     let mut first: Option<Ledger> = None;
     for &admin in &admins {
-        let listed = listed(admin, sku).await?;
-        let events = events(admin, &end, sku).await.with_context(|| format!("change feed of {admin}"))?;
+        let listed = listed_of(admin, &skus).await?;
+        let events = events(admin, &end, &skus).await.with_context(|| format!("change feed of {admin}"))?;
         let mut ledger = Ledger::default();
         for event in &events {
             ledger.push(event, &mut history.names);
         }
         let known: BTreeSet<Content<'_>> = ledger.orders().iter().map(|order| content_of(order, &ledger, &history.names)).collect();
-        ensure!(listed.iter().map(Entry::content).eq(known), "{admin} lists other orders than its change feed has");
+        ensure!(listed.values().map(Entry::content).eq(known), "{admin} lists other orders than its change feed has");
         if let Some(first) = &first {
             ensure!(first.difference(&ledger).is_none(), "change feeds differ: {:?}", first.difference(&ledger));
         } else {
-            let terms = terms(admin, sku, &events, &mut history).await?;
-            let judgement = judge(&history, &ledger, &[terms], None);
+            let terms = skus.iter().map(|sku| terms(sku, &events, &mut history)).collect::<Result<Vec<_>>>()?;
+            let sales = sales(&skus, &mut history.names);
+            let judgement = judge_with_sales(&history, &ledger, &terms, &sales, None);
             ensure!(judgement.holds(), "{judgement}");
             first = Some(ledger);
         }
@@ -107,13 +111,48 @@ async fn one_audit(admins: &[SocketAddr], sku: &str) -> Result<Audit> {
     agreed.context("no node runs")
 }
 
-/// All orders of `sku`, whose units must be those of the node's audit. If an entry was applied between the two calls, both are repeated.
-async fn listed(admin: SocketAddr, sku: &str) -> Result<Vec<Entry>> {
+/// The top of the path of `sku`, and all SKUs under it.
+async fn family(admin: SocketAddr, sku: &str) -> Result<Vec<SkuInfo>> {
+    let mut connection = Connection::to(admin);
+    let mut top: SkuInfo = serde_json::from_value(http::read(&mut connection, &format!("/v1/skus/{sku}")).await?)?;
+    while let Some(sale) = &top.sale {
+        top = serde_json::from_value(http::read(&mut connection, &format!("/v1/skus/{sale}")).await?)?;
+    }
+    if top.kind == SkuKind::Goods {
+        return Ok(vec![top]);
+    }
+    let path = format!("/v1/skus?sale={}&limit={}", top.sku, api::limits::MAX_SALE_SKUS);
+    let under: SkuPage = serde_json::from_value(http::read(&mut connection, &path).await?)?;
+    Ok([top].into_iter().chain(under.skus).collect())
+}
+
+fn sales(skus: &[SkuInfo], names: &mut Names) -> Sales {
+    let mut sales = Sales::default();
+    for (sku, sale) in skus.iter().filter_map(|sku| Some((&sku.sku, sku.sale.as_ref()?))) {
+        sales.put(names.number(sku), names.number(sale));
+    }
+    sales
+}
+
+/// The orders of all these SKUs by id. A sale is listed too, so its audit must have the units of the goods under it.
+async fn listed_of(admin: SocketAddr, skus: &[SkuInfo]) -> Result<BTreeMap<String, Entry>> {
+    let mut all = BTreeMap::new();
+    let sale_of = |sku: &&str| skus.iter().find(|known| known.sku == *sku)?.sale.as_deref();
+    for SkuInfo { sku, .. } in skus {
+        let under = skus.iter().map(|goods| &*goods.sku).filter(|goods| successors(Some(*goods), sale_of).any(|on| on == sku));
+        all.extend(listed(admin, sku, &under.collect::<Vec<_>>()).await?.into_iter().map(|entry| (entry.id.clone(), entry)));
+    }
+    Ok(all)
+}
+
+/// All orders of `sku`, whose units of `goods` must be those of the node's audit. If an entry was applied between the two calls, both are repeated.
+async fn listed(admin: SocketAddr, sku: &str, goods: &[&str]) -> Result<Vec<Entry>> {
     wait::until(&format!("a list of orders at {admin} that matches its audit"), AGREED_WITHIN, async || {
         let read = async { anyhow::Ok((Audit::of(admin, sku).await?, ledger::read(admin, sku).await?, Audit::of(admin, sku).await?)) };
         match read.await {
             Ok((before, listed, after)) if before.sold() == after.sold() => {
-                let live: u64 = listed.iter().filter(|entry| entry.is_live()).map(|entry| entry.units(sku)).sum();
+                let live: u64 =
+                    listed.iter().filter(|entry| entry.is_live()).flat_map(|entry| goods.iter().map(|goods| entry.units(goods))).sum();
                 if live == after.sold() {
                     return Some(Ok(listed));
                 }
@@ -196,10 +235,10 @@ async fn end_of_feed(admin: SocketAddr) -> Result<String> {
     Ok(end)
 }
 
-/// The events of a node that are about `sku`.
-async fn events(admin: SocketAddr, end: &str, sku: &str) -> Result<Vec<Event>> {
-    let mut events = Vec::new();
-    let reading = feed::read_until(admin, end, |event| events.extend(is_about(&event.change, sku).then(|| event.clone())));
+/// The events of a node that are about these SKUs.
+async fn events(admin: SocketAddr, end: &str, skus: &[SkuInfo]) -> Result<Vec<Event>> {
+    let (mut events, is_wanted) = (Vec::new(), |event: &Event| skus.iter().any(|sku| is_about(&event.change, &sku.sku)));
+    let reading = feed::read_until(admin, end, |event| events.extend(is_wanted(event).then(|| event.clone())));
     tokio::time::timeout(AGREED_WITHIN, reading).await.context("it does not end")??;
     Ok(events)
 }
@@ -219,12 +258,13 @@ fn is_about(change: &api::Change, of: &str) -> bool {
     }
 }
 
-/// The terms of `sku`. Adds its adjustments to the history: tests make them without a record, and with a reference.
-async fn terms(admin: SocketAddr, sku: &str, events: &[Event], history: &mut History) -> Result<Terms> {
-    let told: api::Sku = serde_json::from_value(http::call(admin, &Call::get(format!("/v1/skus/{sku}"))).await?.expect(200)?)?;
-    let (name, mut adjusted) = (history.names.number(sku), 0_i64);
+/// The terms of a SKU. Adds its adjustments to the history: tests make them without a record, and with a reference.
+fn terms(told: &SkuInfo, events: &[Event], history: &mut History) -> Result<Terms> {
+    let (name, mut adjusted) = (history.names.number(&told.sku), 0_i64);
     for event in events {
-        if let api::Change::StockAdjusted { delta, reference, .. } = &event.change {
+        if let api::Change::StockAdjusted { sku, delta, reference, .. } = &event.change
+            && *sku == told.sku
+        {
             adjusted += *delta;
             let reference = history.names.number(reference.as_deref().unwrap_or_default());
             let asked = Asked::Adjust { sku: name, delta: *delta, reference };
@@ -237,7 +277,7 @@ async fn terms(admin: SocketAddr, sku: &str, events: &[Event], history: &mut His
 
 #[cfg(test)]
 mod tests {
-    use holdfast_client::oracle::{Invariant, Judgement};
+    use holdfast_client::oracle::{Invariant, Judgement, judge};
     use hyper::HeaderMap;
 
     use super::*;

@@ -56,9 +56,18 @@ pub async fn set_mode(admin: SocketAddr, by: &str, mode: &str) -> Result<Value> 
 
 /// The token that a shop signs for a buyer, as the manual describes it. `None` if `shop_key` is no key.
 pub fn token(shop_key: &str, buyer: &str) -> Option<String> {
+    signed_token(shop_key, json!({ "sub": buyer }))
+}
+
+/// The same for a buyer who is entitled to a presale.
+pub fn entitling_token(shop_key: &str, buyer: &str, presale: &str) -> Option<String> {
+    signed_token(shop_key, json!({ "sub": buyer, "presale": presale }))
+}
+
+fn signed_token(shop_key: &str, mut claims: Value) -> Option<String> {
     let (name, secret) = shop_key.rsplit_once('.')?;
-    let ends = (SystemTime::now() + TOKEN_LIFE).duration_since(UNIX_EPOCH).ok()?.as_secs();
-    let parts = [json!({ "alg": "HS256", "kid": name }), json!({ "sub": buyer, "exp": ends })];
+    claims["exp"] = (SystemTime::now() + TOKEN_LIFE).duration_since(UNIX_EPOCH).ok()?.as_secs().into();
+    let parts = [json!({ "alg": "HS256", "kid": name }), claims];
     let signed = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
     let signature = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).ok()?.chain_update(&signed).finalize().into_bytes();
     Some(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
