@@ -55,7 +55,7 @@ const HEAD_WITH_TWO_LENGTHS: &[u8] = b"POST /v1/orders HTTP/1.1\r\nHost: shop\r\
     Content-Length: 13\r\nIdempotency-Key: k\r\n\r\n";
 
 const METADATA: &str = r#"{"b":[1.5e3,-0,null,{"$serde_json::private::RawValue":"[1]"}], "a":"\u00fc\n","b":{"c":[[true]]}}"#;
-const BODIES: [&str; 9] = [
+const BODIES: [&str; 11] = [
     r#"{"sku":"tee","stock":5,"title":"T","opens_at":"2026-11-20T12:00:00Z","per_buyer_limit":2.0}"#,
     r#"{"opens_at":null,"hold_ttl_ms":1000}"#,
     r#"{"delta":-5,"reason":"broken","reference":"R"}"#,
@@ -64,15 +64,19 @@ const BODIES: [&str; 9] = [
     r#"{"name":"ops","role":"operator"}"#,
     r#"{"weight":3}"#,
     r#"{"lines":[{"sku":"tee","quantity":1}]}"#,
-    r#"{"buyer":"ann","quantity":1}"#,
+    r#"{"buyer":"ann","quantity":1,"choices":["shoe-42","shoe-43"]}"#,
+    r#"{"sku":"tour","kind":"sale","presales":[{"name":"fans","opens_at":"2026-11-18T12:00:00Z","up_to":9.0}],"any_name":true}"#,
+    r#"{"sale":null,"presales":null}"#,
 ];
-const QUERIES: [&str; 3] = ["buyer=a+b%40c&status=held&limit=40.0&_=1", "from=7&cursor=12", "may_lack_orders=true"];
+const QUERIES: [&str; 4] = ["sale=tour&kind=goods", "buyer=a+b%40c&status=held&limit=40.0&_=1", "from=7&cursor=12", "may_lack_orders=true"];
 /// The parts of a certificate up to its dates.
 const CERTIFICATE: &[u8] =
     b"\x30\x81\x2e\x30\x2c\xa0\x01\x02\x02\x01\x01\x30\x00\x30\x00\x30\x20\x17\x0d260101000000Z\x18\x0f20560101000000Z";
 
 fn with_terms(key: &str) -> String {
-    format!(r#"{{{key}"buyer":"ann","lines":[{{"sku":"tee","quantity":1}}],"hold_ttl_ms":9,"reference":"R","metadata":{METADATA}}}"#)
+    format!(
+        r#"{{{key}"buyer":"ann","lines":[{{"sku":"tee","quantity":1}}],"hold_ttl_ms":9,"reference":"R","presale":"p","metadata":{METADATA}}}"#
+    )
 }
 
 fn metadata_texts() -> Vec<Vec<u8>> {

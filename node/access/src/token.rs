@@ -2,10 +2,13 @@
 //!
 //! The header never chooses how the signature is checked: HS256 is the only way (RFC 8725, section 3.1).
 
+use std::sync::Arc;
+
 use holdfast_api::limits::MAX_BUYER_BYTES;
-use holdfast_api::optional_whole;
+use holdfast_api::{is_presale_name, optional_whole};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::Value;
 use serde_json::error::Category;
 
 use crate::Refused;
@@ -32,12 +35,15 @@ struct Claims {
     aud: Option<Audience>,
     #[serde(default, deserialize_with = "optional_whole")]
     standing: Option<u64>,
+    /// Any value: a shop may have signed a claim of this name before it had a meaning. Only the name of a presale entitles to one.
+    presale: Option<Value>,
 }
 
 /// What a valid token says.
 pub(crate) struct Token {
     pub buyer: String,
     pub standing: Option<u32>,
+    pub presale: Option<Arc<str>>,
     /// The first moment at which it is not valid.
     pub ends_ms: u64,
 }
@@ -87,7 +93,8 @@ pub(crate) fn buyer(claims: &str, now_ms: u64) -> Result<Token, Refused> {
     let buyer = claims.sub.filter(|name| is_buyer(name)).ok_or(Refused::NoBuyer)?;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is within 30 days after `now_ms`")]
     let ends_ms = (ends * 1_000.0).ceil() as u64;
-    Ok(Token { buyer, standing, ends_ms })
+    let presale = claims.presale.as_ref().and_then(Value::as_str).filter(|name| is_presale_name(name)).map(Arc::from);
+    Ok(Token { buyer, standing, presale, ends_ms })
 }
 
 /// Whether an order can have this buyer.

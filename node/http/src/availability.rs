@@ -1,6 +1,6 @@
 //! `GET /v1/skus/{sku}/availability`: how many units are left.
 //!
-//! Like an order, this call answers "sold out" only from fresh state. Otherwise the node first asks for a freshness proof, and answers
+//! Like an order, this call answers "sold out" only from fresh state, also of a SKU under the sale that it is about. Otherwise the node first asks for a freshness proof, and answers
 //! `stale` if none comes.
 //!
 //! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
@@ -9,8 +9,8 @@
 use axum::response::Response;
 use holdfast_api::ProblemType;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{Availability, AvailabilityQuery, Consistency, SaleState, Time};
-use holdfast_inventory::{SkuId, Stamp};
+use holdfast_api::{Availability, AvailabilityInfo, AvailabilityQuery, Consistency, PresaleAvailability, SaleState, Time};
+use holdfast_inventory::{Inventory, Presale, Sku, SkuId, Stamp};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 
@@ -21,15 +21,15 @@ use crate::line::board;
 use crate::port::{Port, Unavailable};
 use crate::reply::{NO_STORE, Reply, json_answer, problem};
 use crate::request::params::{PathParam, QueryOf};
-use crate::skus::{command, reply};
+use crate::skus::{command, is_unlimited, kind, name_of, sale_above, sale_state};
 use crate::spec::response_headers::STAMP;
 use crate::spec::{Listener, Permission, json, query};
 
 endpoints! {
-    /// Reads how many units of a SKU are left.
+    /// Reads how many units of a SKU are left, and of all SKUs under it if it is a sale.
     READ_AVAILABILITY = "readAvailability" GET AVAILABILITY => availability {
-        listener: Listener::Both, may: Permission::Anyone, query: query::<AvailabilityQuery>(), answer: json::<Availability>(), sends: &[STAMP],
-        problems: &[ProblemType::UnknownSku, ProblemType::NoLeader, ProblemType::Stale],
+        listener: Listener::Both, may: Permission::Anyone, query: query::<AvailabilityQuery>(), answer: json::<AvailabilityInfo>(),
+        sends: &[STAMP], problems: &[ProblemType::UnknownSku, ProblemType::NoLeader, ProblemType::Stale],
     }
 }
 
@@ -51,12 +51,12 @@ async fn run<P: Port>(app: &App<P>, name: &str, consistency: Consistency) -> Res
 }
 
 /// Reads the node's own state. It may be slightly behind, except when it shows that nothing is left.
-pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<Availability, Reply> {
+pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
     app.port.await_notice().await;
     // Checked before the state is read: a proof that arrives in between does not cover what was read.
     let is_fresh = app.port.is_fresh();
     let now = read(app, sku, app.port.fresh_as_of())?;
-    if !now.sold_out || is_fresh {
+    if !has_sold_out(&now) || is_fresh {
         return Ok(now);
     }
     if !app.port.ask_freshness().await {
@@ -66,36 +66,83 @@ pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<Availabil
 }
 
 /// `proven` is a cluster time up to which the state is proven complete. The stamp of its last entry is another one.
-fn read<P: Port>(app: &App<P>, sku: SkuId, proven: Option<Stamp>) -> Result<Availability, Reply> {
+fn read<P: Port>(app: &App<P>, sku: SkuId, proven: Option<Stamp>) -> Result<AvailabilityInfo, Reply> {
     let now = app.port.time().now;
     let inventory = app.port.inventory();
     // The number may be that of a removed SKU whose name another one has by now.
     let of_that_name = || inventory.sku(inventory.sku_id(inventory.sku_or_removed(sku)?.name.as_str())?);
     let sku = inventory.sku(sku).or_else(of_that_name).ok_or_else(|| command::removed(&inventory, sku))?;
-    let available = sku.available();
-    Ok(Availability {
+    let mut shown = offered(&inventory, sku, now);
+    shown.as_of_ms = proven.unwrap_or_default().max(inventory.clock()).0;
+    let path: Vec<&Sku> = sales_above(&inventory, sku).collect();
+    let top = path.last().copied().unwrap_or(sku);
+    shown.top_sale = path.last().map(|top| name_of(&inventory, top.id));
+    shown.waiting = board::waiting(&inventory, top);
+    // A presale passes only the opening of its own SKU.
+    let others_open =
+        [sku].into_iter().chain(path.iter().copied()).filter(|sku| sku.id != top.id).filter_map(|sku| sku.settings.opens_at).max();
+    shown.presales = top.settings.options.presales().iter().map(|one| presale(one, top, others_open, &shown, now)).collect();
+    if sku.is_sale() {
+        let under = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id));
+        shown.skus = under.map(|sku| offered(&inventory, sku, now).into()).collect();
+    }
+    Ok(shown)
+}
+
+fn sales_above<'a>(inventory: &'a Inventory, sku: &Sku) -> impl Iterator<Item = &'a Sku> {
+    inventory.path(sku.id).into_iter().skip(1).filter_map(|id| inventory.sku(id))
+}
+
+/// What a buyer can get of a SKU.
+fn offered(inventory: &Inventory, sku: &Sku, now: Stamp) -> AvailabilityInfo {
+    let offer = inventory.offer(sku.id).unwrap_or_else(|| sku.view(None));
+    let available = offer.available();
+    let mut shown = AvailabilityInfo::from(Availability {
         sku: sku.name.as_str().to_owned(),
         available,
-        held: sku.held,
+        held: offer.held,
         sold_out: available == 0,
-        is_final: available == 0 && sku.held == 0,
-        state: reply::sale_state(&sku.view(None), now),
-        opens_at: sku.settings.opens_at.map(|stamp| Time(stamp.0)),
+        is_final: available == 0 && offer.held == 0,
+        state: sale_state(&offer, now),
+        opens_at: offer.opens_at.map(|stamp| Time(stamp.0)),
         index: inventory.last_index().0,
-        as_of_ms: proven.unwrap_or_default().max(inventory.clock()).0,
+        as_of_ms: inventory.clock().0,
         title: sku.settings.title.as_deref().map(str::to_owned),
-        per_buyer_limit: sku.settings.per_buyer_limit,
-        hold_ttl_ms: Some(sku.settings.hold_ttl.0),
-        waiting: board::waiting(&inventory, sku),
-    })
+        per_buyer_limit: offer.per_buyer_limit,
+        hold_ttl_ms: (!offer.is_sale).then_some(offer.hold_ttl.0),
+        waiting: None,
+    });
+    (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&offer, inventory));
+    (shown.closes_at, shown.stopped) = (offer.closes_at.map(|stamp| Time(stamp.0)), offer.stopped);
+    shown
+}
+
+/// What a buyer can get of `offer` in a presale of `top`. `others_open`: the latest opening of the other SKUs on the path.
+fn presale(presale: &Presale, top: &Sku, others_open: Option<Stamp>, offer: &AvailabilityInfo, now: Stamp) -> PresaleAvailability {
+    let opens_at = Time(presale.opens_at.max(others_open.unwrap_or_default()).0);
+    let ends_at = Time(presale.ends_at(top.settings.opens_at).0);
+    let closes_at = offer.closes_at.map_or(ends_at, |closes_at| closes_at.min(ends_at));
+    let state = match Time(now.0) {
+        now if offer.stopped || closes_at <= now.max(opens_at) => SaleState::Closed,
+        now if now < opens_at => SaleState::NotOpen,
+        _ => SaleState::Open,
+    };
+    let room = presale.up_to.map_or(u64::MAX, |up_to| up_to.saturating_sub(top.held + top.confirmed));
+    let mut shown = PresaleAvailability::new(presale.name.to_string(), state, opens_at, closes_at, offer.available.min(room));
+    shown.per_buyer_limit = presale.per_buyer_limit;
+    shown
+}
+
+fn has_sold_out(now: &AvailabilityInfo) -> bool {
+    now.sold_out || now.skus.iter().any(|sku| sku.sold_out)
 }
 
 /// The `Cache-Control` of an answer from the node's own state.
-pub(crate) fn cached_for(now: &Availability) -> &'static str {
-    if now.state == SaleState::Open && !now.sold_out { "max-age=1" } else { NO_STORE }
+pub(crate) fn cached_for(now: &AvailabilityInfo) -> &'static str {
+    if now.state == SaleState::Open && !has_sold_out(now) { "max-age=1" } else { NO_STORE }
 }
 
-fn answer(body: &Availability, cached_for: &'static str) -> Response {
+fn answer(body: &AvailabilityInfo, cached_for: &'static str) -> Response {
     let mut response = json_answer(StatusCode::OK, body);
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(cached_for));
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(body.as_of_ms));

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use holdfast_api::{self as api, CreateLine, CreateOrder, ProblemType, parse_key, parse_metadata};
+use holdfast_api::{self as api, CreateLine, NewOrder, ProblemType, parse_key, parse_metadata};
 use holdfast_inventory::SkuId;
 use serde::de::{DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -20,13 +20,14 @@ use crate::request::{json, params};
 /// The node accepts a body as an order exactly if the JSON value has the fields of an order and no others. An accepted order survives a
 /// round trip, and its checked lines are within their bounds.
 pub fn order_body(body: &[u8]) {
-    let read = json::parse::<CreateOrder<'_>>(body).ok();
+    let read = json::parse::<NewOrder<'_>>(body).ok();
     if let Some(order) = &read {
         crate::orders::fuzz::same_order(body, order);
         let written = serde_json::to_vec(order).expect("an order is JSON");
-        let again = json::parse::<CreateOrder<'_>>(&written).expect("an order just written");
+        let mut again = json::parse::<NewOrder<'_>>(&written).expect("an order just written");
         // The parser may change the last digit of a fraction in metadata.
-        assert_eq!(CreateOrder { metadata: None, ..again }, CreateOrder { metadata: None, ..order.clone() });
+        again.metadata.clone_from(&order.metadata);
+        assert_eq!(&again, order);
         let unchecked = Unchecked { at: "", buyer: &order.buyer, lines: &order.lines };
         if let Ok(lines) = order_body::check(&unchecked, OrderBounds::default(), |_| Some(SkuId(0))) {
             assert!(lines.len() == 1 && (1..=holdfast_api::limits::MAX_QUANTITY).contains(&lines[0].units));
@@ -45,18 +46,18 @@ pub fn order_body(body: &[u8]) {
     }
 }
 
-fn plain_order(value: &Value) -> Option<CreateOrder<'_>> {
-    let known = ["buyer", "lines", "confirm", "hold_ttl_ms", "reference", "metadata"];
+fn plain_order(value: &Value) -> Option<NewOrder<'_>> {
+    let known = ["buyer", "lines", "confirm", "hold_ttl_ms", "reference", "metadata", "presale"];
     let order = value.as_object().filter(|order| order.keys().all(|name| known.contains(&&**name)))?;
     let given = |name: &str| order.get(name).filter(|value| !value.is_null());
-    Some(CreateOrder {
-        buyer: Cow::Borrowed(order.get("buyer")?.as_str()?),
-        lines: order.get("lines")?.as_array()?.iter().map(plain_line).collect::<Option<_>>()?,
-        confirm: order.get("confirm").map_or(Some(false), Value::as_bool)?,
-        hold_ttl_ms: given("hold_ttl_ms").map_or(Some(None), |ttl| whole(ttl).map(Some))?,
-        reference: given("reference").map_or(Some(None), |text| text.as_str().map(|text| Some(Cow::Borrowed(text))))?,
-        metadata: given("metadata").map_or(Some(None), |fields| fields.as_object().map(|fields| Some(fields.clone())))?,
-    })
+    let text = |name: &str| given(name).map_or(Some(None), |text| text.as_str().map(|text| Some(Cow::Borrowed(text))));
+    let lines = order.get("lines")?.as_array()?.iter().map(plain_line).collect::<Option<_>>()?;
+    let mut plain = NewOrder::new(order.get("buyer")?.as_str()?, lines);
+    plain.confirm = order.get("confirm").map_or(Some(false), Value::as_bool)?;
+    plain.hold_ttl_ms = given("hold_ttl_ms").map_or(Some(None), |ttl| whole(ttl).map(Some))?;
+    (plain.reference, plain.presale) = (text("reference")?, text("presale")?);
+    plain.metadata = given("metadata").map_or(Some(None), |fields| fields.as_object().map(|fields| Some(fields.clone())))?;
+    Some(plain)
 }
 
 fn plain_line(value: &Value) -> Option<CreateLine<'_>> {
@@ -144,8 +145,8 @@ pub fn request_body(body: &[u8]) {
         }
     }
     let checks = [
-        check::<api::CreateSku>,
-        check::<api::PatchSku>,
+        check::<api::NewSku>,
+        check::<api::SkuPatch>,
         check::<api::AdjustStock>,
         check::<api::LineSettings>,
         check::<api::LowerPlace>,
@@ -161,7 +162,7 @@ pub fn request_body(body: &[u8]) {
     }
     let refusals = [
         json::parse::<api::ReturnUnits<'_>>(body).err(),
-        json::parse::<api::JoinLine>(body).err(),
+        json::parse::<api::NewPlace>(body).err(),
         json::parse::<api::TransferLeader>(body).err(),
     ];
     assert!(refusals.iter().flatten().all(|reply| reply.kind == ProblemType::Malformed));
@@ -181,7 +182,7 @@ pub fn query(bytes: &[u8]) {
         check::<api::EventQuery>,
         check::<api::OrderQuery>,
         check::<api::OverviewQuery>,
-        check::<api::PageQuery>,
+        check::<api::SkuQuery>,
         check::<api::PlaceQuery>,
         check::<api::RemovalQuery>,
         check::<api::RollQuery>,

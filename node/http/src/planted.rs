@@ -14,6 +14,8 @@ pub(crate) enum Planted {
     ToldOverMissingPages,
     /// The metrics count a refused order as accepted.
     RefusalCountedAsAccepted,
+    /// A buyer with a token gets into a presale by naming it in the body.
+    PresaleFromBody,
 }
 
 holdfast_inventory::planted_switch!(pub(crate), thread, all(test, feature = "planted-bugs"));

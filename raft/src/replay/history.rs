@@ -119,7 +119,7 @@ pub(super) fn compare(orders: &OrderLog, inventory: &Inventory) -> Result<Histor
     if let Some(ahead) = orders.appended_index().filter(|reached| *reached > inventory.last_index()) {
         return Ok(History::Ahead(ahead));
     }
-    let ledger = Ledger::read(orders)?;
+    let ledger = Ledger::read(orders, inventory)?;
     ledger.agrees_with(inventory)?;
     Ok(History::Whole(ledger))
 }

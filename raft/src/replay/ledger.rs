@@ -1,9 +1,12 @@
 //! The sums of a stopped node's order log, computed without the state. Both must have the same numbers.
+//!
+//! Events have only goods. The state says which sale they are in now, and that is where all their units count: goods move only while no order
+//! has any.
 
 use std::collections::BTreeMap;
 use std::io;
 
-use holdfast_inventory::{Board, EventKind, Inventory, Line, LogIndex, Order, Sku, SkuId, Status};
+use holdfast_inventory::{Board, EventKind, Inventory, Line, LogIndex, MAX_PATH, Order, Sku, SkuId, Status};
 use holdfast_storage::OrderLog;
 
 use crate::limits::REPLAY_BYTES;
@@ -23,7 +26,7 @@ pub struct Ledger {
 /// The sums of one SKU.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SkuLedger {
-    /// Orders with a line of it.
+    /// Orders with a line of it, or of goods that are under it now.
     pub orders: OrdersByStatus,
     /// Units in held orders.
     pub held: u64,
@@ -43,7 +46,7 @@ pub struct SkuLedger {
 
 impl Ledger {
     /// Reads the whole order log. Blocks; uses memory for each SKU, not for each order. The error is a sentence for the operator.
-    pub(crate) fn read(orders: &OrderLog) -> Result<Self, String> {
+    pub(crate) fn read(orders: &OrderLog, inventory: &Inventory) -> Result<Self, String> {
         let text = |error: io::Error| error.to_string();
         let (mut ledger, mut from, mut changes) = (Self::default(), (LogIndex(0), 0_u16), orders.changes());
         loop {
@@ -54,16 +57,16 @@ impl Ledger {
                 match event.kind {
                     EventKind::Accepted { order, status } => {
                         let now = changes.of(order.at).map_err(text)?;
-                        ledger.count(&order, now.map_or(status, |now| now.status))
+                        ledger.count(inventory, &order, now.map_or(status, |now| now.status))
                     }
                     EventKind::Reduced { order, returned, status, .. } => {
                         let now = changes.of(order).map_err(text)?;
-                        ledger.subtract(&returned, now.map_or(status, |now| now.status))
+                        ledger.subtract(inventory, &returned, now.map_or(status, |now| now.status))
                     }
                     EventKind::Adjusted { sku, delta, stock, .. } => ledger.skus.entry(sku).or_default().adjust(delta, stock),
                     EventKind::Served { place, order, .. } => {
                         let follows_its_order = order.index == index && order.position.checked_add(1) == Some(event.position);
-                        ledger.skus.get_mut(&place.sku).filter(|_| follows_its_order).map(|sku| sku.served += 1)
+                        follows_its_order.then(|| ledger.skus.entry(place.sku).or_default().served += 1)
                     }
                     EventKind::Drawn { sku, count, seed } => {
                         // Only a draw among nobody may be made again.
@@ -78,23 +81,23 @@ impl Ledger {
     }
 
     /// None if a sum overflows, which only happens if the order log is wrong.
-    fn count(&mut self, order: &Order, status: Status) -> Option<()> {
+    fn count(&mut self, inventory: &Inventory, order: &Order, status: Status) -> Option<()> {
         *self.orders.entry(status.word()).or_default() += 1;
-        for line in &order.lines {
-            let sku = self.skus.entry(line.sku).or_default();
+        for (id, taken) in units_by_sku(inventory, &order.lines) {
+            let sku = self.skus.entry(id).or_default();
             *sku.orders.entry(status.word()).or_default() += 1;
             if let Some(units) = sku.units(status) {
-                *units = units.checked_add(u64::from(line.units))?;
+                *units = units.checked_add(taken)?;
             }
         }
         Some(())
     }
 
     /// Subtracts a returned part of an order, which was counted whole. None if it returns more than was counted.
-    fn subtract(&mut self, returned: &[Line], status: Status) -> Option<()> {
-        for line in returned {
-            if let Some(units) = self.skus.get_mut(&line.sku)?.units(status) {
-                *units = units.checked_sub(u64::from(line.units))?;
+    fn subtract(&mut self, inventory: &Inventory, returned: &[Line], status: Status) -> Option<()> {
+        for (id, back) in units_by_sku(inventory, returned) {
+            if let Some(units) = self.skus.get_mut(&id)?.units(status) {
+                *units = units.checked_sub(back)?;
             }
         }
         Some(())
@@ -113,6 +116,18 @@ impl Ledger {
             inventory.board(sku.id).map_or(Ok(()), |board| sums.agrees_with_board(sku, &board))
         })
     }
+}
+
+/// The units of these lines for each of their SKUs and each sale above them.
+fn units_by_sku(inventory: &Inventory, lines: &[Line]) -> BTreeMap<SkuId, u64> {
+    let mut units = BTreeMap::new();
+    for line in lines {
+        let above = |sku: &SkuId| inventory.sku_or_removed(*sku)?.sale();
+        for sku in std::iter::successors(Some(line.sku), above).take(MAX_PATH) {
+            *units.entry(sku).or_default() += u64::from(line.units);
+        }
+    }
+    units
 }
 
 impl SkuLedger {
@@ -163,7 +178,8 @@ impl SkuLedger {
 mod tests {
     use holdfast_inventory::{
         Applied, Batch, Command, Content, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Join, Level, LineCommand, LineOrder,
-        LineTerms, Lines, NodeId, OrderRef, Part, Request, Seq, SessionId, SettingsPatch, SkuName, Stamp, Transition,
+        LineTerms, Lines, NodeId, OrderRef, OrderRequest, Part, Request, Seq, SessionId, SettingsPatch, SkuName, SkuOption, Stamp,
+        Transition,
     };
     use holdfast_storage::{DataDir, OpenMode};
 
@@ -171,19 +187,19 @@ mod tests {
     use crate::testing::history;
 
     /// The ledger of an order log with these events.
-    fn ledger_of(history: &[Applied]) -> Result<Ledger, String> {
+    fn ledger_of(history: &[Applied], state: &Inventory) -> Result<Ledger, String> {
         let dir = tempfile::tempdir().unwrap();
         let orders = DataDir::open(&dir.path().join("data"), OpenMode::Create).unwrap().orders().unwrap();
         for applied in history {
             orders.append(applied.index, applied.stamp, &applied.events).unwrap();
         }
-        Ledger::read(&orders)
+        Ledger::read(&orders, state)
     }
 
     #[test]
     fn the_sums_are_those_of_the_state() {
         let (state, _, events) = history();
-        let ledger = ledger_of(&events).unwrap();
+        let ledger = ledger_of(&events, &state).unwrap();
         ledger.agrees_with(&state).unwrap();
         let counts = OrdersByStatus::from([("confirmed", 1), ("held", 1)]);
         let tee = SkuLedger {
@@ -225,16 +241,16 @@ mod tests {
         for command in commands {
             let next = LogIndex(state.last_index().0 + 1);
             events.push(state.apply(next, &Entry::Command(Stamp(1_000), command)));
-            let ledger = ledger_of(&events).unwrap();
+            let ledger = ledger_of(&events, &state).unwrap();
             ledger.agrees_with(&state).unwrap();
         }
-        let ledger = ledger_of(&events).unwrap();
+        let ledger = ledger_of(&events, &state).unwrap();
         assert_eq!((ledger.skus[&SkuId(0)].held, ledger.skus[&SkuId(0)].confirmed), (0, 1));
         let returns = events.iter_mut().flat_map(|applied| &mut applied.events);
         let wrong =
             returns.filter_map(|event| if let EventKind::Reduced { returned, .. } = &mut event.kind { Some(returned) } else { None });
         wrong.take(1).for_each(Lines::clear);
-        let error = ledger_of(&events).and_then(|ledger| ledger.agrees_with(&state)).unwrap_err();
+        let error = ledger_of(&events, &state).and_then(|ledger| ledger.agrees_with(&state)).unwrap_err();
         assert!(error.contains("2 confirmed"), "{error}");
     }
 
@@ -254,13 +270,50 @@ mod tests {
         for (stamp, command) in (1_000..).zip(commands) {
             events.push(state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command)));
         }
-        ledger_of(&events).unwrap().agrees_with(&state).unwrap();
+        ledger_of(&events, &state).unwrap().agrees_with(&state).unwrap();
         for (lost, wanted) in [(0, "does not have the draw"), (2, "serves 0 places")] {
             let mut events = events.clone();
             events.last_mut().unwrap().events[lost].kind = EventKind::SoldOut { sku };
-            let error = ledger_of(&events).unwrap().agrees_with(&state).unwrap_err();
+            let error = ledger_of(&events, &state).unwrap().agrees_with(&state).unwrap_err();
             assert!(error.contains(wanted), "{error}");
         }
+    }
+
+    #[test]
+    fn a_sale_has_the_sums_of_the_goods_under_it_and_each_order_once() {
+        let (mut state, _, mut events) = history();
+        let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+        let create = |name, options: &[SkuOption]| {
+            let create = CreateSku { name: SkuName::new(name).unwrap(), stock: 10, settings: SettingsPatch::default() };
+            Command::create_sku(create, options.iter().cloned().collect())
+        };
+        let [tour, floor, adult, seat] = [1, 2, 3, 4].map(SkuId);
+        let lines = [Line { sku: adult, units: 2 }, Line { sku: seat, units: 1 }].into_iter().collect();
+        let order = OrderRequest {
+            caller: "".into(),
+            key: "sale".into(),
+            buyer: "bob".into(),
+            lines,
+            confirm: true,
+            apply_before: Stamp(u64::MAX),
+        };
+        let commands = [
+            Command::RaiseWithMembers { to: Level::SALES, records },
+            create("tour", &[SkuOption::IsSale]),
+            create("floor", &[SkuOption::IsSale, SkuOption::InSale(Some(tour))]),
+            create("adult", &[SkuOption::InSale(Some(floor))]),
+            create("seat", &[SkuOption::InSale(Some(tour))]),
+            Command::Batch(Batch { session: SessionId(3), seq: Seq(3), requests: vec![Request::Order(order)] }),
+        ];
+        for command in commands {
+            events.push(state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(1_000), command)));
+        }
+        let ledger = ledger_of(&events, &state).unwrap();
+        ledger.agrees_with(&state).unwrap();
+        assert_eq!([tour, floor].map(|sale| (ledger.skus[&sale].confirmed, ledger.skus[&sale].orders["confirmed"])), [(3, 1), (2, 1)]);
+        events.pop();
+        let error = ledger_of(&events, &state).unwrap().agrees_with(&state).unwrap_err();
+        assert!(error.contains("its orders of tour add up to 0 held and 0 confirmed"), "{error}");
     }
 
     #[test]
@@ -288,7 +341,7 @@ mod tests {
         for (wanted, falsify) in cases {
             let (state, _, mut events) = history();
             falsify(&mut events);
-            let error = ledger_of(&events).and_then(|ledger| ledger.agrees_with(&state)).unwrap_err();
+            let error = ledger_of(&events, &state).and_then(|ledger| ledger.agrees_with(&state)).unwrap_err();
             assert!(error.contains(wanted), "wanted {wanted:?}: {error}");
         }
     }

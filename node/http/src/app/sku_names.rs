@@ -49,6 +49,11 @@ impl SkuNames {
         self.with(lines, false, inventory)
     }
 
+    /// The name of one SKU, from the cache or from `inventory`.
+    pub(crate) fn of<'a>(&self, sku: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> String {
+        self.covering(&[Line { sku, units: 1 }], inventory).name(sku).to_owned()
+    }
+
     /// Like [`covering`](Self::covering), for the lines of an order that this node has just accepted.
     pub(crate) fn sold<'a>(&self, lines: &[Line], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
         self.with(lines, true, inventory)

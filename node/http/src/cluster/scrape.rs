@@ -14,6 +14,7 @@ use crate::line::board;
 use crate::metrics::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
 use crate::port::{ClusterView, MemberView, Port};
 use crate::reply::NO_STORE;
+use crate::skus::is_unlimited;
 
 /// Answers in the Prometheus text format.
 pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
@@ -29,7 +30,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         let session = inventory.session_of(caller.port.node()).filter(|session| session.open).map(|session| session.id);
         let count = inventory.sku_numbers();
         let first = count.saturating_sub(u32::try_from(MAX_SKU_SERIES).unwrap_or(u32::MAX));
-        let skus = (first..count).filter_map(|id| inventory.sku(SkuId(id)));
+        let newest: BTreeSet<SkuId> = (first..count).flat_map(|id| inventory.path(SkuId(id))).collect();
+        let skus = newest.into_iter().filter_map(|id| inventory.sku(id));
         let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
         let records = inventory.member_records();
         let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
@@ -88,7 +90,9 @@ fn members(view: &ClusterView, gone: Vec<NodeId>) -> Vec<MemberVote> {
 fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
     SkuNumbers {
         sku: sku.name.as_str().into(),
-        stock: sku.stock,
+        is_sale: sku.is_sale(),
+        stock: (!is_unlimited(&sku.view(None), inventory)).then_some(sku.stock),
+        offered: inventory.offer(sku.id).filter(|offer| !is_unlimited(offer, inventory)).map(|offer| offer.available()),
         pool: sku.pool,
         slices: sku.sliced(),
         own_slice,

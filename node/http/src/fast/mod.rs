@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use bytes::Bytes;
-use holdfast_api::{Availability, headers as names, paths};
+use holdfast_api::{AvailabilityInfo, headers as names, paths};
 use holdfast_inventory::{OrderRef, SkuId, Stamp};
 use holdfast_node_listen::limits::{FAST_PATH_BYTES, MAX_PLAIN_HEAD_BYTES};
 use holdfast_node_listen::{FastPath, Length, Parsed, put_date, put_head, put_status};
@@ -85,7 +85,7 @@ enum Kind {
     /// An order after a step, and its id.
     Stepped(Stepped, String),
     /// The availability of a SKU.
-    Availability(Availability),
+    Availability(AvailabilityInfo),
     /// A problem. Once a sale is sold out, most answers are problems.
     Refused(Reply),
     /// Any other answer, as its handler made it.
@@ -277,7 +277,7 @@ async fn collected(response: Response) -> Kind {
     Kind::Other(Box::new(head), body)
 }
 
-fn write_availability(availability: &Availability, last: bool, out: &mut Vec<u8>) {
+fn write_availability(availability: &AvailabilityInfo, last: bool, out: &mut Vec<u8>) {
     BODY.with_borrow_mut(|body| {
         body.clear();
         // Writing to memory cannot fail.

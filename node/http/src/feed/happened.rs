@@ -202,6 +202,5 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, what: &What) -> Option<FeedCha
 }
 
 fn name<P: Port>(app: &App<P>, sku: SkuId) -> String {
-    let line = core::Line { sku, units: 1 };
-    app.names.covering(&[line], || app.port.inventory()).name(sku).to_owned()
+    app.names.of(sku, || app.port.inventory())
 }

@@ -2,11 +2,14 @@
 //!
 //! In mode `observe` a breach is counted, and the request goes on.
 
+use std::sync::Arc;
+
 use holdfast_node_access::Identity;
 
 use super::Caller;
 use super::caller::Who;
 use super::refusal::Refusal;
+use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 
@@ -21,6 +24,20 @@ impl<P: Port> Caller<P> {
             return self.breach(Refusal::ShopsOnly("An order that is confirmed at once"));
         }
         if has_hold_ttl { self.breach(Refusal::ShopsOnly("An order with a hold time of its own")) } else { Ok(()) }
+    }
+
+    /// Checks that the caller may name a presale in an order. A buyer could name any.
+    pub(crate) fn may_name_presale(&self) -> Result<(), Reply> {
+        if self.token_of().is_none() || planted::is(Planted::PresaleFromBody) {
+            return Ok(());
+        }
+        self.breach(Refusal::ShopsOnly("An order that names a presale in its body"))
+    }
+
+    /// The presale to which the caller's token entitles its buyer.
+    pub(crate) fn presale_of_token(&self) -> Option<&Arc<str>> {
+        let Who::Known(known) = &self.who else { return None };
+        if let Identity::Buyer { presale, .. } = &known.identity { presale.as_ref() } else { None }
     }
 
     /// Checks that the caller may see and change an order of `buyer`. The refusal is that of an order that does not exist.

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{self as core, Answer, Ask, BuyerHash, KeyHash, Line};
+use holdfast_inventory::{self as core, Answer, Ask, BuyerHash, KeyHash, Line, SkuId};
 use holdfast_node_access::Identity;
 use holdfast_node_listen::peer;
 use http::{HeaderMap, HeaderValue};
@@ -70,7 +70,9 @@ impl<P: Port> Caller<P> {
         let judged = match limited {
             _ if self.port.sheds(Work::Order) => Err(shed()),
             None => return Ok(Admitted::ToDesk(None)),
-            Some(limited) => self.check_standing(&limited.limits, lines).and_then(|()| self.charge(limited, ask.buyer.zip(ask.key))),
+            Some(limited) => self
+                .check_standing(&limited.limits, lines.iter().map(|line| line.sku))
+                .and_then(|()| self.charge(limited, ask.buyer.zip(ask.key))),
         };
         match judged {
             // Boxed, because every waiting order would have the memory for it.
@@ -80,13 +82,19 @@ impl<P: Port> Caller<P> {
     }
 
     /// Admits a request to join a line as if it were an order. A refusal is not [counted](Self::counted) yet: the buyer may have a place.
-    pub(crate) fn admit_join(&self, limited: Option<&Limited>, buyer: &str, wanted: Line) -> Result<Option<Pass<'_>>, Ruled> {
+    pub(crate) fn admit_join(
+        &self,
+        limited: Option<&Limited>,
+        buyer: &str,
+        sku: SkuId,
+        choices: &[SkuId],
+    ) -> Result<Option<Pass<'_>>, Ruled> {
         if self.port.sheds(Work::Order) {
             return Err(shed());
         }
         let Some(limited) = limited else { return Ok(None) };
-        self.check_standing(&limited.limits, &[wanted])?;
-        let order = self.seal().ok().map(|seal| (seal.hashes.buyer(buyer), seal.hashes.key("join", buyer, &wanted.sku.0.to_string())));
+        self.check_standing(&limited.limits, [sku].into_iter().chain(choices.iter().copied()))?;
+        let order = self.seal().ok().map(|seal| (seal.hashes.buyer(buyer), seal.hashes.key("join", buyer, &sku.0.to_string())));
         self.charge(limited, order).map(Some)
     }
 
@@ -119,12 +127,16 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Only tokens have a standing. A shop that orders with its key has judged the buyer itself.
-    fn check_standing(&self, limits: &Limits, lines: &[Line]) -> Result<(), Ruled> {
+    /// Only tokens have a standing. A shop that orders with its key has judged the buyer itself. The standing of a sale counts for
+    /// all that is under it.
+    fn check_standing(&self, limits: &Limits, skus: impl Iterator<Item = SkuId>) -> Result<(), Ruled> {
         let Some(Identity::Buyer { standing, .. }) = self.identity().filter(|_| !limits.standing.is_empty()) else { return Ok(()) };
-        let names = self.names.covering(lines, || self.port.inventory());
-        let mut asked = lines.iter().filter_map(|line| limits.standing.get_key_value(names.name(line.sku)));
-        let Some((sku, least)) = asked.find(|(_, least)| standing.unwrap_or(0) < **least) else { return Ok(()) };
+        let too_high = {
+            let inventory = self.port.inventory();
+            let paths = skus.flat_map(|sku| inventory.path(sku)).filter_map(|sku| inventory.sku(sku));
+            paths.filter_map(|sku| limits.standing.get_key_value(sku.name.as_str())).find(|(_, least)| standing.unwrap_or(0) < **least)
+        };
+        let Some((sku, least)) = too_high else { return Ok(()) };
         self.breach(Refusal::Standing).map_err(|reply| {
             (Some("standing"), reply.with(|problem| (problem.sku, problem.limit) = (Some(sku.clone()), Some((*least).into()))))
         })

@@ -78,6 +78,6 @@ async fn submit<P: Port>(
     caller.reach(request.level()).await?;
     match caller.port.submit(Ask::new(caller.signed(request), &caller.seal()?.hashes)).await {
         Answer::Placed { place, .. } => Seen::read(caller, place)?.answer(caller, StatusCode::OK).await,
-        answer => Err(deadline.explain(refused(caller, &answer, place.at.sku, &place.buyer))),
+        answer => Err(deadline.explain(refused(caller, &answer, &place.buyer))),
     }
 }

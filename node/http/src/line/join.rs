@@ -4,12 +4,13 @@
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
-use holdfast_api::JoinLine;
+use holdfast_api::NewPlace;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
-use holdfast_inventory::{Answer, Ask, Join, Line, PlaceRef, Refusal, Request, SkuId, check_visible};
+use holdfast_inventory::{Answer, Ask, Join, OrderOption, PlaceRef, Refusal, Request, SkuId, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
+use super::choices;
 use super::place::Seen;
 use crate::app::App;
 use crate::gate::Caller;
@@ -35,14 +36,16 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     // Frees the request's memory while it waits for the log.
     drop((headers, bytes));
     let sku = with_line(caller, name.text()?).await?;
-    let JoinLine { ref buyer, quantity, confirm } = asked;
+    let NewPlace { ref buyer, quantity, confirm, .. } = asked;
     caller.may_place(buyer, confirm, false)?;
+    let choices = Box::pin(choices::find(caller, sku, &asked.choices)).await?;
     let join = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
+    let join = if choices.is_empty() { join } else { join.with(OrderOption::Choices(choices.clone()).into()) };
     caller.reach(join.level()).await?;
-    let pass = match caller.admit_join(limited.as_deref(), buyer, Line { sku, units: quantity }) {
+    let pass = match caller.admit_join(limited.as_deref(), buyer, sku, &choices) {
         Ok(pass) => pass,
         Err(refused) => {
-            let place = Box::pin(earlier(caller, sku, &asked)).await.ok_or_else(|| caller.counted(refused))?;
+            let place = Box::pin(earlier(caller, sku, &choices, &asked)).await.ok_or_else(|| caller.counted(refused))?;
             return Ok((Seen::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));
         }
     };
@@ -51,12 +54,14 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let placed = match answer {
         Answer::Placed { place, changed, .. } => Some((place, changed)),
         // With full disks the Desk refuses every join, without a look at the line.
-        Answer::Refused { refusal: Refusal::Capacity { .. }, .. } => Box::pin(earlier(caller, sku, &asked)).await.zip(Some(false)),
+        Answer::Refused { refusal: Refusal::Capacity { .. }, .. } => {
+            Box::pin(earlier(caller, sku, &choices, &asked)).await.zip(Some(false))
+        }
         _ => None,
     };
-    let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, sku, buyer)))?;
+    let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, buyer)))?;
     // From here on no problem may say that the request had no effect.
-    let unknown = |_| refused(caller, &Answer::OutcomeUnknown, sku, buyer);
+    let unknown = |_| refused(caller, &Answer::OutcomeUnknown, buyer);
     let mut response = Seen::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;
     if let Some(allowance) = allowance {
         allowance.set_headers(response.headers_mut());
@@ -64,19 +69,20 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     Ok((response, changed))
 }
 
-fn checked(body: &[u8]) -> Result<JoinLine, Reply> {
-    let asked: JoinLine = json::parse(body)?;
+fn checked(body: &[u8]) -> Result<NewPlace, Reply> {
+    let asked: NewPlace = json::parse(body)?;
     check_visible(&asked.buyer).map_err(|error| Reply::malformed_at("/buyer", format!("The buyer {error}.")))?;
+    choices::check_count(&asked.choices)?;
     if (1..=MAX_PLACE_QUANTITY).contains(&asked.quantity) { Ok(asked) } else { Err(problems::too_many_units(MAX_PLACE_QUANTITY)) }
 }
 
 /// The place that the same request got before. No limit hides it from a buyer who lost the answer, and finding it writes nothing.
-async fn earlier<P: Port>(app: &App<P>, sku: SkuId, asked: &JoinLine) -> Option<PlaceRef> {
+async fn earlier<P: Port>(app: &App<P>, sku: SkuId, choices: &[SkuId], asked: &NewPlace) -> Option<PlaceRef> {
     let find = || {
         let inventory = app.port.inventory();
         let place = inventory.place(inventory.place_of(sku, &asked.buyer)?)?;
         let has_units = place.order.and_then(|order| inventory.order(order)).is_some_and(|order| order.status.status.is_live());
-        let is_same = (place.quantity, place.confirm) == (asked.quantity, asked.confirm);
+        let is_same = (place.quantity, place.confirm, &place.choices[..]) == (asked.quantity, asked.confirm, choices);
         (is_same && (place.status.is_waiting() || has_units)).then_some(place.at)
     };
     find()?;
@@ -85,8 +91,8 @@ async fn earlier<P: Port>(app: &App<P>, sku: SkuId, asked: &JoinLine) -> Option<
     find()
 }
 
-pub(super) fn refused<P: Port>(app: &App<P>, answer: &Answer, sku: SkuId, buyer: &str) -> Reply {
-    create::refused(app, answer, &[Line { sku, units: 1 }]).with(|problem| {
+pub(super) fn refused<P: Port>(app: &App<P>, answer: &Answer, buyer: &str) -> Reply {
+    create::refused(app, answer).with(|problem| {
         if let Answer::Refused {
             refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place } | Refusal::PlaceOver { place },
             ..

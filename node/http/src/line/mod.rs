@@ -6,6 +6,7 @@
 pub(crate) mod alarms;
 pub(crate) mod board;
 mod change;
+mod choices;
 mod join;
 mod list;
 mod operate;
@@ -13,8 +14,8 @@ mod place;
 mod record;
 
 use holdfast_api::{
-    DrawLine, JoinLine, LineBoard, LinePlace, LineSettings, LowerPlace, PlacePage, PlaceQuery, PlacesQuery, ProblemType as P,
-    RemovePlaceQuery, RollPage, RollQuery,
+    DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlaceQuery, PlacesQuery, ProblemKind as K,
+    ProblemType as P, RemovePlaceQuery, RollPage, RollQuery,
 };
 
 use crate::gate::endpoints;
@@ -26,7 +27,7 @@ endpoints! {
     /// Gives a SKU a line, or replaces the settings of its line.
     SET_LINE = "setLine" PUT LINE => operate::set {
         body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
-        problems: &[P::UnknownSku, P::LineFixed, P::OlderMember],
+        problems: &[P::UnknownSku, P::LineFixed, P::OlderMember], newer_problems: &[K::SaleRule],
     }
     /// Draws a line with the public number that its beacon names.
     DRAW_LINE = "drawLine" POST DRAW => operate::draw {
@@ -47,15 +48,15 @@ endpoints! {
     }
     /// Joins a line. A buyer who has a place gets that place again.
     JOIN_LINE = "joinLine" POST LINE => join::join {
-        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore, Header::Solution], body: takes::<JoinLine>(),
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore, Header::Solution], body: takes::<NewPlace>(),
         status: 202, answer: json::<LinePlace>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
         problems: &[
             P::UnknownSku, P::NoLine, P::LineFull, P::PlaceState, P::Closed, P::BuyerLimit, P::KeyInProgress, P::RateLimited, P::OneAtATime,
             P::Capacity, P::OlderMember,
         ],
-        counter: Some(|metrics| &metrics.joins),
+        newer_problems: &[K::NotGoods, K::NotAChoice], counter: Some(|metrics| &metrics.joins),
     }
-    /// Reads a place, at once or when it waits no more.
+    /// Reads a place, at once or when it waits no more or becomes final.
     READ_PLACE = "readPlace" GET PLACE => place::read {
         listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<LinePlace>(), sends: &[STAMP],
         problems: &[P::UnknownPlace, P::NoLeader, P::Overloaded, P::Draining],

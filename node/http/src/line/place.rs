@@ -21,11 +21,14 @@ use crate::reply::line_problems::unknown_place;
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
+use crate::skus::name_of;
 
 /// A place, as it was at `index`.
 pub(super) struct Seen {
     pub(super) place: core::Place,
     sku: String,
+    choices: Vec<String>,
+    goods: Option<String>,
     /// Shuffling takes long, so it is done without the lock.
     turns: Option<Shuffle>,
     is_late: bool,
@@ -42,7 +45,7 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
         }
         let place = Seen::named(&caller, id.text()?).await?.place;
         if wait_ms > 0 && place.status.is_waiting() {
-            Box::pin(poll(&caller, place.at, Duration::from_millis(wait_ms), headers.get(AUTHORIZATION).cloned())).await?;
+            Box::pin(poll(&caller, &place, Duration::from_millis(wait_ms), headers.get(AUTHORIZATION).cloned())).await?;
         }
         caller.require_fresh().await?;
         Seen::read(&caller, place.at)?.answer(&caller, StatusCode::OK).await
@@ -50,14 +53,19 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
     caller.respond(outcome.await)
 }
 
-/// Returns when the place waits no more, or after `wait`.
-async fn poll<P: Port>(caller: &Caller<P>, place: PlaceRef, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
+/// Returns when the place waits no more or becomes final, or after `wait`. A place that is final already does not end the wait: a client
+/// that only looks at the status would ask again without a pause.
+async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
     let full =
         |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");
     let _share = caller.take_share(Share::Poll)?;
     let _open = OpenStream::new(caller.metrics.place_polls.clone(), caller.polls.clone().try_acquire_owned().map_err(full)?);
     let (stopping, mut applied) = (caller.port.stopping(), caller.port.applied());
-    let is_waiting = || caller.port.inventory().place(place).is_some_and(|place| place.status.is_waiting());
+    let mut was_final = before.is_final;
+    let mut is_waiting = || {
+        let now = caller.port.inventory().place(before.at).filter(|place| place.status.is_waiting());
+        now.is_some_and(|place| std::mem::replace(&mut was_final, place.is_final) || !place.is_final)
+    };
     let served = async {
         while is_waiting() && applied.changed().await.is_ok() {
             // The more polls there are, the less often each looks: together they take the lock at a bounded rate.
@@ -99,7 +107,9 @@ impl Seen {
         let (index, stamp) = (inventory.last_index(), inventory.clock());
         let (place, sku) = inventory.place(at).zip(inventory.sku(at.sku)).ok_or_else(|| unknown_place().at(index, stamp))?;
         let is_late = inventory.board(at.sku).and_then(|board| board.frozen).is_some_and(|drawn| at.ticket.0 >= drawn);
-        Ok(Self { place, sku: sku.name.as_str().to_owned(), turns: inventory.turns(at.sku), is_late, index, stamp })
+        let name = |sku| name_of(inventory, sku);
+        let (choices, goods) = (place.choices.iter().copied().map(name).collect(), place.goods.map(name));
+        Ok(Self { place, sku: sku.name.as_str().to_owned(), choices, goods, turns: inventory.turns(at.sku), is_late, index, stamp })
     }
 
     /// The place without its order.
@@ -118,6 +128,7 @@ impl Seen {
             order: None,
             index: self.index.0,
         });
+        (shown.choices, shown.goods, shown.is_final) = (self.choices.clone(), self.goods.clone(), place.is_final);
         if let Some(record) = record::of(place).filter(|record| record.fate != TicketFate::Waiting) {
             (shown.fate, shown.by) = (Some(record.fate), record.by);
         }

@@ -90,9 +90,9 @@ metrics! {
     READY = "holdfast_ready", Gauge, "",
         "1 if this node can take orders, else 0.";
     STOCK = "holdfast_stock_units", Gauge, "sku",
-        "Total stock: units added less units removed.";
+        "Total stock of goods: units added less units removed. Absent if they have no limit.";
     POOL = "holdfast_pool_units", Gauge, "sku",
-        "Units in the pool, in no node's slice.";
+        "Units in the pool, in no node's slice. Absent for goods without a limit.";
     SLICES = "holdfast_slice_units", Gauge, "sku",
         "Units in the slices of all nodes.";
     OWN_SLICE = "holdfast_own_slice_units", Gauge, "sku",
@@ -101,6 +101,14 @@ metrics! {
         "Units in held orders.";
     CONFIRMED = "holdfast_confirmed_units", Gauge, "sku",
         "Units in confirmed orders.";
+    SALE_STOCK = "holdfast_sale_stock_units", Gauge, "sale",
+        "The capacity of a sale. Absent if it has no limit. Sales have series of their own, so that a sum over `sku` counts each unit once.";
+    SALE_AVAILABLE = "holdfast_sale_available_units", Gauge, "sale",
+        "Units that buyers can get in a sale: the lesser of its own and those under it. Absent if neither has a limit.";
+    SALE_HELD = "holdfast_sale_held_units", Gauge, "sale",
+        "Units in held orders of the goods under a sale.";
+    SALE_CONFIRMED = "holdfast_sale_confirmed_units", Gauge, "sale",
+        "Units in confirmed orders of the goods under a sale.";
     LINE_WAITING = "holdfast_line_waiting_places", Gauge, "sku",
         "Places that wait in the line of a SKU.";
     LINE_AWAITS_NUMBER = "holdfast_line_awaits_number", Gauge, "sku",

@@ -10,7 +10,7 @@ use holdfast_inventory::{LogIndex, Millis, NodeId};
 use super::catalogue::{Kind, Metric};
 use super::{catalogue as c, processor};
 
-/// Most SKUs in one scrape, the newest ones: a cluster may have a million.
+/// Most SKUs in one scrape, the newest ones, besides the sales above them: a cluster may have a million.
 pub const MAX_SKU_SERIES: usize = 200;
 
 /// A node's state at one scrape.
@@ -21,7 +21,7 @@ pub struct Scrape {
     pub node: u64,
     /// See [`c::READY`].
     pub ready: bool,
-    /// At most [`MAX_SKU_SERIES`].
+    /// See [`MAX_SKU_SERIES`].
     pub skus: Vec<SkuNumbers>,
     /// See [`c::STRANDED`].
     pub stranded: u64,
@@ -87,8 +87,12 @@ pub struct MemberVote {
 pub struct SkuNumbers {
     /// SKU name.
     pub sku: Box<str>,
-    /// See [`c::STOCK`].
-    pub stock: u64,
+    /// Whether it is a sale.
+    pub is_sale: bool,
+    /// See [`c::STOCK`]; `None` without a limit.
+    pub stock: Option<u64>,
+    /// See [`c::SALE_AVAILABLE`]; `None` without a limit.
+    pub offered: Option<u64>,
     /// See [`c::POOL`].
     pub pool: u64,
     /// See [`c::SLICES`].
@@ -111,15 +115,7 @@ impl Scrape {
         let flag = u64::from;
         single(page, &c::NODE_ID, self.node);
         single(page, &c::READY, flag(self.ready));
-        per_sku(page, &c::STOCK, &self.skus, |sku| sku.stock);
-        per_sku(page, &c::POOL, &self.skus, |sku| sku.pool);
-        per_sku(page, &c::SLICES, &self.skus, |sku| sku.slices);
-        per_sku(page, &c::OWN_SLICE, &self.skus, |sku| sku.own_slice);
-        per_sku(page, &c::HELD, &self.skus, |sku| sku.held);
-        per_sku(page, &c::CONFIRMED, &self.skus, |sku| sku.confirmed);
-        let lines: Vec<_> = self.skus.iter().filter(|sku| sku.waiting.is_some()).cloned().collect();
-        per_sku(page, &c::LINE_WAITING, &lines, |sku| sku.waiting.unwrap_or(0).into());
-        per_sku(page, &c::LINE_AWAITS_NUMBER, &lines, |sku| flag(sku.awaits_number));
+        self.render_skus(page);
         single(page, &c::PLACES, self.places);
         single(page, &c::STRANDED, self.stranded);
         single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
@@ -159,6 +155,22 @@ impl Scrape {
             line(page, format_args!("{}{{part=\"{part}\"}} {}", c::SERIAL.name, time.as_secs_f64()));
         }
     }
+
+    fn render_skus(&self, page: &mut String) {
+        let (sales, goods): (Vec<_>, Vec<_>) = self.skus.iter().cloned().partition(|sku| sku.is_sale);
+        per_sku(page, &c::STOCK, &goods, |sku| sku.stock);
+        per_sku(page, &c::POOL, &goods, |sku| sku.stock.map(|_| sku.pool));
+        per_sku(page, &c::SLICES, &goods, |sku| Some(sku.slices));
+        per_sku(page, &c::OWN_SLICE, &goods, |sku| Some(sku.own_slice));
+        per_sku(page, &c::HELD, &goods, |sku| Some(sku.held));
+        per_sku(page, &c::CONFIRMED, &goods, |sku| Some(sku.confirmed));
+        per_sku(page, &c::SALE_STOCK, &sales, |sale| sale.stock);
+        per_sku(page, &c::SALE_AVAILABLE, &sales, |sale| sale.offered);
+        per_sku(page, &c::SALE_HELD, &sales, |sale| Some(sale.held));
+        per_sku(page, &c::SALE_CONFIRMED, &sales, |sale| Some(sale.confirmed));
+        per_sku(page, &c::LINE_WAITING, &self.skus, |sku| sku.waiting.map(u64::from));
+        per_sku(page, &c::LINE_AWAITS_NUMBER, &self.skus, |sku| sku.waiting.map(|_| sku.awaits_number.into()));
+    }
 }
 
 fn seconds(millis: Millis) -> f64 {
@@ -175,10 +187,10 @@ fn single(page: &mut String, metric: &Metric, value: impl Display) {
     line(page, format_args!("{} {value}", metric.name));
 }
 
-fn per_sku(page: &mut String, metric: &Metric, skus: &[SkuNumbers], value: impl Fn(&SkuNumbers) -> u64) {
+fn per_sku(page: &mut String, metric: &Metric, skus: &[SkuNumbers], value: impl Fn(&SkuNumbers) -> Option<u64>) {
     head(page, metric);
-    for sku in skus {
-        line(page, format_args!("{}{{sku=\"{}\"}} {}", metric.name, escaped(&sku.sku), value(sku)));
+    for (sku, value) in skus.iter().filter_map(|sku| Some((&sku.sku, value(sku)?))) {
+        line(page, format_args!("{}{{{}=\"{}\"}} {value}", metric.name, metric.labels, escaped(sku)));
     }
 }
 
@@ -216,7 +228,9 @@ mod tests {
         }
         let sku = SkuNumbers {
             sku: "tee-m".into(),
-            stock: 10,
+            is_sale: false,
+            stock: Some(10),
+            offered: Some(7),
             pool: 4,
             slices: 3,
             own_slice: 1,

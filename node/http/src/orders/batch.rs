@@ -171,7 +171,7 @@ impl Page {
 
     fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer) {
         let Answer::Accepted { order, status, index, stamp } = *answer else {
-            let reply = self.deadline.explain(create::refused(app, answer, &draft.lines));
+            let reply = self.deadline.explain(draft.purchase.terms.entitlement.explain(app, create::refused(app, answer)));
             return self.problem(app, reply.within(&format!("/orders/{number}")));
         };
         match app.seal() {

@@ -89,7 +89,8 @@ fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(
 }
 
 fn draft<P: Port>(app: &App<P>, bytes: &Bytes, order: Checked<'_>, apply_before: Stamp) -> Result<(Draft, Ask), Reply> {
-    let Checked { key, buyer, lines, terms } = order;
+    let Checked { key, buyer, lines, mut terms } = order;
+    terms.entitlement.settle(app, None, &mut terms.options);
     let ask = ask::order(app, &key, &buyer, lines.clone(), &terms, apply_before)?;
     let purchase = Purchase { key: ask.key, terms };
     let buyer = match buyer {

@@ -9,7 +9,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::ProblemType;
-use holdfast_inventory::{Answer, Ask, Line, Lines, LogIndex, OrderRef, Refusal, Stamp, Status};
+use holdfast_inventory::{Answer, Ask, Lines, LogIndex, OrderRef, Refusal, Stamp, Status};
 
 use super::order_json::OrderView;
 use super::purchase::Purchase;
@@ -92,11 +92,12 @@ pub(crate) struct Content {
 }
 
 /// Parses and checks a request's body. Has no side effects.
-pub(crate) fn prepare<P: Port>(app: &App<P>, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
+pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
     let order: ReceivedOrder<'_> = json::parse(body)?;
     let find = |name: &str| app.names.id(name, || app.port.inventory());
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
-    let terms = Terms::of("", &order)?;
+    let mut terms = Terms::of("", &order)?;
+    terms.entitlement.settle(app, app.presale_of_token(), &mut terms.options);
     let ask = ask::order(app, key, &order.buyer, lines.clone(), &terms, deadline.apply_before)?;
     let purchase = Purchase { key: ask.key, terms };
     Ok(Prepared { ask, content: Content { buyer: order.buyer.into_owned(), lines, purchase, deadline } })
@@ -136,6 +137,9 @@ pub(crate) async fn place<P: Port>(
 ) -> Result<Placed, Reply> {
     let terms = &content.purchase.terms;
     caller.may_place(&content.buyer, terms.confirm, terms.hold_ttl().is_some())?;
+    if terms.entitlement.is_from_body() {
+        caller.may_name_presale()?;
+    }
     caller.reach(ask.request.level()).await?;
     let admitted = caller.admit_order(limited, &ask, &content.lines)?;
     let (answer, pass) = match admitted {
@@ -154,7 +158,7 @@ pub(crate) async fn place<P: Port>(
         }
         _ => None,
     };
-    found.map(Placed::Replayed).ok_or_else(|| content.deadline.explain(refused(caller, &answer, &content.lines)))
+    found.map(Placed::Replayed).ok_or_else(|| content.deadline.explain(terms.entitlement.explain(caller, refused(caller, &answer))))
 }
 
 impl Accepted {
@@ -181,17 +185,16 @@ impl Accepted {
     }
 }
 
-/// The problem for an answer without an order. `lines` has the SKUs that the problem may name.
-pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer, lines: &[Line]) -> Reply {
+/// The problem for an answer without an order.
+pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
     if let Answer::Refused { refusal, index, stamp } = *answer {
         if let Refusal::UnknownSku { sku } = refusal
             && app.names.is_replaced(sku, || app.port.inventory())
         {
             return Reply::new(ProblemType::Stale, "A SKU of the order was replaced by a new one a moment ago. Repeat the request.");
         }
-        let names = app.names.covering(lines, || app.port.inventory());
         let opens_at = |sku| app.port.inventory().sku(sku)?.settings.opens_at;
-        return problem::of_refusal(refusal, index, stamp, |sku| names.name(sku).to_owned(), opens_at);
+        return problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at);
     }
     problem::of_answer(answer).unwrap_or_else(|| {
         tracing::error!(?answer, "the Desk gave an answer that does not fit the request");

@@ -2,7 +2,7 @@
 #![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use holdfast_api::limits::{MAX_BATCH_ORDERS, MAX_METADATA_BYTES, MAX_METADATA_DEPTH};
-use holdfast_api::{CreateOrder, CreateOrders, KeyedOrder, Metadata, ProblemType, parse_metadata};
+use holdfast_api::{Metadata, NewKeyedOrder, NewOrder, NewOrders, ProblemType, parse_metadata};
 use holdfast_inventory::SkuId;
 use serde_json::Value;
 
@@ -24,37 +24,42 @@ pub fn metadata(bytes: &[u8]) {
 }
 
 /// The node reads a body that the contract's struct reads, with the same content.
-pub(crate) fn same_order(body: &[u8], contract: &CreateOrder<'_>) {
+pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     assert_same(&json::parse(body).expect("an order of the contract"), contract);
 }
 
 /// A batch is cut into the orders that the contract's struct has. Checking an order again gives the same result, and a short problem.
 pub fn order_batch(body: &[u8]) {
-    let contract = serde_json::from_slice::<CreateOrders<'_>>(body).ok().map(|batch| batch.orders);
+    let contract = serde_json::from_slice::<NewOrders<'_>>(body).ok().map(|batch| batch.orders);
     let Ok(pieces) = batch_pieces::cut(body) else {
         let is_list = body.trim_ascii_start().starts_with(b"[");
         return assert!(is_list || contract.is_none_or(|orders| !(1..=MAX_BATCH_ORDERS).contains(&orders.len())));
     };
     assert!(contract.is_none_or(|orders| orders.len() == pieces.len()));
     for (place, piece) in pieces.into_iter().enumerate() {
-        if let Ok(KeyedOrder { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata }) = json::parse(piece) {
+        if let Ok(keyed) = json::parse::<NewKeyedOrder<'_>>(piece) {
             let (key, order) = json::parse::<ReceivedKeyed<'_>>(piece).expect("an order of the contract").split();
-            assert_eq!(key, idempotency_key);
-            assert_same(&order, &CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata });
+            let mut single = NewOrder::new(keyed.buyer, keyed.lines);
+            (single.confirm, single.hold_ttl_ms, single.reference) = (keyed.confirm, keyed.hold_ttl_ms, keyed.reference);
+            (single.metadata, single.presale) = (keyed.metadata, keyed.presale);
+            assert_eq!(key, keyed.idempotency_key);
+            assert_same(&order, &single);
         }
         let check = |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(place, piece, OrderBounds::default(), find).err();
         let mut skus = Vec::new();
         let Some(first) = check(&mut |name| name.starts_with('t').then_some(SkuId(0)).inspect(|sku| skus.push(*sku))) else { continue };
-        assert!(matches!(first.kind, ProblemType::Malformed | ProblemType::UnknownSku) && first.problem.detail.len() < 2 << 10);
+        assert!(
+            matches!(first.kind.released(), Some(ProblemType::Malformed | ProblemType::UnknownSku)) && first.problem.detail.len() < 2 << 10
+        );
         let mut skus = skus.into_iter();
         assert_eq!(check(&mut |_| skus.next()).map(|again| again.problem), Some(first.problem));
     }
 }
 
-fn assert_same(order: &ReceivedOrder<'_>, contract: &CreateOrder<'_>) {
-    let CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata } = contract;
+fn assert_same(order: &ReceivedOrder<'_>, contract: &NewOrder<'_>) {
+    let NewOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, .. } = contract;
     assert_eq!((&order.buyer, &order.lines, &order.confirm, &order.hold_ttl_ms), (buyer, lines, confirm, hold_ttl_ms));
-    assert_eq!(order.reference.as_deref(), reference.as_deref());
+    assert_eq!((order.reference.as_deref(), order.presale.as_deref()), (reference.as_deref(), presale.as_deref()));
     assert_eq!(order.metadata.as_ref().map(|text| text.0.clone().ok()), metadata.as_ref().map(kept));
 }
 

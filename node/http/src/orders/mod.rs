@@ -15,6 +15,7 @@ pub(crate) mod order_json;
 mod part;
 mod payment;
 mod postponed;
+mod presale;
 mod purchase;
 mod read;
 mod received;
@@ -25,7 +26,9 @@ pub(crate) mod transition;
 pub(crate) use find::{awaits_payment, behind, blocking, find as find_order};
 pub(crate) use reply::to_api;
 
-use holdfast_api::{BatchAnswer, ConfirmOrder, CreateOrder, CreateOrders, OrderInfo, OrderPage, OrderQuery, ProblemType as P, ReturnUnits};
+use holdfast_api::{
+    BatchAnswer, ConfirmOrder, NewOrder, NewOrders, OrderInfo, OrderPage, OrderQuery, ProblemKind as K, ProblemType as P, ReturnUnits,
+};
 
 use crate::gate::endpoints;
 use crate::spec::Listener::Both;
@@ -35,17 +38,17 @@ use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 endpoints! {
     /// Creates an order that holds units or buys them, at most once per key.
     CREATE_ORDER = "createOrder" POST ORDERS => create::create {
-        listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<CreateOrder<'_>>(),
+        listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
         status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
             P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale, P::OlderMember,
         ],
-        counter: Some(|metrics| &metrics.orders),
+        newer_problems: &[K::NotGoods, K::PresaleFull], counter: Some(|metrics| &metrics.orders),
     }
     /// Creates many orders. Each is accepted or refused by itself.
     CREATE_ORDERS = "createOrders" POST ORDERS_BATCH => batch::create_many {
-        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<CreateOrders<'_>>(),
+        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<NewOrders<'_>>(),
         answer: json::<BatchAnswer>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY],
     }
     /// Lists orders, newest first.

@@ -91,7 +91,7 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
                 out.put_slice(b",\"metadata\":");
                 out.put_slice(json.as_bytes());
             }
-            OrderOption::HoldTtl(_) | OrderOption::By(_) => {}
+            OrderOption::HoldTtl(_) | OrderOption::By(_) | OrderOption::Presale(_) | OrderOption::Choices(_) => {}
         }
     }
 }

@@ -32,10 +32,12 @@ pub(super) async fn read<P: Port>(app: &App<P>, headers: &HeaderMap, content: Bo
 
 /// The refusal of a confirm, which says whether the payment must go back.
 pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: Reply) -> Reply {
-    let (is_required, detail) = match (refusal.kind, refusal.problem.order_status) {
-        (ProblemType::UnknownOrder, _) => (true, "This order does not exist. Refund the buyer if you took a payment."),
-        (ProblemType::OrderState, Some(OrderStatus::Released)) => (true, "The order was released. Refund the buyer if you took a payment."),
-        (ProblemType::OrderState, Some(OrderStatus::Cancelled)) => match has_confirmed(caller, order, payment).await {
+    let (is_required, detail) = match (refusal.kind.released(), refusal.problem.order_status) {
+        (Some(ProblemType::UnknownOrder), _) => (true, "This order does not exist. Refund the buyer if you took a payment."),
+        (Some(ProblemType::OrderState), Some(OrderStatus::Released)) => {
+            (true, "The order was released. Refund the buyer if you took a payment.")
+        }
+        (Some(ProblemType::OrderState), Some(OrderStatus::Cancelled)) => match has_confirmed(caller, order, payment).await {
             // A late notice of the payment must not refund it a second time.
             Ok(true) => (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel."),
             Ok(false) => (true, "The order was cancelled. Refund the buyer if you took a payment and have not refunded it."),

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use bytes::{Buf, Bytes, BytesMut};
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::SkuId;
 
 use super::batch::put_problem;
@@ -33,7 +33,7 @@ struct Refusal {
     place: usize,
     /// The order in the body.
     piece: Range<usize>,
-    kind: ProblemType,
+    kind: ProblemKind,
     /// What the first check found for the order's names. The state may have changed by the second.
     skus: Box<[SkuId]>,
 }
@@ -45,7 +45,7 @@ impl Postponed {
     }
 
     /// Adds the order at `place`. `piece` is a slice of the body.
-    pub(super) fn push(&mut self, place: usize, piece: &[u8], kind: ProblemType, skus: &[SkuId]) {
+    pub(super) fn push(&mut self, place: usize, piece: &[u8], kind: ProblemKind, skus: &[SkuId]) {
         let start = piece.as_ptr().addr() - self.body.as_ptr().addr();
         self.refusals.push(Refusal { place, piece: start..start + piece.len(), kind, skus: skus.into() });
     }

@@ -1,4 +1,4 @@
-//! New orders as the node parses them: the contract's `CreateOrder` and `KeyedOrder`, but with metadata as bounded text instead of a tree.
+//! New orders as the node parses them: the contract's `NewOrder` and `NewKeyedOrder`, but with metadata as bounded text instead of a tree.
 //!
 //! The fuzz targets `order_body` and `order_batch` compare them with the contract's structs.
 
@@ -23,6 +23,7 @@ pub(super) struct ReceivedOrder<'a> {
     pub(super) hold_ttl_ms: Option<u64>,
     pub(super) reference: Option<String>,
     pub(super) metadata: Option<MetadataText>,
+    pub(super) presale: Option<String>,
 }
 
 /// One order of a batch. It repeats the fields, because serde builds a tree for a flattened struct.
@@ -41,12 +42,13 @@ pub(super) struct ReceivedKeyed<'a> {
     hold_ttl_ms: Option<u64>,
     reference: Option<String>,
     metadata: Option<MetadataText>,
+    presale: Option<String>,
 }
 
 impl<'a> ReceivedKeyed<'a> {
     /// The key, and the order without it.
     pub(super) fn split(self) -> (Cow<'a, str>, ReceivedOrder<'a>) {
-        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata } = self;
-        (idempotency_key, ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata })
+        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale } = self;
+        (idempotency_key, ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale })
     }
 }

@@ -1,8 +1,9 @@
-//! What an order asks for besides its buyer and lines: to be confirmed at once, a hold time of its own, and what the shop notes on it.
+//! What an order asks for besides its buyer and lines: to be confirmed at once, a hold time of its own, a presale, and what the shop notes on it.
 
 use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request};
 
+use super::presale::Entitlement;
 use super::received::ReceivedOrder;
 use crate::reply::Reply;
 use crate::request::text::normalized;
@@ -13,6 +14,7 @@ pub(super) struct Terms {
     pub(super) confirm: bool,
     /// Empty for a plain order, as nearly all are.
     pub(super) options: OrderOptions,
+    pub(super) entitlement: Entitlement,
 }
 
 impl Terms {
@@ -34,7 +36,8 @@ impl Terms {
             let text = metadata.map_err(|excess| Reply::malformed_at(format!("{at}/metadata"), excess.to_string()))?;
             options.set(OrderOption::Metadata(text.into()));
         }
-        Ok(Self { confirm: order.confirm, options })
+        let entitlement = Entitlement::of_body(at, order.presale.as_deref(), &mut options)?;
+        Ok(Self { confirm: order.confirm, options, entitlement })
     }
 
     /// The Desk's request for `order` on these terms.
@@ -51,7 +54,7 @@ impl Terms {
     pub(super) fn held_for(&self, hold_ttl: Option<Millis>) -> Self {
         let mut options = self.options.only(|option| !matches!(option, OrderOption::HoldTtl(_)));
         options.extend(hold_ttl.map(OrderOption::HoldTtl));
-        Self { confirm: self.confirm, options }
+        Self { options, ..*self }
     }
 
     /// The fingerprint of a request for these lines.
@@ -81,7 +84,7 @@ mod tests {
 
     #[test]
     fn an_order_without_terms_of_its_own_is_plain() {
-        for fields in ["", r#","confirm":true"#, r#","hold_ttl_ms":null,"reference":null,"metadata":null"#] {
+        for fields in ["", r#","confirm":true"#, r#","hold_ttl_ms":null,"reference":null,"metadata":null,"presale":null"#] {
             assert!(read(fields).unwrap().options.is_empty(), "{fields}");
         }
     }
@@ -106,6 +109,7 @@ mod tests {
             (r#","reference":"""#, "/reference"),
             (r#","reference":"a\nb""#, "/reference"),
             (&*long, "/metadata"),
+            (r#","presale":"the fans""#, "/presale"),
         ] {
             assert_eq!(read(fields).err().as_deref(), Some(pointer), "{fields:.60}");
         }

@@ -231,7 +231,7 @@ async fn settled<P: Port>(
         }
         other => other,
     };
-    Err(deadline.explain(create::refused(caller, &answer, &found.order.lines)))
+    Err(deadline.explain(create::refused(caller, &answer)))
 }
 
 /// Sent even if the state still has it: the state may drop it before the request is applied.

@@ -15,7 +15,12 @@ pub(crate) fn no_line(name: &str) -> Reply {
 
 /// `no-line`, as of this state.
 pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId) -> Reply {
-    no_line(inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str())).at(inventory.last_index(), inventory.clock())
+    let name = |sku| inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
+    let reply = match inventory.path(sku).last().filter(|top| **top != sku) {
+        Some(top) => about(ProblemType::NoLine, name(sku), format!("The SKU is in a sale, so only {} can have a line.", name(*top))),
+        None => no_line(name(sku)),
+    };
+    reply.at(inventory.last_index(), inventory.clock())
 }
 
 pub(crate) fn in_line(name: &str, waiting: u32) -> Reply {
@@ -41,8 +46,7 @@ pub(crate) fn too_many_units(most: u32) -> Reply {
 }
 
 pub(crate) fn other_place() -> Reply {
-    let detail =
-        "The buyer has a place with another quantity or confirm. Lower the quantity of a waiting place, or leave it and join again.";
+    let detail = "The buyer has a place with another quantity, other choices or another confirm. Lower the quantity of a waiting place, or leave it and join again.";
     Reply::new(ProblemType::PlaceState, detail)
 }
 

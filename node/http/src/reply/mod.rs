@@ -3,12 +3,13 @@
 //! | module | holds |
 //! |---|---|
 //! | `problem_reply`, `request_id` | a problem as an HTTP answer |
-//! | `problem`, `line_problems` | the problem for each refusal of the state machine |
+//! | `problem`, `line_problems`, `sale_problems` | the problem for each refusal of the state machine |
 
 pub(crate) mod line_problems;
 pub(crate) mod problem;
 mod problem_reply;
 pub(crate) mod request_id;
+pub(crate) mod sale_problems;
 
 use axum::response::{IntoResponse, Response};
 use bytes::{BufMut, Bytes};

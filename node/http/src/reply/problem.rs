@@ -6,7 +6,7 @@ use holdfast_inventory::desk::Answer;
 use holdfast_inventory::{LogIndex, Refusal, SkuId, SkuRefusal, Stamp};
 
 use super::Reply;
-use super::{line_problems as line, problem_reply, status_word};
+use super::{line_problems as line, problem_reply, sale_problems as sale, status_word};
 use crate::port::Unavailable;
 
 /// The problem for a request that was refused at `index`. `name` returns a SKU's name, `opens_at` the start of its sale.
@@ -64,6 +64,10 @@ pub(crate) fn of_refusal(
         Refusal::PlaceServed { .. } => line::served(),
         Refusal::TicketsUsed { sku, most } => line::tickets_used(&name(sku), most),
         Refusal::PlaceOver { .. } => line::over(),
+        Refusal::NotGoods { sku } => sale::not_goods(&name(sku)),
+        Refusal::NotAChoice { sku, sale } => sale::not_a_choice(&name(sku), &name(sale)),
+        Refusal::NoChoice { sku } => sale::no_choice(&name(sku)),
+        Refusal::PresaleFull { sku, opens_at } => sale::presale_full(&name(sku), opens_at),
         Refusal::UnknownOrder => {
             Reply::new(ProblemType::UnknownOrder, "This order does not exist, or it is too old to change. Check the id.")
         }
@@ -160,8 +164,8 @@ pub(crate) fn of_unavailable(unavailable: Unavailable) -> Reply {
     Reply::new(kind, detail)
 }
 
-/// The problem for a refused command on the SKU called `name`.
-pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, index: LogIndex, stamp: Stamp) -> Reply {
+/// The problem for a refused command on the SKU called `name`. `name_of` returns the name of another SKU.
+pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(SkuId) -> String, index: LogIndex, stamp: Stamp) -> Reply {
     let reply = match refusal {
         SkuRefusal::NotBootstrapped => Reply::new(ProblemType::NoLeader, "The cluster is still being set up. Repeat the request."),
         SkuRefusal::Exists => {
@@ -193,9 +197,12 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, index: LogIndex, s
         SkuRefusal::DrawAfterClose { draw_at, closes_at } => line::draw_after_close(draw_at, closes_at),
         SkuRefusal::OfferShortened => line::offer_shortened(),
         SkuRefusal::Misspelled { format } => line::misspelled(format),
+        SkuRefusal::Sale(refusal) => return sale::of_settings(refusal, name, name_of).at(index, stamp),
         SkuRefusal::InUse { held, confirmed } => Reply::new(
             ProblemType::SkuInUse,
-            format!("Orders hold {held} units of {name} and have bought {confirmed}. Close the SKU, or remove it when all have come back."),
+            format!(
+                "Orders hold {held} units of {name} and have bought {confirmed}. Until all have come back it cannot be removed, or enter or leave a sale. It can be closed."
+            ),
         ),
         SkuRefusal::AdjustmentRefused { takeable } => Reply::new(
             ProblemType::AdjustmentRefused,
@@ -277,7 +284,7 @@ mod tests {
 
     #[test]
     fn only_problems_worth_a_retry_have_a_retry_time() {
-        for kind in ProblemType::ALL {
+        for kind in holdfast_api::ProblemKind::all() {
             let reply = Reply::new(kind, "Because.").with_retry_after(u16::MAX);
             assert_eq!(reply.problem.retry_after_ms.is_some(), kind.retry_may_help(), "{kind}");
         }
@@ -300,7 +307,7 @@ mod tests {
             (Answer::NoLeader, ProblemType::NoLeader),
             (Answer::OutcomeUnknown, ProblemType::OutcomeUnknown),
         ] {
-            assert_eq!(of_answer(&answer).map(|reply| reply.kind), Some(kind));
+            assert_eq!(of_answer(&answer).map(|reply| reply.kind), Some(kind.into()));
         }
         assert!(of_answer(&Answer::Replayed { order: OrderRef { index: LogIndex(1), position: 0 } }).is_none());
         for (refusal, kind) in [
@@ -314,7 +321,7 @@ mod tests {
             (SkuRefusal::AdjustmentRefused { takeable: 3 }, ProblemType::AdjustmentRefused),
             (SkuRefusal::InUse { held: 1, confirmed: 2 }, ProblemType::SkuInUse),
         ] {
-            assert_eq!(of_sku_refusal(refusal, "tee", LogIndex(1), Stamp(1)).kind, kind, "{refusal:?}");
+            assert_eq!(of_sku_refusal(refusal, "tee", |sku| sku.to_string(), LogIndex(1), Stamp(1)).kind, kind, "{refusal:?}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use holdfast_api::{Problem, ProblemType, headers};
+use holdfast_api::{Problem, ProblemKind, ProblemType, headers};
 use holdfast_inventory::{LogIndex, Stamp};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderName, HeaderValue, StatusCode};
@@ -30,7 +30,7 @@ const USUAL_BYTES: usize = 384;
 #[derive(Clone, Debug)]
 pub(crate) struct Reply {
     /// The problem's type.
-    pub(crate) kind: ProblemType,
+    pub(crate) kind: ProblemKind,
     /// The body.
     pub(crate) problem: Box<Problem>,
     /// Cluster time at which a definite answer was true.
@@ -41,8 +41,9 @@ pub(crate) struct Reply {
 
 impl Reply {
     /// A problem without extensions. `detail` says what happened and what the caller can do.
-    pub(crate) fn new(kind: ProblemType, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
-        Self { kind, problem: Box::new(Problem::new(kind, detail)), stamp: None, allowance: None }
+    pub(crate) fn new(kind: impl Into<ProblemKind>, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
+        let kind = kind.into();
+        Self { kind, problem: Box::new(Problem::of_kind(kind, detail)), stamp: None, allowance: None }
     }
 
     /// A malformed request; `pointer` is the faulty part: see [`Problem::pointer`].
@@ -71,10 +72,10 @@ impl Reply {
     /// The name under which the metrics count the problem: its type, or `apply-before-passed` or `buyer-share` if one caller's clock or
     /// greed looks like overload.
     pub(crate) fn counted_as(&self) -> &'static str {
-        match self.kind {
-            ProblemType::Overloaded if self.problem.pointer.as_deref() == Some(APPLY_BEFORE_POINTER) => "apply-before-passed",
-            ProblemType::Overloaded if self.problem.rule.as_deref() == Some(BUYER_SHARE) => BUYER_SHARE,
-            kind => kind.name(),
+        match self.kind.released() {
+            Some(ProblemType::Overloaded) if self.problem.pointer.as_deref() == Some(APPLY_BEFORE_POINTER) => "apply-before-passed",
+            Some(ProblemType::Overloaded) if self.problem.rule.as_deref() == Some(BUYER_SHARE) => BUYER_SHARE,
+            _ => self.kind.name(),
         }
     }
 
@@ -193,8 +194,8 @@ pub(crate) fn no_such_sku(name: &str) -> String {
 }
 
 /// Shortest time before a retry, in milliseconds. Jitter at most doubles it.
-fn least_wait_ms(kind: ProblemType) -> Option<u64> {
-    match kind {
+fn least_wait_ms(kind: ProblemKind) -> Option<u64> {
+    match kind.released()? {
         ProblemType::Refilling => Some(100),
         ProblemType::KeyInProgress | ProblemType::OneAtATime => Some(200),
         ProblemType::NoLeader | ProblemType::Overloaded | ProblemType::Stale | ProblemType::OutcomeUnknown => Some(500),

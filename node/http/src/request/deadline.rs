@@ -83,7 +83,7 @@ mod tests {
         let overloaded = || Reply::new(ProblemType::Overloaded, "Busy.").at(holdfast_inventory::LogIndex(7), NOW);
         let seconds = read(Some("1797622739")).unwrap().explain(overloaded());
         assert!(seconds.problem.detail.contains("1970-01-21T19:20:22.739Z") && seconds.problem.detail.contains("2026-12-18T19:38:59.427Z"));
-        assert_eq!((seconds.kind, seconds.counted_as()), (ProblemType::Overloaded, "apply-before-passed"));
+        assert_eq!((seconds.kind, seconds.counted_as()), (ProblemType::Overloaded.into(), "apply-before-passed"));
         assert_eq!((seconds.stamp, seconds.problem.index), (Some(NOW), Some(7)));
         let in_time = read(Some("1797622739428")).unwrap();
         assert_eq!(in_time.explain(overloaded()).counted_as(), "overloaded");

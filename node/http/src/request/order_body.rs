@@ -103,7 +103,7 @@ mod tests {
 
     fn refused_within(bounds: OrderBounds, buyer: &str, of: &[(&'static str, u32)]) -> (ProblemType, Option<String>) {
         let reply = check(&Unchecked { at: "", buyer, lines: &lines(of) }, bounds, find).expect_err("refused");
-        (reply.kind, reply.problem.pointer.clone())
+        (reply.kind.released().unwrap(), reply.problem.pointer.clone())
     }
 
     #[test]

@@ -2,11 +2,12 @@
 
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{Audit, SliceUnits};
+use holdfast_api::{Audit, AuditInfo, SkuUnits, SliceUnits};
 use holdfast_inventory::{Inventory, Sku};
 use http::{HeaderValue, StatusCode};
 
 use super::command;
+use super::reply::{is_unlimited, kind, sale_above};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::port::Port;
@@ -34,8 +35,8 @@ async fn run<P: Port>(app: &App<P>, name: &PathParam) -> Result<Response, Reply>
     Ok(response)
 }
 
-fn to_api(sku: &Sku, inventory: &Inventory) -> Audit {
-    Audit {
+fn to_api(sku: &Sku, inventory: &Inventory) -> AuditInfo {
+    let mut audit = AuditInfo::from(Audit {
         sku: sku.name.as_str().to_owned(),
         stock: sku.stock,
         pool: sku.pool,
@@ -45,7 +46,19 @@ fn to_api(sku: &Sku, inventory: &Inventory) -> Audit {
         conserved: sku.is_conserved(),
         index: inventory.last_index().0,
         digest: format!("{:032x}", inventory.digest()),
-    }
+    });
+    (audit.kind, audit.sale, audit.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&sku.view(None), inventory));
+    audit.skus = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id)).map(|sku| units(sku, inventory)).collect();
+    audit.conserved &= audit.adds_up();
+    audit
+}
+
+fn units(sku: &Sku, inventory: &Inventory) -> SkuUnits {
+    let mut units = SkuUnits::default();
+    (units.sku, units.kind, units.sale) = (sku.name.as_str().to_owned(), kind(sku), sale_above(sku, inventory).unwrap_or_default());
+    (units.stock, units.available, units.held, units.confirmed) = (sku.stock, sku.available(), sku.held, sku.confirmed);
+    units.unlimited = is_unlimited(&sku.view(None), inventory);
+    units
 }
 
 /// The slices of a SKU with their nodes.

@@ -14,7 +14,9 @@ pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Comman
     let (index, stamp, outcome) = caller.port.operate(command.by(caller.author())).await.map_err(problem::of_unavailable)?;
     match outcome {
         CommandOutcome::Sku(Ok(done)) => Ok(done),
-        CommandOutcome::Sku(Err(refusal)) => Err(problem::of_sku_refusal(refusal, name, index, stamp)),
+        CommandOutcome::Sku(Err(refusal)) => {
+            Err(problem::of_sku_refusal(refusal, name, |sku| caller.names.of(sku, || caller.port.inventory()), index, stamp))
+        }
         other => {
             tracing::error!(outcome = ?other, "the outcome does not fit a SKU command");
             Err(Reply::internal())

@@ -2,11 +2,12 @@
 
 use axum::extract::Request;
 use axum::response::Response;
+use holdfast_api::NewSku;
 use holdfast_api::limits::MAX_STOCK;
 use holdfast_inventory::{Command, CreateSku, SkuName};
 use http::StatusCode;
 
-use super::{command, reply, settings};
+use super::{command, in_sale, reply, settings};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -21,19 +22,32 @@ pub(crate) async fn create<P: Port>(caller: Caller<P>, request: Request) -> Resp
 
 async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, Reply> {
     let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-    let body: holdfast_api::CreateSku = json::parse(&bytes)?;
+    let body: NewSku = json::parse(&bytes)?;
     let name = normal(&body.sku).and_then(|name| SkuName::of_text(&name));
     let name = name.map_err(|error| Reply::malformed_at("/sku", format!("The SKU's name {error}.")))?;
-    if body.stock > MAX_STOCK {
-        return Err(Reply::malformed_at("/stock", format!("The stock may be at most {MAX_STOCK}.")));
-    }
+    let stock = stock(caller, &body)?;
     let (default_hold_ttl, max_hold_ttl) = {
         let inventory = caller.port.inventory();
         (inventory.params().default_hold_ttl, inventory.params().max_hold_ttl)
     };
-    let (settings, more) = settings::of_new(&body, max_hold_ttl)?;
+    let (settings, mut more) = settings::of_new(&body, max_hold_ttl)?;
     settings::check_longest(settings.hold_ttl.unwrap_or(default_hold_ttl), more.max_hold_ttl())?;
-    let create = Command::create_sku(CreateSku { name, stock: body.stock, settings }, more);
-    let done = command::run(caller, &body.sku, create).await?;
+    more.extend(in_sale::of_new(caller, &body).await?);
+    let sale = more.sale();
+    let create = Command::create_sku(CreateSku { name, stock, settings }, more);
+    let done = command::run(caller, &body.sku, create).await.map_err(|reply| in_sale::explain(caller, sale, reply))?;
     reply::current(caller, done.sku, StatusCode::CREATED)
+}
+
+/// Without a limit, the stock is the largest that the cluster allows.
+fn stock<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<u64, Reply> {
+    match body.stock {
+        Some(stock @ ..=MAX_STOCK) => Ok(stock),
+        Some(_) => Err(Reply::malformed_at("/stock", format!("The stock may be at most {MAX_STOCK}."))),
+        None if body.kind.is_goods() && body.sale.is_none() => {
+            Err(Reply::malformed_at("/stock", "The stock is missing. Only a sale and the SKUs in it can have no limit."))
+        }
+        // The seal proves that the cluster has its parameters.
+        None => caller.seal().map(|_| caller.port.inventory().params().max_stock),
+    }
 }

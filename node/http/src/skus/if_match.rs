@@ -86,7 +86,7 @@ mod tests {
 
     fn read(values: &[&'static str]) -> Result<IfMatch, ProblemType> {
         let headers = values.iter().map(|value| (IF_MATCH, HeaderValue::from_static(value))).collect();
-        IfMatch::read(&headers).map_err(|reply| reply.kind)
+        IfMatch::read(&headers).map_err(|reply| reply.kind.released().unwrap())
     }
 
     fn versions(of: &[u64]) -> IfMatch {

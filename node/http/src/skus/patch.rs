@@ -2,12 +2,12 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemType, SkuPatch};
 use holdfast_inventory::{Command, PatchSku, SkuDone, SkuId, Version};
 use http::StatusCode;
 
 use super::if_match::IfMatch;
-use super::{command, reply, settings};
+use super::{command, in_sale, reply, settings};
 use crate::gate::Caller;
 use crate::limits::MAX_PATCH_TRIES;
 use crate::port::Port;
@@ -25,16 +25,17 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let name = name.text()?;
     let if_match = IfMatch::read(&headers)?;
-    let body: holdfast_api::PatchSku = json::parse(&bytes)?;
+    let body: SkuPatch = json::parse(&bytes)?;
     let max_hold_ttl = caller.port.inventory().params().max_hold_ttl;
-    let (settings, more) = settings::of_patch(&body, max_hold_ttl)?;
+    let (settings, mut more) = settings::of_patch(&body, max_hold_ttl)?;
     let sku = command::named(caller, name).await?;
+    more.extend(in_sale::of_patch(caller, name, sku, &body).await?);
     if let Some(now) = caller.port.inventory().sku(sku) {
         let longest = now.settings.options.changed(&more).max_hold_ttl();
         settings::check_longest(settings.hold_ttl.unwrap_or(now.settings.hold_ttl), longest)?;
     }
     let change = |if_version| Command::patch_sku(PatchSku { sku, if_version, settings: settings.clone() }, more.clone());
-    let done = send(caller, name, sku, &if_match, change).await?;
+    let done = send(caller, name, sku, &if_match, change).await.map_err(|reply| in_sale::explain(caller, more.sale(), reply))?;
     reply::current(caller, done.sku, StatusCode::OK)
 }
 

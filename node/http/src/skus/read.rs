@@ -2,14 +2,15 @@
 
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{PageQuery, SkuList, paths};
+use holdfast_api::{SkuPage, SkuQuery, paths};
 use holdfast_inventory::SkuId;
 use http::header::LINK;
 use http::{HeaderValue, StatusCode};
 
-use super::{command, reply};
+use super::{command, in_sale, reply};
 use crate::app::App;
 use crate::gate::Caller;
+use crate::limits::SKUS_PER_LOCK;
 use crate::port::Port;
 use crate::reply::{Reply, json_answer};
 use crate::request::paging::{bad_cursor, page_limit};
@@ -23,30 +24,55 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam) -> Respons
 }
 
 /// Lists SKUs in the order of their creation.
-pub(crate) async fn list<P: Port>(caller: Caller<P>, query: QueryOf<PageQuery>) -> Response {
+pub(crate) async fn list<P: Port>(caller: Caller<P>, query: QueryOf<SkuQuery>) -> Response {
     caller.port.await_notice().await;
-    let outcome = query.get().and_then(|query| page(&caller, &query));
+    let outcome = async { page(&caller, &query.get()?).await }.await;
     caller.respond(outcome)
 }
 
-fn page<P: Port>(app: &App<P>, query: &PageQuery) -> Result<Response, Reply> {
+async fn page<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<Response, Reply> {
     let limit = page_limit(query.limit)?;
     let first = query.cursor.as_deref().map_or(Ok(0), str::parse::<u32>);
     let first = first.map_err(|_| bad_cursor())?;
-    let now = app.port.time().now;
-    let (skus, next, stamp) = {
-        let inventory = app.port.inventory();
-        // Removed SKUs leave gaps in the numbers.
-        let mut found = (first..inventory.sku_numbers()).filter_map(|id| inventory.sku(SkuId(id)));
-        let skus: Vec<_> = found.by_ref().take(limit).map(|sku| reply::to_api(sku, &inventory, now)).collect();
-        let next = found.next().map(|sku| sku.id.0.to_string());
-        (skus, next, inventory.clock())
+    let mut found = if let Some(name) = &query.sale {
+        let sale = in_sale::known_sale(app, name, "query/sale").await?;
+        let under = app.port.inventory().skus_under(sale);
+        find(app, under.into_iter().filter(|id| id.0 >= first), query, limit + 1)
+    } else {
+        let end = app.port.inventory().sku_numbers();
+        find(app, (first..end).map(SkuId), query, limit + 1)
     };
-    let link = next.as_deref().map(|next| format!("<{}?limit={limit}&cursor={next}>; rel=\"next\"", paths::SKUS));
-    let mut response = json_answer(StatusCode::OK, &SkuList { skus, next });
+    let (now, mut page) = (app.port.time().now, SkuPage::default());
+    page.next = found.get(limit).map(|id| id.0.to_string());
+    found.truncate(limit);
+    let stamp = {
+        let inventory = app.port.inventory();
+        page.skus = found.into_iter().filter_map(|id| inventory.sku(id)).map(|sku| reply::to_api(sku, &inventory, now)).collect();
+        inventory.clock()
+    };
+    let mut response = json_answer(StatusCode::OK, &page);
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
-    if let Some(link) = link.and_then(|link| HeaderValue::try_from(link).ok()) {
+    if let Some(link) = page.next.and_then(|next| HeaderValue::try_from(next_link(query, limit, &next)).ok()) {
         response.headers_mut().insert(LINK, link);
     }
     Ok(response)
+}
+
+/// The first `most` of these SKUs that exist and have the kind of the query. Reads them in groups, so that no apply waits long for the lock.
+fn find<P: Port>(app: &App<P>, ids: impl Iterator<Item = SkuId>, query: &SkuQuery, most: usize) -> Vec<SkuId> {
+    let (mut ids, mut found) = (ids.peekable(), Vec::new());
+    while found.len() < most && ids.peek().is_some() {
+        let inventory = app.port.inventory();
+        let group = ids.by_ref().take(SKUS_PER_LOCK as usize).filter_map(|id| inventory.sku(id));
+        let wanted = group.filter(|sku| query.kind.is_none_or(|kind| kind == reply::kind(sku)));
+        found.extend(wanted.map(|sku| sku.id).take(most - found.len()));
+    }
+    found
+}
+
+/// The `Link` header of the next page: the same query with the next cursor.
+fn next_link(query: &SkuQuery, limit: usize, cursor: &str) -> String {
+    let sale = query.sale.as_deref().map(|sale| format!("sale={}&", paths::encode(sale))).unwrap_or_default();
+    let kind = query.kind.map(|kind| format!("kind={kind}&")).unwrap_or_default();
+    format!("<{}?{sale}{kind}limit={limit}&cursor={cursor}>; rel=\"next\"", paths::SKUS)
 }

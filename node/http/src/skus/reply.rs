@@ -4,13 +4,13 @@ use std::hash::Hasher;
 
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{LateConfirm, Mode, SaleState, Time, paths};
+use holdfast_api::{LateConfirm, Mode, SaleState, SkuInfo, SkuKind, Time, paths};
 use holdfast_inventory::{self as core, Inventory, LogIndex, SkuDone, SkuId, Stamp};
 use http::header::{ETAG, LOCATION};
 use http::{HeaderName, HeaderValue, StatusCode};
 use siphasher::sip::SipHasher13;
 
-use super::command;
+use super::{command, presales};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
@@ -60,9 +60,9 @@ fn tag(version: u64, body: &[u8]) -> String {
 }
 
 /// The contract's struct. `now` is the cluster time at which `state` is true.
-pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> holdfast_api::Sku {
-    let settings = &sku.settings;
-    holdfast_api::Sku {
+pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuInfo {
+    let (settings, own) = (&sku.settings, sku.view(None));
+    let mut shown = SkuInfo::from(holdfast_api::Sku {
         sku: sku.name.as_str().to_owned(),
         title: settings.title.as_deref().map(str::to_owned),
         stock: sku.stock,
@@ -73,7 +73,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> hold
             core::Mode::Sliced => Mode::Sliced,
             core::Mode::Pooled => Mode::Pooled,
         },
-        state: sale_state(&sku.view(None), now),
+        state: sale_state(&inventory.offer(sku.id).unwrap_or(own), now),
         per_buyer_limit: settings.per_buyer_limit,
         hold_ttl_ms: settings.hold_ttl.0,
         max_hold_ttl_ms: settings.options.max_hold_ttl().map(|ttl| ttl.0),
@@ -85,7 +85,31 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> hold
         },
         version: sku.version.0,
         index: inventory.last_index().0,
-    }
+    });
+    (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&own, inventory));
+    shown.stopped = own.stopped;
+    shown.presales = settings.options.presales().iter().map(presales::to_api).collect();
+    shown
+}
+
+/// Whether the SKU is a sale.
+pub(crate) fn kind(sku: &core::Sku) -> SkuKind {
+    if sku.is_sale() { SkuKind::Sale } else { SkuKind::Goods }
+}
+
+/// The name of the sale directly above the SKU.
+pub(crate) fn sale_above(sku: &core::Sku, inventory: &Inventory) -> Option<String> {
+    sku.sale().map(|sale| name_of(inventory, sale))
+}
+
+/// The name of a SKU, also of a removed one.
+pub(crate) fn name_of(inventory: &Inventory, sku: SkuId) -> String {
+    inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned()
+}
+
+/// Whether the stock stands for "no limit". Outside of sales the largest stock is a number like any other.
+pub(crate) fn is_unlimited(view: &core::SkuView, inventory: &Inventory) -> bool {
+    (view.is_sale || view.sale.is_some()) && view.stock == inventory.params().max_stock
 }
 
 /// Whether the SKU is on sale at `now`.

@@ -1,7 +1,7 @@
 //! Checks the settings of a SKU.
 
 use holdfast_api::limits::MAX_TITLE_CHARS;
-use holdfast_api::{CreateSku, LateConfirm, PatchSku, Time};
+use holdfast_api::{LateConfirm, NewSku, SkuPatch, Time};
 use holdfast_inventory::{self as core, Millis, SettingsPatch, SkuOption, SkuOptions, Stamp};
 
 use crate::reply::Reply;
@@ -10,7 +10,7 @@ const ZERO_LIMIT: &str = "The limit must be at least 1. For no limit, leave it o
                           sale, close the SKU.";
 
 /// The settings of a new SKU.
-pub(crate) fn of_new(body: &CreateSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
+pub(crate) fn of_new(body: &NewSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
     check_hours(body.opens_at, body.closes_at)?;
     let more = body.max_hold_ttl_ms.map(|ttl| SkuOption::MaxHoldTtl(Some(Millis(ttl)))).into_iter().collect();
     checked(
@@ -28,7 +28,7 @@ pub(crate) fn of_new(body: &CreateSku, max_hold_ttl: Millis) -> Result<(Settings
 }
 
 /// The settings that a patch changes.
-pub(crate) fn of_patch(body: &PatchSku, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
+pub(crate) fn of_patch(body: &SkuPatch, max_hold_ttl: Millis) -> Result<(SettingsPatch, SkuOptions), Reply> {
     check_hours(body.opens_at.flatten(), body.closes_at.flatten())?;
     let more = body.max_hold_ttl_ms.map(|ttl| SkuOption::MaxHoldTtl(ttl.map(Millis))).into_iter().collect();
     checked(

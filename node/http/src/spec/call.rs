@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::ProblemType as P;
+use holdfast_api::{ProblemKind, ProblemType as P};
 use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::openapi::{RefOr, schema};
 use utoipa::{IntoParams, ToSchema};
@@ -42,6 +42,8 @@ pub(crate) struct Call {
     pub(crate) sends: &'static [ResponseHeader],
     /// Problem types of this call, besides those that [`Call::all_problems`] adds.
     pub(crate) problems: &'static [P],
+    /// Those of its problem types that are newer than [`P`].
+    pub(crate) newer_problems: &'static [ProblemKind],
     /// The metric in which the handler counts outcomes. A request that is refused before the handler counts there too.
     pub(crate) counter: Option<fn(&Metrics) -> &Labelled>,
 }
@@ -169,6 +171,7 @@ impl Call {
             answer: Answer::Nothing,
             sends: &[],
             problems: &[],
+            newer_problems: &[],
             counter: None,
         }
     }
@@ -197,7 +200,7 @@ impl Call {
     }
 
     /// Every problem type that the call may answer, in the order of the contract.
-    pub(crate) fn all_problems(&self) -> Vec<P> {
+    pub(crate) fn all_problems(&self) -> Vec<ProblemKind> {
         let with_body: &[P] = if self.has_body() { &[P::NotJson, P::TooLarge, P::Malformed] } else { &[P::Malformed] };
         let with_log: &[P] =
             if self.method == "GET" { &[] } else { &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin] };
@@ -207,6 +210,6 @@ impl Call {
         let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::Stale, P::Internal] };
         let is_possible =
             |kind: &P| [self.problems, with_body, with_log, with_key, with_token, always].iter().any(|some| some.contains(kind));
-        P::ALL.iter().copied().filter(is_possible).collect()
+        P::ALL.into_iter().filter(is_possible).map(ProblemKind::from).chain(self.newer_problems.iter().copied()).collect()
     }
 }

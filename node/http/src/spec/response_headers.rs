@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemKind, ProblemType};
 use utoipa::openapi::header::HeaderBuilder;
 use utoipa::openapi::{Object, Ref, RefOr, ResponseBuilder, Type, header};
 
@@ -54,7 +54,7 @@ pub(super) fn of_success(response: ResponseBuilder, sends: &[ResponseHeader]) ->
 }
 
 /// Adds the headers of a problem of one of these types.
-pub(super) fn of_problem<'a>(response: ResponseBuilder, kinds: &(impl Iterator<Item = &'a ProblemType> + Clone)) -> ResponseBuilder {
+pub(super) fn of_problem<'a>(response: ResponseBuilder, kinds: &(impl Iterator<Item = &'a ProblemKind> + Clone)) -> ResponseBuilder {
     let mut headers = vec![CACHE_CONTROL, REQUEST_ID, STAMP];
     headers.extend(kinds.clone().any(|kind| kind.retry_may_help()).then_some(RETRY_AFTER));
     headers.extend(kinds.clone().any(|kind| *kind == ProblemType::Unauthorized).then_some(WWW_AUTHENTICATE));

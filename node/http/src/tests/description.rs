@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemKind, ProblemType};
 use serde_json::Value;
 
 use super::{Reply, Shop, json};
@@ -64,10 +64,10 @@ async fn every_described_call_is_served_by_its_listener() {
 
 #[test]
 fn the_page_of_problems_lists_exactly_those_that_are_answered() {
-    let routers = [ProblemType::NotFound, ProblemType::MethodNotAllowed];
+    let routers = [ProblemType::NotFound, ProblemType::MethodNotAllowed].map(ProblemKind::from);
     let answered: BTreeSet<_> = calls().flat_map(Call::all_problems).chain(routers).collect();
     let table = holdfast_api::reference_table();
-    let listed: BTreeSet<_> = ProblemType::ALL.into_iter().filter(|kind| table.contains(&format!("| `{kind}` |"))).collect();
+    let listed: BTreeSet<_> = ProblemKind::all().filter(|kind| table.contains(&format!("| `{kind}` |"))).collect();
     assert_eq!(listed, answered);
 }
 

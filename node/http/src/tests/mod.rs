@@ -28,7 +28,11 @@ mod payments;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod policy_change;
+mod presales;
 mod roles;
+mod sale_line;
+mod sale_settings;
+mod sales;
 mod shares;
 mod shop_page;
 mod signatures;

@@ -1,0 +1,52 @@
+//! The choices in the line of a sale: those that a join names, and those on the board.
+
+use holdfast_api::ChoiceBoard;
+use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS};
+use holdfast_inventory::{self as core, Choices, Inventory, SkuId};
+
+use crate::app::App;
+use crate::port::Port;
+use crate::reply::{Reply, sale_problems};
+use crate::skus::{is_unlimited, known_sku, name_of};
+
+const _: () = assert!(MAX_CHOICES == core::MAX_CHOICES && MAX_LINE_SKUS == core::MAX_LINE_SKUS as usize);
+
+pub(super) fn check_count(names: &[String]) -> Result<(), Reply> {
+    if names.len() <= MAX_CHOICES {
+        return Ok(());
+    }
+    let detail = format!("A place may have {MAX_CHOICES} choices, and this one has {}.", names.len());
+    Err(Reply::malformed_at("/choices", detail).with(|problem| problem.limit = Some(MAX_CHOICES as u64)))
+}
+
+/// The numbers of the choices of a join for `line`. The log judges whether they are under it.
+///
+/// The kind of a SKU never changes, so choices in the line of goods are refused here. No buyer raises the cluster's level with them.
+pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -> Result<Choices, Reply> {
+    let mut choices = Choices::new();
+    for (place, name) in names.iter().enumerate() {
+        let pointer = format!("/choices/{place}");
+        let choice = known_sku(app, name, &pointer).await?;
+        if choices.contains(&choice) {
+            return Err(Reply::malformed_at(pointer, format!("{name} is among the choices twice. Name it once.")));
+        }
+        choices.push(choice);
+    }
+    let Some(first) = choices.first() else { return Ok(choices) };
+    let inventory = app.port.inventory();
+    if inventory.sku_or_removed(line).is_some_and(core::Sku::is_sale) {
+        return Ok(choices);
+    }
+    let refusal = sale_problems::not_a_choice(&name_of(&inventory, *first), &name_of(&inventory, line));
+    Err(refusal.at(inventory.last_index(), inventory.clock()))
+}
+
+/// The contract's struct.
+pub(super) fn to_api(choice: &core::ChoiceBoard, inventory: &Inventory) -> Option<ChoiceBoard> {
+    let (sku, mut shown) = (inventory.sku(choice.sku)?, ChoiceBoard::default());
+    (shown.sku, shown.title) = (sku.name.as_str().to_owned(), sku.settings.title.as_deref().map(str::to_owned));
+    (shown.waiting, shown.available, shown.held, shown.is_final) = (choice.waiting, choice.available, choice.held, choice.is_final);
+    shown.served_to = choice.served_to.map(|rank| rank.0);
+    shown.unlimited = is_unlimited(&inventory.offer(sku.id)?, inventory);
+    Some(shown)
+}

@@ -1,0 +1,110 @@
+//! The texts of the problems that only sales and presales have.
+
+use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS};
+use holdfast_api::{ProblemKind, ProblemType, Time};
+use holdfast_inventory::{SaleRefusal, SkuId, Stamp};
+
+use super::Reply;
+
+fn about(kind: impl Into<ProblemKind>, name: &str, detail: String) -> Reply {
+    Reply::new(kind, detail).with(|problem| problem.sku = Some(name.to_owned()))
+}
+
+fn broken(rule: &str, name: &str, detail: String) -> Reply {
+    about(ProblemKind::SaleRule, name, detail).with(|problem| problem.rule = Some(rule.to_owned()))
+}
+
+fn malformed(pointer: &str, name: &str, detail: String) -> Reply {
+    Reply::malformed_at(pointer, detail).with(|problem| problem.sku = Some(name.to_owned()))
+}
+
+pub(crate) fn not_goods(name: &str) -> Reply {
+    about(ProblemKind::NotGoods, name, format!("{name} is a sale. Name goods under it, which its availability lists."))
+}
+
+pub(crate) fn not_a_choice(name: &str, line: &str) -> Reply {
+    about(ProblemKind::NotAChoice, name, format!("{name} is not under {line}. Choose among the goods on the board of the line."))
+}
+
+pub(crate) fn no_choice(name: &str) -> Reply {
+    malformed("/choices", name, format!("{name} is a sale. Name 1 to {MAX_CHOICES} of its goods as choices, best first."))
+}
+
+pub(crate) fn presale_full(name: &str, opens_at: Stamp) -> Reply {
+    let opens_at = Time(opens_at.0);
+    let detail = format!("The presale of {name} has too few units left for this order. The sale opens for everybody at {opens_at}.");
+    about(ProblemKind::PresaleFull, name, detail).with(|problem| problem.opens_at = Some(opens_at))
+}
+
+pub(crate) fn bad_presale_name(pointer: String) -> Reply {
+    let detail =
+        format!("The name of a presale must have 1 to {MAX_PRESALE_NAME_BYTES} ASCII letters, digits, points, underscores or hyphens.");
+    Reply::malformed_at(pointer, detail)
+}
+
+pub(crate) fn not_a_sale(name: &str) -> Reply {
+    broken("not-a-sale", name, format!("{name} is not a sale. Name a SKU that was created as one."))
+}
+
+/// `pointer` is the setting.
+pub(crate) fn hold_of_sale(pointer: &str, name: &str) -> Reply {
+    malformed(pointer, name, format!("{name} is a sale, which has no hold times and no late_confirm. Set them on its goods."))
+}
+
+pub(crate) fn no_limit(name: &str) -> Reply {
+    broken(
+        "no-limit",
+        name,
+        format!("{name} has no limit, so outside a sale it would never sell out. Give it a stock first, or remove it."),
+    )
+}
+
+pub(crate) fn presale_in_sale(name: &str) -> Reply {
+    broken("presale-in-sale", name, format!("{name} cannot both be in a sale and have presales. Give them to the topmost sale."))
+}
+
+pub(crate) fn presale_without_opening(name: &str) -> Reply {
+    broken("presale-without-opening", name, format!("With presales, {name} needs an opens_at that is later than the start of each."))
+}
+
+pub(crate) fn presale_with_line(name: &str) -> Reply {
+    broken("presale-with-line", name, format!("{name} has a line, which would refuse the orders of a presale. End the line first."))
+}
+
+/// The problem for refused settings of the SKU called `name`. `name_of` returns the name of another SKU.
+pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(SkuId) -> String) -> Reply {
+    match refusal {
+        SaleRefusal::NotASale { sku } => not_a_sale(&name_of(sku)),
+        SaleRefusal::Circle => broken("circle", name, format!("{name} would be under itself. Name another sale.")),
+        SaleRefusal::SaleMoves => {
+            broken("sale-moves", name, format!("{name} is a sale, which stays where it was created. Create a new one."))
+        }
+        SaleRefusal::TooDeep => {
+            broken("too-deep", name, format!("{name} would be a sale under two others. At most two sales are above goods."))
+        }
+        SaleRefusal::TooManySkus { most } => {
+            let detail = format!("A topmost sale can have {MAX_SALE_SKUS} SKUs under it, and {MAX_LINE_SKUS} with a line. Split the sale.");
+            broken("too-many-skus", name, detail).with(|problem| problem.limit = Some(most.into()))
+        }
+        SaleRefusal::HoldOfSale => hold_of_sale("", name),
+        SaleRefusal::KindFixed => malformed("/kind", name, format!("The kind of {name} cannot change. Create a new SKU.")),
+        SaleRefusal::NotEmpty { skus } => {
+            about(ProblemType::SkuInUse, name, format!("The sale {name} has SKUs under it: {skus}. Remove them or take them out first."))
+        }
+        SaleRefusal::HasLine => broken("has-line", name, format!("{name} has a line, so it cannot enter a sale. End the line first.")),
+        SaleRefusal::LineRuns => {
+            broken("line-runs", name, format!("{name} cannot leave its sale while that has a line. End the line first."))
+        }
+        SaleRefusal::LineInSale => broken("line-in-sale", name, format!("{name} is in a sale. Give the line to the topmost sale.")),
+        SaleRefusal::PresaleInSale => presale_in_sale(name),
+        SaleRefusal::PresaleWithoutOpening => presale_without_opening(name),
+        SaleRefusal::PresaleBeforeLine { until } => {
+            let until = Time(until.0);
+            let detail = format!(
+                "A presale of {name} lasts until {until}, and a line would refuse its orders. Set the line then, or end the presale."
+            );
+            broken("presale-before-line", name, detail).with(|problem| problem.opens_at = Some(until))
+        }
+        SaleRefusal::PresaleWithLine => presale_with_line(name),
+    }
+}

@@ -1,0 +1,102 @@
+//! The settings of a SKU that sales add: its kind, the sale that it is in, and its presales.
+//!
+//! The log judges them. What a cluster below the level of sales would refuse is refused here too, and what changes nothing there is left
+//! out. So only a request that uses sales raises the level.
+
+use std::sync::Arc;
+
+use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
+use holdfast_api::{NewSku, ProblemType, SkuPatch, Time};
+use holdfast_inventory::{self as core, Level, Presale, SkuId, SkuOption};
+
+use super::{command, is_unlimited, presales};
+use crate::app::App;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::{Reply, sale_problems};
+
+const _: () = assert!(MAX_PATH == core::MAX_PATH && MAX_SALE_SKUS == core::MAX_SALE_SKUS as usize);
+
+/// The options of a new SKU.
+pub(super) async fn of_new<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<Vec<SkuOption>, Reply> {
+    let (mut options, presales) = (Vec::new(), presales::checked(&body.presales)?);
+    if !body.kind.is_goods() {
+        check_no_hold(&body.sku, [body.hold_ttl_ms.is_some(), body.max_hold_ttl_ms.is_some(), body.late_confirm.is_some()])?;
+        options.push(SkuOption::IsSale);
+    }
+    if let Some(sale) = &body.sale {
+        options.push(SkuOption::InSale(Some(known_sale(caller, sale, "/sale").await?)));
+    }
+    if !presales.is_empty() {
+        if body.sale.is_some() {
+            return Err(sale_problems::presale_in_sale(&body.sku));
+        }
+        check_opening(&body.sku, &presales, body.opens_at)?;
+        presales::check_mode(caller, &presales, &[], body.any_name)?;
+        options.push(SkuOption::Presales(presales));
+    }
+    Ok(options)
+}
+
+/// The options that a patch of the SKU called `name` changes.
+pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, body: &SkuPatch) -> Result<Vec<SkuOption>, Reply> {
+    let presales = body.presales.as_deref().map(presales::checked).transpose()?;
+    if caller.port.inventory().sku(sku).is_some_and(core::Sku::is_sale) {
+        check_no_hold(name, [body.hold_ttl_ms.is_some(), body.max_hold_ttl_ms.is_some(), body.late_confirm.is_some()])?;
+    }
+    if body.sale.is_none() && presales.is_none() {
+        return Ok(Vec::new());
+    }
+    caller.prove_fresh().await?;
+    let sale = match &body.sale {
+        Some(Some(sale)) => Some(Some(known_sale(caller, sale, "/sale").await?)),
+        Some(None) => Some(None),
+        None => None,
+    };
+    let (level, settings, has_line) = {
+        let inventory = caller.port.inventory();
+        let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
+        if sale == Some(None) && !found.is_sale() && is_unlimited(&found.view(None), &inventory) {
+            return Err(sale_problems::no_limit(name).at(inventory.last_index(), inventory.clock()));
+        }
+        (inventory.level(), Arc::clone(&found.settings), inventory.board(sku).is_some_and(|board| !board.ended))
+    };
+    let wanted = presales.as_deref().unwrap_or_default();
+    if level < Level::SALES {
+        if wanted.is_empty() {
+            return Ok(Vec::new());
+        }
+        check_opening(name, wanted, body.opens_at.unwrap_or(settings.opens_at.map(|stamp| Time(stamp.0))))?;
+        if has_line {
+            return Err(sale_problems::presale_with_line(name));
+        }
+    }
+    presales::check_mode(caller, wanted, settings.options.presales(), body.any_name)?;
+    Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
+}
+
+/// The number of the sale called `name`; `pointer` is the name's place in the request.
+pub(super) async fn known_sale<P: Port>(app: &App<P>, name: &str, pointer: &str) -> Result<SkuId, Reply> {
+    let sale = command::known(app, name, pointer).await?;
+    let inventory = app.port.inventory();
+    let is_sale = inventory.sku(sale).ok_or_else(|| command::removed(&inventory, sale))?.is_sale();
+    if is_sale { Ok(sale) } else { Err(sale_problems::not_a_sale(name).at(inventory.last_index(), inventory.clock())) }
+}
+
+/// The refusal of a command that names `sale`. If that was removed in the meantime, it is the SKU that does not exist.
+pub(super) fn explain<P: Port>(app: &App<P>, sale: Option<SkuId>, refusal: Reply) -> Reply {
+    let inventory = app.port.inventory();
+    let removed = sale.filter(|sale| refusal.kind == ProblemType::UnknownSku && inventory.sku(*sale).is_none());
+    removed.map_or(refusal, |sale| command::removed(&inventory, sale))
+}
+
+/// `has`: whether the request has each of the settings that only goods have.
+fn check_no_hold(name: &str, has: [bool; 3]) -> Result<(), Reply> {
+    let mut settings = ["/hold_ttl_ms", "/max_hold_ttl_ms", "/late_confirm"].into_iter().zip(has);
+    settings.find(|(_, has)| *has).map_or(Ok(()), |(pointer, _)| Err(sale_problems::hold_of_sale(pointer, name)))
+}
+
+fn check_opening(name: &str, presales: &[Presale], opens_at: Option<Time>) -> Result<(), Reply> {
+    let is_earlier = |presale: &Presale| opens_at.is_some_and(|opens_at| presale.opens_at.0 < opens_at.0);
+    if presales.iter().all(is_earlier) { Ok(()) } else { Err(sale_problems::presale_without_opening(name)) }
+}

@@ -1,0 +1,162 @@
+//! Presales: who gets in, within which bounds, and what a presale's name does where there is none.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use holdfast_api::{ProblemType, Time};
+use holdfast_inventory::{Level, SettingsPatch, Stamp};
+use holdfast_node_access::Mode;
+use holdfast_node_listen::{FastPath, Parsed};
+use serde_json::{Value, json as value};
+
+use super::fake::START;
+use super::fast::post;
+use super::guarded::Guarded;
+use super::sale_settings::named;
+use super::sales::{basket, create, fields, patch, rows};
+use super::{Shop, get, json, one, order};
+use crate::FastOrders;
+use crate::app::HttpLimits;
+use crate::gate::Gate;
+use crate::metrics::Metrics;
+use crate::orders::create::{place, prepare};
+use crate::port::Port;
+
+const PUBLIC: Time = Time(START + 60_000);
+
+fn fans() -> Value {
+    value!({ "name": "fans", "opens_at": Time(START), "up_to": 3, "per_buyer_limit": 2 })
+}
+
+/// A concert whose presale runs.
+async fn concert(mode: Mode) -> Guarded {
+    let door = Guarded::new(mode);
+    let tour =
+        value!({ "sku": "tour", "kind": "sale", "stock": 9, "opens_at": PUBLIC, "presales": [fans()], "any_name": mode != Mode::Keys });
+    assert_eq!(door.admin(&door.operator, create(&tour)).await.body["presales"], value!([fans()]));
+    door.admin(&door.operator, create(&value!({ "sku": "seat", "sale": "tour" }))).await;
+    door
+}
+
+fn seats(buyer: &str, quantity: u32, presale: Option<&str>) -> String {
+    let mut body = basket(buyer, &[("seat", quantity)]);
+    body["presale"] = presale.into();
+    body.to_string()
+}
+
+#[tokio::test]
+pub(super) async fn only_the_claim_of_a_token_entitles_its_buyer() {
+    let door = concert(Mode::Keys).await;
+    let forged = door.api(&door.token("eve"), order("k", &seats("eve", 1, Some("fans")))).await;
+    assert_eq!(forged.status, 403, "named in the body");
+    for claim in ["", r#","presale":"press""#, r#","presale":true"#, r#","presale":["fans"]"#, r#","presale":"""#] {
+        let refused = door.api(&door.token_with("eve", claim), order("k", &seats("eve", 1, None))).await;
+        assert_eq!(named(&refused), "not-open tour", "{claim}");
+    }
+    let first = door.api(&door.token_with("ann", r#","presale":"fans""#), order("k", &seats("ann", 1, None))).await;
+    assert_eq!((first.status.as_u16(), first.body.get("presale")), (201, None));
+    let again = door.api(&door.token("ann"), order("k", &seats("ann", 1, None))).await;
+    assert_eq!(again.body["id"], first.body["id"], "a retry may come with another token");
+}
+
+#[tokio::test]
+async fn the_fast_path_takes_the_presale_from_the_token_alone() {
+    let door = concert(Mode::Keys).await;
+    let fast = FastOrders::new(&Gate::new(Arc::clone(&door.shop.node), Metrics::new(), HttpLimits::default(), Some(door.root.clone())));
+    for (claim, in_body, status) in [("", Some("fans"), "403"), ("", None, "409"), (r#","presale":"fans""#, None, "201")] {
+        let request = post("k", &format!("Authorization: Bearer {}\r\n", door.token_with("ann", claim)), &seats("ann", 1, in_body));
+        let Parsed::Complete(request, _) = fast.parse(request.as_bytes()) else { panic!("not fast") };
+        let mut out = Vec::new();
+        fast.write(fast.answer(request).await, false, &mut out);
+        assert_eq!(&String::from_utf8(out).unwrap()[9..12], status, "{claim} {in_body:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_shop_names_the_presale_of_each_order_which_keeps_its_bounds() {
+    let door = concert(Mode::Keys).await;
+    let wishes = [("ann", 2, Some("fans")), ("ann", 1, Some("fans")), ("bob", 2, Some("fans")), ("bob", 1, None), ("bob", 1, Some("a b"))];
+    let keyed =
+        |(key, (buyer, quantity, presale))| seats(buyer, quantity, presale).replacen('{', &format!(r#"{{"idempotency_key":"{key}","#), 1);
+    let orders = (0_u32..).zip(wishes).map(keyed).collect::<Vec<_>>().join(",");
+    let results =
+        door.api(&door.seller, json("POST", "/v1/orders/batch", &[], &format!(r#"{{"orders":[{orders}]}}"#))).await.body["results"].take();
+    assert_eq!(results[0]["order"]["status"], "held");
+    let problem = |place: usize, names| fields(&results[place]["problem"], names);
+    assert_eq!(problem(1, "type limit"), value!(["urn:holdfast:problem:buyer-limit", 2]));
+    assert_eq!(problem(2, "type sku opens_at"), value!(["urn:holdfast:problem:presale-full", "tour", PUBLIC]));
+    assert_eq!([problem(3, "type"), problem(4, "pointer")], [value!(["urn:holdfast:problem:not-open"]), value!(["/orders/4/presale"])]);
+    assert_eq!(door.api(&door.seller, order("k", &seats("bob", 1, Some("fans")))).await.status, 201);
+}
+
+#[tokio::test]
+async fn availability_has_the_hours_and_the_room_of_each_presale() {
+    let door = concert(Mode::Keys).await;
+    let press = value!({ "name": "press", "opens_at": Time(START + 1_000), "closes_at": Time(START + 2_000) });
+    door.admin(&door.operator, patch("tour", &value!({ "presales": [fans(), press] }))).await;
+    door.api(&door.seller, order("k", &seats("ann", 2, Some("fans")))).await;
+    let look = || async { door.shop.api(get("/v1/skus/seat/availability")).await.body };
+    assert_eq!(fields(&look().await, "state opens_at available"), value!(["not_open", PUBLIC, 7]));
+    assert_eq!(
+        rows(&look().await["presales"], "name state closes_at per_buyer_limit available up_to"),
+        value!([["fans", "open", PUBLIC, 2, 1, null], ["press", "not_open", Time(START + 2_000), null, 7, null]])
+    );
+    door.shop.node.pass(2_000);
+    assert_eq!(rows(&look().await["presales"], "state"), value!([["open"], ["closed"]]));
+    door.admin(&door.operator, json("POST", "/v1/skus/tour/close", &[], "")).await;
+    assert_eq!(rows(&look().await["presales"], "state"), value!([["closed"], ["closed"]]));
+    assert_eq!(named(&door.api(&door.seller, order("k", &seats("bob", 1, Some("fans")))).await), "closed tour");
+}
+
+#[tokio::test]
+async fn each_wrong_presale_is_named() {
+    let door = concert(Mode::Open).await;
+    let with = |field: &str, value: Value| {
+        let mut other = value!({ "name": "press", "opens_at": Time(START) });
+        other[field] = value;
+        value!({ "presales": [fans(), other], "any_name": true })
+    };
+    for (body, expected) in [
+        (with("name", value!("fans")), "malformed /presales/1/name"),
+        (with("name", value!("größe")), "malformed /presales/1/name"),
+        (with("closes_at", value!(Time(START))), "malformed /presales/1/closes_at"),
+        (with("up_to", value!(0)), "malformed /presales/1/up_to"),
+        (with("per_buyer_limit", value!(0)), "malformed /presales/1/per_buyer_limit"),
+        (with("price", value!(1)), "malformed /presales/1/price"),
+        (with("opens_at", value!(PUBLIC)), "sale-rule presale-without-opening tour"),
+        (value!({ "opens_at": null }), "sale-rule presale-without-opening tour"),
+        (value!({ "presales": vec![fans(); 9] }), "malformed /presales"),
+        (value!({ "presales": [{ "name": "press", "opens_at": Time(START) }] }), "malformed /any_name"),
+    ] {
+        assert_eq!(named(&door.admin("", patch("tour", &body)).await), expected, "{body}");
+    }
+    let line = door.admin("", json("PUT", "/v1/skus/tour/line", &[], r#"{"order":"arrival"}"#)).await;
+    assert_eq!((named(&line).as_str(), &line.body["opens_at"]), ("sale-rule presale-before-line tour", &value!(PUBLIC)));
+    assert_eq!(door.admin("", patch("tour", &value!({ "presales": [fans()] }))).await.status, 200, "it is not new");
+    assert_eq!(door.admin("", patch("tour", &value!({ "presales": null }))).await.body.get("presales"), None);
+}
+
+#[tokio::test]
+async fn a_presale_breaks_no_order_and_raises_no_level_where_there_are_no_sales() {
+    let door = Guarded::new(Mode::Keys);
+    door.shop.node.has_older_member.store(true, Ordering::Relaxed);
+    let in_body = one("bob").replacen('{', r#"{"presale":"fans","#, 1);
+    assert_eq!(door.api(&door.token_with("ann", r#","presale":"fans""#), order("k", &one("ann"))).await.status, 201);
+    assert_eq!(door.api(&door.token("bob"), order("k", &in_body)).await.status, 403);
+    assert_eq!(door.api(&door.seller, order("k", &in_body)).await.status, 201);
+    let batch = format!(r#"{{"orders":[{}]}}"#, in_body.replacen('{', r#"{"idempotency_key":"b","#, 1));
+    assert_eq!(door.api(&door.seller, json("POST", "/v1/orders/batch", &[], &batch)).await.body["results"][0]["order"]["status"], "held");
+    assert_eq!(door.shop.node.inventory().level(), Level::ACCESS);
+}
+
+#[tokio::test]
+async fn an_order_that_lost_its_presale_at_a_node_that_was_behind_is_repeated_and_not_refused() {
+    let shop = Shop::selling(1);
+    shop.node.create("seat", 9, SettingsPatch { opens_at: Some(Some(Stamp(PUBLIC.0))), ..SettingsPatch::default() });
+    let gate = Gate::new(Arc::clone(&shop.node), Metrics::new(), HttpLimits::default(), None);
+    let (caller, body) = (gate.admit(&crate::orders::CREATE_ORDER, None).unwrap(), seats("ann", 1, Some("fans")));
+    let prepared = prepare(&caller, body.as_bytes(), "k", caller.deadline(None).unwrap()).unwrap();
+    shop.admin(patch("seat", &value!({ "presales": [fans()], "any_name": true }))).await;
+    assert_eq!(place(&caller, prepared, None).await.err().unwrap().kind, ProblemType::Stale);
+    assert_eq!(shop.buy("k", &body).await.status, 201);
+}
