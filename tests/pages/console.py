@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The console in Chromium, by keyboard only, while nodes are killed. Needs chromium and `pip install playwright`."""
+"""An operator at the console, by keyboard, while nodes are killed. Needs chromium, axe-core and `pip install playwright`."""
 
 import json
 import random
@@ -8,24 +8,14 @@ import subprocess
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 from harness import http, until
-from playwright.sync_api import Page, Route, expect
+from office import act, console, follow, heads, lose_the_answer, says, sign_in, visit
+from playwright.sync_api import expect
 from stage import Stage, press, serving, staged
 
 SOME = re.compile("[1-9]")
-
-
-def console(stage: Stage, node: int = 1) -> Page:
-    page = stage.page()
-    page.goto(f"{stage.url(node, 'admin')}/console")
-    return page
-
-
-def act(page: Page, *buttons: str) -> None:
-    for name in buttons:
-        press(page.get_by_role("button", name=name, exact=True))
 
 
 @contextmanager
@@ -56,31 +46,39 @@ def crowd(stage: Stage) -> Iterator[None]:
 
 
 def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
-    later = (datetime.now(timezone.utc) + timedelta(minutes=30)).isoformat(timespec="seconds")
+    later = (datetime.now(UTC) + timedelta(minutes=30)).isoformat(timespec="seconds")
     stage.call("POST", "/v1/skus", {"sku": "lp-first", "title": "Vinyl, first pressing", "stock": 3000, "opens_at": later})
     stage.call("POST", "/v1/skus", {"sku": "row-a", "title": "Front rows, Saturday", "stock": 2400})
     stage.call("POST", "/v1/skus", {"sku": "tee-m", "title": "Tour shirt, M", "stock": 20000})
     page = stage.page()
     page.goto(stage.url(1, "admin"))
     expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
-    expect(page.locator("#accepted")).to_have_text("0")
+    heads(page, "Sales")
+    expect(page.locator("#accepted b")).to_have_text("0")
+    expect(page.locator("[data-key=lp-first] .chip")).to_contain_text("opens in 2")
+    follow(page, "Cluster")
     victim = 3 if stage.call("GET", "/v1/cluster")["leader"] == 2 else 2
     act(page, f"Let lead: node {victim}", "Hand over")
     expect(page.locator(f"#nodes [data-key='{victim}'] .chip")).to_have_text("sells and leads")
     with crowd(stage):
         expect(page.locator("#nodes p")).to_have_text([re.compile(r"^[1-9][\d.]* orders")] * 3)
-        expect(page.locator("#typical")).to_have_text(SOME)
+        expect(page.locator("#typical b")).to_have_text(SOME)
+        follow(page, "Sales")
         expect(page.locator("#feed")).to_contain_text("× tee-m sold")
         expect(page.locator("[data-key=row-a] .chip")).to_contain_text("all taken", timeout=120_000)
-        expect(page.locator("#refused-why")).to_contain_text("sold out")
         until("a third to be sold", lambda: stage.call("GET", "/v1/skus/tee-m")["available"] < 13000, serving(page))
-        stage.look(page, "console-sale")
+        stage.look(page, "console-sales")
+        follow(page, "Cluster")
+        expect(page.locator("#refused")).to_contain_text("sold out")
+        stage.look(page, "console-cluster")
         stage.kill(victim)
         expect(page.locator("#alarms")).to_contain_text(f"node {victim} does not respond")
         expect(page.locator("[data-key=tee-m] .bar")).to_have_attribute("aria-label", re.compile(f" 0 at node {victim}"))
-        expect(page.locator("#accepted")).to_have_text(SOME)
+        expect(page.locator("#accepted b")).to_have_text(SOME)
         expect(page.locator("#done")).to_be_empty()
         stage.look(page, "console-alarm")
+    follow(page, "Sales")
+    expect(page).to_have_title(re.compile(r"^2 of 3 nodes selling, \d alarms? · Sales"))
     act(page, "Stop: tee-m")
     stage.look(page, "console-stop")
     page.keyboard.press("Enter")
@@ -89,10 +87,12 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
     act(page, "Stop: tee-m", "Stop the sale")
     expect(page.get_by_role("button", name="Resume: tee-m")).to_be_focused()
     audit = stage.call("GET", "/v1/skus/tee-m/audit")
-    expect(page.locator("[data-key=tee-m] .units")).to_contain_text(f"{audit['confirmed']:,} sold {audit['held']:,} held")
+    left = audit["stock"] - audit["confirmed"] - audit["held"]
+    expect(page.locator("[data-key=tee-m] .amount")).to_have_text([f"{units:,}" for units in (audit["confirmed"], audit["held"], left)])
     act(page, "Resume: tee-m", "Resume the sale")
     stage.revive(victim)
     expect(page.locator("#state")).to_have_text("3 of 3 nodes selling, no alarms")
+    follow(page, "Cluster")
     act(page, "Drain: node 3", "Drain the node")
     expect(page.locator("#state")).to_have_text("2 of 3 nodes selling, 1 alarm")
     act(page, "Resume: node 3", "Resume the node")
@@ -100,7 +100,7 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
 
 
 def a_hand_over_names_who_was_elected(stage: Stage) -> None:
-    page = console(stage)
+    page = console(stage, "cluster")
     page.route("**/v1/cluster/leader", lambda route: route.fulfill(json={"leader": 7}))
     press(page.get_by_role("button", name="Let lead").first)
     act(page, "Hand over")
@@ -108,7 +108,7 @@ def a_hand_over_names_who_was_elected(stage: Stage) -> None:
 
 
 def no_node_is_said_to_sell_while_the_disks_stop_orders(stage: Stage) -> None:
-    page = console(stage)
+    page = console(stage, "cluster")
     overview = page.evaluate("fetch('/v1/overview').then((answer) => answer.json())")
     overview["cluster"]["space"]["orders_stopped"] = True
     page.route("**/v1/overview?*", lambda route: route.fulfill(json=overview))
@@ -124,33 +124,35 @@ def rates_are_differences_and_a_restart_makes_no_spike(stage: Stage) -> None:
     orders = {"accepted": 110, "sold-out": 8, "overloaded": 2, "replayed": 40}
     before = {"nodes": [node(1, 1, 1000, {"accepted": 10}, [5, 5, 5]), node(2, 1, 100, {"accepted": 900}, [9, 9, 9])]}
     after = {"nodes": [node(1, 1, 3000, orders, [5, 105, 105]), node(2, 2, 900, {"accepted": 1}, [1, 1, 1])]}
-    sample = console(stage).evaluate("async pair => (await import('/console/rates.js')).between(...pair)", [before, after])
+    sample = console(stage).evaluate("async pair => (await import('/console/cluster/rates.js')).between(...pair)", [before, after])
     assert [sample[name] for name in ("accepted", "refused", "failed", "typical", "slowest")] == [50, 4, 1, 3, 3.98], sample
 
 
 def a_title_is_text_and_a_repeated_adjustment_counts_once(stage: Stage) -> None:
-    def lose_the_answer(route: Route) -> None:
-        route.fetch()
-        route.abort()
-
     title = "<b>Bold</b> & " + "long" * 30
     stage.call("POST", "/v1/skus", {"sku": "Gig / floor?", "title": title, "stock": 10})
     page = console(stage)
     press(page.get_by_role("searchbox"))
     page.keyboard.type("bold")
-    expect(page.locator("#sales a")).to_have_text([title])
+    expect(page.locator("#sales tbody a")).to_have_text([title])
     page.route("**/adjustments", lose_the_answer, times=1)
     act(page, "Change stock: Gig / floor?")
+    says(page, "It has 10 units")
     page.keyboard.type("5")
     page.keyboard.press("Tab")
     page.keyboard.type("Found a box\n")
-    expect(page.locator("#act-problem")).to_contain_text("may or may not")
+    says(page, "may or may not")
     stage.look(page, "console-stock")
     page.keyboard.press("Enter")
     expect(page.locator("#done")).to_contain_text("is changed")
     assert stage.call("GET", "/v1/skus/Gig%20%2F%20floor%3F")["stock"] == 15
+    follow(page, title)
+    heads(page, title)
+    stage.look(page, "console-item")
     stage.run("sku", "remove", "Gig / floor?")
-    expect(page.locator("#more")).to_contain_text("No sale has")
+    heads(page, "Not found")
+    page.go_back()
+    says(page, "Nothing has “bold”")
 
 
 def a_form_on_another_port_does_not_stop_a_sale(stage: Stage) -> None:
@@ -163,7 +165,7 @@ def a_form_on_another_port_does_not_stop_a_sale(stage: Stage) -> None:
 
 
 def the_page_and_status_watch_outlive_their_node_and_the_majority(stage: Stage) -> None:
-    page = console(stage)
+    page = console(stage, "cluster")
     command = ["timeout", "120", str(stage.program), "status", "--watch", "--json"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, env=stage.environment()) as watch:
         reports = map(json.loads, watch.stdout or [])
@@ -184,28 +186,30 @@ def the_page_and_status_watch_outlive_their_node_and_the_majority(stage: Stage) 
 
 
 def in_mode_keys_a_viewer_watches_and_an_operator_acts(stage: Stage) -> None:
-    def sign_in(key: str) -> None:
-        expect(page.locator("#key")).to_be_focused()
-        page.keyboard.insert_text(key)
-        page.keyboard.press("Enter")
-
+    page = console(stage)
+    heads(page, "Sales")
     stage.ask_for_keys()
     viewer = stage.run("key", "create", "wall", "--role", "viewer")
-    page = console(stage)
-    sign_in("mistyped")
-    expect(page.locator("#key-problem")).not_to_be_empty()
+    for key, refusal in [("mistyped", "This is not a key"), (stage.run("key", "create", "web", "--role", "shop"), "of a shop does not")]:
+        sign_in(page, key)
+        says(page, refusal)
     stage.look(page, "console-key")
-    sign_in(viewer)
+    sign_in(page, viewer)
+    heads(page, "Sales")
     page.reload()
-    act(page, "Stop: demo", "Stop the sale")
-    expect(page.locator("#act-problem")).to_contain_text("operators")
-    page.keyboard.press("Escape")
+    for view, text in [(["sales"], "The demo SKU"), (["cluster"], "Node 3"), (["sales", "demo", "line"], "has no line")]:
+        visit(page, *view)
+        says(page, text)
+        expect(page.locator("main button, main a[href='#/new'], main a[href$=settings]")).to_have_count(0)
+    visit(page, "new")
+    heads(page, "Not with this key")
+    visit(page, "sales")
     stage.run("key", "revoke", "wall")
-    expect(page.locator("#board")).to_be_hidden()
-    sign_in(stage.operator_key)
+    heads(page, "Sign in")
+    sign_in(page, stage.operator_key)
     act(page, "Stop: demo", "Stop the sale")
     expect(page.locator("[data-key=demo] .chip")).to_have_text("stopped")
-    act(page, "Forget the key")
+    act(page, "Sign out")
     expect(page.locator("#state")).to_have_text("Locked")
 
 

@@ -3,6 +3,7 @@
 //! Pages are not calls. They contain nothing of the cluster, so they need no key, and they ignore the parameters that newsletters add to
 //! links. The scripts in `tests/pages` try them in a browser.
 
+mod console;
 mod shop;
 
 use axum::response::{IntoResponse, Redirect, Response};
@@ -16,25 +17,6 @@ use crate::spec::Listener;
 const HTML: &str = "text/html; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// Path behind `/console`, media type and content.
-const CONSOLE: &[(&str, &str, &str)] = &[
-    ("", HTML, include_str!("console/index.html")),
-    ("/console.css", "text/css; charset=utf-8", include_str!("console/console.css")),
-    ("/icon.svg", "image/svg+xml", include_str!("console/icon.svg")),
-    ("/acts.js", SCRIPT, include_str!("console/acts.js")),
-    ("/api.js", SCRIPT, include_str!("console/api.js")),
-    ("/chart.js", SCRIPT, include_str!("console/chart.js")),
-    ("/dom.js", SCRIPT, include_str!("console/dom.js")),
-    ("/feed.js", SCRIPT, include_str!("console/feed.js")),
-    ("/main.js", SCRIPT, include_str!("console/main.js")),
-    ("/nodes.js", SCRIPT, include_str!("console/nodes.js")),
-    ("/rates.js", SCRIPT, include_str!("console/rates.js")),
-    ("/sales.js", SCRIPT, include_str!("console/sales.js")),
-    ("/summary.js", SCRIPT, include_str!("console/summary.js")),
-];
-
-/// The console has an operator's key: it runs only its own files, and no page may frame it.
-const CONSOLE_POLICY: &str = "default-src 'self'; base-uri 'none'; frame-ancestors 'none'";
 /// For pages that are one file with their script and styles.
 const ONE_FILE_POLICY: &str = "default-src 'self' 'unsafe-inline'; img-src 'self' data:; base-uri 'none'; frame-ancestors 'self'";
 
@@ -47,10 +29,8 @@ pub(crate) fn find(listener: Listener, head: &Parts) -> Option<Response> {
     if let Some(response) = path.strip_prefix("/shop/").and_then(shop::find) {
         return Some(response);
     }
-    let of_console = path.strip_prefix(paths::CONSOLE).filter(|_| listener == Listener::Admin);
-    if let Some((_, kind, content)) = CONSOLE.iter().find(|(name, ..)| Some(*name) == of_console) {
-        // Never cached, so that an upgrade does not mix the files of two builds.
-        return Some(file(kind, content, CONSOLE_POLICY, "no-store"));
+    if let Some(response) = path.strip_prefix(paths::CONSOLE).filter(|_| listener == Listener::Admin).and_then(console::find) {
+        return Some(response);
     }
     let is_lost = ["", "/shop", paths::CONSOLE].contains(&path.trim_end_matches('/')) && is_browser(head);
     is_lost.then(|| match listener {

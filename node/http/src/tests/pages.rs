@@ -5,13 +5,19 @@ use super::{Shop, call, get, json};
 #[tokio::test]
 async fn every_file_of_the_console_is_served_by_the_admin_listener_only() {
     let shop = Shop::selling(1);
-    for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/pages/console")).unwrap().map(Result::unwrap) {
-        let path = match file.file_name().to_str().unwrap() {
-            "types.d.ts" => continue,
+    let top = concat!(env!("CARGO_MANIFEST_DIR"), "/src/pages/console");
+    let mut unseen = vec![std::path::PathBuf::from(top)];
+    while let Some(file) = unseen.pop() {
+        if file.is_dir() {
+            unseen.extend(std::fs::read_dir(file).unwrap().map(|entry| entry.unwrap().path()));
+            continue;
+        }
+        let path = match file.strip_prefix(top).unwrap().to_str().unwrap() {
+            "types.d.ts" | "mod.rs" => continue,
             "index.html" => "/console".to_owned(),
             name => format!("/console/{name}"),
         };
-        let (reply, text) = (shop.get(&path).await, std::fs::read_to_string(file.path()).unwrap());
+        let (reply, text) = (shop.get(&path).await, std::fs::read_to_string(&file).unwrap());
         assert_eq!(reply.body, text, "{path}");
         assert!(reply.header("content-security-policy").contains("frame-ancestors 'none'"));
         assert!(!text.contains("innerHTML"), "{path}: titles may contain markup");

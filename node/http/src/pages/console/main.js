@@ -1,81 +1,172 @@
-// @ts-check
-// Asks for an overview once a second while the page is visible, and draws it.
+// Shows the view that the address names, and asks for an overview once a second while the page is visible.
 
-import { call, forgetKey, hasKey, keepKey } from "./api.js";
-import { LONGEST_MS, drawChart } from "./chart.js";
-import { find, input, millis, number, say } from "./dom.js";
-import { drawFeed } from "./feed.js";
-import { drawNodes } from "./nodes.js";
-import { between } from "./rates.js";
-import { drawSales } from "./sales.js";
-import { drawLost, drawState, drawSummary } from "./summary.js";
+import { address, parts } from "./address.js";
+import { call, caller, forgetKey, hasKey, isFailure, may } from "./api.js";
+import { clusterView } from "./cluster/page.js";
+import { drawLost, drawState, drawTitle } from "./cluster/summary.js";
+import { live, record } from "./cluster/watch.js";
+import { CALLER_EVERY_MS, OVERVIEW_WITHIN_MS, POLL_MS } from "./limits.js";
+import { exportView } from "./orders/export.js";
+import { ordersView } from "./orders/find.js";
+import { orderView } from "./orders/order.js";
+import { createView } from "./sales/create.js";
+import { listView } from "./sales/list.js";
+import { progressView } from "./sales/progress.js";
+import { saleView } from "./sales/sale.js";
+import { signInView } from "./sign-in.js";
+import { closeDialog } from "./ui/acts.js";
+import { fill, find, h, patch, say } from "./ui/dom.js";
+import { messageView } from "./ui/parts.js";
 
-const POLL_MS = 1000;
-const ANSWER_WITHIN_MS = 4000;
-const MOST_SALES = 50;
+/** @import { Caller, View } from "./types.js" */
 
-/** @type {Overview | undefined} */
-let last;
-/** @type {Sample[]} */
-let samples = [];
+/**
+ * `part` begins the address, `menu` is the entry that it belongs to, and `needs` the operation that the key must allow.
+ * @type {{part: string, menu: string, needs: string, open: (...rest: string[]) => View | Promise<View>}[]}
+ */
+const ROUTES = [
+  { part: "sales", menu: "Sales", needs: "readSkuTable", open: (sku, tab) => (sku ? saleView(sku, tab) : listView()) },
+  { part: "new", menu: "Sales", needs: "createSku", open: (job) => (job ? progressView(job) : createView()) },
+  { part: "orders", menu: "Orders", needs: "listOrders", open: (id) => (id ? orderView(id) : ordersView()) },
+  { part: "export", menu: "Export", needs: "listOrders", open: exportView },
+  { part: "cluster", menu: "Cluster", needs: "readOverview", open: clusterView },
+];
+
+const presentRoute = () => ROUTES.find(({ part }) => part === (parts()[0] ?? "sales"));
+
+/** @type {View | undefined} */
+let view;
+/** The parts of the address of `view`. */
+let shownAt = "";
+/** Counts the views that were asked for, so that a slow one does not replace a later one. */
+let opened = 0;
+let callerReadAt = -Infinity;
 let isAsking = false;
-let needsKey = false;
+let isLocked = false;
+let isRefreshing = false;
+let refreshesAgain = false;
+
+/** @returns {Promise<View>} */
+async function make() {
+  const route = presentRoute();
+  if (!route) return messageView("No such page", "The console has no page at this address.");
+  if (!may(route.needs)) return messageView("Not with this key", "Your key does not allow what this page does.");
+  try {
+    const made = await route.open(...parts().slice(1));
+    await made.refresh?.();
+    return made;
+  } catch (error) {
+    if (!isFailure(error)) throw error;
+    return messageView([400, 404].includes(error.status) ? "Not found" : "This page cannot be shown now", error.message, true);
+  }
+}
+
+async function open() {
+  if (isLocked || !live.overview) return;
+  const [turn, at] = [++opened, JSON.stringify(parts())];
+  const made = await make();
+  if (turn !== opened) return;
+  const isFirst = !view;
+  show(made);
+  if (at !== shownAt) scrollTo(0, 0);
+  shownAt = at;
+  if (!isFirst) focusContent();
+}
+
+/** @param {View} shown */
+function show(shown) {
+  view = shown;
+  closeDialog();
+  fill(find("#view"), shown.element);
+  drawTitle(shown.title);
+  const current = presentRoute()?.menu;
+  const entries = ROUTES.filter(({ part, menu, needs }) => !isLocked && part === menu.toLowerCase() && may(needs));
+  patch(
+    find("#menu"),
+    entries.map(({ part, menu }) => h("a", { href: address([part]), "aria-current": menu === current && "true" }, menu)),
+  );
+  find("#account").hidden = isLocked || !hasKey();
+  say(find("#who"), caller.key ? `${caller.key.replace(/\.\d+$/, "")}, ${caller.role}` : "");
+}
+
+const focusContent = () => (find("#view [data-focus]") ?? find("#view h1"))?.focus({ preventScroll: true });
+
+/** One at a time, so that an older answer never replaces a newer one. */
+async function refresh() {
+  refreshesAgain = true;
+  if (isRefreshing) return;
+  isRefreshing = true;
+  try {
+    while (refreshesAgain) {
+      refreshesAgain = false;
+      await view?.refresh?.();
+    }
+    document.body.classList.remove("behind");
+  } catch (error) {
+    if (!isFailure(error)) throw error;
+    // What the view shows was removed. After any other failure its numbers stay, in grey.
+    if (error.type === "unknown-sku") open();
+    else document.body.classList.add("behind");
+  } finally {
+    isRefreshing = false;
+  }
+}
+
+/** Whether the caller may now do other things than before. */
+async function readCaller() {
+  const before = caller.operations.join();
+  /** @type {Caller} */
+  const read = await call("/v1/me", { within: OVERVIEW_WITHIN_MS });
+  Object.assign(caller, { role: undefined, key: undefined }, read);
+  callerReadAt = performance.now();
+  return before !== caller.operations.join();
+}
 
 async function poll() {
-  if (isAsking || needsKey || document.hidden) return;
+  if (isAsking || isLocked || document.hidden) return;
   isAsking = true;
-  const q = input("#search").value.trim();
-  const { status, body } = await call(`/v1/overview?${new URLSearchParams({ q, limit: `${MOST_SALES}` })}`, { within: ANSWER_WITHIN_MS });
-  isAsking = false;
-  needsKey = ["unauthorized", "forbidden"].includes(body.type?.split(":").pop());
-  find("#sign-in").hidden = !needsKey;
-  find("#sign-out").hidden = needsKey || !hasKey();
-  find("#lost").hidden = needsKey || status === 200;
-  if (status === 200) draw(body, q);
-  else if (needsKey) askForKey(body.detail);
-  else drawLost(last, body.detail);
-  find("#board").hidden = needsKey || !last;
-  find("#board").inert = status !== 200;
+  try {
+    if (performance.now() - callerReadAt > CALLER_EVERY_MS && (await readCaller())) view = undefined;
+    if (!may("readOverview")) return lock(`The key of a ${caller.role ?? "buyer"} does not open the console.`);
+    record(await call("/v1/overview?limit=1", { within: OVERVIEW_WITHIN_MS }));
+    drawState();
+    if (view) refresh();
+    else await open();
+  } catch (error) {
+    if (!isFailure(error)) throw error;
+    if (["unauthorized", "forbidden"].includes(error.type)) lock(error.message);
+    else drawLost(error.problem.detail);
+  } finally {
+    isAsking = false;
+  }
 }
 
-/** @param {Overview} overview @param {string} searched */
-function draw(overview, searched) {
-  // Another cluster has taken this address, as after a new `holdfast dev`.
-  if (last && last.cluster.cluster_id !== overview.cluster.cluster_id) return location.reload();
-  const now = overview.now_ms;
-  const sample = last && between(last, overview);
-  last = overview;
-  samples = samples.filter(({ at }) => at < now && now - at <= LONGEST_MS).concat(sample ?? []);
-  drawSummary(overview, sample);
-  drawChart(find("#rate-chart"), samples, now, ["failed", "refused", "accepted"], number);
-  drawChart(find("#time-chart"), samples, now, ["slowest", "typical"], millis);
-  drawSales(overview, searched);
-  drawNodes(overview, sample);
-  drawFeed(overview);
-}
-
-/** @param {string} refusal */
-function askForKey(refusal) {
-  drawState("Locked", "quiet");
-  say(find("#where"), "");
-  // The node's advice about the header is for programs.
-  const reason = refusal.includes("Authorization") ? "This is not a key. Paste all of it, with the name in front." : refusal;
-  say(find("#key-problem"), hasKey() ? reason : "");
+/** @param {string} refusal of the key, if there was one */
+function lock(refusal) {
+  const signIn = signInView(hasKey() ? refusal : "", () => {
+    [isLocked, view, callerReadAt] = [false, undefined, -Infinity];
+    return poll().then(() => void focusContent());
+  });
   forgetKey();
-  input("#key").focus();
+  isLocked = true;
+  opened++;
+  drawState("Locked");
+  show(signIn);
+  focusContent();
 }
 
-find("#sign-in").onsubmit = (event) => {
-  event.preventDefault();
-  keepKey(input("#key").value.trim());
-  input("#key").value = "";
-  needsKey = false;
-  poll();
-};
+find("#skip").onclick = focusContent;
 find("#sign-out").onclick = () => {
   forgetKey();
   location.reload();
 };
+addEventListener("hashchange", () => {
+  opened++;
+  if (view?.followsParameters && shownAt === JSON.stringify(parts())) refresh();
+  else open();
+});
+addEventListener("refresh", refresh);
+addEventListener("reopen", open);
 document.onvisibilitychange = poll;
 setInterval(poll, POLL_MS);
 poll();

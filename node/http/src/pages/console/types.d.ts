@@ -1,24 +1,36 @@
-// What the console reads of `GET /v1/overview`, for the type checker. This file is not served.
+// What the console reads of the answers, and what its parts hand each other. It is for the type checker, and is not served.
 
-interface Overview {
+export interface Problem {
+  type?: string;
+  detail?: string;
+  pointer?: string;
+  retry_after_ms?: number;
+}
+
+export interface Caller {
+  mode: "open" | "observe" | "keys";
+  role?: string;
+  key?: string;
+  operations: string[];
+}
+
+export interface Overview {
   now_ms: number;
   cluster: { cluster_id: string; node: number; leader: number | null; members: Member[]; space: { orders_stopped: boolean } };
   alarms: string[];
   health: Health;
   changes: { member: number; detail: string }[];
   nodes: Counters[];
-  skus: Sale[];
-  matching: number;
   held: number;
   events: FeedEvent[];
 }
 
-interface Health {
+export interface Health {
   members: { id: number; reason?: string }[];
   lost: { from: number; through: number; accepted_at?: string }[];
 }
 
-interface Member {
+export interface Member {
   id: number;
   role: "voter" | "learner";
   admin: string;
@@ -30,7 +42,7 @@ interface Member {
   drained: boolean;
 }
 
-interface Counters {
+export interface Counters {
   id: number;
   started: number;
   uptime_ms: number;
@@ -38,24 +50,124 @@ interface Counters {
   commit_buckets: { within_us: number | null; count: number }[];
 }
 
-interface Sale {
+/** A row of `GET /v1/overview/skus`. `left` and `total` are null without a limit. */
+export interface Row {
   sku: string;
   title: string | null;
   state: "open" | "not_open" | "closed";
   stopped: boolean;
   opens_at: string | null;
+  closes_at?: string;
   stock: number;
   pool: number;
   slices: { node: number; units: number }[];
   held: number;
   confirmed: number;
+  left: number | null;
+  total: number | null;
   waiting?: number;
   awaits_number: boolean;
+  is_sale: boolean;
+  sale?: string;
+  goods: number;
+  presale?: string;
+  line?: "arrival" | "draw";
 }
 
-type Lines = { sku: string; quantity: number }[];
+export interface Table {
+  now_ms: number;
+  matching: number;
+  totals: { sales: number; goods: number; held: number; confirmed: number; left: number | null };
+  skus: Row[];
+}
 
-interface FeedEvent {
+export interface Presale {
+  name: string;
+  opens_at: string;
+  closes_at?: string;
+  up_to?: number;
+  per_buyer_limit?: number;
+}
+
+/** What `PATCH /v1/skus/{sku}` can change. */
+export interface Settings {
+  title?: string | null;
+  opens_at?: string | null;
+  closes_at?: string | null;
+  per_buyer_limit?: number | null;
+  hold_ttl_ms?: number;
+  presales?: Presale[];
+}
+
+export interface Sku extends Settings {
+  sku: string;
+  kind?: "sale";
+  sale?: string;
+  stock: number;
+  unlimited?: boolean;
+  held: number;
+  confirmed: number;
+}
+
+export interface Board {
+  order: "arrival" | "draw";
+  ended: boolean;
+  joined: number;
+  waiting: number;
+  served: number;
+  max_places: number;
+  max_quantity: number;
+  offer_ttl_ms?: number | null;
+  per_second?: number | null;
+  beacon_format?: string | null;
+  draw?: { draw_at: string; beacon?: string | null; drawn?: number | null; number?: string | null; seed?: string | null } | null;
+  choices?: { sku: string; title?: string; waiting: number; available: number; held: number; final: boolean; unlimited?: boolean }[];
+}
+
+export interface Place {
+  id: string;
+  status: string;
+  buyer: string;
+  sku: string;
+  quantity: number;
+  ticket: number;
+  rank?: number | null;
+  fate?: string | null;
+  by?: string | null;
+  order_id?: string | null;
+  choices?: string[];
+  goods?: string;
+  final?: boolean;
+}
+
+export type Lines = { sku: string; quantity: number }[];
+
+export interface Order {
+  id: string;
+  /** Absent if the history that has it is lost. */
+  status?: "held" | "confirmed" | "released" | "expired" | "cancelled";
+  buyer: string;
+  lines: Lines;
+  created_at: string;
+  expires_at?: string | null;
+  reference?: string | null;
+  payment?: string | null;
+  metadata?: object | null;
+}
+
+export interface OrderList {
+  orders: Order[];
+  unknown?: Order[];
+  gaps?: { accepted_at?: string | null }[];
+  next?: string | null;
+}
+
+export interface History {
+  events: { type: string; at: string; lines: Lines; payment?: string; by?: string; by_line?: boolean }[];
+  complete: boolean;
+}
+
+export interface FeedEvent {
   index: number;
   position: number;
   at: string;
@@ -68,7 +180,7 @@ interface FeedEvent {
 }
 
 /** What happened between two overviews. Rates are per second, times in milliseconds. */
-interface Sample {
+export interface Sample {
   at: number;
   accepted: number;
   refused: number;
@@ -81,17 +193,31 @@ interface Sample {
   nodes: Map<number, number>;
 }
 
-type Series = "accepted" | "refused" | "failed" | "typical" | "slowest";
+export type Series = "accepted" | "refused" | "failed" | "typical" | "slowest";
 
-/** Something that an operator can do after a confirmation. */
-interface Act {
+/** What an address shows. */
+export interface View {
+  title: string;
+  element: HTMLElement;
+  /** Draws what may have changed. It is called before the view is shown, once a second, and after each change. */
+  refresh?: () => Promise<void> | void;
+  /** Whether `refresh` follows the parameters of the address. Otherwise other parameters make the view anew. */
+  followsParameters?: boolean;
+}
+
+/** A part of a sale's page. `refresh` gets the sale's present row. */
+export interface Tab {
+  element: HTMLElement;
+  refresh?: (row: Row) => Promise<void> | void;
+}
+
+/** Something that is done after a confirmation. */
+export interface Act {
   question: string;
   effect: string;
   confirm: string;
-  done: string | ((answer: any) => string);
-  path: string;
-  method?: string;
-  body?: object;
-  /** Whether the dialog asks for units and a reason. */
-  adjusts?: boolean;
+  isGrave?: boolean;
+  fields?: HTMLElement[];
+  /** Gives the sentence that reports success. `key` is the same for every attempt in one dialog. */
+  run: (key: string) => Promise<string>;
 }

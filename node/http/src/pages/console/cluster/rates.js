@@ -1,5 +1,6 @@
-// @ts-check
 // Turns the counters of two overviews into rates and quantiles.
+
+/** @import { Overview, Sample } from "../types.js" */
 
 /** Overviews that are further apart leave a gap in the charts. */
 export const GAP_MS = 6000;

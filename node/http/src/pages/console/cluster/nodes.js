@@ -1,8 +1,12 @@
-// @ts-check
 // The members, each with its share of the orders.
 
-import { offer } from "./acts.js";
-import { counted, find, number, rows, say } from "./dom.js";
+import { call, may } from "../api.js";
+import { offer } from "../ui/acts.js";
+import { h } from "../ui/dom.js";
+import { chip } from "../ui/parts.js";
+import { counted, number } from "../ui/words.js";
+
+/** @import { Act, Health, Member, Overview, Sample } from "../types.js" */
 
 /** In a sale every node seems a little behind, because its last report is a moment old. */
 const NOTABLE_LAG = 1000;
@@ -14,20 +18,30 @@ const unready = (member, health) => health.members.find(({ id }) => id === membe
 export const sells = (member, health) => member.alive === true && member.session !== null && !member.drained && !unready(member, health);
 
 /** @param {Overview} overview @param {Sample} [sample] */
-export function drawNodes(overview, sample) {
+export function nodes(overview, sample) {
   const { members, leader } = overview.cluster;
-  rows(find("#nodes"), "#node", members, (member) => member.id, (row, member) => {
+  const rows = members.map((member) => {
     const { id, drained } = member;
     const rate = sample?.nodes.get(id);
-    say(find("h3", row), `Node ${id}`);
-    say(find(".chip", row), ...state(member, overview));
-    say(find("p", row), overview.changes.find((change) => change.member === id)?.detail ?? details(member, rate));
-    find("i", row).style.width = `${(100 * (rate ?? 0)) / (sample?.accepted || 1)}%`;
-    offer(find(".switch", row), drained ? "Resume" : "Drain", `node ${id}`, drained ? resume(id) : drain(id));
-    offer(find(".lead", row), "Let lead", `node ${id}`, lead(id));
-    find(".buttons", row).hidden = leader === null;
-    find(".lead", row).hidden = id === leader || member.role !== "voter" || !sells(member, overview.health);
+    const canLead = id !== leader && member.role === "voter" && sells(member, overview.health);
+    const buttons = [
+      h("span", {}, may("transferLeader") && canLead && offer("Let lead", `node ${id}`, () => lead(id))),
+      may("patchMember") && offer(drained ? "Resume" : "Drain", `node ${id}`, () => (drained ? resume(id) : drain(id))),
+    ];
+    return h(
+      "li",
+      { "data-key": id },
+      h(
+        "div",
+        "top",
+        h("div", "name", h("h3", {}, `Node ${id}`), chip(...state(member, overview))),
+        leader !== null && h("div", "buttons", buttons),
+      ),
+      h("p", "soft", overview.changes.find((change) => change.member === id)?.detail ?? details(member, rate)),
+      h("div", "bar", h("i", { class: "sold", style: `width: ${(100 * (rate ?? 0)) / (sample?.accepted || 1)}%` })),
+    );
   });
+  return h("ul", { id: "nodes", class: "rows" }, rows);
 }
 
 /** @param {Member} member @param {Overview} overview @returns {[text: string, tone: string]} */
@@ -54,25 +68,24 @@ function details({ role, lag, clock_offset_ms: offset, admin }, rate) {
   return parts.filter(Boolean).join(" · ");
 }
 
+/** @param {number} id @param {boolean} drained */
+const setDrained = (id, drained) => call(`/v1/cluster/members/${id}`, { method: "PATCH", body: { drained } });
+
 /** @param {number} id @returns {Act} */
 const drain = (id) => ({
   question: `Drain node ${id}?`,
-  effect: "It finishes its orders, gives its units to the others, and sells nothing until you resume it. If it leads, another node takes over.",
+  effect:
+    "It finishes its orders, gives its units to the others, and sells nothing until you resume it. If it leads, another node takes over.",
   confirm: "Drain the node",
-  done: `Node ${id} is being drained.`,
-  method: "PATCH",
-  path: `/v1/cluster/members/${id}`,
-  body: { drained: true },
+  run: () => setDrained(id, true).then(() => `Node ${id} is being drained.`),
 });
 
 /** @param {number} id @returns {Act} */
 const resume = (id) => ({
-  ...drain(id),
   question: `Let node ${id} sell again?`,
   effect: "It gets its share of the stock and takes orders.",
   confirm: "Resume the node",
-  done: `Node ${id} may sell again.`,
-  body: { drained: false },
+  run: () => setDrained(id, false).then(() => `Node ${id} may sell again.`),
 });
 
 /** @param {number} id @returns {Act} */
@@ -80,7 +93,9 @@ const lead = (id) => ({
   question: `Let node ${id} lead?`,
   effect: "The leader puts all orders into sequence. Orders wait for a moment while it changes, and none is lost.",
   confirm: "Hand over",
-  done: ({ leader }) => (leader === id ? `The lead was handed to node ${id}.` : `Node ${leader} was elected instead of node ${id}.`),
-  path: "/v1/cluster/leader",
-  body: { to: id },
+  run: async () => {
+    /** @type {{leader: number}} */
+    const { leader } = await call("/v1/cluster/leader", { method: "POST", body: { to: id } });
+    return leader === id ? `The lead was handed to node ${id}.` : `Node ${leader} was elected instead of node ${id}.`;
+  },
 });

@@ -1,7 +1,11 @@
-// @ts-check
 // The newest events. Buyers are left out: a console often hangs on a wall.
 
-import { clock, find, number, rows, say } from "./dom.js";
+import { h } from "../ui/dom.js";
+import { card } from "../ui/parts.js";
+import { number } from "../ui/words.js";
+import { clock } from "../ui/zones.js";
+
+/** @import { FeedEvent } from "../types.js" */
 
 const SHOWN = 8;
 
@@ -13,6 +17,7 @@ const KINDS = {
   "order-reduced": ["given back", "quiet"],
   "order-expired": ["not paid in time", "quiet"],
   "order-cancelled": ["cancelled", "quiet"],
+  "order-amended": ["amended", "quiet"],
   "sold-out": ["has no units left", "bad"],
   "back-in-stock": ["has units again", "good"],
   "line-drawn": ["is drawn", "good"],
@@ -25,15 +30,18 @@ let shown = [];
 /** @param {FeedEvent} event */
 const id = (event) => `${event.index}-${event.position}`;
 
-/** @param {Overview} overview */
-export function drawFeed({ events }) {
+/** @param {FeedEvent[]} events */
+export function recordEvents(events) {
   const all = new Map([...shown, ...events].map((event) => [id(event), event]));
   shown = [...all.values()].sort((a, b) => b.index - a.index || b.position - a.position).slice(0, SHOWN);
-  rows(find("#feed"), "#event", shown, id, (row, event) => {
-    say(find("span", row), ...sentence(event));
-    say(find("time", row), clock(event.at));
+}
+
+export function feed() {
+  const rows = shown.map((event) => {
+    const [text, tone] = sentence(event);
+    return h("li", { "data-key": id(event) }, h("span", { "data-tone": tone }, text), h("time", "soft", clock(event.at)));
   });
-  find("#quiet").hidden = shown.length > 0;
+  return card("Just now", rows.length > 0 ? h("ul", { id: "feed" }, rows) : h("p", "soft", "Orders appear here as they come."));
 }
 
 /** @param {FeedEvent} event @returns {[text: string, tone: string]} */

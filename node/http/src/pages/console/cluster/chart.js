@@ -1,18 +1,31 @@
-// @ts-check
 // Draws samples as lines. The drawing is 100 by 100 and stretched; labels are HTML, so that they are not.
 
+import { h } from "../ui/dom.js";
 import { GAP_MS } from "./rates.js";
+
+/** @import { Sample, Series } from "../types.js" */
 
 export const LONGEST_MS = 300_000;
 const SHORTEST_MS = 30_000;
 const SVG = "http://www.w3.org/2000/svg";
+
+/** @param {string} title @param {Partial<Record<Series, string>>} names of its series @param {(value: number) => string} format */
+export function chartCard(title, names, format) {
+  const series = /** @type {Series[]} */ (Object.keys(names));
+  const chart = h("div", { class: "chart live", role: "img" });
+  const legend = h("p", "legend", series.map((name) => h("span", name, names[name])).reverse());
+  return {
+    element: h("section", "card", h("div", "top", h("h2", {}, title), legend), chart),
+    draw: (/** @type {Sample[]} */ samples, /** @type {number} */ now) => drawChart(chart, samples, now, series, format),
+  };
+}
 
 /**
  * @param {HTMLElement} chart @param {Sample[]} samples @param {number} now
  * @param {Series[]} series the last one is on top; the others are drawn only if they have something to show
  * @param {(value: number) => string} format
  */
-export function drawChart(chart, samples, now, series, format) {
+function drawChart(chart, samples, now, series, format) {
   const span = Math.max(SHORTEST_MS, now - (samples[0]?.at ?? now));
   const peak = (/** @type {Series} */ name) => Math.max(0, ...samples.map((sample) => sample[name] ?? 0));
   const top = roundUp(Math.max(4, ...series.map(peak)));

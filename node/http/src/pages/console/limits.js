@@ -1,0 +1,36 @@
+// The bounds of the console, and those of the cluster that it checks before it sends anything.
+
+export const POLL_MS = 1000;
+/** How often it asks what the caller may do: the cluster may change its mode. */
+export const CALLER_EVERY_MS = 10_000;
+export const READ_WITHIN_MS = 10_000;
+export const OVERVIEW_WITHIN_MS = 4000;
+/** A node may take 15 s to answer a change of members. */
+export const CHANGE_WITHIN_MS = 20_000;
+/** Attempts of one call of a long job, such as an import or an export. */
+export const ATTEMPTS = 4;
+/** A browser has six connections to a host, and the overview needs one. */
+export const CALLS_AT_ONCE = 5;
+export const ROWS_ON_A_PAGE = 50;
+export const PREVIEW_ROWS = 20;
+/** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
+export const PAGES_AT_ONCE = 20;
+export const LARGEST_PAGE = 1000;
+/** An export is put together in the browser's memory. */
+export const MAX_EXPORT_ROWS = 1_000_000;
+
+export const MAX_FILE_BYTES = 1 << 20;
+export const HEADER_WITHIN_ROWS = 20;
+export const MAX_COLUMNS = 500;
+
+export const MAX_SKU_BYTES = 128;
+export const MAX_TITLE_CHARS = 500;
+export const MAX_STOCK = 1e12;
+export const MAX_BUYER_LIMIT = 2 ** 32 - 1;
+export const MAX_SALE_SKUS = 256;
+export const MAX_LINE_SKUS = 64;
+export const MAX_PRESALES = 8;
+export const MAX_PLACE_UNITS = 16;
+export const MAX_PLACES = 50_000_000;
+export const MAX_PER_SECOND = 1_000_000;
+export const MAX_BEACON_BYTES = 500;

@@ -1,0 +1,88 @@
+//! The files of the console. It is a program for the browser, in JavaScript modules that use only the public calls.
+//!
+//! | folder | holds |
+//! |---|---|
+//! | this one | the frame, the addresses of the views, the calls, signing in |
+//! | `sales` | the list of sales, the page of one with its tabs, and creating them |
+//! | `orders` | finding, showing, cancelling and exporting orders |
+//! | `sheet` | reading a list of items with its preview, and writing CSV |
+//! | `cluster` | the page of the cluster, and the rates that other views show too |
+//! | `ui` | elements, forms, the dialog, times in a zone, styles |
+
+use axum::response::Response;
+
+use super::{HTML, SCRIPT, file};
+
+/// The console has a key that can change things: it runs only its own files, and no page may frame it.
+const POLICY: &str = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+macro_rules! files {
+    ($($name:literal,)*) => { &[$((concat!("/", $name), include_str!($name)),)*] };
+}
+
+/// Path behind `/console`, and content.
+const FILES: &[(&str, &str)] = files![
+    "address.js",
+    "api.js",
+    "icon.svg",
+    "limits.js",
+    "main.js",
+    "sign-in.js",
+    "cluster/chart.js",
+    "cluster/feed.js",
+    "cluster/nodes.js",
+    "cluster/page.js",
+    "cluster/rates.js",
+    "cluster/summary.js",
+    "cluster/watch.js",
+    "orders/cancel.js",
+    "orders/export.js",
+    "orders/find.js",
+    "orders/order.js",
+    "sales/changes.js",
+    "sales/create.js",
+    "sales/draw.js",
+    "sales/job.js",
+    "sales/line.js",
+    "sales/list.js",
+    "sales/presales.js",
+    "sales/progress.js",
+    "sales/sale.js",
+    "sales/schedule.js",
+    "sales/settings.js",
+    "sales/state.js",
+    "sales/table.js",
+    "sheet/cells.js",
+    "sheet/columns.js",
+    "sheet/input.js",
+    "sheet/preview.js",
+    "sheet/read.js",
+    "sheet/text.js",
+    "sheet/write.js",
+    "ui/acts.js",
+    "ui/base.css",
+    "ui/dom.js",
+    "ui/forms.js",
+    "ui/parts.css",
+    "ui/parts.js",
+    "ui/times.js",
+    "ui/words.js",
+    "ui/zones.js",
+];
+
+/// The file at this path behind `/console`, if any.
+pub(super) fn find(path: &str) -> Option<Response> {
+    let (kind, content) = match path.rsplit_once('.') {
+        None if path.is_empty() => (HTML, include_str!("index.html")),
+        Some((_, "js")) => (SCRIPT, content_of(path)?),
+        Some((_, "css")) => ("text/css; charset=utf-8", content_of(path)?),
+        Some((_, "svg")) => ("image/svg+xml", content_of(path)?),
+        _ => return None,
+    };
+    // Never cached, so that an upgrade does not mix the files of two builds.
+    Some(file(kind, content, POLICY, "no-store"))
+}
+
+fn content_of(path: &str) -> Option<&'static str> {
+    FILES.iter().find(|(name, _)| *name == path).map(|(_, content)| *content)
+}

@@ -1,0 +1,116 @@
+// Cancels an order, whole or in part.
+//
+// A partial cancellation must not be sent twice under two keys. So the tab notes each request before it leaves, and until a clear answer
+// has come it offers only to repeat that request, also after a reload.
+
+import { call, isFailure, may } from "../api.js";
+import { offer } from "../ui/acts.js";
+import { h } from "../ui/dom.js";
+import { Wrong, numberField, radios } from "../ui/forms.js";
+import { notice } from "../ui/parts.js";
+import { counted } from "../ui/words.js";
+
+/** @import { Act, Lines, Order } from "../types.js" */
+/** @typedef {{step: "cancel" | "release", lines?: Lines, key: string}} Request */
+
+/** @param {Order} order */
+const noteOf = (order) => `holdfast cancel ${order.id}`;
+
+/** @param {Order} order @returns {Request | null} */
+const pending = (order) => JSON.parse(sessionStorage.getItem(noteOf(order)) ?? "null");
+
+/** The orders whose request is on its way. @type {Set<string>} */
+const sending = new Set();
+
+/** @param {Lines} lines */
+const unitsIn = (lines) =>
+  counted(
+    lines.reduce((sum, { quantity }) => sum + quantity, 0),
+    "unit",
+  );
+
+/** @param {Order} order */
+const stepFor = ({ status }) => (status === "held" ? "release" : status === "confirmed" ? "cancel" : undefined);
+
+/** @param {Order} order @param {Request} request */
+async function send(order, request) {
+  const { step, lines, key } = request;
+  const isRepeat = pending(order) !== null;
+  sessionStorage.setItem(noteOf(order), JSON.stringify(request));
+  sending.add(order.id);
+  try {
+    await call(`/v1/orders/${order.id}/${step}`, {
+      method: "POST",
+      ...(lines && { body: { lines }, headers: { "Idempotency-Key": key } }),
+    });
+  } catch (error) {
+    // "Not now" says nothing about an earlier attempt. A refusal by the order itself does.
+    const isSettled = isFailure(error) && !error.isUnknown && (!isRepeat || [404, 409].includes(error.status));
+    if (isSettled) sessionStorage.removeItem(noteOf(order));
+    throw error;
+  } finally {
+    sending.delete(order.id);
+  }
+  sessionStorage.removeItem(noteOf(order));
+  return lines ? `Cancelled: ${unitsIn(lines)}.` : "The order is cancelled.";
+}
+
+/** @param {Order} order @param {Map<string, string>} titles */
+export function cancelButton(order, titles) {
+  const step = stepFor(order);
+  const isBlocked = pending(order) && !sending.has(order.id);
+  return step && may(`${step}Order`) && !isBlocked && offer("Cancel the order", "", () => cancel(order, step, titles));
+}
+
+/** @param {Order} order */
+export function pendingNotice(order) {
+  const request = pending(order);
+  if (!request || sending.has(order.id) || !may(`${request.step}Order`)) return undefined;
+  const what = request.lines ? unitsIn(request.lines) : "this order";
+  const repeat = offer("Find out", "", () => ({
+    question: `Finish the cancellation of ${what}?`,
+    effect: "The same request is sent again. If the first one arrived, nothing more is cancelled.",
+    confirm: "Send it again",
+    run: () => send(order, request),
+  }));
+  return notice("warn", h("p", {}, `The cancellation of ${what} got no clear answer. It may or may not be done.`), repeat);
+}
+
+/** @param {Order} order @param {Request["step"]} step @param {Map<string, string>} titles @returns {Act} */
+function cancel(order, step, titles) {
+  /** @type {[string, string, string][]} */
+  const extents = [
+    ["whole", "The whole order", unitsIn(order.lines)],
+    ["part", "A part of it", "The buyer keeps the rest."],
+  ];
+  const extent = radios("What is cancelled?", extents, "whole");
+  const amounts = order.lines.map(({ sku, quantity }) =>
+    numberField(`Units of ${titles.get(sku) || sku}`, 0, quantity, { value: 0, hint: `${sku}: the order has ${quantity}.` }),
+  );
+  const parts = h(
+    "div",
+    "pair",
+    amounts.map(({ element }) => element),
+  );
+  extent.watch((value) => {
+    parts.hidden = value !== "part";
+  });
+  const money = step === "cancel" ? "Holdfast moves no money: refund the buyer in your shop." : "The buyer can no longer pay for them.";
+  return {
+    question: "Cancel the order?",
+    effect: `The units go back on sale at once, and this cannot be undone. ${money}`,
+    confirm: "Cancel these units",
+    isGrave: true,
+    fields: order.lines.length > 1 || order.lines[0].quantity > 1 ? [extent.element, parts] : [],
+    run: async (key) => {
+      const earlier = pending(order);
+      if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
+      if (earlier || extent.value() === "whole") return send(order, earlier ?? { step, key });
+      const lines = order.lines
+        .map(({ sku }, place) => ({ sku, quantity: amounts[place].read() ?? 0 }))
+        .filter(({ quantity }) => quantity > 0);
+      if (lines.length === 0) throw amounts[0].wrong("Enter how many units to cancel.");
+      return send(order, { step, lines, key });
+    },
+  };
+}

@@ -1,0 +1,130 @@
+// The page of one order: what it has now, and its history.
+
+import { address, saleAddress } from "../address.js";
+import { call, may, skuPath, unless } from "../api.js";
+import { h, patch } from "../ui/dom.js";
+import { amount, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
+import { number } from "../ui/words.js";
+import { moment, zoneName } from "../ui/zones.js";
+import { cancelButton, pendingNotice } from "./cancel.js";
+
+/** @import { History, Lines, Order, View } from "../types.js" */
+
+/** The history is read from disk, so it is read again only this often while the order stays the same. */
+const HISTORY_EVERY_MS = 15_000;
+
+/** @type {Map<string, [text: string, tone: string]>} */
+export const STATUSES = new Map([
+  ["held", ["held, not yet paid", "warn"]],
+  ["confirmed", ["sold", "good"]],
+  ["released", ["given back unpaid", "quiet"]],
+  ["expired", ["not paid in time", "quiet"]],
+  ["cancelled", ["cancelled", "bad"]],
+]);
+
+/** @type {Record<string, [text: string, tone: string]>} */
+const EVENTS = {
+  "order-held": ["Ordered and held", "held"],
+  "order-confirmed": ["Sold", "good"],
+  "order-released": ["Given back unpaid", "quiet"],
+  "order-expired": ["Not paid in time", "quiet"],
+  "order-cancelled": ["Cancelled", "bad"],
+  "order-reduced": ["Cancelled in part", "bad"],
+  "order-amended": ["Amended", "quiet"],
+};
+
+/** @param {Order} order */
+export const statusChip = ({ status }) => chip(...(STATUSES.get(status ?? "") ?? [status ?? "unknown", "quiet"]));
+
+/** @param {Lines} lines */
+export const linesText = (lines) => lines.map(({ sku, quantity }) => `${number(quantity)} × ${sku}`).join(", ");
+
+/** @param {string} id @returns {Promise<Order>} */
+export const readOrder = (id) => call(`/v1/orders/${encodeURIComponent(id)}`);
+
+/** @param {string} id @returns {Promise<View>} */
+export async function orderView(id) {
+  const element = h("div", "stack live");
+  const first = await readOrder(id);
+  const titles = await titlesOf(first.lines);
+  let past = { history: /** @type {History | undefined} */ (undefined), of: "", at: 0 };
+
+  async function refresh() {
+    const order = await readOrder(id);
+    const state = JSON.stringify([order.status, order.lines, order.payment]);
+    if (may("readOrderHistory") && (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS)) {
+      /** @type {History | undefined} */
+      const history = await /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)).catch(unless());
+      past = { history, of: history ? state : "", at: performance.now() };
+    }
+    const lines = order.lines.map(({ sku, quantity }) => {
+      const name = titles.has(sku) ? link(saleAddress(sku), h("bdi", {}, titles.get(sku) || sku)) : sku;
+      return h(
+        "tr",
+        { "data-key": sku },
+        h("th", { scope: "row" }, name, titles.get(sku) && h("p", "soft", sku)),
+        amount("units", quantity),
+      );
+    });
+    const details = facts(
+      ["Order id", h("code", {}, order.id)],
+      ["Buyer", link(address(["orders"], { q: order.buyer }), order.buyer)],
+      ["Reference", order.reference && h("bdi", {}, order.reference)],
+      ["Payment", order.payment],
+      ["Placed", moment(order.created_at, true)],
+      ["Held until", order.status === "held" && order.expires_at && moment(order.expires_at, true)],
+      ["Shop’s notes", order.metadata && h("code", {}, JSON.stringify(order.metadata))],
+    );
+    const title = `Order of ${order.buyer}`;
+    patch(
+      element,
+      heading(title, {
+        back: [address(["orders"]), "Orders"],
+        beside: statusChip(order),
+        below: `Times are in ${zoneName()}.`,
+        actions: cancelButton(order, titles),
+      }),
+      h("div", { "data-key": "pending", class: "unless-empty" }, pendingNotice(order)),
+      h(
+        "div",
+        "columns",
+        h("div", "stack", card("Items", table("Items", ["Item", "Units#"], lines)), card("Details", details)),
+        card("History", timeline(past.history)),
+      ),
+    );
+  }
+  return { title: `Order of ${first.buyer}`, element, refresh };
+}
+
+/** By SKU. One that was removed is absent. @param {Lines} lines */
+async function titlesOf(lines) {
+  const titles = /** @type {Map<string, string>} */ (new Map());
+  const read = async (/** @type {{sku: string}} */ { sku }) =>
+    titles.set(sku, /** @type {{title?: string}} */ (await call(skuPath(sku))).title ?? "");
+  await Promise.all(lines.map((line) => read(line).catch(unless())));
+  return titles;
+}
+
+/** @param {History} [history] */
+function timeline(history) {
+  if (!history) return [h("p", "soft", "The history cannot be read now.")];
+  const steps = history.events.map(({ type, at, lines, payment, by, by_line }) => {
+    const [text, tone] = EVENTS[type] ?? [type, "quiet"];
+    const more = [
+      moment(at, true),
+      by_line && "an offer of the line",
+      payment && `payment ${payment}`,
+      by && `by ${by.replace(/\.\d+$/, "")}`,
+    ];
+    return h(
+      "li",
+      { "data-tone": tone },
+      h("p", {}, h("b", {}, text), lines.length > 0 && `: ${linesText(lines)}`),
+      h("p", "soft", more.filter(Boolean).join(" · ")),
+    );
+  });
+  return [
+    h("ol", { id: "history" }, steps),
+    !history.complete && notice("warn", h("p", {}, "A part of the history is lost, so steps may be missing.")),
+  ];
+}

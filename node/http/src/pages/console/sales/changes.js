@@ -1,0 +1,125 @@
+// Changes of one sale or item: stop, resume, stock, settings and deletion.
+
+import { address, go, saleAddress } from "../address.js";
+import { call, exchange, insist, may, skuPath, unless, withQuery } from "../api.js";
+import { LARGEST_PAGE, MAX_STOCK } from "../limits.js";
+import { announce, ask, offer } from "../ui/acts.js";
+import { h } from "../ui/dom.js";
+import { Wrong, explained, numberField, textField } from "../ui/forms.js";
+import { counted, number, quoted } from "../ui/words.js";
+import { isDraft, isOver, leftText, nameOf } from "./state.js";
+
+/** @import { Act, Row, Settings, Sku } from "../types.js" */
+
+/** @param {string} name @returns {Promise<Sku>} */
+export const readSku = (name) => call(skuPath(name));
+
+/** All SKUs, or all under a sale, in the order of their creation. @param {string} [sale] */
+export async function listSkus(sale) {
+  const all = /** @type {Sku[]} */ ([]);
+  for (let cursor = /** @type {string | null | undefined} */ (""); typeof cursor === "string"; ) {
+    const path = withQuery("/v1/skus", { sale, cursor, limit: LARGEST_PAGE });
+    /** @type {{skus: Sku[], next?: string | null}} */
+    const page = await insist(() => call(path));
+    all.push(...page.skus);
+    cursor = page.next;
+  }
+  return all;
+}
+
+/**
+ * Saves the settings that differ from `seen`, unless somebody else has changed one of them since. A repeat changes nothing more.
+ * @param {Sku} seen @param {Settings} wanted @param {object} [more] other fields of the request
+ */
+export async function saveSettings(seen, wanted, more) {
+  /** @type {{body: Sku, etag: string}} */
+  const { body: present, etag } = await exchange(skuPath(seen.sku));
+  const names = /** @type {(keyof Settings)[]} */ (Object.keys(wanted));
+  const written = (/** @type {unknown} */ value) =>
+    JSON.stringify(Array.isArray(value) ? value.map((one) => Object.entries(one).sort()) : value);
+  const differ = (/** @type {Settings} */ one, /** @type {Settings} */ other, /** @type {keyof Settings} */ name) =>
+    written(one[name] ?? null).replace("[]", "null") !== written(other[name] ?? null).replace("[]", "null");
+  const changed = names.filter((name) => differ(wanted, seen, name) && differ(wanted, present, name));
+  if (changed.some((name) => differ(present, seen, name)))
+    throw new Wrong("Somebody else has changed this meanwhile. Reload the page to see how.");
+  if (changed.length === 0) return;
+  const body = { ...Object.fromEntries(changed.map((name) => [name, wanted[name]])), ...more };
+  await call(skuPath(seen.sku), { method: "PATCH", body, headers: { "If-Match": etag } });
+}
+
+/** The buttons of a row, as far as the key allows them. @param {Row} row */
+export function rowButtons(row) {
+  const text = row.is_sale ? "Change capacity" : "Change stock";
+  const onclick = () =>
+    readSku(row.sku).then(
+      (sku) => ask(adjust(sku)),
+      (error) => announce(explained(error)),
+    );
+  const switches = row.stopped || !(isOver(row) || isDraft(row));
+  return [
+    may("adjustStock") && h("button", { type: "button", "data-key": "adjust", "aria-label": `${text}: ${row.sku}`, onclick }, text),
+    may("closeSku", "openSku") &&
+      switches &&
+      offer(row.stopped ? "Resume" : "Stop", row.sku, () => (row.stopped ? resume(row) : stop(row))),
+  ];
+}
+
+/** @param {Row} row @returns {Act} */
+const stop = (row) => ({
+  question: `Stop the sale of ${quoted(nameOf(row))}?`,
+  effect: `New orders are refused at once, until you resume it. Held units can still be paid: ${number(row.held)} now.`,
+  confirm: "Stop the sale",
+  isGrave: true,
+  run: () => call(skuPath(row.sku, "/close"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is stopped.`),
+});
+
+/** @param {Row} row @returns {Act} */
+const resume = (row) => ({
+  question: `Resume the sale of ${quoted(nameOf(row))}?`,
+  effect: `Buyers can order again at once, within the hours of the sale. Units left: ${leftText(row)}.`,
+  confirm: "Resume the sale",
+  run: () => call(skuPath(row.sku, "/open"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is resumed.`),
+});
+
+/** @param {Sku} sku @returns {Act} */
+function adjust(sku) {
+  const [what, taken] = [sku.kind === "sale" ? "capacity" : "stock", sku.held + sku.confirmed];
+  const units = sku.unlimited
+    ? numberField("Units in all, with those that are sold", taken, sku.stock - 1)
+    : numberField("Units to add; with a minus, to remove", -MAX_STOCK, MAX_STOCK);
+  const reason = textField("Reason", { maxlength: 200, hint: "For the record, such as “Second delivery”." });
+  const has = `It has ${counted(sku.stock, "unit")}, with ${number(sku.stock - taken)} left. New units join the sale at once.`;
+  return {
+    question: `Change the ${what} of ${quoted(nameOf(sku))}`,
+    effect: `${sku.unlimited ? "It has no limit of its own so far." : has} Held and sold units are never removed.`,
+    confirm: `Change the ${what}`,
+    fields: [units.element, reason.element],
+    run: async (key) => {
+      const delta = (units.read() ?? 0) - (sku.unlimited ? sku.stock : 0);
+      if (delta === 0) throw units.wrong("Zero would change nothing.");
+      if (!reason.text()) throw reason.wrong("Say why it changes.");
+      const body = { delta, reason: reason.text() };
+      await call(skuPath(sku.sku, "/adjustments"), { method: "POST", body, headers: { "Idempotency-Key": key } });
+      return `The ${what} of ${quoted(nameOf(sku))} is changed.`;
+    },
+  };
+}
+
+/** @param {Row} row @returns {Act} */
+export const remove = (row) => ({
+  question: `Delete ${quoted(nameOf(row))}?`,
+  effect: `${row.is_sale ? `The sale and its ${counted(row.goods, "item")} are` : "It is"} deleted for ever. The names are free again.`,
+  confirm: "Delete it",
+  isGrave: true,
+  run: async () => {
+    // Stopped first, so that it is never on sale with half of its items. Inner sales go last.
+    if (row.is_sale) await call(skuPath(row.sku, "/close"), { method: "POST" }).catch(unless("unknown-sku"));
+    const under = (row.is_sale && (await listSkus(row.sku).catch(unless("unknown-sku")))) || [];
+    if (under.some((sku) => sku.held + sku.confirmed > 0))
+      throw new Wrong("An order has come meanwhile. The sale is stopped, and not deleted.");
+    const names = [...under.filter((sku) => !sku.kind), ...under.filter((sku) => sku.kind), row].map(({ sku }) => sku);
+    for (const name of names) await insist(() => call(skuPath(name), { method: "DELETE" }).catch(unless("unknown-sku")));
+    go(row.sale ? saleAddress(row.sale) : address(["sales"]));
+    return `${quoted(nameOf(row))} is deleted.`;
+  },
+});

@@ -1,0 +1,191 @@
+// The line or draw of a sale: setting it up, watching it, and ending it.
+
+import { address, go } from "../address.js";
+import { call, may, skuPath, unless } from "../api.js";
+import { now } from "../cluster/watch.js";
+import { MAX_BEACON_BYTES, MAX_LINE_SKUS, MAX_PER_SECOND, MAX_PLACES, MAX_PLACE_UNITS } from "../limits.js";
+import { announce, ask, offer } from "../ui/acts.js";
+import { fill, find, h, patch, say } from "../ui/dom.js";
+import { form, minutesField, numberField, pair, radios, selectField, textField } from "../ui/forms.js";
+import { amount, button, card, facts, figures, notice, table } from "../ui/parts.js";
+import { timeField, zoneField } from "../ui/times.js";
+import { counted, number } from "../ui/words.js";
+import { fullMoment } from "../ui/zones.js";
+import { FORMATS, numberCard, spellingOf } from "./draw.js";
+import { anyNameOption } from "./presales.js";
+import { isDraft, isIncomplete, nameOf } from "./state.js";
+
+/** @import { Board, Row, Sku, Tab } from "../types.js" */
+
+/** @param {Row} row @param {Sku} sku @returns {Promise<Tab>} */
+export async function lineTab(row, sku) {
+  /** @returns {Promise<Board | undefined>} */
+  const readBoard = () => /** @type {Promise<Board>} */ (call(skuPath(row.sku, "/line"))).catch(unless("no-line"));
+  const first = await readBoard();
+  const only = (/** @type {string} */ text) => ({ element: h("div", "narrow", card("Line or draw", h("p", {}, text))) });
+  if (first?.ended) return only("The line of this sale was ended. A sale has at most one line in its life.");
+  if (!first) {
+    const ends = sku.presales
+      ?.map((presale) => [presale.closes_at, sku.opens_at].flatMap((time) => time ?? []).sort()[0])
+      .sort()
+      .at(-1);
+    if (!may("setLine")) return only("This sale has no line. Its units go to the first who order.");
+    if (isIncomplete(row)) return only("A line can be set up when the sale has all its items.");
+    if (row.goods > MAX_LINE_SKUS) return only(`A sale with a line can have at most ${MAX_LINE_SKUS} items. This one has ${row.goods}.`);
+    if (ends && Date.parse(ends) > now())
+      return only(`A line can be set up when the presales are over: ${fullMoment(ends)}. Or remove them.`);
+    return { element: h("div", "narrow", settingsForm(row, sku)) };
+  }
+
+  const [top, entering, rest] = [h("div", "live"), h("div"), h("div", "stack live")];
+  async function refresh() {
+    const board = await readBoard();
+    if (!board || board.ended) return void go();
+    const awaitsNumber = Boolean(board.draw?.beacon && !board.draw.seed) && typeof board.draw?.drawn === "number";
+    // Made once, so that it keeps what is typed.
+    if (awaitsNumber !== entering.hasChildNodes()) fill(entering, awaitsNumber && numberCard(row.sku, board));
+    entering.hidden = !awaitsNumber;
+    patch(
+      top,
+      figures(
+        [number(board.joined), "have joined", "joined"],
+        [number(board.waiting), "wait"],
+        [number(board.served), "got an offer", "served"],
+      ),
+    );
+    const choices = board.choices?.map((choice) => {
+      const numbers = [
+        amount("wait for it", choice.waiting),
+        amount("held", choice.held),
+        amount("left", choice.unlimited ? "no limit" : choice.available),
+      ];
+      return h("tr", { "data-key": choice.sku }, h("th", { scope: "row" }, nameOf(choice)), numbers);
+    });
+    const buttons = [
+      may("listPlaces") && button(address(["export"], { sku: row.sku, what: "places" }), "Export the buyers"),
+      may("endLine") && endButton(row.sku, board),
+    ];
+    patch(
+      rest,
+      card(board.draw ? "The draw" : "The line", factsOf(board), h("div", "buttons start", buttons)),
+      choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Wait for it#", "Held#", "Left#"], choices)) : "",
+    );
+  }
+  return { element: h("div", "stack narrow", top, entering, rest, may("setLine") && settingsForm(row, sku, first)), refresh };
+}
+
+/** @param {Board} board */
+function factsOf(board) {
+  const { draw } = board;
+  if (!draw) return h("p", {}, "Buyers are served in the order in which they joined.");
+  const state = draw.seed ? "drawn" : typeof draw.drawn === "number" ? "the list is frozen, and waits for the number" : "buyers can join";
+  return facts(
+    ["State", state],
+    ["Joining ends", fullMoment(draw.draw_at)],
+    ["In the draw", typeof draw.drawn === "number" && counted(draw.drawn, "buyer")],
+    ["Decided by", draw.beacon ?? "a secret number of Holdfast"],
+    ["Written as", draw.beacon && !draw.seed && spellingOf(board).rule],
+    ["Number", draw.number],
+  );
+}
+
+/** @param {string} sku @param {Board} board */
+const endButton = (sku, board) =>
+  offer("End the line", "", () => ({
+    question: "End the line for ever?",
+    effect:
+      `${counted(board.waiting, "waiting buyer")} will lose their place, and a draw cannot be checked any more. ` +
+      "Orders stay. What is left goes to the first who order.",
+    confirm: "End the line",
+    isGrave: true,
+    run: () => call(skuPath(sku, "/line"), { method: "DELETE" }).then(() => "The line is ended."),
+  }));
+
+/** The fields that only a draw has. @param {Sku} sku @param {Board} [board] */
+function drawFields(sku, board) {
+  const opening = sku.opens_at && !isDraft(sku) ? `The sale opens ${fullMoment(sku.opens_at)}. ` : "";
+  const ends = timeField("Joining ends", board?.draw?.draw_at, { hint: `${opening}Later buyers queue behind the draw.` });
+  /** @type {[string, string, string][]} */
+  const sources = [
+    ["public", "A public number", "Such as a lottery’s result. You enter it, and anybody can check the draw."],
+    ["secret", "Holdfast itself", "It draws when joining ends. Buyers must trust those who run it."],
+  ];
+  const source = radios("What decides the draw?", sources, board?.draw && !board.draw.beacon ? "secret" : "public");
+  const hint = "Buyers see this. Nobody may know it earlier than ten minutes after joining ends.";
+  const beacon = textField("Which number", { value: board?.draw?.beacon, placeholder: "The city lottery of 20 November, 11:45", hint });
+  const [kind, n] = board?.draw?.beacon ? (board.beacon_format?.split(":") ?? [""]) : ["ascending", "6"];
+  const kinds = Object.entries(FORMATS).map(([value, { name }]) => /** @type {[string, string]} */ ([value, name]));
+  const format = selectField("How it is written", kind ? kinds : [["", "In any way"], ...kinds], kind);
+  const count = numberField("How many", 0, MAX_BEACON_BYTES, { value: n });
+  const followFormat = () => {
+    count.element.hidden = !format.text();
+    say(find("label", count.element), FORMATS[format.text()]?.count ?? "");
+  };
+  format.control.onchange = followFormat;
+  followFormat();
+  const spelled = h("div", "stack", beacon.element, pair(format, count));
+  source.watch((value) => {
+    spelled.hidden = value !== "public";
+  });
+  const anyName = anyNameOption("one person can join under many names");
+
+  function read() {
+    const draw_at = ends.readFuture() ?? "";
+    if (sku.closes_at && draw_at >= sku.closes_at) throw ends.wrong("Joining must end before the sale closes.");
+    const terms = { draw_at, ...(board?.draw ? {} : anyName.read()) };
+    if (source.value() === "secret") return terms;
+    if (!beacon.text()) throw beacon.wrong("Name the number, so that buyers can look it up.");
+    if (count.text() === "0" && format.text() !== "decimal") throw count.wrong("Enter a whole number of at least 1.");
+    return { ...terms, beacon: beacon.text(), beacon_format: format.text() ? `${format.text()}:${count.read()}` : null };
+  }
+  return { element: h("div", "stack", pair(ends, zoneField(ends)), source.element, spelled, !board?.draw && anyName.element), read };
+}
+
+/** Once somebody has joined, only the offers can change. @param {Row} row @param {Sku} sku @param {Board} [board] */
+function settingsForm(row, sku, board) {
+  /** @type {[string, string, string][]} */
+  const orders = [
+    ["arrival", "A line", "First come, first served. Good as a waiting list, or to spare your checkout."],
+    ["draw", "A draw", "Everybody who joins in time has the same chance. Good when far more want it than you have."],
+  ];
+  const order = radios("How are buyers served?", orders, board?.order ?? "arrival");
+  const draw = drawFields(sku, board);
+  order.watch((value) => {
+    draw.element.hidden = value !== "draw";
+  });
+  const waits = minutesField("An offer waits, in minutes", board?.offer_ttl_ms, {
+    isOptional: true,
+    hint: "Then it goes to the next buyer. Empty: the time to pay.",
+  });
+  const units = numberField("Most units in one offer", 1, MAX_PLACE_UNITS, { value: board?.max_quantity ?? 1 });
+  const pace = numberField("Most offers a second", 1, MAX_PER_SECOND, {
+    isOptional: true,
+    value: board?.per_second,
+    hint: "What your checkout can take.",
+  });
+  const places = numberField("Most places", 1, MAX_PLACES, { isOptional: true, value: board?.max_places, hint: "Empty: a million." });
+  const isFixed = (board?.joined ?? 0) > 0 || typeof board?.draw?.drawn === "number";
+  const unlimited =
+    !sku.per_buyer_limit &&
+    notice(
+      "warn",
+      h("p", {}, "This sale has no limit for one buyer, so a winner could join again later. You can set one in its settings."),
+    );
+  const cards = [
+    !isFixed && card(board ? "Change its terms" : "Set up a line or draw", order.element, draw.element, unlimited),
+    card("Offers", pair(waits, units), pair(pace, places)),
+  ];
+
+  return form(board ? "Save" : "Set it up", cards, async () => {
+    const terms = { order: order.value(), ...(order.value() === "draw" ? draw.read() : {}) };
+    const body = { ...terms, offer_ttl_ms: waits.read(), max_quantity: units.read(), per_second: pace.read(), max_places: places.read() };
+    const save = async () => {
+      await call(skuPath(row.sku, "/line"), { method: "PUT", body });
+      go();
+      return `The ${body.order === "draw" ? "draw" : "line"} is saved.`;
+    };
+    if (board) return announce(await save());
+    const effect = "Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.";
+    ask({ question: body.order === "draw" ? "Open the draw?" : "Open the line?", effect, confirm: "Let buyers join", run: save });
+  }).element;
+}

@@ -1,0 +1,49 @@
+// The first page: all sales with their totals, and what is happening now.
+
+import { address, parameters } from "../address.js";
+import { may } from "../api.js";
+import { chartCard } from "../cluster/chart.js";
+import { feed } from "../cluster/feed.js";
+import { live, now } from "../cluster/watch.js";
+import { h, patch } from "../ui/dom.js";
+import { button, figures, heading, notice } from "../ui/parts.js";
+import { counted, number, quoted } from "../ui/words.js";
+import { zoneName } from "../ui/zones.js";
+import { unfinishedJobs } from "./job.js";
+import { skuTable } from "./table.js";
+
+/** @returns {import("../types.js").View} */
+export function listView() {
+  const [top, events] = [h("div", "stack live"), h("div", "live")];
+  const empty = () => [
+    h("h3", {}, "Nothing is on sale yet"),
+    may("createSku") && h("p", "soft", "Begin with “New sale”. It takes a minute."),
+  ];
+  const sales = skuTable("All sales", undefined, empty);
+  const rates = chartCard("Orders a second", { refused: "refused", accepted: "accepted" }, number);
+
+  async function refresh() {
+    const { totals } = await sales.refresh();
+    const { q } = parameters();
+    const scope = `${counted(totals.goods, "item")}${q ? ` found by ${quoted(q)}` : " in all"}. Times are in ${zoneName()}.`;
+    const unfinished = may("createSku") ? unfinishedJobs() : [];
+    patch(
+      top,
+      heading("Sales", { below: scope, actions: may("createSku") && button(address(["new"]), "New sale", true) }),
+      unfinished.map(({ id, label }) =>
+        notice("warn", h("p", {}, `Creating ${label} is not finished.`), button(address(["new", id]), "Show")),
+      ),
+      figures(
+        [number(totals.confirmed), "units sold", "sold"],
+        [number(totals.held), "held, not yet paid", "held"],
+        [totals.left === null ? "no limit" : number(totals.left), "left", "left"],
+        [number(live.sample?.accepted), "orders a second", "accepted"],
+      ),
+    );
+    rates.draw(live.samples, now());
+    patch(events, feed());
+  }
+
+  const element = h("div", "stack", top, h("div", "columns with-side", sales.element, h("div", "stack", rates.element, events)));
+  return { title: "Sales", element, refresh, followsParameters: true };
+}

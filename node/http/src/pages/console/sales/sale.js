@@ -1,0 +1,135 @@
+// The page of one sale or item: its heading, its tabs, and the overview.
+
+import { address, saleAddress } from "../address.js";
+import { may } from "../api.js";
+import { h, patch } from "../ui/dom.js";
+import { button, card, facts, figures, heading, link, messageView, notice } from "../ui/parts.js";
+import { counted, duration, number } from "../ui/words.js";
+import { fullMoment, zoneName } from "../ui/zones.js";
+import { readSku, rowButtons } from "./changes.js";
+import { addTab } from "./create.js";
+import { unfinishedJobs } from "./job.js";
+import { lineTab } from "./line.js";
+import { presalesTab } from "./presales.js";
+import { settingsTab } from "./settings.js";
+import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip } from "./state.js";
+import { readTable, skuTable } from "./table.js";
+
+/** @import { Row, Sku, Tab, View } from "../types.js" */
+
+/** @type {{part: string, name: string, has: (row: Row) => boolean, open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]} */
+const TABS = [
+  { part: "", name: "Overview", has: () => true, open: overviewTab },
+  { part: "add", name: "Add items", has: (row) => row.is_sale && may("createSku"), open: addTab },
+  { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
+  { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
+  { part: "line", name: "Line or draw", has: (row) => !row.sale, open: lineTab },
+];
+
+/** @param {string} name @param {string} part of the address that names the tab @returns {Promise<View>} */
+export async function saleView(name, part = "") {
+  const readRow = async () => (await readTable({ sku: name })).skus[0];
+  const [first, sku] = await Promise.all([readRow(), readSku(name)]);
+  const tabs = TABS.filter(({ has }) => has(first));
+  const chosen = tabs.find((tab) => tab.part === part);
+  if (!chosen) return messageView("No such page", "This sale has no such page, or your key does not allow it.");
+  const tab = await chosen.open(first, sku);
+  const job = unfinishedJobs().find(({ sale }) => sale === first.sku);
+  const top = h("div", "stack live");
+  const links = tabs.map(({ part, name }) =>
+    h("a", { href: saleAddress(first.sku, ...(part ? [part] : [])), "aria-current": part === chosen.part && "page" }, name),
+  );
+  const others = ["Orders", "Export"].map((text) => may("listOrders") && link(address([text.toLowerCase()], { sku: first.sku }), text));
+
+  async function refresh() {
+    const row = await readRow();
+    const shop = h("a", { class: "button", href: `/shop/${encodeURIComponent(row.sku)}`, target: "_blank" }, "Shop page");
+    const below = [row.sku, row.is_sale && counted(row.goods, "item")].filter(Boolean).join(" · ");
+    /** @type {[string, string]} */
+    const back = row.sale ? [saleAddress(row.sale), row.sale] : [address(["sales"]), "Sales"];
+    patch(
+      top,
+      heading(nameOf(row), { back, beside: stateChip(row), below, actions: [shop, ...rowButtons(row)] }),
+      part === "" && nextStep(row, job?.id),
+    );
+    await tab.refresh?.(row);
+  }
+
+  const element = h("div", "stack", top, h("nav", { class: "tabs", "aria-label": "This sale" }, links, others), tab.element);
+  return { title: `${nameOf(first)}${part ? `: ${chosen.name}` : ""}`, element, refresh, followsParameters: part === "" };
+}
+
+/** What the sale waits for. @param {Row} row @param {string} [job] that creates it, if this browser has one */
+function nextStep(row, job) {
+  /** @type {(tone: string, text: string, needs: string, href: string, action: string) => HTMLElement} */
+  const step = (tone, text, needs, href, action) => notice(tone, h("p", {}, text), may(needs) && button(href, action, true));
+  if (row.sale) return undefined;
+  if (isIncomplete(row)) {
+    const text = "Creating this sale is not finished, so nobody can order.";
+    if (job) return step("warn", text, "createSku", address(["new", job]), "Finish it");
+    return step(
+      "warn",
+      `${text} Give its whole list again: items that it has already are left out.`,
+      "createSku",
+      saleAddress(row.sku, "add"),
+      "Finish it",
+    );
+  }
+  if (isDraft(row))
+    return step(
+      "info",
+      "This is a draft. Nobody can order until you schedule it.",
+      "patchSku",
+      saleAddress(row.sku, "settings"),
+      "Schedule it",
+    );
+  const text = "The draw waits for its public number.";
+  return row.awaits_number && step("warn", text, "drawLine", saleAddress(row.sku, "line"), "Enter the number");
+}
+
+/** @param {Row} first @returns {Tab} */
+function overviewTab(first) {
+  const [top, terms] = [h("div", "stack live"), h("div", "live")];
+  const items = first.is_sale ? skuTable("Items", first.sku, () => h("p", "soft", "This sale has no items yet.")) : undefined;
+
+  /** @param {Row} row */
+  async function refresh(row) {
+    const [sku] = await Promise.all([readSku(row.sku), items?.refresh()]);
+    const share = row.total ? `${Math.floor((100 * row.confirmed) / row.total)} %` : "–";
+    /** @type {[string, string]} */
+    const last =
+      row.waiting === undefined ? [share, row.total ? `of ${number(row.total)} sold` : "sold"] : [number(row.waiting), "in line"];
+    patch(
+      top,
+      figures(
+        [number(row.confirmed), "units sold", "sold"],
+        [number(row.held), "held, not yet paid", "held"],
+        [leftText(row), "left", "left"],
+        last,
+      ),
+      bar(row, "bar tall"),
+    );
+    patch(terms, card("Terms", termsOf(row, sku)));
+  }
+
+  return { element: h("div", "stack", top, items ? h("div", "columns with-side", items.element, terms) : terms), refresh };
+}
+
+/** @param {Row} row @param {Sku} sku */
+function termsOf(row, sku) {
+  const opens = isDraft(row) ? "not scheduled" : row.opens_at ? fullMoment(row.opens_at) : "at once";
+  const way = row.line === "draw" ? "by a draw" : row.line ? "in a line" : "to the first who order";
+  return facts(
+    ["Opens", opens],
+    ["Closes", row.closes_at ? fullMoment(row.closes_at) : "never"],
+    ["Time zone", zoneName()],
+    [
+      row.is_sale ? "Capacity" : "Stock",
+      sku.unlimited ? (row.is_sale ? "what its items have" : "that of its sale") : counted(sku.stock, "unit"),
+    ],
+    ["Per buyer", sku.per_buyer_limit ? `at most ${counted(sku.per_buyer_limit, "unit")}` : row.sale ? "as in its sale" : "no limit"],
+    ["Time to pay", !row.is_sale && (sku.hold_ttl_ms ? duration(sku.hold_ttl_ms) : "none: orders are sold at once")],
+    ["Presales", sku.presales?.map(({ name }) => name).join(", ")],
+    ["Sold", !row.sale && way],
+  );
+}

@@ -1,0 +1,127 @@
+// The table of sales, or of the items of one. The node sorts, searches and pages it, and the address keeps these choices.
+
+import { adjust, changed, parameters, saleAddress } from "../address.js";
+import { call, may, withQuery } from "../api.js";
+import { ROWS_ON_A_PAGE } from "../limits.js";
+import { h, patch } from "../ui/dom.js";
+import { amount, link, pager, table, unseenHeading } from "../ui/parts.js";
+import { counted, quoted } from "../ui/words.js";
+import { rowButtons } from "./changes.js";
+import { bar, leftText, nameOf, stateChip } from "./state.js";
+
+/** @import { Row, Table } from "../types.js" */
+
+/** The orders of the table, as the address names them. A minus turns one round. */
+const SORTS = new Map([
+  ["-created", "Newest first"],
+  ["created", "Oldest first"],
+  ["name", "SKU, A to Z"],
+  ["-name", "SKU, Z to A"],
+  ["opens", "Earliest opening"],
+  ["-opens", "Latest opening"],
+  ["-changed", "Changed last"],
+  ["-confirmed", "Most sold"],
+  ["confirmed", "Fewest sold"],
+  ["-held", "Most held"],
+  ["held", "Fewest held"],
+  ["-left", "Most left"],
+  ["left", "Fewest left"],
+]);
+
+/** @param {Record<string, string | number | undefined>} query @returns {Promise<Table>} */
+export const readTable = (query) => call(withQuery("/v1/overview/skus", query));
+
+/** A field for the parameter `q`. @param {string} label */
+export function searchBox(label) {
+  const element = h("input", { type: "search", maxlength: 200, placeholder: label, "aria-label": label });
+  element.oninput = () => adjust({ q: element.value.trim(), from: "" });
+  const follow = () => {
+    if (element.value.trim() !== (parameters().q ?? "")) element.value = parameters().q ?? "";
+  };
+  return { element, follow };
+}
+
+/** @param {string} title @param {string | undefined} sale whose items it shows @param {() => import("../ui/dom.js").Child} whenEmpty */
+export function skuTable(title, sale, whenEmpty) {
+  const search = searchBox(sale ? "Find an item" : "Find a sale or item");
+  const sorts = [["", sale ? "As created" : "Current first"], ...SORTS];
+  const sorter = h(
+    "select",
+    { "aria-label": "Sort by" },
+    sorts.map(([value, text]) => h("option", { value }, text)),
+  );
+  sorter.onchange = () => adjust({ sort: sorter.value, from: "" });
+  const body = h("div", { id: "sales", class: "live" });
+
+  /** @returns {Promise<Table>} */
+  async function refresh() {
+    const { q, sort: asked = "", from } = parameters();
+    const sort = SORTS.has(asked) ? asked : "";
+    const offset = /^\d{1,9}$/.test(from ?? "") ? Number(from) : 0;
+    search.follow();
+    if (sorter.value !== sort) sorter.value = sort;
+    const order = { sort: sort.replace("-", "") || (sale && "created"), desc: sort.startsWith("-") ? "true" : "" };
+    const read = await readTable({ sale, q: q?.slice(0, 200), ...order, offset, limit: ROWS_ON_A_PAGE });
+    if (offset > 0 && offset >= read.matching) adjust({ from: "" });
+    const mayAct = may("adjustStock") || may("closeSku");
+    const headings = [
+      ["Name", "name"],
+      ["State", "opens"],
+      ["Sold", "-confirmed"],
+      ["Held", "-held"],
+      ["Left", "-left"],
+    ];
+    const head = [...headings.map(([text, first]) => sortHeading(text, first, sort)), ...(mayAct ? [unseenHeading("Actions")] : [])];
+    const turn = (/** @type {number} */ to) => {
+      location.hash = changed({ from: to || "" });
+    };
+    patch(
+      body,
+      table(
+        title,
+        head,
+        read.skus.map((row) => tableRow(row, sale, mayAct)),
+      ),
+      read.matching === 0 &&
+        h("div", "empty", q ? h("p", { role: "status" }, `Nothing has ${quoted(q)} in its SKU or title.`) : whenEmpty()),
+      pager(offset, ROWS_ON_A_PAGE, read.matching, turn),
+    );
+    return read;
+  }
+
+  const element = h("section", "card stack", h("div", "top", h("h2", {}, title), h("div", "tools", search.element, sorter)), body);
+  return { element, refresh };
+}
+
+/** @param {string} text @param {string} first the order that the first click gives @param {string} sort the present one */
+function sortHeading(text, first, sort) {
+  const isSorted = sort.replace("-", "") === first.replace("-", "");
+  const next = sort !== first ? first : first.startsWith("-") ? first.slice(1) : `-${first}`;
+  const direction = isSorted && (sort.startsWith("-") ? "descending" : "ascending");
+  return h(
+    "th",
+    { scope: "col", class: first.startsWith("-") && "amount", "aria-sort": direction },
+    link(changed({ sort: next, from: "" }), text),
+  );
+}
+
+/** @param {Row} row @param {string | undefined} sale @param {boolean} mayAct */
+function tableRow(row, sale, mayAct) {
+  const details = [
+    row.title && row.sku,
+    row.is_sale && counted(row.goods, "item"),
+    row.sale !== sale && `in ${row.sale}`,
+    row.waiting !== undefined && !row.sale && `${counted(row.waiting, "buyer")} in line`,
+  ];
+  const name = h(
+    "th",
+    { scope: "row" },
+    link(saleAddress(row.sku), h("bdi", {}, nameOf(row))),
+    h("p", "soft", details.filter(Boolean).join(" · ")),
+    bar(row),
+  );
+  const numbers = [amount("sold", row.confirmed), amount("held", row.held), amount("left", leftText(row))];
+  // A sale's capacity is changed on its own page: here it would be taken for stock.
+  const buttons = mayAct && h("td", "actions", h("div", "buttons", rowButtons(row).slice(row.is_sale ? 1 : 0)));
+  return h("tr", { "data-key": row.sku }, name, h("td", "wide", stateChip(row)), numbers, buttons);
+}

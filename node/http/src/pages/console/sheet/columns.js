@@ -1,0 +1,106 @@
+// Finds the separator, the headings and the columns of a sheet, and the rows that a shop's export marks as not for sale.
+
+import { HEADER_WITHIN_ROWS, MAX_COLUMNS } from "../limits.js";
+import { isNumber, unguarded } from "./cells.js";
+import { SEPARATORS, rows } from "./text.js";
+
+/** @import { Row } from "./text.js" */
+/** @typedef {{sku: number, title: number, units: number}} Columns positions; -1 for none */
+/** @typedef {{separator: string, header?: Row, width: number, columns: Columns}} Layout */
+
+/** Headings are equal whatever their case, blanks and punctuation. @param {string} heading */
+const folded = (heading) =>
+  heading
+    .normalize()
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]/gu, "");
+
+const HEADINGS = {
+  sku: /^(sku|variantsku|quotaname|artikelnummer)$/,
+  title: /^(title|name|itemname|item|size|ticket|kind|titel|größe)$/,
+  // Never Shopify's `On hand`: it includes units that are sold and not yet shipped.
+  units:
+    /^(stock|units|quantity|qty|(variant)?inventory(qty|quantity)|available(noteditable)?|current(availability|quantity.*)|bestand|menge)$/,
+};
+const VARIANT = /^(option[123]value|variationname)$/;
+const YES = /^(y|yes|true|wahr|vrai|1([.,]0+)?)$/;
+const NO = /^(n|no|false|falsch|faux|0([.,]0+)?)$/;
+
+/** A heading, and whether a value in its column keeps the row off sale. @type {[RegExp, (value: string) => boolean][]} */
+const OFF_SALE = [
+  [
+    /^(status|poststatus|productonline|published(ononlinestore)?)$/,
+    (value) => !YES.test(value) && !/^(active|unlisted|enabled|publish(ed)?|in stock)$/.test(value),
+  ],
+  [/^((is)?instock|stockstatus|sellable)$/, (value) => NO.test(value) || value === "outofstock"],
+  [/^archived$/, (value) => YES.test(value)],
+  [/^squareonlineitemvisibility$/, (value) => value === "unavailable"],
+  [/^producttype$/, (value) => /^(configurable|bundle|grouped)$/.test(value)],
+];
+
+/** @param {string[]} headings @param {RegExp} pattern */
+const matching = (headings, pattern) => headings.flatMap((heading, column) => (pattern.test(folded(heading)) ? [column] : []));
+
+/** @param {string} text @param {string} separator */
+function firstRows(text, separator) {
+  const found = [];
+  for (const row of rows(text, separator)) if (found.push(row) === HEADER_WITHIN_ROWS) break;
+  return found.filter((row) => row.cells.length <= MAX_COLUMNS);
+}
+
+/**
+ * Without headings, rows are `size, units` or `SKU, title, units`. A column that several headings could name is left to the user.
+ * @param {string} text @returns {Layout}
+ */
+export function layoutOf(text) {
+  const tries = Object.keys(SEPARATORS).map((separator) => ({ separator, first: firstRows(text, separator) }));
+  const known = tries.flatMap(({ separator, first }) => first.filter(isHeader).map((header) => ({ separator, header })));
+  const split = (/** @type {Row[]} */ first) => first.filter((row) => row.cells.length > 1).length;
+  const { separator, first } = tries.reduce((best, next) => (split(next.first) > split(best.first) ? next : best));
+  const [top] = first;
+  // A first row without a digit cannot have units.
+  const unknown = top?.cells.length > 1 && top.cells.every((cell) => !/\d/.test(cell)) && top.cells.at(-1) && { separator, header: top };
+  const headed = known.sort((a, b) => a.header.line - b.header.line)[0] ?? unknown;
+  if (!headed) {
+    const width = top?.cells.length === 3 && (top.cells[2] || !isNumber(top.cells[1])) ? 3 : 2;
+    return { separator, width, columns: width === 3 ? { sku: 0, title: 1, units: 2 } : { sku: -1, title: 0, units: 1 } };
+  }
+  const headings = headed.header.cells;
+  const only = (/** @type {RegExp} */ pattern) => (matching(headings, pattern).length === 1 ? matching(headings, pattern)[0] : -1);
+  const title = matching(headings, HEADINGS.title)[0] ?? -1;
+  return { ...headed, width: headings.length, columns: { sku: only(HEADINGS.sku), title, units: only(HEADINGS.units) } };
+}
+
+/** @param {Row} row */
+export function isHeader({ cells }) {
+  const has = (/** @type {RegExp} */ pattern) => matching(cells, pattern).length > 0;
+  return cells.length > 1 && has(HEADINGS.units) && (has(HEADINGS.sku) || has(HEADINGS.title));
+}
+
+/**
+ * What the other columns of a shop's export say about a row. Only the first row of a product may have its title and its status.
+ * @param {string[]} headings @param {Row[]} all @param {Columns} columns
+ */
+export function productsOf(headings, all, columns) {
+  const [handle, parent, id] = [/^(url)?handle$/, /^parent$/, /^id$/].map((pattern) => matching(headings, pattern)[0] ?? -1);
+  const rules = OFF_SALE.flatMap(([pattern, isOff]) => matching(headings, pattern).map((column) => ({ column, isOff })));
+  const variants = matching(headings, VARIANT);
+  const products = /** @type {Map<string, Row>} */ (new Map());
+  for (const row of all) {
+    const names = handle >= 0 ? [row.cells[handle]] : parent >= 0 ? [row.cells[columns.sku], `id:${row.cells[id]}`] : [];
+    for (const name of names) if (name && !products.has(name)) products.set(name, row);
+  }
+  const product = (/** @type {Row} */ row) => products.get(row.cells[handle] ?? row.cells[parent]) ?? row;
+  const reason = (/** @type {Row} */ { cells }) => {
+    const rule = rules.find(({ column, isOff }) => cells[column] && isOff(unguarded(cells[column]).toLowerCase()));
+    return rule && `${headings[rule.column]} is ${cells[rule.column]}`;
+  };
+  return {
+    read: [handle, ...variants, ...rules.map((rule) => rule.column)],
+    offSale: (/** @type {Row} */ row) => reason(row) ?? reason(product(row)),
+    title: (/** @type {Row} */ row) => {
+      const options = variants.map((column) => row.cells[column]).filter((cell) => cell && !/^(Default Title|Regular)$/.test(cell));
+      return [row.cells[columns.title] || (handle >= 0 && product(row).cells[columns.title]), ...options].filter(Boolean).join(", ");
+    },
+  };
+}
