@@ -88,9 +88,9 @@ fn report(node: Option<NodeId>, replay: &Replay) -> Report {
         let history = ledger.map(|ledger| ledger.skus.get(&sku.id).unwrap_or(&nothing));
         SkuReport {
             sku: sku.name.as_str().to_owned(),
-            kind: if sku.is_sale { SkuKind::Sale } else { SkuKind::Goods },
-            sale: sku.sale.and_then(|sale| inventory.sku(sale)).map(|sale| sale.name.as_str().to_owned()),
-            is_unlimited: (sku.is_sale || sku.sale.is_some()) && sku.stock == inventory.params().max_stock,
+            kind: if sku.is_sale() { SkuKind::Sale } else { SkuKind::Goods },
+            sale: sku.sale().and_then(|sale| inventory.sku(sale)).map(|sale| sale.name.as_str().to_owned()),
+            is_unlimited: (sku.is_sale() || sku.sale().is_some()) && sku.stock == inventory.params().max_stock,
             index,
             stock: sku.stock,
             confirmed: sku.confirmed,
