@@ -14,7 +14,7 @@ use super::crowd::Crowd;
 use super::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, IMPATIENT_MS};
 use super::recorder::Attempted;
 use crate::http::Call;
-use crate::keys::token;
+use crate::keys::{entitling_token, token};
 use crate::limits::ATTEMPT_WITHIN;
 use crate::nodes::{Lines, Node};
 
@@ -92,6 +92,20 @@ impl Buyer {
         let buyer = buyer.unwrap_or(&key);
         let credential = self.crowd.shop_key.as_ref().filter(|_| !confirm && self.random.random()).and_then(|key| token(key, buyer));
         Wish { credential, ..self.wish_with(&key, buyer, lines, confirm, is_bounded) }
+    }
+
+    /// The same request for a presale: in its token if it has one, and otherwise in its body.
+    pub fn entitle(&self, mut wish: Wish, presale: &str) -> Wish {
+        match (&wish.credential, &self.crowd.shop_key, wish.body["buyer"].as_str()) {
+            (Some(_), Some(key), Some(buyer)) => wish.credential = entitling_token(key, buyer, presale),
+            _ => wish.body["presale"] = presale.into(),
+        }
+        wish
+    }
+
+    /// Whether the shop has the [`tour`](super::tour).
+    pub fn has_tour(&self) -> bool {
+        self.crowd.has_tour
     }
 
     /// Another request with the same key.
@@ -201,6 +215,13 @@ impl Buyer {
         let asked = Asked::Step { order: self.crowd.recorder.name(&order.id), step };
         let token = order.token.as_deref().filter(|_| matches!(step, Step::Release | Step::Extend));
         self.ask(Call::post(format!("/v1/orders/{}/{word}", order.id), &json!({})).key_if(token), asked).await
+    }
+
+    /// One attempt to return one unit of an order. It is not recorded: the oracle knows partial returns from the feed alone.
+    pub async fn return_one(&mut self, order: &Bought, sku: &str) {
+        let step = if order.status == OrderStatus::Held { "release" } else { "cancel" };
+        let call = Call::post(format!("/v1/orders/{}/{step}", order.id), &json!({ "lines": [{ "sku": sku, "quantity": 1 }] }));
+        drop(self.lines.at(self.crowd.nodes.pick().api).send(&call.header("idempotency-key", &order.id), ATTEMPT_WITHIN).await);
     }
 
     /// Reads an order at any node.

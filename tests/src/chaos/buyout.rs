@@ -21,7 +21,7 @@ use crate::nodes::Node;
 /// Buys all units of the SKUs that are not restocked. Returns what could not be bought or is not reported as sold out.
 pub(super) async fn buy_out(crowd: &Arc<Crowd>) -> Result<Vec<String>> {
     let mut buyers = JoinSet::new();
-    for (number, ware) in (0..).zip(shop::small()) {
+    for (number, ware) in (0..).zip(shop::small(crowd.has_tour)) {
         buyers.spawn(empty(Arc::clone(crowd), number, ware.sku));
     }
     let mut stranded = Vec::new();

@@ -11,7 +11,7 @@ use holdfast_client::oracle::{Closing, Counters, Ledger, SkuCounters};
 use super::limits::{LEDGER_WITHIN, QUIET_WITHIN};
 use super::recorder::Recorder;
 use super::routines::{is_of_a_routine, placed_by_routines};
-use super::shop::{self, BRIEF, HOT, Ware};
+use super::shop::{self, BRIEF, HOT, NO_LIMIT, Ware};
 use super::site::Site;
 use crate::checks;
 use crate::feed;
@@ -23,9 +23,10 @@ use crate::{operator, wait};
 pub(super) const THE_END: &str = "the-end";
 
 /// Waits until all short holds have expired.
-pub(super) async fn holds_end(admins: &[SocketAddr]) -> Result<()> {
+pub(super) async fn holds_end(site: &Site) -> Result<()> {
+    let admins = site.nodes.admins();
     wait::until("brief holds to end", QUIET_WITHIN, async || {
-        for ware in shop::small().into_iter().chain([BRIEF]) {
+        for ware in shop::small(site.has_tour).into_iter().chain([BRIEF]) {
             if audit(*admins.first()?, &ware).await.ok()?.held > 0 {
                 return None;
             }
@@ -45,10 +46,9 @@ pub(super) async fn close(site: &Site, recorder: &Arc<Recorder>, whole: &BTreeSe
     for &admin in &admins {
         ledgers.push(ledger(admin, recorder).await?);
     }
-    let mut closing =
-        wait::until("audits under the same sessions", QUIET_WITHIN, async || books(&admins, &site.ids(), recorder).await).await?;
+    let mut closing = wait::until("audits under the same sessions", QUIET_WITHIN, async || books(site, recorder).await).await?;
     for ((id, &admin), (ledger, events)) in site.ids().into_iter().zip(&admins).zip(&ledgers) {
-        let mut counters = counters(id, admin, recorder, whole.contains(&id)).await?;
+        let mut counters = counters(id, admin, recorder, &shop::wares(site.has_tour), whole.contains(&id)).await?;
         // The node may also have counted the orders of routines, which the oracle does not know.
         let known = ledger.orders().iter().filter(|order| order.node == id).count() as u64;
         counters.accepted -= placed_by_routines(events, id).min(counters.accepted.saturating_sub(known));
@@ -78,10 +78,11 @@ pub(super) async fn ledger(admin: SocketAddr, recorder: &Recorder) -> Result<(Le
 
 /// The sessions and audits of all nodes. `None` if a session was opened or closed in the meantime: the oracle judges a slice by its
 /// session.
-async fn books(admins: &[SocketAddr], ids: &[u64], recorder: &Recorder) -> Option<Closing> {
+async fn books(site: &Site, recorder: &Recorder) -> Option<Closing> {
+    let (admins, ids) = (&site.nodes.admins(), &site.ids());
     let mut closing = Closing { sessions: sessions(admins, ids).await?, ..Closing::default() };
     for &admin in admins {
-        for ware in shop::wares() {
+        for ware in shop::wares(site.has_tour) {
             closing.audits.push((recorder.name(ware.sku), audit(admin, &ware).await.ok()?));
         }
     }
@@ -96,17 +97,23 @@ pub(super) async fn sessions(admins: &[SocketAddr], ids: &[u64]) -> Option<BTree
 }
 
 /// The metrics of a node.
-async fn counters(node: u64, admin: SocketAddr, recorder: &Recorder, is_whole: bool) -> Result<Counters> {
+async fn counters(node: u64, admin: SocketAddr, recorder: &Recorder, wares: &[Ware], is_whole: bool) -> Result<Counters> {
     let answer = http::call(admin, &Call::get("/metrics")).await?;
     let accepted = answer.sample("holdfast_orders_total{outcome=\"accepted\"}").unwrap_or(0);
     let mut skus = Vec::new();
-    for ware in shop::wares() {
+    for ware in wares {
         let units = |name: &str| {
-            let series = format!("holdfast_{name}_units{{sku=\"{}\"}}", ware.sku);
+            let (prefix, label) = if ware.is_sale { ("sale_", "sale") } else { ("", "sku") };
+            let series = format!("holdfast_{prefix}{name}_units{{{label}=\"{}\"}}", ware.sku);
             answer.sample(&series).with_context(|| format!("node {node} has no metric {series}"))
         };
-        let (stock, available) = (units("stock")?, units("pool")? + units("slice")?);
-        skus.push(SkuCounters { sku: recorder.name(ware.sku), stock, available, held: units("held")?, confirmed: units("confirmed")? });
+        let (held, confirmed) = (units("held")?, units("confirmed")?);
+        let (stock, available) = match ware {
+            Ware { stock: NO_LIMIT, .. } => (NO_LIMIT, NO_LIMIT - held - confirmed),
+            Ware { is_sale: true, .. } => (units("stock")?, units("available")?),
+            _ => (units("stock")?, units("pool")? + units("slice")?),
+        };
+        skus.push(SkuCounters { sku: recorder.name(ware.sku), stock, available, held, confirmed });
     }
     Ok(Counters { node, accepted, is_whole, skus })
 }

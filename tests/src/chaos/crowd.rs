@@ -24,6 +24,8 @@ pub struct Crowd {
     pub nodes: Arc<Nodes>,
     /// In mode `keys`: the key that signs their tokens.
     pub shop_key: Option<String>,
+    /// Whether the shop has the [`tour`](super::tour).
+    pub has_tour: bool,
     impatient: AtomicBool,
     /// The end of the last fault; `None` during a fault.
     calm_since: Mutex<Option<Instant>>,
@@ -51,9 +53,9 @@ pub struct Burst {
 
 impl Crowd {
     /// Buyers for these nodes. `seed` decides what they do.
-    pub fn new(recorder: Arc<Recorder>, nodes: Arc<Nodes>, shop_key: Option<String>, seed: u64) -> Arc<Crowd> {
+    pub fn new(recorder: Arc<Recorder>, nodes: Arc<Nodes>, shop_key: Option<String>, has_tour: bool, seed: u64) -> Arc<Crowd> {
         let (impatient, calm_since) = (AtomicBool::new(false), Mutex::new(Some(Instant::now())));
-        Arc::new(Crowd { recorder, nodes, shop_key, impatient, calm_since, unanswered: Mutex::default(), seed })
+        Arc::new(Crowd { recorder, nodes, shop_key, has_tour, impatient, calm_since, unanswered: Mutex::default(), seed })
     }
 
     /// Whether buyers currently give up early.
@@ -183,7 +185,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_nobody_answers_is_a_violation_only_if_no_fault_was_on() {
-        let crowd = Crowd::new(Arc::default(), Arc::default(), None, 1);
+        let crowd = Crowd::new(Arc::default(), Arc::default(), None, false, 1);
         let question = || Question::Call(Call::get("/"), holdfast_client::oracle::Asked::Look { sku: crowd.recorder.name("a") });
         let began = Instant::now();
         crowd.give_up(question(), began);

@@ -72,6 +72,8 @@ kinds! {
     F31 => "backups meanwhile, checked and restored",
     F32 => "lasting slowness of all links and disks, and the leader killed",
     F33 => "two payments for each of some orders meanwhile",
+    F34 => "presales meanwhile, with entitled and other buyers",
+    F35 => "lines over a sale meanwhile, with choices",
 }
 
 impl fmt::Display for FaultKind {
@@ -116,6 +118,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 33);
+        assert_eq!(FaultKind::ALL.len(), 35);
     }
 }

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::buyer::{Bought, Buyer};
 use super::limits::{BATCH_ORDERS, BRIEF_HOLD_MS};
 use super::shop::{BRIEF, HELD, HOT, LIMITED, SHUT, SMALL, TINY};
+use super::tour::{self, Unpaid};
 
 /// Number of returning buyers of the SKU with a limit.
 const REGULARS: u32 = 300;
@@ -22,6 +23,7 @@ const MEANT_TO: usize = 16;
 #[derive(Debug, Default)]
 pub struct Memory {
     late: VecDeque<(Instant, Bought)>,
+    unpaid: Unpaid,
     last: Option<Bought>,
 }
 
@@ -35,6 +37,7 @@ pub async fn live(buyer: &mut Buyer, memory: &mut Memory) {
         return;
     }
     let bought = match buyer.random.random_range(0..100) {
+        0..10 if buyer.has_tour() => tour::visit(buyer, &mut memory.unpaid).await,
         0..32 => at_once(buyer).await,
         32..35 => batch(buyer).await,
         35..38 => stopped(buyer).await,

@@ -167,6 +167,33 @@ pub const JOINED_WITHIN_MS: Range<u64> = 0..5_000;
 /// From the start of a sale until its list freezes.
 pub const DRAWN_AFTER_MS: u64 = 4_500;
 
+/// Returning buyers of the shop's sale.
+pub const FANS: u32 = 40;
+
+/// Buyers in a line over a sale.
+pub const CHOOSERS: u32 = 24;
+
+/// Pause between two reads of a place that waits.
+pub const PLACE_READ_EVERY: Duration = Duration::from_millis(500);
+
+/// Pause between two sales with a presale, in milliseconds.
+pub const BETWEEN_PRESALES_MS: Range<u64> = 0..3_000;
+
+/// Buyers in such a sale.
+pub const PRESALE_BUYERS: u32 = 12;
+
+/// Pause before each of their orders, in milliseconds.
+pub const BETWEEN_FANS_ORDERS_MS: Range<u64> = 0..600;
+
+/// Length of a presale.
+pub const PRESALE_MS: u64 = 7_000;
+
+/// How long its buyers go on after the opening.
+pub const PRESALE_THEN_MS: u64 = 2_000;
+
+/// Length of a hold in it.
+pub const PRESALE_HOLD_MS: u64 = 700;
+
 /// The longest round trip between nodes that the default settings must bear.
 pub const SLOWEST_ROUND_TRIP_MS: u64 = 150;
 

@@ -13,11 +13,11 @@
 //! | module | holds |
 //! |---|---|
 //! | `fault`, `faults` | the kinds of faults; how each is caused and proved |
-//! | `routines` | keys, certificates, lines and backups, beside the faults |
+//! | `routines` | keys, certificates, lines, presales and backups, beside the faults |
 //! | `machine`, `plan` | which faults this machine allows; which of them a round has |
 //! | `site`, `links`, `proxy`, `slowness` | nodes, disks and network |
 //! | `protection`, `authority` | keys and TLS of a cluster |
-//! | `shop`, `stops`, `crowd`, `buyer`, `life` | the SKUs, the operator and the buyers |
+//! | `shop`, `tour`, `stops`, `crowd`, `buyer`, `life` | the SKUs and their sale, the operator and the buyers |
 //! | `recorder` | records every call for the oracle |
 //! | `nemesis`, `probe` | causes the faults; measures the time until the cluster sells again |
 //! | `round` | one round |
@@ -50,6 +50,7 @@ pub mod site;
 pub mod slowness;
 pub mod stops;
 pub mod tally;
+pub mod tour;
 
 use std::path::Path;
 use std::time::Duration;

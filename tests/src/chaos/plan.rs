@@ -2,13 +2,14 @@
 //!
 //! The number of the round decides, and no chance: any four rounds in a row have every kind but F32, which has a cluster of its own.
 
-use super::fault::FaultKind::{self, F27, F28, F29, F30, F31, F32, F33};
+use super::fault::FaultKind::{self, F27, F28, F29, F30, F31, F32, F33, F34, F35};
 use super::faults;
 use super::limits::SLOW_EVERY_ROUNDS;
 use super::machine::Machine;
 
-/// The routines of four rounds in a row. Keys and lines raise the level, so the odd rounds, which begin at level 0, begin without them.
-const ROUTINES: [&[FaultKind]; 4] = [&[F28, F29, F30, F31, F33], &[F31], &[F28, F30, F31, F33], &[F29, F30, F33]];
+/// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
+const ROUTINES: [&[FaultKind]; 4] =
+    [&[F28, F29, F30, F31, F33, F34, F35], &[F31], &[F28, F30, F31, F33, F34, F35], &[F29, F30, F33, F34, F35]];
 
 /// The plan of one round.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,7 +105,7 @@ mod tests {
     #[test]
     fn a_round_for_due_kinds_has_them_with_its_routines_or_is_left_out() {
         let with = |due: &[FaultKind], number| Plan::with(due, FaultKind::ALL, number);
-        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33]);
+        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35]);
         assert!(with(&[F28], 1).is_none() && with(&[F32], 0).is_none() && with(&[F28], 2).unwrap().has(F1));
         assert!((0..4).all(|number| with(FaultKind::ALL, number) == Plan::of(FaultKind::ALL, number)));
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use holdfast_client::oracle::{Judgement, Ledger, judge};
+use holdfast_client::oracle::{Judgement, Ledger, judge_with_sales};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use tokio::sync::watch;
@@ -28,6 +28,7 @@ use super::shop::{self, SHUT};
 use super::site::Site;
 use super::stops::{self, Doorkeeper};
 use super::tally::Tally;
+use super::tour;
 use crate::report::longest_gap;
 use crate::turn::Turn;
 
@@ -84,9 +85,12 @@ impl Round<'_> {
     async fn play_at(&self, site: &mut Site, nemesis: &mut Nemesis, tally: &mut Tally) -> Result<()> {
         let recorder = Arc::new(Recorder::default());
         site.open(self.plan).await?;
-        shop::open(&site.cluster).await?;
+        shop::open(site).await?;
         let shop_key = site.protection.keys.as_ref().map(|keys| keys.shop.clone());
-        let crowd = Crowd::new(Arc::clone(&recorder), Arc::clone(&site.nodes), shop_key, self.seed);
+        let crowd = Crowd::new(Arc::clone(&recorder), Arc::clone(&site.nodes), shop_key, site.has_tour, self.seed);
+        if site.has_tour {
+            tour::collect(&crowd).await?;
+        }
         let began: Vec<_> = site.ids().into_iter().map(|id| (id, site.cluster.process_id(id))).collect();
         let stop = watch::Sender::new(false);
         let buyers = tokio::spawn(Arc::clone(&crowd).come(self.rate, stop.subscribe()));
@@ -112,12 +116,13 @@ impl Round<'_> {
         let stops = stops?;
         tally.violations.extend(around.crowd.ask_again().await?);
         tally.violations.extend(buyout::resumed(&around.crowd).await);
-        closing::holds_end(&site.nodes.admins()).await?;
+        closing::holds_end(site).await?;
         tally.violations.extend(buyout::buy_out(&around.crowd).await?);
         tally.violations.extend(revisit::look_again(&recorder, &site.nodes.all(), self.seed).await?);
         done.check_keys(&around.crowd, tally).await;
         let (ledgers, closing) = closing::close(site, &recorder, &whole).await?;
-        let terms = shop::terms(&recorder);
+        let (mut terms, mut sales) = shop::terms(&recorder, site.has_tour);
+        done.add_presales(&mut terms, &mut sales, &recorder);
         let (ledger, of_lines) = ledgers.first().context("no ledger")?;
         for (id, (other, other_of_lines)) in site.ids().into_iter().zip(&ledgers) {
             if let Some(difference) = ledger.difference(other).or_else(|| (of_lines != other_of_lines).then(|| "in the lines".into())) {
@@ -130,7 +135,7 @@ impl Round<'_> {
         done.check(self.turn, site, &around.crowd, (ledger, of_lines), tally).await;
         let book = recorder.book();
         let judged = Instant::now();
-        let judgement = judge(&book.history, ledger, &terms, Some(&closing));
+        let judgement = judge_with_sales(&book.history, ledger, &terms, &sales, Some(&closing));
         println!("{} calls and {} orders judged in {:.2?}", judgement.counts.calls, judgement.counts.orders, judged.elapsed());
         tally.add(&judgement.counts);
         tally.violations.extend(book.oddities.iter().map(|(told, count)| format!("{count} answers against the contract: {told}")));

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use holdfast_client::oracle::{Asked, Heard, Terms};
+use holdfast_client::oracle::{Asked, Heard, Sales, Terms};
 use serde_json::json;
 use tokio::sync::watch;
 
 use super::limits::{ASKED_WITHIN, BRIEF_HOLD_MS};
 use super::recorder::{Attempted, Recorder};
-use crate::cluster::Cluster;
+use super::site::Site;
+use super::tour;
 use crate::http::{self, Call};
 use crate::limits::ATTEMPT_WITHIN;
 use crate::nodes::{Lines, Nodes};
@@ -25,15 +26,25 @@ pub struct Ware {
     /// Initial stock.
     pub stock: u64,
     /// Length of a hold; 0: orders are confirmed at once.
-    hold_ttl_ms: u64,
+    pub hold_ttl_ms: u64,
     /// Limit per buyer.
-    limit: Option<u32>,
+    pub limit: Option<u32>,
+    /// Whether an expired hold can be confirmed.
+    pub confirms_late: bool,
+    /// Whether other SKUs lie in it.
+    pub is_sale: bool,
+    /// The sale directly above it.
+    pub sale: Option<&'static str>,
     /// Whether it is restocked when half is sold.
     pub is_kept: bool,
 }
 
-const fn ware(sku: &'static str, stock: u64, hold_ttl_ms: u64, is_kept: bool) -> Ware {
-    Ware { sku, stock, hold_ttl_ms, limit: None, is_kept }
+/// The stock of a SKU that is created without one: the default of `max_stock`.
+pub const NO_LIMIT: u64 = 1_000_000_000_000;
+
+/// Goods in no sale and without a limit.
+pub const fn ware(sku: &'static str, stock: u64, hold_ttl_ms: u64, is_kept: bool) -> Ware {
+    Ware { sku, stock, hold_ttl_ms, limit: None, confirms_late: false, is_sale: false, sale: None, is_kept }
 }
 
 /// Confirmed at once, restocked.
@@ -41,7 +52,7 @@ pub const HOT: Ware = ware("hot", 20_000, 0, true);
 /// Long holds, restocked.
 pub const HELD: Ware = ware("held", 20_000, 600_000, true);
 /// Short holds that can be confirmed late, restocked.
-pub const BRIEF: Ware = ware("brief", 4_000, BRIEF_HOLD_MS, true);
+pub const BRIEF: Ware = Ware { confirms_late: true, ..ware("brief", 4_000, BRIEF_HOLD_MS, true) };
 /// Two units per buyer, restocked.
 pub const LIMITED: Ware = Ware { limit: Some(2), ..ware("limited", 4_000, 0, true) };
 /// Confirmed at once, restocked, and sometimes stopped.
@@ -57,33 +68,44 @@ pub const TINY: [Ware; 4] = [
 /// A few units per node, in slices, all bought at the end.
 pub const SMALL: Ware = ware("small", 150, BRIEF_HOLD_MS, false);
 
-/// All SKUs.
-pub fn wares() -> Vec<Ware> {
-    [HOT, HELD, BRIEF, LIMITED, SHUT, SMALL].into_iter().chain(TINY).collect()
+/// All SKUs of a round with the [`tour`], or without it.
+pub fn wares(has_tour: bool) -> Vec<Ware> {
+    [HOT, HELD, BRIEF, LIMITED, SHUT, SMALL].into_iter().chain(TINY).chain(tour::SKUS.into_iter().filter(|_| has_tour)).collect()
 }
 
 /// SKUs whose last units are bought at the end.
-pub fn small() -> Vec<Ware> {
-    [SMALL].into_iter().chain(TINY).collect()
+pub fn small(has_tour: bool) -> Vec<Ware> {
+    [SMALL].into_iter().chain(TINY).chain(tour::GOODS.into_iter().filter(|_| has_tour)).collect()
 }
 
 /// Creates all SKUs.
-pub async fn open(cluster: &Cluster) -> Result<()> {
-    for ware in wares() {
-        let mut body = json!({ "sku": ware.sku, "stock": ware.stock, "hold_ttl_ms": ware.hold_ttl_ms });
+pub async fn open(site: &Site) -> Result<()> {
+    for ware in wares(site.has_tour) {
+        let mut body = if ware.is_sale { json!({ "kind": "sale" }) } else { json!({ "hold_ttl_ms": ware.hold_ttl_ms }) };
+        body["sku"] = ware.sku.into();
+        if ware.stock != NO_LIMIT {
+            body["stock"] = ware.stock.into();
+        }
+        if let Some(sale) = ware.sale {
+            body["sale"] = sale.into();
+        }
         if let Some(limit) = ware.limit {
             body["per_buyer_limit"] = limit.into();
         }
-        if ware.sku == BRIEF.sku {
+        if ware.confirms_late {
             body["late_confirm"] = "reacquire".into();
         }
-        operator::create_sku_with(cluster.admin(1), &body).await?;
+        operator::create_sku_with(site.cluster.admin(1), &body).await?;
     }
     Ok(())
 }
 
-/// The terms of all SKUs, for the oracle.
-pub fn terms(recorder: &Recorder) -> Vec<Terms> {
+/// The terms of all SKUs and their sales, for the oracle.
+pub fn terms(recorder: &Recorder, has_tour: bool) -> (Vec<Terms>, Sales) {
+    let mut sales = Sales::default();
+    for (sku, sale) in wares(has_tour).into_iter().filter_map(|ware| Some((ware.sku, ware.sale?))) {
+        sales.put(recorder.name(sku), recorder.name(sale));
+    }
     let terms = |ware: Ware| Terms {
         sku: recorder.name(ware.sku),
         stock: ware.stock,
@@ -91,7 +113,7 @@ pub fn terms(recorder: &Recorder) -> Vec<Terms> {
         hold_ttl_ms: ware.hold_ttl_ms,
         is_always_open: ware.sku != SHUT.sku,
     };
-    wares().into_iter().map(terms).collect()
+    (wares(has_tour).into_iter().map(terms).collect(), sales)
 }
 
 /// Restocks SKUs until `stop` is set.
@@ -101,7 +123,7 @@ pub async fn keep(recorder: Arc<Recorder>, nodes: Arc<Nodes>, mut stop: watch::R
         if *stop.borrow() {
             return;
         }
-        for ware in wares().into_iter().filter(|ware| ware.is_kept) {
+        for ware in wares(false).into_iter().filter(|ware| ware.is_kept) {
             if available(nodes.pick().admin, ware.sku).await.is_some_and(|available| available < ware.stock / 2) {
                 let delta = i64::try_from(ware.stock).unwrap_or(i64::MAX);
                 adjust(&recorder, (&nodes, &mut lines), ware.sku, delta, &format!("more-{}-{number}", ware.sku)).await;

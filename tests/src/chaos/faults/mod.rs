@@ -69,8 +69,8 @@ pub fn needs_proxies(kind: FaultKind) -> bool {
 
 /// Whether a kind is one of the [`routines`](super::routines), which go on beside the faults.
 pub fn is_routine(kind: FaultKind) -> bool {
-    use FaultKind::{F28, F29, F30, F31, F33};
-    matches!(kind, F28 | F29 | F30 | F31 | F33)
+    use FaultKind::{F28, F29, F30, F31, F33, F34, F35};
+    matches!(kind, F28 | F29 | F30 | F31 | F33 | F34 | F35)
 }
 
 /// Whether a fault affects the surroundings.

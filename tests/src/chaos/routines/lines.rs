@@ -26,10 +26,10 @@ use crate::limits::POLL_EVERY;
 use crate::nodes::Node;
 
 /// The start of the names of the SKUs.
-const PREFIX: &str = "line-";
+pub(super) const PREFIX: &str = "line-";
 
 /// Longer than a round: no offer expires.
-const OFFER_MS: u64 = 3_600_000;
+pub(super) const OFFER_MS: u64 = 3_600_000;
 
 /// Whether an event belongs to one of these sales.
 pub(super) fn is_about_a_line(event: &Event) -> bool {
@@ -39,9 +39,11 @@ pub(super) fn is_about_a_line(event: &Event) -> bool {
         | Change::OrderReleased { order }
         | Change::OrderExpired { order }
         | Change::OrderCancelled { order } => order.lines.iter().any(|line| line.sku.starts_with(PREFIX)),
-        Change::SoldOut { sku } | Change::BackInStock { sku } | Change::PlaceServed { sku, .. } | Change::LineDrawn { sku, .. } => {
-            sku.starts_with(PREFIX)
-        }
+        Change::StockAdjusted { sku, .. }
+        | Change::SoldOut { sku }
+        | Change::BackInStock { sku }
+        | Change::PlaceServed { sku, .. }
+        | Change::LineDrawn { sku, .. } => sku.starts_with(PREFIX),
         _ => false,
     }
 }
@@ -55,14 +57,16 @@ pub(super) async fn sell(routines: &Routines) -> Result<Vec<Sale>> {
     Ok(sales)
 }
 
-struct Seller<'a> {
-    routines: &'a Routines,
-    sku: &'a str,
+/// The operator of the line of one SKU.
+pub(super) struct Seller<'a> {
+    pub(super) routines: &'a Routines,
+    pub(super) sku: &'a str,
 }
 
 impl Seller<'_> {
     async fn sell(&self, is_draw: bool) -> Result<Sale> {
-        self.open(is_draw).await?;
+        self.routines.create(&json!({ "sku": self.sku, "stock": LINE_UNITS, "hold_ttl_ms": OFFER_MS })).await?;
+        self.set_line(is_draw, 1).await?;
         let buyers = try_join_all((0..LINE_BUYERS).map(|number| self.join(number, is_draw))).await?;
         let frozen = if is_draw { Some(self.draw().await?) } else { None };
         self.board_when("all units are offered", |board| board.served >= LINE_UNITS).await?;
@@ -72,20 +76,16 @@ impl Seller<'_> {
         Ok(Sale { sku: self.sku.to_owned(), units: LINE_UNITS, buyers, returned, frozen })
     }
 
-    fn path(&self) -> String {
+    pub(super) fn path(&self) -> String {
         format!("/v1/skus/{}/line", self.sku)
     }
 
-    async fn open(&self, is_draw: bool) -> Result<()> {
-        let sku = json!({ "sku": self.sku, "stock": LINE_UNITS, "hold_ttl_ms": OFFER_MS });
-        let (created, is_first) = self.routines.insist_counting(admin, &Call::post("/v1/skus", &sku)).await?;
-        let was_there = !is_first && created.problem().as_deref() == Some("sku-exists");
-        ensure!(created.status == 201 || was_there, "the SKU is not created: {created:?}");
+    pub(super) async fn set_line(&self, is_draw: bool, max_quantity: u32) -> Result<()> {
         let deadline = Instant::now() + INSISTED_FOR;
         loop {
-            let mut line = json!({ "order": "arrival", "per_second": OFFERS_PER_SECOND });
+            let mut line = json!({ "order": "arrival", "per_second": OFFERS_PER_SECOND, "max_quantity": max_quantity });
             if is_draw {
-                let now = self.routines.insist(api, &Call::get("/v1/time")).await?.expect(200)?["now_ms"].as_u64().context("no time")?;
+                let now = self.routines.now_ms().await?;
                 line["order"] = "draw".into();
                 line["draw_at"] = json!(Time(now + DRAWN_AFTER_MS));
                 line["beacon"] = "a number of the test".into();
@@ -129,7 +129,7 @@ impl Seller<'_> {
     }
 
     /// Enters the number once the list is frozen. Returns the board from before.
-    async fn draw(&self) -> Result<Board> {
+    pub(super) async fn draw(&self) -> Result<Board> {
         let frozen = self.board_when("the list is frozen", |board| board.draw.as_ref().is_some_and(|draw| draw.roll.is_some())).await?;
         let call = Call::post(format!("{}/draw", self.path()), &json!({ "beacon": rand::random::<u32>().to_string() }));
         let (drawn, is_first) = self.routines.insist_counting(admin, &call).await?;
@@ -172,7 +172,7 @@ fn is_removed(buyer: &str) -> bool {
     buyer.ends_with('1')
 }
 
-fn read<T: serde::de::DeserializeOwned>(body: Value) -> Result<T> {
+pub(super) fn read<T: serde::de::DeserializeOwned>(body: Value) -> Result<T> {
     Ok(serde_json::from_value(body)?)
 }
 

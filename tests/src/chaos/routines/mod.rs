@@ -1,14 +1,16 @@
-//! F28 to F31 and F33: what operators and shops do all the time, beside the faults of a round.
+//! F28 to F31 and F33 to F35: what operators and shops do all the time, beside the faults of a round.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
 //! the round. Only then does it count as fired.
 
 mod backups;
 mod certificates;
+mod choices;
 mod fairness;
 mod keys;
 mod lines;
 mod payments;
+mod presales;
 mod restores;
 
 use std::net::SocketAddr;
@@ -16,9 +18,10 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use holdfast_client::api::{Change, Event, Order};
-use holdfast_client::oracle::Ledger;
+use holdfast_client::oracle::{Ledger, Sales, Terms};
+use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -27,6 +30,7 @@ use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
 use super::limits::INSISTED_FOR;
 use super::plan::Plan;
+use super::recorder::Recorder;
 use super::site::Site;
 use super::tally::Tally;
 use crate::http::{self, Answer, Call};
@@ -56,6 +60,8 @@ pub struct Done {
     lines: Option<Result<Vec<fairness::Sale>>>,
     backups: Option<Result<Vec<backups::Taken>>>,
     payments: Option<Result<Vec<Paid>>>,
+    presales: Option<(Vec<presales::Presale>, Result<()>)>,
+    choices: Option<Result<Vec<choices::Sale>>>,
 }
 
 impl Routines {
@@ -67,14 +73,16 @@ impl Routines {
 
     /// Returns when each has completed its last act.
     pub async fn run(&self) -> Done {
-        let (keys, certificates, lines, backups, payments) = tokio::join!(
+        let (keys, certificates, lines, backups, payments, presales, choices) = tokio::join!(
             self.if_planned(FaultKind::F28, keys::come_and_go(self)),
             self.if_planned(FaultKind::F29, certificates::renew(self)),
             self.if_planned(FaultKind::F30, lines::sell(self)),
             self.if_planned(FaultKind::F31, backups::take(self)),
             self.if_planned(FaultKind::F33, payments::pay(self)),
+            self.if_planned(FaultKind::F34, presales::sell(self)),
+            self.if_planned(FaultKind::F35, choices::sell(self)),
         );
-        Done { keys, certificates, lines, backups, payments }
+        Done { keys, certificates, lines, backups, payments, presales, choices }
     }
 
     async fn if_planned<T>(&self, kind: FaultKind, routine: impl Future<Output = T>) -> Option<T> {
@@ -91,6 +99,19 @@ impl Routines {
             sleep(POLL_EVERY).await;
         }
         false
+    }
+
+    /// Creates a SKU from this request body.
+    async fn create(&self, body: &Value) -> Result<()> {
+        let (created, is_first) = self.insist_counting(admin, &Call::post("/v1/skus", body)).await?;
+        let was_there = !is_first && created.problem().as_deref() == Some("sku-exists");
+        ensure!(created.status == 201 || was_there, "{body} is not created: {created:?}");
+        Ok(())
+    }
+
+    /// Cluster time, in milliseconds.
+    async fn now_ms(&self) -> Result<u64> {
+        self.insist(api, &Call::get("/v1/time")).await?.expect(200)?["now_ms"].as_u64().context("no time")
     }
 
     /// Sends a call to one node after another until the answer is definite.
@@ -148,6 +169,13 @@ impl Done {
         }
     }
 
+    /// Adds the sales with a presale to what the oracle judges.
+    pub fn add_presales(&self, terms: &mut Vec<Terms>, sales: &mut Sales, recorder: &Recorder) {
+        for presale in self.presales.iter().flat_map(|(begun, _)| begun) {
+            presale.add_to(terms, sales, &mut recorder.book().history.names);
+        }
+    }
+
     /// Checks the rest against the whole change feed: `ledger`, and the `events` that bypass the oracle.
     pub async fn check(self, turn: &Turn, site: &Site, crowd: &Crowd, (ledger, events): (&Ledger, &[Event]), tally: &mut Tally) {
         if let Some(renewed) = self.certificates {
@@ -158,6 +186,13 @@ impl Done {
         }
         if let Some(paid) = self.payments {
             tally.note_all(FaultKind::F33, async { payments::check(&site.nodes.all(), &paid?).await }.await);
+        }
+        if let Some((begun, ended)) = self.presales {
+            let made = begun.iter().map(|presale| presale.made(ledger, &mut crowd.recorder.book().history.names));
+            tally.note_all(FaultKind::F34, ended.map(|()| made.collect()));
+        }
+        if let Some(sales) = self.choices {
+            tally.note_all(FaultKind::F35, async { choices::check(&site.nodes.all(), &sales?, events).await }.await);
         }
         if let Some(taken) = self.backups {
             tally.note_all(FaultKind::F31, async { restores::check(turn, site, &crowd.recorder, &taken?, (ledger, events)).await }.await);

@@ -1,12 +1,11 @@
 //! F33: orders get two payments each, at any nodes. The oracle does not know these orders, so their events bypass it.
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use serde_json::json;
 
-use super::{Routines, admin, api};
+use super::{Routines, api};
 use crate::chaos::fault::Made;
 use crate::chaos::limits::BETWEEN_PAYMENTS_MS;
-use crate::http::Call;
 use crate::nodes::Node;
 use crate::payments::{Paid, pay_twice};
 
@@ -17,9 +16,7 @@ pub(super) async fn pay(routines: &Routines) -> Result<Vec<Paid>> {
     let mut paid = Vec::new();
     while routines.next_turn(BETWEEN_PAYMENTS_MS).await {
         if paid.is_empty() {
-            let sku = json!({ "sku": SKU, "stock": 100_000, "hold_ttl_ms": 3_600_000 });
-            let created = routines.insist(admin, &Call::post("/v1/skus", &sku)).await?;
-            ensure!(created.status == 201 || created.problem().as_deref() == Some("sku-exists"), "the SKU is not created: {created:?}");
+            routines.create(&json!({ "sku": SKU, "stock": 100_000, "hold_ttl_ms": 3_600_000 })).await?;
         }
         paid.push(pay_twice(SKU, &format!("payer-{}", paid.len()), async |_, call| routines.insist(api, &call).await).await?);
     }

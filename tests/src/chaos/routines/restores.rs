@@ -1,12 +1,15 @@
 //! F31, at the end of a round: every backup is sound and as new as promised. Some are restored, and compared with the cluster that made them.
 
+use std::collections::{HashMap, HashSet};
+
 use anyhow::{Context, Result, bail, ensure};
 use holdfast_client::api::{Event, OrderStatus};
-use holdfast_client::oracle::{Asked, Change, Entry, Heard, History, Ledger, Name};
+use holdfast_client::oracle::{Asked, Change, Entry, Heard, History, Ledger, Name, Sales};
 use rand::seq::IndexedRandom;
 use serde_json::json;
 
 use super::backups::Taken;
+use super::is_definite;
 use crate::chaos::closing;
 use crate::chaos::fault::Made;
 use crate::chaos::limits::RESTORED;
@@ -14,8 +17,9 @@ use crate::chaos::protection::run_in;
 use crate::chaos::recorder::Recorder;
 use crate::chaos::shop::{self, HOT};
 use crate::chaos::site::Site;
+use crate::chaos::tour::{ADULT, COLLECTOR, TOUR};
 use crate::cluster::Cluster;
-use crate::http::{self, Call};
+use crate::http::{self, Call, Connection};
 use crate::keys::SECRET_FILE;
 use crate::limits::READY_WITHIN;
 use crate::options::ClusterOptions;
@@ -57,7 +61,7 @@ fn acknowledged_before(history: &History, until_us: u64) -> Vec<(Name, u64)> {
         .collect()
 }
 
-/// Starts a new cluster from the file. It must have the history and the stock of the old one at `index`, and sell.
+/// Starts a new cluster from the file. It must have the history, the stock and the sales of the old one at `index`, and sell.
 async fn restore(
     turn: &Turn,
     site: &Site,
@@ -77,12 +81,14 @@ async fn restore(
     run_in(cluster.dir(), program, &["verify", "--data", "node-1"]).await?;
     cluster.start_all().await?;
 
-    for ware in shop::wares() {
+    let (_, sales) = shop::terms(recorder, site.has_tour);
+    for ware in shop::wares(site.has_tour) {
         let (audit, due) =
-            (operator::Audit::of(cluster.admin(2), ware.sku).await?, sold_at(old, recorder.name(ware.sku), ware.stock, index));
+            (operator::Audit::of(cluster.admin(2), ware.sku).await?, sold_at(old, &sales, recorder.name(ware.sku), ware.stock, index));
         audit.ensure_conserved()?;
         ensure!((audit.stock, audit.confirmed) == due, "stock and confirmed units of {} were {due:?}, and are {audit:?}", ware.sku);
     }
+    check_sales(site, &cluster).await?;
     let end = json!({ "delta": 1, "reason": "delivery", "reference": closing::THE_END });
     let end = Call::post(format!("/v1/skus/{}/adjustments", HOT.sku), &end).header("idempotency-key", closing::THE_END);
     let order = json!({ "buyer": "restored", "lines": [{ "sku": HOT.sku, "quantity": 1 }] });
@@ -119,21 +125,43 @@ fn same_until(old: &Ledger, new: &Ledger, index: u64) -> Result<usize> {
     Ok(was.len())
 }
 
-/// The stock of a SKU and its confirmed units at `index`. Held ones say nothing: they expire in the restored cluster.
-fn sold_at(ledger: &Ledger, sku: Name, mut stock: u64, index: u64) -> (u64, u64) {
-    let (mut confirmed, mut cancelled) = (0, 0);
-    let units = |order: u32| {
-        ledger.orders()[order as usize].lines.iter().filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum::<u64>()
-    };
+/// The stock of a SKU and its confirmed units at `index`; of a sale, those of all goods under it. Held ones say nothing: they expire in the
+/// restored cluster.
+fn sold_at(ledger: &Ledger, sales: &Sales, sku: Name, mut stock: u64, index: u64) -> (u64, u64) {
+    let (mut confirmed, mut left) = (HashSet::new(), HashMap::new());
     for entry in entries_until(ledger, index) {
         match entry.change {
-            Change::Order(order, OrderStatus::Confirmed) => confirmed += units(order),
-            Change::Order(order, OrderStatus::Cancelled) => cancelled += units(order),
+            Change::Order(order, OrderStatus::Confirmed) => drop(confirmed.insert(order)),
+            Change::Order(order, OrderStatus::Cancelled) => drop(confirmed.remove(&order)),
+            Change::Reduced(number) => left.extend(ledger.reductions().get(number as usize).map(|part| (part.order, &part.left))),
             Change::Adjusted { sku: adjusted, stock: now, .. } if adjusted == sku => stock = now,
             _ => {}
         }
     }
-    (stock, confirmed.saturating_sub(cancelled))
+    let lines = confirmed.iter().flat_map(|order| left.get(order).copied().unwrap_or(&ledger.orders()[*order as usize].lines));
+    (stock, lines.filter(|line| sales.path(line.sku).any(|on| on == sku)).map(|line| u64::from(line.units)).sum())
+}
+
+/// Every restored SKU has the sale and the presales that it has in the old cluster, unless it had none yet. The tour remembers its buyers.
+async fn check_sales(site: &Site, restored: &Cluster) -> Result<()> {
+    let mut old = Connection::to(site.nodes.pick().admin);
+    let listed = http::read(&mut Connection::to(restored.admin(2)), "/v1/skus?limit=1000").await?;
+    for sku in listed["skus"].as_array().context("no list of SKUs")? {
+        let was = http::read(&mut old, &format!("/v1/skus/{}", sku["sku"].as_str().context("a SKU without a name")?)).await?;
+        // A presale is set together with the opening, after the creation.
+        let hours = ["opens_at", "presales"].into_iter().filter(|_| !sku["opens_at"].is_null());
+        let differs = ["kind", "sale", "unlimited", "per_buyer_limit"].into_iter().chain(hours).find(|field| sku[field] != was[field]);
+        ensure!(differs.is_none(), "{differs:?} differs: {was} has become {sku}");
+    }
+    if site.has_tour {
+        let order = json!({ "buyer": COLLECTOR, "lines": [{ "sku": ADULT.sku, "quantity": 1 }] });
+        let order = Call::post("/v1/orders", &order).header("idempotency-key", "one-more");
+        let definite = async || http::call(restored.api(2), &order).await.ok().filter(is_definite);
+        let answer = wait::until("an answer for a buyer at the limit", READY_WITHIN, definite).await?;
+        let is_refused = answer.problem().as_deref() == Some("buyer-limit") && answer.expect(409)?["sku"] == TOUR.sku;
+        ensure!(is_refused, "I11: a buyer at the limit of {} gets {answer:?}", TOUR.sku);
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -162,6 +190,8 @@ mod tests {
         assert_eq!(same_until(&old, &ledger(names, "ann", &[1, 2, 900]), 2).unwrap(), 2);
         assert!(same_until(&old, &ledger(names, "ann", &[1, 900]), 2).is_err());
         assert!(same_until(&old, &ledger(names, "bob", &[1, 2]), 2).is_err());
-        assert_eq!(sold_at(&old, names.number("x"), 10, 2), (10, 4));
+        let (mut sales, [x, sale, other]) = (Sales::default(), ["x", "sale", "other"].map(|sku| names.number(sku)));
+        sales.put(x, sale);
+        assert_eq!([x, sale, other].map(|sku| sold_at(&old, &sales, sku, 10, 2)), [(10, 4), (10, 4), (10, 0)]);
     }
 }
