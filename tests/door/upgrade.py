@@ -1,5 +1,9 @@
-"""A rolling upgrade under load from a released program, with killed leaders halfway; back, and forward again. Then the level rises."""
+"""A rolling upgrade under load from a released program, with killed leaders halfway; back, and forward again. Then the level rises.
 
+A sale is refused while an old member is there. Afterwards SKUs of the old release enter one.
+"""
+
+import secrets
 import subprocess
 import time
 from collections.abc import Callable
@@ -8,7 +12,7 @@ from contextlib import suppress
 from copy import copy
 from pathlib import Path
 
-from harness import NODES, PATIENCE_SECONDS, Checks, Cluster, arguments, running, until
+from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, Cluster, arguments, http, running, until
 
 LOAD = ("bench", "mix", "--check", "--skus=4", "--connections=18")
 # How long each mixture of builds sells.
@@ -16,6 +20,9 @@ MIXED_SECONDS = 1.5
 # Most restarts of a leader until a node of the other build is elected.
 ELECTIONS = 10
 DIRECTORY_REFUSED = 4
+SALE = {"sku": "drop", "kind": "sale", "stock": 3, "per_buyer_limit": 2}
+# The old release creates them, with ample stock.
+SIZES = ("size-41", "size-42")
 
 
 def knows(program: Path, command: str) -> bool:
@@ -24,6 +31,13 @@ def knows(program: Path, command: str) -> bool:
 
 def raise_level(cluster: Cluster) -> int:
     return int(cluster.run("level", "raise").split()[-1])
+
+
+def outcome(answer: Answer) -> str:
+    """The status of an order, or the name of a problem and its SKU."""
+    if "type" not in answer.body:
+        return str(answer.body.get("status"))
+    return f"{answer.body['type'].split(':')[-1]} {answer.body.get('sku', '')}".strip()
 
 
 class Upgrade:
@@ -86,6 +100,38 @@ class Upgrade:
         self.leader_of(giver)
         self.sells(f"the {giver} leader hands over to the {taker} node {target}", lambda: until("a transfer", has_handed_over))
 
+    def send(self, node: int, listener: str, method: str, path: str, body: object = None) -> Answer:
+        """Repeats a request for as long as the node asks for that."""
+        credential = self.shop_key if listener == "api" else self.cluster.operator_key
+        key, deadline = secrets.token_hex(8), time.monotonic() + PATIENCE_SECONDS
+        while True:
+            answer = http(method, self.cluster.url(node, listener) + path, body, credential, key)
+            if "retry_after_ms" not in answer.text or time.monotonic() > deadline:
+                return answer
+            time.sleep(answer.body["retry_after_ms"] / 1000)
+
+    def sale_is_refused(self) -> None:
+        for node in (node for node in NODES if self.builds[node] == "new"):
+            answer = self.send(node, "admin", "POST", "/v1/skus", SALE)
+            is_absent = self.send(node, "admin", "GET", "/v1/skus/drop").status == 404
+            self.checks.that(outcome(answer) == "older-member" and is_absent, f"node {node} refuses a sale: {answer.body.get('detail')}")
+
+    def old_skus_enter_a_sale(self) -> None:
+        created = self.send(1, "admin", "POST", "/v1/skus", SALE)
+        entered = [self.send(2, "admin", "PATCH", f"/v1/skus/{size}", {"sale": "drop"}).body.get("sale") for size in SIZES]
+        self.checks.that(created.status == 201 and entered == ["drop", "drop"], f"SKUs of the old release enter a new sale: {entered}")
+        sold = self.send(3, "admin", "PATCH", f"/v1/skus/{SKU}", {"sale": "drop"})
+        self.checks.that(outcome(sold) == "sku-in-use tee", f"one that has sold does not: {outcome(sold)}")
+        # The first two orders reach ann's limit, and bob's takes the last unit.
+        wanted = [("ann", "held"), ("ann", "held"), ("ann", "buyer-limit drop"), ("bob", "held"), ("cy", "sold-out drop")]
+        for number, (buyer, due) in enumerate(wanted):
+            node, size = NODES[number % len(NODES)], SIZES[number % len(SIZES)]
+            answer = self.send(node, "api", "POST", "/v1/orders", {"buyer": buyer, "lines": [{"sku": size, "quantity": 1}]})
+            self.checks.that(outcome(answer) == due, f"{buyer} orders {size} at node {node}: {outcome(answer)}")
+        audit = self.send(1, "admin", "GET", "/v1/skus/drop/audit").body
+        held = [sku["held"] for sku in audit["skus"]]
+        self.checks.that(audit["conserved"] and audit["held"] == 3 and held == [1, 2], f"the sale holds the sum of {held}")
+
     def forward_with_faults(self) -> None:
         for killed in ("old", "new"):
             self.replace_one("new")
@@ -95,6 +141,7 @@ class Upgrade:
                 if killed == "new":
                     self.transfer("old", "new")
             self.kill_leader(killed)
+            self.sale_is_refused()
         self.replace_one("new")
 
     def roll(self, build: str) -> None:
@@ -121,6 +168,8 @@ def main() -> None:
     has_keys = knows(args.older, "access")
     with running(args.older, args.base_port, access_secret=has_keys) as cluster, ThreadPoolExecutor() as pool:
         upgrade = Upgrade(cluster, args.holdfast, checks)
+        for size in SIZES:
+            cluster.run("sku", "create", size, "--stock", "1000")
         if has_keys:
             upgrade.shop_key = cluster.ask_for_keys()
             print(f"the old cluster asks for keys, at level {raise_level(cluster)}")
@@ -133,6 +182,7 @@ def main() -> None:
         upgrade.roll("new")
         checks.that((level := raise_level(cluster)) == newest, f"the level rises to {level}, and the newest is {newest}")
         upgrade.old_build_is_refused()
+        upgrade.old_skus_enter_a_sale()
         checks.that(not load.done(), "all this came while it sold")
         print(load.result())
         if has_keys:
