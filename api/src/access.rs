@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{Credential, Time, whole};
+use crate::{AccessRole, Credential, KeyRole, Time, role, whole};
 
 /// Whether callers need a key. Later modes ask for more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
@@ -18,18 +18,6 @@ pub enum AccessMode {
     Observe,
     /// Each call needs a key or a token that allows it.
     Keys,
-}
-
-/// What a key allows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum KeyRole {
-    /// All calls about orders, for the servers of a shop. Signs the tokens of buyers.
-    Shop,
-    /// All calls that only read, for dashboards and reports.
-    Viewer,
-    /// Every call.
-    Operator,
 }
 
 /// Whether a node has the access secret from which all keys are made.
@@ -47,7 +35,9 @@ pub enum AccessSecret {
 
 /// Answer to `GET /v1/access`, and to changes of it. Has no secrets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Access {
+#[schema(as = Access)]
+#[non_exhaustive]
+pub struct AccessInfo {
     /// Whether callers need a key.
     pub mode: AccessMode,
     /// Counts the changes. 0: nothing was ever set.
@@ -57,7 +47,7 @@ pub struct Access {
     /// Whether that node has the access secret.
     pub secret: AccessSecret,
     /// The keys, oldest first, with those that ended lately.
-    pub keys: Vec<AccessKey>,
+    pub keys: Vec<KeyInfo>,
     /// Buyers whose tokens are refused.
     pub refused_buyers: Vec<String>,
     /// Requests to this node since its start that mode `keys` would have refused. Counted in mode `observe`.
@@ -70,13 +60,18 @@ pub struct Access {
 
 /// A key without its secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct AccessKey {
+#[schema(as = AccessKey)]
+#[non_exhaustive]
+pub struct KeyInfo {
     /// Name of its holder.
     pub name: String,
     /// Tells apart the keys that the holder had. Never used again.
     pub number: u64,
-    /// What it allows.
+    /// What it allows at most: `operator` for a merchant, because the clients of release 0.2.0 know no other word.
     pub role: KeyRole,
+    /// What it allows. Absent from older nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
+    pub exact_role: Option<AccessRole>,
     /// When it was made.
     pub created_at: Time,
     /// When its secret was last given out.
@@ -110,12 +105,14 @@ pub struct PatchAccess {
 /// Body of `POST /v1/access/keys`. The same request gives the same key, as long as the key is valid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CreateKey {
+#[schema(as = CreateKey)]
+#[non_exhaustive]
+pub struct NewKey {
     /// Name of the key's holder.
     #[schema(pattern = "^[a-z0-9][a-z0-9_-]{0,31}$")]
     pub name: String,
     /// What the key allows.
-    pub role: KeyRole,
+    pub role: AccessRole,
 }
 
 /// Body of `POST /v1/access/keys/{name}/rotate`. May be absent.
@@ -134,7 +131,9 @@ pub struct RotateKey {
 
 /// A key with its secret: answer to `POST /v1/access/keys` and `POST /v1/access/keys/{name}/rotate`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct GivenKey {
+#[schema(as = GivenKey)]
+#[non_exhaustive]
+pub struct GivenKeyInfo {
     /// The key, as `Authorization: Bearer …` carries it. No node stores it.
     #[schema(value_type = String)]
     pub key: Credential,
@@ -142,11 +141,40 @@ pub struct GivenKey {
     pub name: String,
     /// Its number.
     pub number: u64,
-    /// What it allows.
+    /// What it allows at most: `operator` for a merchant, because the clients of release 0.2.0 know no other word.
     pub role: KeyRole,
+    /// What it allows. Absent from older nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
+    pub exact_role: Option<AccessRole>,
     /// When the holder's earlier key ends, if it is still valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_ends_at: Option<Time>,
+}
+
+impl KeyInfo {
+    /// A valid key that was made and given out at `created_at`.
+    pub fn new(name: String, number: u64, role: AccessRole, created_at: Time) -> Self {
+        Self { name, number, role: role.at_most(), exact_role: Some(role), created_at, given_at: created_at, ends_at: None, revoked: false }
+    }
+
+    /// Its role, as exactly as both the node and this build know it.
+    pub fn known_role(&self) -> AccessRole {
+        self.exact_role.unwrap_or(self.role.into())
+    }
+}
+
+impl NewKey {
+    /// A key for the holder `name`.
+    pub fn new(name: impl Into<String>, role: AccessRole) -> Self {
+        Self { name: name.into(), role }
+    }
+}
+
+impl GivenKeyInfo {
+    /// A key that replaces none.
+    pub fn new(key: Credential, name: String, number: u64, role: AccessRole) -> Self {
+        Self { key, name, number, role: role.at_most(), exact_role: Some(role), earlier_ends_at: None }
+    }
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -164,19 +192,10 @@ impl fmt::Display for AccessMode {
     }
 }
 
-impl fmt::Display for KeyRole {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Shop => "shop",
-            Self::Viewer => "viewer",
-            Self::Operator => "operator",
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{AccessKey, CreateKey, GivenKey};
 
     #[test]
     fn words_are_the_json_words() {
@@ -204,5 +223,14 @@ mod tests {
         let given = GivenKey { key, name: "ops".into(), number: 2, role: KeyRole::Operator, earlier_ends_at: None };
         assert!(!format!("{given:?}").contains("secret"));
         assert_eq!(serde_json::to_string(&given).unwrap(), r#"{"key":"ops.2.secret","name":"ops","number":2,"role":"operator"}"#);
+    }
+
+    #[test]
+    fn every_client_reads_a_key_of_a_newer_role_as_an_operators() {
+        let written = serde_json::to_string(&KeyInfo::new("anna".into(), 1, AccessRole::Merchant, Time(0))).unwrap();
+        assert_eq!(serde_json::from_str::<AccessKey>(&written).unwrap().role, KeyRole::Operator);
+        let role = |text: &str| serde_json::from_str::<KeyInfo>(text).unwrap().known_role();
+        assert_eq!((role(&written), role(&written.replace("merchant", "auditor"))), (AccessRole::Merchant, AccessRole::Operator));
+        assert!(serde_json::from_str::<NewKey>(r#"{"name":"a","role":"auditor"}"#).is_err());
     }
 }

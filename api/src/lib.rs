@@ -16,16 +16,17 @@
 //! | `problem_type`, `problem_kind`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability` | stock |
 //! | `sale` | sales over several SKUs, and presales |
-//! | `order`, `batch`, `order_list`, `event` | orders |
+//! | `order`, `batch`, `order_list`, `order_history`, `event` | orders |
 //! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
-//! | `overview` | what the console shows |
+//! | `overview`, `sku_table` | what the console shows |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `gap` | gaps in the history of orders |
 //! | `compat` | released types that have a successor |
 //! | `backup` | the query of a backup |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
+//! | `role`, `caller` | the roles of keys; who asks, and what a buyer has |
 //! | `order_limits` | how much callers may order |
 //! | `alarms` | the alarms that `holdfast status` and the console share; not part of the contract |
 //! | `fuzz` | fuzz targets; not part of the product |
@@ -40,6 +41,7 @@ mod availability;
 mod backup;
 mod batch;
 mod beacon_format;
+mod caller;
 mod cluster;
 mod cluster_health;
 mod compat;
@@ -57,6 +59,7 @@ mod line;
 mod line_record;
 mod members;
 mod order;
+mod order_history;
 mod order_limits;
 mod order_list;
 mod overview;
@@ -67,8 +70,10 @@ mod problem;
 mod problem_kind;
 mod problem_reference;
 mod problem_type;
+mod role;
 mod sale;
 mod sku;
+mod sku_table;
 mod time;
 mod whole;
 
@@ -80,6 +85,7 @@ pub use availability::*;
 pub use backup::*;
 pub use batch::*;
 pub use beacon_format::*;
+pub use caller::*;
 pub use cluster::*;
 pub use cluster_health::*;
 pub use compat::*;
@@ -92,6 +98,7 @@ pub use line::*;
 pub use line_record::*;
 pub use members::*;
 pub use order::*;
+pub use order_history::*;
 pub use order_limits::*;
 pub use order_list::*;
 pub use overview::*;
@@ -101,7 +108,9 @@ pub use problem::*;
 pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
+pub use role::*;
 pub use sale::*;
 pub use sku::*;
+pub use sku_table::*;
 pub use time::*;
 pub use whole::whole_digits;

@@ -39,7 +39,7 @@ pub struct Overview {
     pub skus: Vec<SkuOverview>,
     /// Number of matching SKUs, whatever `limit` is.
     pub matching: u64,
-    /// Units in held orders, of all SKUs.
+    /// Units in held orders, of all goods.
     pub held: u64,
     /// A few events of the last log entries, newest first. Empty while the node reaches no majority.
     #[schema(value_type = Vec<crate::ChangeEvent>)]

@@ -32,6 +32,8 @@ pub const ORDERS: &str = "/v1/orders";
 pub const ORDERS_BATCH: &str = "/v1/orders/batch";
 /// Read an order.
 pub const ORDER: &str = "/v1/orders/{id}";
+/// The events of an order.
+pub const ORDER_HISTORY: &str = "/v1/orders/{id}/history";
 /// Confirm a held order: its units are sold.
 pub const CONFIRM: &str = "/v1/orders/{id}/confirm";
 /// Release a held order: its units go back to stock.
@@ -46,6 +48,12 @@ pub const EVENTS: &str = "/v1/events";
 pub const TIME: &str = "/v1/time";
 /// Members, counters, sales and alarms in one answer.
 pub const OVERVIEW: &str = "/v1/overview";
+/// SKUs and sales with their totals, sorted and paged.
+pub const SKU_TABLE: &str = "/v1/overview/skus";
+/// Who asks, and which calls that caller may make.
+pub const ME: &str = "/v1/me";
+/// What the buyer of a token has of a SKU.
+pub const HOLDINGS: &str = "/v1/me/skus/{sku}";
 /// The console: a page for operators.
 pub const CONSOLE: &str = "/console";
 /// The shop page of a SKU: a page for buyers.

@@ -105,6 +105,7 @@
 //! | `line`, `draw` | the calls of lines; recomputes a draw |
 
 mod access;
+mod back_office;
 mod backup;
 #[cfg(feature = "bench")]
 pub mod bench;

@@ -63,6 +63,7 @@ pub use log::writer::LOG_TIME;
 pub use orders::acts::StoredAct;
 pub use orders::aside::{OrderDamage, set_aside_in};
 pub use orders::backfill::PageBlock;
+pub use orders::biography::{Biography, OrderChange, OrderEvent};
 pub use orders::changes::Changes;
 pub use orders::listing::{BuyerChain, ListPage, Query};
 pub use orders::options::Annotations;

@@ -95,6 +95,9 @@ pub const LIST_SCAN: usize = 512;
 /// A listing call begins no further region after this many lists of marks; it reads at least one region.
 pub const LIST_SCAN_MARKS: usize = 512;
 
+/// Most pages in which one call searches for overwritten changes of an order's status: those of the largest round of the writer.
+pub const BIOGRAPHY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
+
 /// Most orders that one listing call returns.
 pub const LIST_MAX: usize = 1_000;
 

@@ -1,5 +1,6 @@
 //! Released types that have a successor. They never change, so that struct literals and exhaustive matches keep compiling.
 
+mod access;
 mod event;
 mod line;
 mod lists;
@@ -8,6 +9,7 @@ mod requests;
 mod sku;
 mod stock;
 
+pub use access::*;
 pub use event::*;
 pub use line::*;
 pub use lists::*;

@@ -4,7 +4,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use holdfast_api::headers::{CONTENT_DIGEST, SIGNATURE, SIGNATURE_INPUT};
-use holdfast_api::{CreateKey, PatchAccess};
+use holdfast_api::{NewKey, PatchAccess};
 
 use crate::proof::{self, Prover};
 use crate::{Identity, Keyring, Mode, PolicyDoc, Role, Root, Signature, check_digest, token};
@@ -13,7 +13,7 @@ const NOW_MS: u64 = 1_800_000_000_000;
 
 /// A policy with the key `shop.1`, its keyring, and what signs with that key.
 fn shop() -> (PolicyDoc, Keyring, Prover) {
-    let (root, key) = (Root::of(&[7; 32]), CreateKey { name: "shop".into(), role: Role::Shop });
+    let (root, key) = (Root::of(&[7; 32]), NewKey::new("shop", Role::Shop));
     let (policy, given) = PolicyDoc::default().create_key(&key, Some(&root), NOW_MS).expect("a first key");
     let patch = PatchAccess { mode: Some(Mode::Keys), refuse_buyers: vec!["eve".into()], ..PatchAccess::default() };
     let policy = policy.patch(&patch, Some(&root)).expect("a valid patch");

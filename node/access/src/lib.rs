@@ -4,7 +4,7 @@
 //!
 //! | credential | example | parent |
 //! |---|---|---|
-//! | key of a shop, a viewer or an operator | `shop-web.1.PROOF` | the access secret, a file on every node |
+//! | key of a shop, a viewer, a merchant or an operator | `shop-web.1.PROOF` | the access secret, a file on every node |
 //! | key of whoever has that file | `root.1797626345.PROOF`, valid until this second | the same |
 //! | token of a buyer | a JSON Web Token (HS256) whose `kid` is `shop-web.1` | the PROOF of that shop key |
 //!
@@ -38,7 +38,7 @@ mod steps;
 mod tests;
 mod token;
 
-pub use holdfast_api::{AccessMode as Mode, KeyRole as Role};
+pub use holdfast_api::{AccessMode as Mode, AccessRole as Role};
 pub use key_name::KeyName;
 pub use keyring::{Identity, Keyring};
 pub use policy::PolicyDoc;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use holdfast_api::{Access, AccessKey, Time};
+use holdfast_api::{AccessInfo, KeyInfo, Time};
 use holdfast_inventory::{Level, MAX_NAME_BYTES, MAX_POLICY_BYTES};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -97,8 +97,11 @@ impl PolicyDoc {
         if level < Level::SAFEGUARDS { Self { replaced_checks: Vec::new(), ..self } } else { self }
     }
 
-    /// The level that the ids of the refused buyers need.
+    /// The level that the roles and the ids of the refused buyers need. An older build would take a merchant's key for no key.
     pub fn level(&self) -> Level {
+        if self.keys.iter().any(|key| key.role.known() == Some(Role::Merchant)) {
+            return Level::MERCHANTS;
+        }
         if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::SAFEGUARDS } else { Level::ACCESS }
     }
 
@@ -113,9 +116,12 @@ impl PolicyDoc {
     }
 
     /// The policy for operators. What only the answering node knows stays at its default.
-    pub fn describe(&self, version: u64) -> Access {
-        let keys = self.keys.iter().filter_map(KeyEntry::describe).collect();
-        Access { mode: self.mode(), version, keys, refused_buyers: self.refused_buyers.iter().cloned().collect(), ..Access::default() }
+    pub fn describe(&self, version: u64) -> AccessInfo {
+        let mut access = AccessInfo::default();
+        (access.mode, access.version) = (self.mode(), version);
+        access.keys = self.keys.iter().filter_map(KeyEntry::describe).collect();
+        access.refused_buyers = self.refused_buyers.iter().cloned().collect();
+        access
     }
 }
 
@@ -138,16 +144,10 @@ impl KeyEntry {
         !self.revoked && self.ends_ms.is_none_or(|ends| now_ms < ends)
     }
 
-    fn describe(&self) -> Option<AccessKey> {
-        Some(AccessKey {
-            name: self.name.clone(),
-            number: self.number,
-            role: self.role.known()?,
-            created_at: Time(self.created_ms),
-            given_at: Time(self.given_ms),
-            ends_at: self.ends_ms.map(Time),
-            revoked: self.revoked,
-        })
+    fn describe(&self) -> Option<KeyInfo> {
+        let mut key = KeyInfo::new(self.name.clone(), self.number, self.role.known()?, Time(self.created_ms));
+        (key.given_at, key.ends_at, key.revoked) = (Time(self.given_ms), self.ends_ms.map(Time), self.revoked);
+        Some(key)
     }
 }
 
@@ -187,6 +187,14 @@ mod tests {
         assert_eq!((shown.keys[0].ends_at, shown.keys[1].given_at), (Some(Time(90)), Time(30)));
         assert_eq!(PolicyDoc::read(b"").unwrap(), PolicyDoc::default());
         assert!(PolicyDoc::read(b"{").is_err());
+    }
+
+    #[test]
+    fn a_merchant_is_written_as_a_word_and_needs_its_level() {
+        let written = WRITTEN.replace(r#""role":"shop""#, r#""role":"merchant""#);
+        let policy = PolicyDoc::read(written.as_bytes()).unwrap();
+        assert_eq!((policy.keys[0].role.known(), policy.write().unwrap()), (Some(Role::Merchant), written.into_bytes()));
+        assert_eq!((policy.level(), PolicyDoc::read(WRITTEN.as_bytes()).unwrap().level()), (Level(8), Level::ACCESS));
     }
 
     #[test]

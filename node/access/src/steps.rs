@@ -1,6 +1,6 @@
 //! Changes of the policy: each makes the next document from the current one. If both are equal, there is nothing to write.
 
-use holdfast_api::{CreateKey, GivenKey, PatchAccess, RotateKey, Time};
+use holdfast_api::{GivenKeyInfo, NewKey, PatchAccess, RotateKey, Time};
 
 use crate::key_name::{KeyName, ROOT};
 use crate::limits::{
@@ -43,7 +43,7 @@ impl PolicyDoc {
     /// Makes a key, or gives the holder's key again.
     ///
     /// The document remembers when a secret was given out, so each such request is a change: it appears in the audit log.
-    pub fn create_key(&self, key: &CreateKey, root: Option<&Root>, now_ms: u64) -> Result<(Self, GivenKey), PolicyRefusal> {
+    pub fn create_key(&self, key: &NewKey, root: Option<&Root>, now_ms: u64) -> Result<(Self, GivenKeyInfo), PolicyRefusal> {
         let mut next = self.clone();
         let root = next.bind(root)?;
         KeyName::new(&key.name, 0)?;
@@ -60,7 +60,13 @@ impl PolicyDoc {
     }
 
     /// Replaces a key by a new one.
-    pub fn rotate_key(&self, name: &str, rotate: &RotateKey, root: Option<&Root>, now_ms: u64) -> Result<(Self, GivenKey), PolicyRefusal> {
+    pub fn rotate_key(
+        &self,
+        name: &str,
+        rotate: &RotateKey,
+        root: Option<&Root>,
+        now_ms: u64,
+    ) -> Result<(Self, GivenKeyInfo), PolicyRefusal> {
         let grace_ms = rotate.grace_ms.unwrap_or(0);
         if u128::from(grace_ms) > MAX_GRACE.as_millis() {
             return Err(PolicyRefusal::Grace);
@@ -163,13 +169,15 @@ impl PolicyDoc {
     }
 
     /// The secret of key `number`, which is one of the document.
-    fn give(&mut self, number: u64, root: &Root, now_ms: u64) -> Result<GivenKey, PolicyRefusal> {
+    fn give(&mut self, number: u64, root: &Root, now_ms: u64) -> Result<GivenKeyInfo, PolicyRefusal> {
         let unknown = || PolicyRefusal::Unknown { name: number.to_string() };
         let entry = self.keys.iter_mut().find(|entry| entry.number == number).ok_or_else(unknown)?;
         entry.given_ms = now_ms.max(entry.given_ms + 1);
         let (key, name, role) = (root.key(&entry.key_name()?), entry.name.clone(), entry.role.known().ok_or_else(unknown)?);
         let earlier = self.keys.iter().filter(|entry| entry.name == name && entry.number != number && entry.is_valid_at(now_ms));
         let earlier_ends_at = earlier.filter_map(|entry| entry.ends_ms).max().map(Time);
-        Ok(GivenKey { key, name, number, role, earlier_ends_at })
+        let mut given = GivenKeyInfo::new(key, name, number, role);
+        given.earlier_ends_at = earlier_ends_at;
+        Ok(given)
     }
 }

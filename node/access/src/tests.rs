@@ -1,6 +1,6 @@
 //! Credentials and policies together: keys live as long as the policy says, and tokens made by `PyJWT` are judged as the manual says.
 
-use holdfast_api::{AccessSecret, CreateKey, GivenKey, PatchAccess, ProblemType, RotateKey, Time};
+use holdfast_api::{AccessSecret, GivenKeyInfo, NewKey, PatchAccess, ProblemType, RotateKey, Time};
 
 use super::*;
 use crate::limits::{MAX_ENDED_KEYS, MAX_KEYS, MAX_REFUSED_BUYERS, MAX_REPLACED_SECRETS};
@@ -12,12 +12,12 @@ fn root() -> Root {
     Root::of(&[7; 32])
 }
 
-fn create(policy: &PolicyDoc, name: &str, role: Role) -> (PolicyDoc, GivenKey) {
-    policy.create_key(&CreateKey { name: name.into(), role }, Some(&root()), NOW).unwrap()
+fn create(policy: &PolicyDoc, name: &str, role: Role) -> (PolicyDoc, GivenKeyInfo) {
+    policy.create_key(&NewKey::new(name, role), Some(&root()), NOW).unwrap()
 }
 
 /// `shop-web.1` was replaced by `shop-web.2` a moment ago and is still valid for a minute. `ops.3` is an operator.
-fn policy() -> (PolicyDoc, [GivenKey; 3]) {
+fn policy() -> (PolicyDoc, [GivenKeyInfo; 3]) {
     let (policy, first) = create(&PolicyDoc::default(), "shop-web", Role::Shop);
     let rotate = RotateKey { number: None, grace_ms: Some(60_000) };
     let (policy, second) = policy.rotate_key("shop-web", &rotate, Some(&root()), NOW).unwrap();
@@ -161,7 +161,7 @@ fn a_lost_answer_is_given_again_and_leaves_a_trace() {
     let (again, second) = create(&policy, "shop-web", Role::Shop);
     assert_eq!(first, second);
     assert_ne!(policy, again, "the audit log shows who fetched a key");
-    let error = policy.create_key(&CreateKey { name: "shop-web".into(), role: Role::Operator }, Some(&root()), NOW).unwrap_err();
+    let error = policy.create_key(&NewKey::new("shop-web", Role::Operator), Some(&root()), NOW).unwrap_err();
     assert_eq!((error.kind(), error.pointer()), (ProblemType::KeyExists, None));
 
     let rotate = RotateKey { number: Some(1), grace_ms: None };
@@ -178,7 +178,7 @@ fn a_lost_answer_is_given_again_and_leaves_a_trace() {
 #[test]
 fn a_change_that_makes_no_sense_is_refused() {
     let (policy, _) = policy();
-    let create = |name: &str| policy.create_key(&CreateKey { name: name.into(), role: Role::Shop }, Some(&root()), NOW).unwrap_err();
+    let create = |name: &str| policy.create_key(&NewKey::new(name, Role::Shop), Some(&root()), NOW).unwrap_err();
     assert_eq!((create("Shop").pointer(), create("root")), (Some("/name"), PolicyRefusal::Reserved));
     assert_eq!(policy.revoke_key("shop-wbe").unwrap_err().kind(), ProblemType::UnknownKey);
     assert_eq!(policy.revoke_key("shop-web.7").unwrap_err().kind(), ProblemType::UnknownKey);
@@ -205,7 +205,7 @@ fn a_new_secret_ends_all_keys() {
     let keyring = Keyring::new(&renewed, Some(&other));
     assert_eq!((keyring.mode(), keyring.secret()), (Mode::Keys, AccessSecret::Right));
     assert_eq!(identify(&keyring, shop.key.reveal(), NOW), Err(Refused::UnknownKey));
-    let (_, key) = renewed.create_key(&CreateKey { name: "shop-web".into(), role: Role::Shop }, Some(&other), NOW).unwrap();
+    let (_, key) = renewed.create_key(&NewKey::new("shop-web", Role::Shop), Some(&other), NOW).unwrap();
     assert_eq!(key.number, 4, "numbers are never used again");
 }
 
@@ -264,7 +264,7 @@ fn the_policy_is_bounded_and_its_fullest_document_can_be_written() {
     for number in 0..MAX_KEYS {
         policy = create(&policy, &format!("{number:0>32}"), Role::Operator).0;
     }
-    let one_more = CreateKey { name: "one-more".into(), role: Role::Shop };
+    let one_more = NewKey::new("one-more", Role::Shop);
     assert_eq!(policy.create_key(&one_more, Some(&root()), NOW).unwrap_err(), PolicyRefusal::TooManyKeys);
     let refuse = |from: usize| {
         let buyers = (from..from + MAX_REFUSED_BUYERS).map(|number| format!("{number:0>64}")).collect();

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use holdfast_api::alarms::{cluster_alarms, health_alarms, in_words};
-use holdfast_client::api::{Access, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, ProblemType, Standing};
+use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, ProblemType, Standing};
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use serde::Serialize;
@@ -44,7 +44,7 @@ struct Status {
     changes: Vec<MemberChange>,
     /// Who may ask; absent if everybody may.
     #[serde(skip_serializing_if = "Option::is_none")]
-    access: Option<Access>,
+    access: Option<AccessInfo>,
     /// What the members say about themselves; absent if the node runs an older build.
     #[serde(skip_serializing_if = "Option::is_none")]
     health: Option<ClusterHealth>,
@@ -94,7 +94,7 @@ async fn read((client, for_health): &(Client, Client)) -> Result<Status, Failure
         sku::audits(client),
         async { if has_leader { changes(client).await } else { Ok(Vec::new()) } },
         // A node of an older build does not know the call, and needs no keys.
-        async { if has_leader { client.access().await.ok() } else { None } },
+        async { if has_leader { client.access_info().await.ok() } else { None } },
     );
     let health = match health {
         Ok(health) => Some(health),
@@ -147,7 +147,7 @@ async fn changes(client: &Client) -> Result<Vec<MemberChange>, ClientError> {
     }
 }
 
-fn access_line(access: &Access) -> String {
+fn access_line(access: &AccessInfo) -> String {
     match access.mode {
         AccessMode::Observe => format!("observe; `keys` would have refused {} requests to node {}", access.would_refuse, access.node),
         mode => mode.to_string(),

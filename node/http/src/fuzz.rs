@@ -153,7 +153,7 @@ pub fn request_body(body: &[u8]) {
         check::<api::DrawLine>,
         check::<api::PatchLimits>,
         check::<api::PatchAccess>,
-        check::<api::CreateKey>,
+        check::<api::NewKey>,
         check::<api::RotateKey>,
         check::<api::PatchMember>,
     ];

@@ -15,8 +15,8 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
-//! | `orders`, `skus`, `availability`, `line`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
+//! | `cors`, `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
+//! | `orders`, `skus`, `availability`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
 //! | `pages` | the console and the shop page |
 //! | `gate` | who may make which call |
 //! | `app` | what the handlers share |
@@ -27,12 +27,14 @@ mod access;
 mod app;
 mod availability;
 mod cluster;
+mod cors;
 mod fast;
 mod feed;
 mod front;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod gate;
+mod holdings;
 pub mod limits;
 mod line;
 pub mod metrics;
@@ -51,9 +53,11 @@ mod tests;
 pub mod throttle;
 
 pub use app::HttpLimits;
+pub use cors::Cors;
 pub use fast::FastOrders;
 pub use front::Front;
 pub use gate::Gate;
+pub use request::listed_origin::Origin;
 pub use request::origin::AdminNames;
 pub use router::{endpoint_table, openapi_document};
 pub use starting::Entrance;

@@ -99,6 +99,10 @@ pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_PROOF_AGE.0
 pub const PROOF_LOOK: Duration = Duration::from_secs(1);
 /// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;
+/// Time for which a browser may keep the answer to a preflight. A page of an origin that is no longer listed can read nothing meanwhile.
+pub const PREFLIGHT_KEPT: Duration = Duration::from_hours(2);
+/// Most orders in the answer that says what a buyer has of a SKU.
+pub const MAX_HELD_SHOWN: usize = 20;
 /// Most backups that a node sends at a time.
 pub const MAX_BACKUPS: usize = 1;
 /// Most tickets that one page of a list of places looks at.

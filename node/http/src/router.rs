@@ -8,16 +8,16 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use bytes::Bytes;
-use holdfast_api::ProblemType;
+use holdfast_api::{CallerInfo, ProblemType};
 use http::header::CACHE_CONTROL;
 use http::request::Parts;
 use http::{HeaderValue, Method, StatusCode};
 
 use crate::gate::{Caller, Gate, endpoints};
 use crate::port::Port;
-use crate::reply::{Reply, json_bytes};
-use crate::spec::{Answer, Call, Listener, Permission, openapi, table};
-use crate::{access, availability, cluster, feed, line, orders, pages, skus};
+use crate::reply::{Reply, json_answer, json_bytes};
+use crate::spec::{Answer, Call, Guard, Listener, Permission, json, openapi, table};
+use crate::{access, availability, cluster, feed, holdings, line, orders, pages, skus};
 
 /// Defines [`TOPICS`] and `all_routes` from one list, so that no endpoint is served without being described.
 macro_rules! topics {
@@ -36,6 +36,7 @@ topics! {
     "Availability": availability,
     "Orders": orders,
     "Lines": line,
+    "What a buyer has": holdings,
     "Events": feed,
     "Access and rate limits": access,
     "The cluster": cluster,
@@ -45,6 +46,11 @@ topics! {
 endpoints! {
     /// Returns this document.
     OPENAPI = "openapi" GET OPENAPI => serve_openapi { listener: Listener::Both, may: Permission::Anyone, answer: Answer::Object }
+    /// Tells the caller who it is, and which operations it may use on this listener.
+    READ_CALLER = "readCaller" GET ME => me_on_admin | on api me_on_api {
+        listener: Listener::Both, may: Permission::Anyone, guard: Guard::NamesCaller, answer: json::<CallerInfo>(),
+        problems: &[ProblemType::Unauthorized, ProblemType::SignatureInvalid, ProblemType::Overloaded],
+    }
 }
 
 /// The rows of all endpoints.
@@ -81,6 +87,14 @@ async fn serve_openapi<P: Port>(_: Caller<P>) -> Response {
     // It changes only with an upgrade.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("max-age=3600"));
     response
+}
+
+async fn me_on_admin<P: Port>(caller: Caller<P>) -> Response {
+    json_answer(StatusCode::OK, &caller.introduction(calls()))
+}
+
+async fn me_on_api<P: Port>(caller: Caller<P>) -> Response {
+    json_answer(StatusCode::OK, &caller.introduction(calls().filter(|call| call.is_served_by(Listener::Both))))
 }
 
 /// The router of `listener`.

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use futures_util::future::LocalBoxFuture;
 use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
-use holdfast_node_http::{Entrance, FastOrders, Front};
+use holdfast_node_http::{Cors, Entrance, FastOrders, Front, Origin};
 use holdfast_node_listen as listen;
 use holdfast_node_listen::{ListenConfig, NoFastPath, Tls};
 use holdfast_node_process::log;
@@ -67,13 +67,13 @@ impl Entrances {
     fn serve(
         &self,
         listeners: (TcpListener, TcpListener),
-        common: &ListenConfig,
+        (common, origins): (&ListenConfig, &[Origin]),
         share: Share,
         [leaving, stop]: [&CancellationToken; 2],
     ) -> JoinHandle<()> {
         let (api, admin) = listeners;
         let bounds = ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving: leaving.clone(), ..common.clone() };
-        let api = listen::serve(api, self.api.clone(), self.fast.clone(), bounds, stop.clone());
+        let api = listen::serve(api, Cors::new(origins, self.api.clone()), Cors::new(origins, self.fast.clone()), bounds, stop.clone());
         let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, ..common.clone() };
         let admin = listen::serve(admin, self.admin.clone(), NoFastPath, bounds, stop.clone());
         tokio::spawn(async move {
@@ -112,7 +112,7 @@ async fn run(options: ServeOptions) -> Result<(), ServeError> {
     }
     // Both listeners share its certificate and its memory for requests.
     let common = ListenConfig { tls, ..wiring::listen_config(http) };
-    let serving = entrances.serve((listeners.api, listeners.admin), &common, share, [&leaving, &http_stop]);
+    let serving = entrances.serve((listeners.api, listeners.admin), (&common, &http.cors_origins), share, [&leaving, &http_stop]);
     let Node { runtime, raft, gate, metrics } = tokio::select! {
         biased;
         () = options.stop.cancelled() => return Ok(()),

@@ -1,6 +1,6 @@
 //! The access policy of a restored cluster. A backup does not know what was revoked after it, so the operator is told which keys work.
 
-use holdfast_api::{AccessKey, AccessMode};
+use holdfast_api::{AccessMode, KeyInfo};
 use holdfast_inventory::{Inventory, Stamp};
 use holdfast_node_access::{PolicyDoc, PolicyRefusal, Root};
 use holdfast_node_cli::failure::Failure;
@@ -21,9 +21,9 @@ const NEEDS_NEW_SECRET: &str = "with an earlier time, tokens and keys that have 
 pub(super) struct Keys {
     mode: AccessMode,
     /// Keys that the new cluster accepts.
-    revived: Vec<AccessKey>,
+    revived: Vec<KeyInfo>,
     /// Keys that were made from another access secret than the configured one.
-    ended: Vec<AccessKey>,
+    ended: Vec<KeyInfo>,
     #[serde(skip)]
     pub(super) policy: Vec<u8>,
     /// Whether the new cluster has a key of the old one that is not revoked. It may have expired.
@@ -60,7 +60,7 @@ impl Keys {
             ("valid keys", &self.revived, "revoke again those that you revoked or replaced after the backup"),
             ("ended keys", &self.ended, "the configuration names another access secret, so create them anew"),
         ] {
-            let keys: Vec<String> = keys.iter().map(|key| format!("{}.{} ({})", key.name, key.number, key.role)).collect();
+            let keys: Vec<String> = keys.iter().map(|key| format!("{}.{} ({})", key.name, key.number, key.known_role())).collect();
             fields.extend((!keys.is_empty()).then(|| (name, format!("{}: {advice}", keys.join(", ")))));
         }
         fields

@@ -3,7 +3,7 @@
 use std::io;
 
 use bytes::Bytes;
-use holdfast_inventory::{LogIndex, OrderRef};
+use holdfast_inventory::LogIndex;
 use serde::{Deserialize, Serialize};
 
 use super::core::OrderCore;
@@ -11,7 +11,6 @@ use super::keys::page_key;
 use super::memtable::Memtable;
 use super::pages::{Page, Puts, derive};
 use super::place::{Missing, Place, after};
-use super::statuses::{ByOrder, group_of, stored};
 use crate::limits::MISSING_RANGES;
 
 /// Pages of a range that one peer sends to another. Each page has its own checksum.
@@ -108,7 +107,7 @@ impl OrderCore {
         Ok(())
     }
 
-    /// Adds an old page. Statuses that later events have set stay.
+    /// Adds an old page. Its statuses are stored beside those of later events: readers take the newest, and a biography needs all.
     fn install_page(&self, page: &Page, value: &Bytes) -> io::Result<()> {
         let mut puts = Puts::default();
         derive(page.first, page.stamp, &page.events, &mut puts);
@@ -116,22 +115,7 @@ impl OrderCore {
         memtable.put((page_key(page.first), value[..].into()));
         puts.items.into_iter().for_each(|put| memtable.put(put));
         puts.marks.into_iter().for_each(|(page, skus)| memtable.put_marks(page, skus));
-        // The memtable stays locked between reading and changing a status, so that no newer one is lost.
-        let mut read: Option<(OrderRef, ByOrder)> = None;
-        for (order, status) in puts.statuses {
-            let group = group_of(order);
-            let known = match (memtable.status(order), &read) {
-                (Some(known), _) => Some(known),
-                (None, Some((of, statuses))) if *of == group => statuses.get(&order).copied(),
-                (None, _) => {
-                    let (_, statuses) = read.insert((group, stored(&self.engine, group)?));
-                    statuses.get(&order).copied()
-                }
-            };
-            if known.is_none_or(|known| known.at < status.at) {
-                memtable.put_status(order, status);
-            }
-        }
+        puts.statuses.into_iter().for_each(|(order, status)| memtable.put_status(order, status));
         Ok(())
     }
 }

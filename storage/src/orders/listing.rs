@@ -12,7 +12,7 @@
 
 use std::io;
 
-use holdfast_inventory::{BuyerHash, OrderRef, SkuId};
+use holdfast_inventory::{BuyerHash, Line, OrderRef, SkuId};
 
 use super::core::OrderCore;
 use super::keys::{buyer_key, page_key, place_of};
@@ -38,8 +38,8 @@ pub struct BuyerChain {
 /// Which orders to list. All given conditions must hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
-    /// Orders that were accepted with a line of this SKU.
-    pub sku: Option<SkuId>,
+    /// Orders that were accepted with a line of one of these SKUs, which ascend; all if empty.
+    pub skus: Vec<SkuId>,
     /// Orders of this buyer.
     pub buyer: Option<BuyerChain>,
     /// Orders with this text as [`OrderOption::Reference`](holdfast_inventory::OrderOption::Reference).
@@ -66,9 +66,14 @@ pub struct ListPage {
 }
 
 impl Query {
+    /// Whether an order that was accepted with these lines has one of the SKUs.
+    pub fn takes_lines(&self, lines: &[Line]) -> bool {
+        self.skus.is_empty() || lines.iter().any(|line| self.skus.binary_search(&line.sku).is_ok())
+    }
+
     pub(crate) fn takes(&self, stored: &StoredOrder) -> bool {
         let order = &stored.order;
-        self.sku.is_none_or(|sku| stored.accepted_lines.iter().any(|line| line.sku == sku))
+        self.takes_lines(&stored.accepted_lines)
             && self.buyer.as_ref().is_none_or(|buyer| *order.buyer == *buyer.name)
             && self.reference.as_ref().is_none_or(|reference| stored.options.reference() == Some(reference))
             && (self.statuses.is_empty() || self.statuses.contains(&stored.status.status.word()) || self.may_lack_change(order.at))
@@ -100,7 +105,7 @@ struct Holes {
 
 impl Holes {
     fn of(memtable: &Memtable, query: &Query) -> Self {
-        let begin = query.sku.map_or(FIRST, |sku| memtable.begin_of(sku));
+        let begin = query.skus.first().map_or(FIRST, |oldest| memtable.begin_of(*oldest));
         let (lost, awaited) =
             memtable.missing.iter().filter(|range| range.meets(begin, END)).partition(|range| range.is_within(&query.lost));
         Self { begin, awaited, lost }
@@ -165,11 +170,11 @@ impl OrderCore {
         Ok(ListPage { next: older.next, ..list })
     }
 
-    /// Walks backwards through the pages with the SKU's marks, or through all.
+    /// Walks backwards through the pages with the marks of the SKUs, or through all.
     fn list_pages(&self, query: &Query) -> io::Result<ListPage> {
         let mut list = ListPage::default();
         let (mut end, mut reader) = (query.end(), OrderReader::default());
-        let (mut marked, mut lists) = (query.sku.map(|sku| MarkedPages::of(self, sku, end)), LIST_SCAN_MARKS);
+        let (mut marked, mut lists) = ((!query.skus.is_empty()).then(|| MarkedPages::of(self, &query.skus, end)), LIST_SCAN_MARKS);
         for _ in 0..LIST_SCAN {
             let page = match &mut marked {
                 None => self.last_in(&page_key(FIRST), &page_key(end))?.map(|(key, value)| Page::read(&key, &value)).transpose()?,

@@ -1,8 +1,9 @@
-//! Finds the pages that accept orders of one SKU, newest first. See `marks.rs` for how they are stored.
+//! Finds the pages that accept orders of some SKUs, newest first. See `marks.rs` for how they are stored.
 //!
 //! A listing call reads up to 512 lists of marks, which takes some 20 ms, and then gives a cursor. Ten million orders of a hundred thousand
 //! SKUs take twenty calls.
 
+use std::collections::BinaryHeap;
 use std::io;
 
 use holdfast_inventory::SkuId;
@@ -11,7 +12,7 @@ use super::core::OrderCore;
 use super::engine::Engine;
 use super::keys::{ALL_MARK_LISTS, list_begins, mark_lists_from, place_of, sku_key};
 use super::marks::{read, region_of, start_of};
-use super::place::Place;
+use super::place::{END, Place};
 
 /// One step of a walk through a SKU's pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,10 +25,13 @@ pub(crate) enum Marked {
     End,
 }
 
-/// Walks through the pages with orders of one SKU, newest first.
+/// Walks through the pages with orders of some SKUs, newest first.
 pub(crate) struct MarkedPages<'a> {
     engine: &'a Engine,
-    sku: SkuId,
+    /// Ascending.
+    skus: &'a [SkuId],
+    /// For each SKU that may have more, its single mark that was read last.
+    singles: BinaryHeap<(Place, SkuId)>,
     /// Pages that were unwritten when the walk began, in order.
     unwritten: Vec<Place>,
     /// All lists of this region and newer ones were read.
@@ -39,22 +43,39 @@ pub(crate) struct MarkedPages<'a> {
 impl<'a> MarkedPages<'a> {
     /// Begins a walk before `end`. It may miss pages that arrive later. Reads memory first: the writer drops an item from memory only when
     /// the database has it.
-    pub(crate) fn of(core: &'a OrderCore, sku: SkuId, end: Place) -> Self {
+    pub(crate) fn of(core: &'a OrderCore, skus: &'a [SkuId], end: Place) -> Self {
         let memtable = core.memtable();
-        let mut unwritten: Vec<Place> = memtable.active().marked(sku, end).collect();
+        let mut unwritten: Vec<Place> = memtable.active().marked(skus, end).collect();
         let writing = memtable.writing();
         drop(memtable);
-        unwritten.extend(writing.iter().flat_map(|table| table.marked(sku, end)));
+        unwritten.extend(writing.iter().flat_map(|table| table.marked(skus, end)));
         unwritten.sort_unstable();
-        Self { engine: &core.engine, sku, unwritten, region: u64::MAX, listed: Vec::new() }
+        Self::new(&core.engine, skus, unwritten)
+    }
+
+    fn new(engine: &'a Engine, skus: &'a [SkuId], unwritten: Vec<Place>) -> Self {
+        let singles = skus.iter().map(|sku| (END, *sku)).collect();
+        Self { engine, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
+    }
+
+    /// The newest single mark before `end`. It looks up only the SKUs whose last mark the walk has passed.
+    fn single_before(&mut self, end: Place) -> io::Result<Option<Place>> {
+        while let Some(&(place, sku)) = self.singles.peek() {
+            if place < end {
+                return Ok(Some(place));
+            }
+            self.singles.pop();
+            if let Some((key, _)) = self.engine.range(&sku_key(sku, Place::default()), &sku_key(sku, end)).next_back().transpose()? {
+                self.singles.push((place_of(&key)?, sku));
+            }
+        }
+        Ok(None)
     }
 
     /// The newest page before `end`, which must not grow from call to call. Each list read lowers `lists`; no further region is begun at
     /// zero.
     pub(crate) fn before(&mut self, end: Place, lists: &mut usize) -> io::Result<Marked> {
-        let single = self.engine.range(&sku_key(self.sku, Place::default()), &sku_key(self.sku, end)).next_back().transpose()?;
-        let single = single.map(|(key, _)| place_of(&key)).transpose()?;
-        let known = single.max(last_before(&self.unwritten, end));
+        let known = self.single_before(end)?.max(last_before(&self.unwritten, end));
         loop {
             let found = known.max(last_before(&self.listed, end));
             if let Some(place) = found.filter(|place| region_of(*place) >= self.region) {
@@ -74,7 +95,8 @@ impl<'a> MarkedPages<'a> {
                 for item in self.engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(to)) {
                     let (key, value) = item?;
                     *lists = lists.saturating_sub(1);
-                    self.listed.extend(read(&key, &value)?.into_iter().filter(|(sku, _)| *sku == self.sku).map(|(_, page)| page));
+                    let marks = read(&key, &value)?.into_iter();
+                    self.listed.extend(marks.filter(|(sku, _)| self.skus.binary_search(sku).is_ok()).map(|(_, page)| page));
                 }
                 self.listed.sort_unstable();
                 self.region = region;
@@ -116,15 +138,15 @@ mod tests {
         engine.apply(batch).unwrap();
     }
 
-    fn pages_of(marks: &Marks, sku: SkuId) -> Vec<Place> {
-        marks.iter().filter(|(_, skus)| skus.contains(&sku)).map(|(page, _)| *page).collect()
+    fn pages_of(marks: &Marks, wanted: &[SkuId]) -> Vec<Place> {
+        marks.iter().filter(|(_, skus)| wanted.iter().any(|sku| skus.contains(sku))).map(|(page, _)| *page).collect()
     }
 
     /// All pages of a walk that may read only `lists` lists at a time and then begins anew, like calls with a cursor.
-    fn walk(engine: &Engine, (sku, unwritten): (SkuId, &Marks), lists: usize) -> Vec<Place> {
+    fn walk(engine: &Engine, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<Place> {
         let (mut pages, mut end) = (Vec::new(), (LogIndex(u64::MAX), u16::MAX));
         loop {
-            let mut walk = MarkedPages { engine, sku, unwritten: pages_of(unwritten, sku), region: u64::MAX, listed: Vec::new() };
+            let mut walk = MarkedPages::new(engine, skus, pages_of(unwritten, skus));
             let (from, mut left) = (end, lists);
             loop {
                 match walk.before(end, &mut left).unwrap() {
@@ -174,9 +196,10 @@ mod tests {
                 write(&engine, &part.iter().cloned().collect());
             }
             let skus: BTreeSet<SkuId> = all.values().flatten().copied().chain([SkuId(301)]).collect();
-            for sku in skus {
-                let expected: Vec<Place> = pages_of(&all, sku).into_iter().rev().collect();
-                prop_assert_eq!(walk(&engine, (sku, &unwritten), lists), expected);
+            let skus = Vec::from_iter(skus);
+            for wanted in skus.chunks(1).chain(skus.chunks(12).take(3)) {
+                let expected: Vec<Place> = pages_of(&all, wanted).into_iter().rev().collect();
+                prop_assert_eq!(walk(&engine, (wanted, &unwritten), lists), expected);
             }
         }
     }

@@ -22,9 +22,9 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    /// Pages before `end` that accept orders of a SKU, in order.
-    pub(crate) fn marked(&self, sku: SkuId, end: Place) -> impl Iterator<Item = Place> {
-        self.marks.range(..end).filter(move |(_, skus)| skus.binary_search(&sku).is_ok()).map(|(page, _)| *page)
+    /// Pages before `end` that accept orders of the `wanted` SKUs, in order.
+    pub(crate) fn marked(&self, wanted: &[SkuId], end: Place) -> impl Iterator<Item = Place> {
+        self.marks.range(..end).filter(move |(_, skus)| wanted.iter().any(|sku| skus.binary_search(sku).is_ok())).map(|(page, _)| *page)
     }
 }
 
@@ -140,10 +140,9 @@ impl Memtable {
         self.writing.clone()
     }
 
-    /// An order's status, if it is unwritten.
-    pub(crate) fn status(&self, order: OrderRef) -> Option<StatusV1> {
-        // The active table comes first. Its status is the newer one, because older ones are not added.
-        self.tables().find_map(|table| table.statuses.get(&order)).copied()
+    /// The places of an order's unwritten statuses.
+    pub(crate) fn status_places(&self, order: OrderRef) -> Vec<Place> {
+        self.tables().filter_map(|table| Some(table.statuses.get(&order)?.at)).collect()
     }
 
     /// The unwritten statuses of a group.

@@ -6,7 +6,7 @@
 //! | `core`, `memtable` | what handles and the writer share; unwritten items |
 //! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; places in history |
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
-//! | `order_reader` | an order, put together from all that the log has of it |
+//! | `order_reader`, `biography` | an order, put together from all that the log has of it; its events |
 //! | `status_reader`, `later`, `options`, `marked_pages` | looking up statuses, partial returns, options, and a SKU's pages |
 //! | `page_writer`, `worker` | the thread that writes |
 //! | `history` | events in order |
@@ -21,6 +21,7 @@
 pub(crate) mod acts;
 pub(crate) mod aside;
 pub(crate) mod backfill;
+pub(crate) mod biography;
 pub(crate) mod changes;
 pub(crate) mod check;
 pub(crate) mod core;

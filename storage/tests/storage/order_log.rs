@@ -70,11 +70,11 @@ fn lists_by_sku_and_status_are_newest_first_and_follow_a_cursor() {
     };
     for limit in [1, 7, 100, 1_000] {
         assert_eq!(list_all(&log, Query { limit, ..Query::default() }), expected(&|_| true));
-        let by_sku = Query { sku: Some(SkuId(2)), limit, ..Query::default() };
+        let by_sku = Query { skus: vec![SkuId(2)], limit, ..Query::default() };
         assert_eq!(list_all(&log, by_sku.clone()), expected(&|order| order.index.0 % 3 == 2));
         let held = Query { statuses: vec!["held"], limit, ..Query::default() };
         assert_eq!(list_all(&log, held), expected(&|order| order.index.0 == 30));
-        let none = Query { sku: Some(SkuId(9)), limit, ..Query::default() };
+        let none = Query { skus: vec![SkuId(9)], limit, ..Query::default() };
         assert!(list_all(&log, none).is_empty());
     }
 }
@@ -99,10 +99,10 @@ fn orders_of_many_skus_are_listed_by_each_before_and_after_they_are_written() {
         for (first, position) in [(0, 0), (3, 39), (7, 17)] {
             let sku = SkuId(first as u32 * 1_000 + u32::from(position));
             for limit in [1, 7, 1_000] {
-                assert_eq!(list_all(&log, Query { sku: Some(sku), limit, ..Query::default() }), expected(first, position));
+                assert_eq!(list_all(&log, Query { skus: vec![sku], limit, ..Query::default() }), expected(first, position));
             }
         }
-        assert!(list_all(&log, Query { sku: Some(SkuId(40)), limit: 9, ..Query::default() }).is_empty());
+        assert!(list_all(&log, Query { skus: vec![SkuId(40)], limit: 9, ..Query::default() }).is_empty());
         log.sync_through(LogIndex(430)).unwrap();
     }
     log.check().unwrap();
@@ -119,7 +119,7 @@ fn a_list_by_sku_has_every_order_that_was_there_before_while_the_writer_moves_th
         let mut lists = 0;
         loop {
             let before = log.appended_index().map_or(0, |index| index.0);
-            let orders = list_all(&log, Query { sku: Some(SkuId(3_017)), limit: 1_000, ..Query::default() });
+            let orders = list_all(&log, Query { skus: vec![SkuId(3_017)], limit: 1_000, ..Query::default() });
             let expected: Vec<_> = (1..=before).rev().filter(|index| index % 10 == 3).map(|index| at(index, 17)).collect();
             assert!(orders.ends_with(&expected) && orders.is_sorted_by(|a, b| a > b), "{before}: {orders:?}");
             lists += 1;
@@ -140,7 +140,7 @@ fn marks_of_pages_from_a_peer_stand_in_lists_beside_the_own() {
     (1..=20).for_each(|index| append(&late, index, &seats(index, 40)));
     late.jump_to(LogIndex(70)).unwrap();
     (71..=90).for_each(|index| append(&late, index, &seats(index, 40)));
-    let query = Query { sku: Some(SkuId(3_017)), limit: 4, ..Query::default() };
+    let query = Query { skus: vec![SkuId(3_017)], limit: 4, ..Query::default() };
     let mut blocks = 0;
     while let Some(gap) = late.missing().first().copied() {
         let block = full.pages(gap.from, gap.through, 60_000).unwrap().unwrap();
@@ -166,7 +166,7 @@ fn a_walk_along_a_seldom_sku_is_bounded_and_goes_on() {
         append(&log, index, &if index % 64 == 0 { seats(index, 150) } else { Vec::new() });
     }
     log.sync_through(LogIndex(600 * 64)).unwrap();
-    let query = Query { sku: Some(SkuId(77_777)), limit: 10, ..Query::default() };
+    let query = Query { skus: vec![SkuId(77_777)], limit: 10, ..Query::default() };
     let page = log.list(&query).unwrap().unwrap();
     assert!(page.orders.is_empty() && page.next.is_some());
     assert_eq!(list_all(&log, query), [at(1, 0)]);
@@ -269,7 +269,7 @@ fn missing_pages_come_from_a_peer_piece_by_piece_and_newer_statuses_stay() {
     let late = open(late_root.path());
     let everything = Query { limit: 1_000, ..Query::default() };
     assert_eq!(list_all(&late, everything.clone()), list_all(&full, everything));
-    assert_eq!(list_all(&late, Query { sku: Some(SkuId(1)), limit: 99, ..Query::default() }).len(), 14 * 50);
+    assert_eq!(list_all(&late, Query { skus: vec![SkuId(1)], limit: 99, ..Query::default() }).len(), 14 * 50);
     assert_eq!(late.order(at(15, 0)).unwrap().unwrap().status.status, Status::Cancelled);
     assert_eq!(late.order(at(15, 1)).unwrap().unwrap().status.status, Status::Confirmed);
     assert!(late.events((LogIndex(0), 0), usize::MAX).unwrap() == full.events((LogIndex(0), 0), usize::MAX).unwrap());
@@ -325,7 +325,7 @@ fn a_list_that_missing_pages_could_change_is_not_given() {
     assert_eq!(list(before(at(11, 0))).unwrap().orders.len(), 5, "older than the gap");
     let held = |query| Query { statuses: vec!["held"], ..query };
     assert!(list(held(before(at(11, 0)))).is_none(), "a status may have been set in the gap");
-    assert!(list(Query { sku: Some(SkuId(9)), ..Query::default() }).is_none(), "a mark may be in the gap");
+    assert!(list(Query { skus: vec![SkuId(9)], ..Query::default() }).is_none(), "a mark may be in the gap");
 }
 
 #[test]
@@ -364,7 +364,7 @@ fn a_sku_that_was_created_after_a_missing_range_is_listed_also_after_a_restart()
     let log = open(root.path());
     // The next start is from a later snapshot, which has the SKU.
     log.count_skus(LogIndex(12), 3);
-    let of = |sku| Query { sku: Some(SkuId(sku)), limit: 9, ..Query::default() };
+    let of = |sku| Query { skus: vec![SkuId(sku)], limit: 9, ..Query::default() };
     assert_eq!(list_all(&log, of(2)), [at(11, 0)]);
     assert_eq!(log.list(&of(1)).unwrap(), None);
 }

@@ -68,7 +68,7 @@ fn what_is_left_of_an_order_is_what_the_latest_return_left() {
         assert_eq!(left(&read(&log, second)), [(1, 1)]);
         let before = log.order_at(first, (LogIndex(2), 1)).unwrap().unwrap();
         assert_eq!(left(&before), [(1, 1), (2, 1)]);
-        let of_sku = log.list(&Query { sku: Some(SkuId(1)), limit: 9, ..Query::default() }).unwrap().unwrap().orders;
+        let of_sku = log.list(&Query { skus: vec![SkuId(1)], limit: 9, ..Query::default() }).unwrap().unwrap().orders;
         assert_eq!(of_sku.iter().map(left).collect::<Vec<_>>(), [vec![(1, 1)], vec![(2, 1)]], "history finds the order by what it had");
         drop(log);
         log = open(root.path());

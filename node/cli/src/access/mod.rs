@@ -5,7 +5,7 @@ mod status;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::{Access, AccessMode, KeyRole, PatchAccess};
+use holdfast_client::api::{AccessInfo, AccessMode, KeyRole, PatchAccess};
 use holdfast_node_access::Root;
 
 use crate::endpoints::{Endpoints, KEY_VARIABLE, credential};
@@ -99,12 +99,12 @@ fn init(args: &InitArgs) -> Result<(), Failure> {
 }
 
 async fn change(endpoints: &Endpoints, patch: PatchAccess) -> Result<(), Failure> {
-    let access = endpoints.patient_client()?.patch_access(&patch).await.map_err(Failure::of_newer_call)?;
+    let access = endpoints.patient_client()?.patch_access_info(&patch).await.map_err(Failure::of_newer_call)?;
     if endpoints.json { output::json(&access) } else { output::line(&said(&patch, &access)) }
 }
 
 /// What is true now, and what the operator should do next.
-fn said(patch: &PatchAccess, access: &Access) -> String {
+fn said(patch: &PatchAccess, access: &AccessInfo) -> String {
     if let Some(buyer) = patch.refuse_buyers.first() {
         return format!("the tokens of {buyer} are refused; shops may still order for this buyer");
     }
@@ -138,7 +138,11 @@ mod tests {
 
     #[test]
     fn an_operator_who_locks_the_shops_out_is_told() {
-        let said = |mode| said(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, &Access { mode, ..Access::default() });
+        let said = |mode| {
+            let mut access = AccessInfo::default();
+            access.mode = mode;
+            said(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, &access)
+        };
         assert!(said(AccessMode::Keys).contains("no shop has one"));
         assert!(said(AccessMode::Open).starts_with("open: "));
     }

@@ -1,7 +1,7 @@
 //! `holdfast access status`: asks every node, because each counts its own requests.
 
 use futures_util::future::join_all;
-use holdfast_client::api::{Access, AccessSecret};
+use holdfast_client::api::{AccessInfo, AccessSecret};
 use holdfast_client::{Client, ClientConfig};
 
 use crate::endpoints::Endpoints;
@@ -32,20 +32,20 @@ pub(super) async fn run(endpoints: &Endpoints) -> Result<(), Failure> {
     Ok(())
 }
 
-async fn ask(endpoints: &Endpoints, node: &str) -> Result<Access, Failure> {
+async fn ask(endpoints: &Endpoints, node: &str) -> Result<AccessInfo, Failure> {
     let config =
         ClientConfig { admin: vec![node.to_owned()], attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..endpoints.config() };
-    Client::new(config)?.access().await.map_err(Failure::of_newer_call)
+    Client::new(config)?.access_info().await.map_err(Failure::of_newer_call)
 }
 
-fn summary(access: &Access) -> [(&'static str, String); 4] {
+fn summary(access: &AccessInfo) -> [(&'static str, String); 4] {
     let buyers = (!access.refused_buyers.is_empty()).then(|| access.refused_buyers.join(", "));
     let valid = access.keys.iter().filter(|key| !key.revoked).count();
     let keys = format!("{valid}; `holdfast key list` shows them");
     [("mode", access.mode.to_string()), ("version", access.version.to_string()), ("keys", keys), ("refused buyers", or_dash(buyers))]
 }
 
-fn row(node: &str, answer: &Result<Access, Failure>) -> [String; 4] {
+fn row(node: &str, answer: &Result<AccessInfo, Failure>) -> [String; 4] {
     let node = node.trim_start_matches("http://").trim_start_matches("https://").to_owned();
     match answer {
         Ok(access) => {
@@ -70,8 +70,8 @@ mod tests {
     fn a_node_that_does_not_answer_has_a_row_with_the_reason() {
         let silent = Err(ClientError::Unavailable { problem: None, detail: "it is down".into() }.into());
         assert_eq!(row("http://a:1", &silent), ["a:1", "-", "-", "it is down"]);
-        let access =
-            Access { secret: AccessSecret::Right, would_refuse: 3, last_refused: Some("GET /v1/skus".into()), ..Access::default() };
+        let mut access = AccessInfo::default();
+        (access.secret, access.would_refuse, access.last_refused) = (AccessSecret::Right, 3, Some("GET /v1/skus".into()));
         assert_eq!(row("http://a:1", &Ok(access)), ["a:1", "right", "3", "GET /v1/skus"]);
     }
 }

@@ -5,7 +5,7 @@ mod root;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::{AccessKey, CreateKey, GivenKey, KeyRole, RotateKey};
+use holdfast_client::api::{AccessRole, GivenKeyInfo, KeyInfo, NewKey, RotateKey};
 
 use self::root::RootArgs;
 pub use self::root::made_from;
@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::values::{read_duration, read_word};
 
-/// Make, list and end the keys of shops and operators.
+/// Make, list and end the keys of shops, merchants and operators.
 ///
 /// Commands send the key that the environment variable `HOLDFAST_KEY` has. A key is printed alone on its line, for `export HOLDFAST_KEY=$(…)`.
 #[derive(Debug, Args)]
@@ -41,9 +41,10 @@ enum KeyCommand {
 struct CreateArgs {
     /// Name of the holder: small letters, digits, hyphens and underscores.
     name: String,
-    /// What the key allows: shop (all calls about orders), viewer (all that only read) or operator (everything).
-    #[arg(long, value_parser = read_word::<KeyRole>)]
-    role: KeyRole,
+    /// What the key allows: shop (all calls about orders), viewer (all that only read), merchant (sales, lines, reading and
+    /// cancelling orders) or operator (everything).
+    #[arg(long, value_parser = read_word::<AccessRole>)]
+    role: AccessRole,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -83,13 +84,13 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
     match args.command {
         KeyCommand::Root(args) => root::run(&args),
         KeyCommand::Create(CreateArgs { name, role, endpoints }) => {
-            let given = endpoints.patient_client()?.create_key(&CreateKey { name, role }).await.map_err(Failure::of_newer_call)?;
+            let given = endpoints.patient_client()?.create_key_info(&NewKey::new(name, role)).await.map_err(Failure::of_newer_call)?;
             show(&given, &endpoints)
         }
         KeyCommand::List(endpoints) => list(&endpoints).await,
         KeyCommand::Rotate(args) => rotate(args).await,
         KeyCommand::Revoke(RevokeArgs { name, endpoints }) => {
-            let access = endpoints.patient_client()?.revoke_key(&name).await.map_err(Failure::of_newer_call)?;
+            let access = endpoints.patient_client()?.revoke_key_info(&name).await.map_err(Failure::of_newer_call)?;
             if endpoints.json { output::json(&access) } else { output::line(&format!("{name} is revoked")) }
         }
     }
@@ -98,14 +99,14 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
 /// Names the key that it replaces, so that a second attempt after a lost answer makes no further key.
 async fn rotate(args: RotateArgs) -> Result<(), Failure> {
     let client = args.endpoints.patient_client()?;
-    let access = client.access().await.map_err(Failure::of_newer_call)?;
+    let access = client.access_info().await.map_err(Failure::of_newer_call)?;
     let number = access.keys.iter().filter(|key| key.name == args.name && is_newest(key)).map(|key| key.number).max();
     let grace_ms = args.grace.map(|grace| u64::try_from(grace.as_millis()).unwrap_or(u64::MAX));
-    show(&client.rotate_key(&args.name, &RotateKey { number, grace_ms }).await?, &args.endpoints)
+    show(&client.rotate_key_info(&args.name, &RotateKey { number, grace_ms }).await?, &args.endpoints)
 }
 
 async fn list(endpoints: &Endpoints) -> Result<(), Failure> {
-    let access = endpoints.client()?.access().await.map_err(Failure::of_newer_call)?;
+    let access = endpoints.client()?.access_info().await.map_err(Failure::of_newer_call)?;
     if endpoints.json {
         return output::json(&access.keys);
     }
@@ -113,21 +114,21 @@ async fn list(endpoints: &Endpoints) -> Result<(), Failure> {
     output::table(["KEY", "ROLE", "CREATED", "GIVEN OUT", "STATE"], &rows)
 }
 
-fn show(given: &GivenKey, endpoints: &Endpoints) -> Result<(), Failure> {
+fn show(given: &GivenKeyInfo, endpoints: &Endpoints) -> Result<(), Failure> {
     if endpoints.json { output::json(given) } else { output::line(given.key.reveal()) }
 }
 
-fn is_newest(key: &AccessKey) -> bool {
+fn is_newest(key: &KeyInfo) -> bool {
     !key.revoked && key.ends_at.is_none()
 }
 
-fn row(key: &AccessKey) -> [String; 5] {
+fn row(key: &KeyInfo) -> [String; 5] {
     let state = match key.ends_at {
         _ if key.revoked => "revoked".to_owned(),
         Some(ends) => format!("replaced, ends {ends}"),
         None => "valid".to_owned(),
     };
-    [format!("{}.{}", key.name, key.number), key.role.to_string(), key.created_at.to_string(), key.given_at.to_string(), state]
+    [format!("{}.{}", key.name, key.number), key.known_role().to_string(), key.created_at.to_string(), key.given_at.to_string(), state]
 }
 
 #[cfg(test)]
@@ -138,20 +139,16 @@ mod tests {
 
     #[test]
     fn a_list_says_how_each_key_stands() {
-        let key = AccessKey {
-            name: "shop-web".into(),
-            number: 1,
-            role: KeyRole::Shop,
-            created_at: Time(0),
-            given_at: Time(0),
-            ends_at: None,
-            revoked: false,
-        };
-        let state = |key: &AccessKey| row(key)[4].clone();
-        let replaced = AccessKey { ends_at: Some(Time(0)), ..key.clone() };
+        let key = KeyInfo::new("anna".into(), 1, AccessRole::Merchant, Time(0));
+        let state = |key: &KeyInfo| row(key)[4].clone();
+        let mut replaced = key.clone();
+        replaced.ends_at = Some(Time(0));
+        let mut revoked = replaced.clone();
+        revoked.revoked = true;
+        assert_eq!(row(&key)[1], "merchant");
         assert_eq!(state(&key), "valid");
         assert_eq!(state(&replaced), "replaced, ends 1970-01-01T00:00:00.000Z");
-        assert_eq!(state(&AccessKey { revoked: true, ..replaced.clone() }), "revoked");
+        assert_eq!(state(&revoked), "revoked");
         assert!(is_newest(&key) && !is_newest(&replaced));
     }
 }

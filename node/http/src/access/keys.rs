@@ -5,7 +5,7 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::{Access, CreateKey, PatchAccess, RotateKey};
+use holdfast_api::{AccessInfo, NewKey, PatchAccess, RotateKey};
 use holdfast_inventory::{Deed, MAX_DEED_BYTES};
 use http::StatusCode;
 use tokio::time::sleep;
@@ -42,7 +42,7 @@ pub(crate) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Respo
 pub(crate) async fn create_key<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let created = async {
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-        let key: CreateKey = json::parse(&bytes)?;
+        let key: NewKey = json::parse(&bytes)?;
         let now = caller.port.time().now.0;
         let deed = Deed::new("key create", &key.name, &format!("role={}", key.role));
         let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.create_key(&key, root, now)).await?;
@@ -82,7 +82,7 @@ pub(crate) async fn revoke_key<P: Port>(caller: Caller<P>, name: PathParam) -> R
     caller.respond(revoked.map(|access| json_answer(StatusCode::OK, &access)))
 }
 
-async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Access, Reply> {
+async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<AccessInfo, Reply> {
     let name = name.text()?;
     let deed = Deed::new("key revoke", name, "");
     let Changed { access, .. } = caller.change_policy(deed, |policy, _| Ok((policy.revoke_key(name)?, ()))).await?;

@@ -8,18 +8,19 @@ mod members;
 mod overview;
 mod probes;
 mod scrape;
+mod sku_table;
 mod status;
 mod survey;
 
 use holdfast_api::{
     BackupQuery, ClusterHealth, ClusterLevel, ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList, OverviewQuery,
-    OverviewWithHealth, PatchMember, ProblemType as P, RemovalQuery, ServerTime, TransferLeader,
+    OverviewWithHealth, PatchMember, ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader,
 };
 
 use crate::gate::endpoints;
 use crate::spec::Guard::{AboutTheNode, Probe};
 use crate::spec::Listener::Both;
-use crate::spec::Permission::{Anyone, Read};
+use crate::spec::Permission::{Anyone, Read, ReadSales};
 use crate::spec::{Answer, Body, Schema, json, query, takes};
 
 const CHANGE_PROBLEMS: &[P] = &[P::UnknownMember, P::MemberState, P::VotesChanging, P::QuorumAtRisk, P::NoSpareVoter, P::OlderMember];
@@ -35,7 +36,13 @@ endpoints! {
     METRICS = "metrics" GET METRICS => scrape::metrics { may: Read, guard: AboutTheNode, answer: Answer::Text }
     /// Shows members, counters, sales and alarms as this node sees them.
     READ_OVERVIEW = "readOverview" GET OVERVIEW => overview::overview {
-        may: Read, guard: AboutTheNode, query: query::<OverviewQuery>(), answer: json::<OverviewWithHealth>(), problems: &[P::ForeignOrigin],
+        may: ReadSales, guard: AboutTheNode, query: query::<OverviewQuery>(), answer: json::<OverviewWithHealth>(),
+        problems: &[P::ForeignOrigin],
+    }
+    /// Lists SKUs and whole sales as this node sees them, sorted and with totals.
+    READ_SKU_TABLE = "readSkuTable" GET SKU_TABLE => sku_table::table {
+        may: ReadSales, guard: AboutTheNode, query: query::<SkuTableQuery>(), answer: json::<SkuTable>(),
+        problems: &[P::ForeignOrigin, P::UnknownSku],
     }
     /// Shows the cluster as this node sees it.
     READ_CLUSTER = "readCluster" GET CLUSTER => status::cluster { may: Read, guard: AboutTheNode, answer: json::<ClusterStatus>() }

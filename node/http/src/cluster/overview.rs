@@ -7,12 +7,11 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::alarms::{cluster_alarms, health_alarms};
-use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_api::{MemberChange, Overview, OverviewQuery, OverviewWithHealth};
 use http::StatusCode;
 use tokio::time::timeout;
 
-use super::survey::survey;
+use super::survey::{searched, survey};
 use super::{health as cluster_health, members, status as cluster};
 use crate::app::App;
 use crate::feed;
@@ -30,10 +29,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
 }
 
 async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<OverviewWithHealth, Reply> {
-    let (limit, text) = (page_limit(query.limit)?, query.q.unwrap_or_default());
-    if text.chars().count() > MAX_TEXT_CHARS {
-        return Err(Reply::malformed_at("query/q", format!("The text to find may have at most {MAX_TEXT_CHARS} characters.")));
-    }
+    let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
     // Events name buyers and orders. A node that is cut off does not know whether the caller's key was revoked.
     let shows_events = caller.port.is_proven();
     let (cluster, health, nodes, changes) =

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_api::{SaleState, SkuOverview, Time};
 use holdfast_inventory::{Inventory, Sku, SkuId, Stamp};
 
@@ -10,6 +11,7 @@ use crate::app::App;
 use crate::limits::SKUS_PER_LOCK;
 use crate::line::board;
 use crate::port::Port;
+use crate::reply::Reply;
 use crate::skus::audit::slices;
 use crate::skus::reply::sale_state;
 
@@ -19,20 +21,20 @@ pub(crate) struct Survey {
     /// Newest first and closed ones last, so that rows keep their places while they sell.
     pub(crate) skus: Vec<SkuOverview>,
     pub(crate) matching: u64,
-    /// Of all SKUs, matching or not.
+    /// Of all goods, matching or not.
     pub(crate) held: u64,
 }
 
 /// Finds up to `limit` SKUs with `text` in name or title. Reads them in groups, so that no apply waits long for the lock.
 pub(crate) fn survey<P: Port>(app: &App<P>, text: &str, limit: usize) -> Survey {
-    let (now, text) = (app.port.time().now, text.trim().to_lowercase());
+    let now = app.port.time().now;
     let (mut survey, mut best) = (Survey::default(), BinaryHeap::new());
     let count = app.port.inventory().sku_numbers();
     for first in (0..count).step_by(SKUS_PER_LOCK as usize) {
         let inventory = app.port.inventory();
         for sku in (first..first.saturating_add(SKUS_PER_LOCK)).filter_map(|id| inventory.sku(SkuId(id))) {
-            survey.held = survey.held.saturating_add(sku.held);
-            if matches(sku, &text) {
+            survey.held = survey.held.saturating_add(if sku.settings.options.is_sale() { 0 } else { sku.held });
+            if matches(sku, text) {
                 survey.matching += 1;
                 best.push(Reverse((sale_state(&sku.view(None), now) != SaleState::Closed, sku.changed_at, sku.id)));
                 if best.len() > limit {
@@ -48,18 +50,29 @@ pub(crate) fn survey<P: Port>(app: &App<P>, text: &str, limit: usize) -> Survey 
     survey
 }
 
-fn matches(sku: &Sku, text: &str) -> bool {
+/// The parameter `q`, as [`matches`] needs it.
+pub(super) fn searched(text: Option<&str>) -> Result<String, Reply> {
+    let text = text.unwrap_or_default();
+    if text.chars().count() > MAX_TEXT_CHARS {
+        return Err(Reply::malformed_at("query/q", format!("The text to find may have at most {MAX_TEXT_CHARS} characters.")));
+    }
+    Ok(text.trim().to_lowercase())
+}
+
+pub(super) fn matches(sku: &Sku, text: &str) -> bool {
     let has_text = |name: &str| name.to_lowercase().contains(text);
     text.is_empty() || has_text(sku.name.as_str()) || sku.settings.title.as_deref().is_some_and(has_text)
 }
 
-fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOverview {
+/// Its own units, and the hours of its path.
+pub(super) fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOverview {
+    let offer = inventory.offer(sku.id).unwrap_or_else(|| sku.view(None));
     SkuOverview {
         sku: sku.name.as_str().to_owned(),
         title: sku.settings.title.as_deref().map(str::to_owned),
-        state: sale_state(&sku.view(None), now),
+        state: sale_state(&offer, now),
         stopped: sku.stopped.is_some(),
-        opens_at: sku.settings.opens_at.map(|stamp| Time(stamp.0)),
+        opens_at: offer.opens_at.map(|stamp| Time(stamp.0)),
         stock: sku.stock,
         pool: sku.pool,
         slices: slices(sku, inventory),

@@ -96,7 +96,11 @@ impl<P: Port> Gate<P> {
             // The proof may be newer than the keys: the machine may have slept in between.
             return self.admit(call, authorization);
         }
-        let is_enforced = mode == Mode::Keys || call.guard == Guard::GivesKey;
+        let is_enforced = call.is_enforced_in(mode);
+        if call.guard == Guard::NamesCaller {
+            let judged = self.judge(&keyring, call, authorization);
+            return Ok(Caller::new(self, Who::known(call, if is_enforced { judged? } else { judged.unwrap_or(Identity::Nobody) })));
+        }
         if mode == Mode::Open && !is_enforced {
             let author = if call.guard == Guard::ChangesPolicy { self.judge(&keyring, call, authorization).ok() } else { None };
             return Ok(Caller::new(self, author.map_or(Who::Open, |author| Who::known(call, author))));

@@ -93,7 +93,7 @@ impl<P: Port> Caller<P> {
         let Who::Known(known) = &self.who else { return request };
         let author = match &known.identity {
             Identity::Buyer { .. } => core::Author::Buyer,
-            Identity::Key { name, role: Role::Operator } => core::Author::Operator(core::Who::new(name)),
+            Identity::Key { name, role: Role::Operator | Role::Merchant } => core::Author::Operator(core::Who::new(name)),
             Identity::Key { .. } | Identity::Nobody => return request,
         };
         if self.port.inventory().level() < core::Level::SAFEGUARDS {

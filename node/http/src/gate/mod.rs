@@ -14,6 +14,7 @@
 //! | `endpoints` | the rows of a folder, and its routes |
 //! | `admission`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
 //! | `caller`, `buyers` | who asks; what buyers may do with orders |
+//! | `introduction` | tells callers who they are |
 //! | `signed` | verifies signed requests |
 //! | `ordering` | limits and shedding: whether a new order goes to the Desk |
 //! | `lasting` | ends event streams whose caller may not read them any more |
@@ -25,6 +26,7 @@ mod admission;
 mod buyers;
 mod caller;
 mod endpoints;
+mod introduction;
 mod known_policy;
 mod lasting;
 mod ordering;

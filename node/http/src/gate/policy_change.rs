@@ -1,6 +1,6 @@
 //! Changes the replicated policy: each change is a step from the newest document to the next one.
 
-use holdfast_api::{Access, Limits, ProblemType};
+use holdfast_api::{AccessInfo, Limits, ProblemType};
 use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
 use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, PolicyRefusal, Root};
 use holdfast_raft::limits::RESTORE_LEAP_ENTRIES;
@@ -16,14 +16,14 @@ use crate::spec::{Guard, Permission};
 
 /// The policy after a change.
 pub(crate) struct Changed<T> {
-    pub(crate) access: Access,
+    pub(crate) access: AccessInfo,
     /// What the step gives besides the document.
     pub(crate) given: T,
 }
 
 impl<P: Port> Caller<P> {
     /// The policy that this node has applied, without secrets.
-    pub(crate) fn access(&self) -> Result<Access, Reply> {
+    pub(crate) fn access(&self) -> Result<AccessInfo, Reply> {
         let (version, document) = self.document()?;
         Ok(self.described(version, &document))
     }
@@ -103,14 +103,11 @@ impl<P: Port> Caller<P> {
         Ok((policy.version, document))
     }
 
-    fn described(&self, version: u64, document: &PolicyDoc) -> Access {
-        Access {
-            node: self.port.node().0,
-            secret: self.gate.secret(document),
-            would_refuse: self.gate.would_refuse(),
-            last_refused: self.gate.last_refused(),
-            ..document.describe(version)
-        }
+    fn described(&self, version: u64, document: &PolicyDoc) -> AccessInfo {
+        let mut access = document.describe(version);
+        (access.node, access.secret) = (self.port.node().0, self.gate.secret(document));
+        (access.would_refuse, access.last_refused) = (self.gate.would_refuse(), self.gate.last_refused());
+        access
     }
 }
 

@@ -39,7 +39,8 @@ impl Refusal {
             Identity::Buyer { .. } => Self::Role(may, "a buyer's token"),
             Identity::Key { role: Role::Shop, .. } => Self::Role(may, "a shop's key"),
             Identity::Key { role: Role::Viewer, .. } => Self::Role(may, "a viewer's key"),
-            Identity::Key { role: Role::Operator, .. } => Self::Role(may, "an operator's key"),
+            Identity::Key { role: Role::Merchant, .. } => Self::Role(may, "a merchant's key"),
+            Identity::Key { .. } => Self::Role(may, "an operator's key"),
         }
     }
 

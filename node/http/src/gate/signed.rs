@@ -19,20 +19,21 @@ use crate::request::body::read_as_sent;
 use crate::spec::{Call, Permission};
 
 impl<P: Port> Gate<P> {
-    /// Whether a request must go through [`verified`](Self::verified). Mode `open` looks at no credentials. A request with a bearer
-    /// may have signatures of others, such as a proxy.
+    /// Whether a request must go through [`verified`](Self::verified). Mode `open` looks at credentials only to name the caller. A
+    /// request with a bearer may have signatures of others, such as a proxy.
     pub(crate) fn must_verify(&self, request: &Request<Body>) -> bool {
         let headers = request.headers();
         if !Signature::is_in(headers) {
             return false;
         }
         let keyring = self.policy.keyring(&self.app.port);
-        keyring.mode() != Mode::Open && (!headers.contains_key(AUTHORIZATION) || Signature::is_for(&keyring, headers))
+        let is_looked_at = keyring.mode() != Mode::Open || request.uri().path().starts_with(paths::ME);
+        is_looked_at && (!headers.contains_key(AUTHORIZATION) || Signature::is_for(&keyring, headers))
     }
 
     /// The request with the credential of its signer. In mode `observe`, one with a bad signature goes on as it is.
     pub(crate) async fn verified(&self, call: Option<&'static Call>, request: Request<Body>) -> Result<Request<Body>, Reply> {
-        if call.is_some_and(|call| call.may == Permission::Anyone) {
+        if call.is_some_and(|call| !call.reads_credential()) {
             return Ok(request);
         }
         let keyring = self.policy.keyring(&self.app.port);

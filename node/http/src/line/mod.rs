@@ -10,7 +10,7 @@ mod choices;
 mod join;
 mod list;
 mod operate;
-mod place;
+pub(crate) mod place;
 mod record;
 
 use holdfast_api::{
@@ -26,16 +26,17 @@ use crate::spec::{Header, Permission, json, query, takes};
 endpoints! {
     /// Gives a SKU a line, or replaces the settings of its line.
     SET_LINE = "setLine" PUT LINE => operate::set {
-        body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
+        may: Permission::Manage, body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::LineFixed, P::OlderMember], newer_problems: &[K::SaleRule],
     }
     /// Draws a line with the public number that its beacon names.
     DRAW_LINE = "drawLine" POST DRAW => operate::draw {
+        may: Permission::Manage,
         body: takes::<DrawLine>(), answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::LineFixed],
     }
     /// Ends a line for ever and forgets its places. Orders stay.
     END_LINE = "endLine" DELETE LINE => operate::end {
-        answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
+        may: Permission::Manage, answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
     }
     /// Reads the public board of a line. Caches may keep it for a second.
     READ_BOARD = "readBoard" GET LINE => board::board {
@@ -78,7 +79,7 @@ endpoints! {
     }
     /// Removes the place of a buyer for good. The public record shows it.
     REMOVE_PLACE = "removePlace" DELETE PLACES => change::remove {
-        listener: Both, may: Permission::Sell, query: query::<RemovePlaceQuery>(), headers: &[Header::ApplyBefore],
+        listener: Both, may: Permission::Cancel, query: query::<RemovePlaceQuery>(), headers: &[Header::ApplyBefore],
         answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::UnknownPlace, P::PlaceState, P::OlderMember],
     }
 }

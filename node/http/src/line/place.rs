@@ -24,7 +24,7 @@ use crate::request::params::{PathParam, QueryOf};
 use crate::skus::name_of;
 
 /// A place, as it was at `index`.
-pub(super) struct Seen {
+pub(crate) struct Seen {
     pub(super) place: core::Place,
     sku: String,
     choices: Vec<String>,
@@ -103,7 +103,7 @@ impl Seen {
         Self::in_state(&app.port.inventory(), at)
     }
 
-    pub(super) fn in_state(inventory: &Inventory, at: PlaceRef) -> Result<Self, Reply> {
+    pub(crate) fn in_state(inventory: &Inventory, at: PlaceRef) -> Result<Self, Reply> {
         let (index, stamp) = (inventory.last_index(), inventory.clock());
         let (place, sku) = inventory.place(at).zip(inventory.sku(at.sku)).ok_or_else(|| unknown_place().at(index, stamp))?;
         let is_late = inventory.board(at.sku).and_then(|board| board.frozen).is_some_and(|drawn| at.ticket.0 >= drawn);
@@ -135,12 +135,18 @@ impl Seen {
         Ok(shown)
     }
 
-    pub(super) async fn answer<P: Port>(self, caller: &Caller<P>, status: StatusCode) -> Result<Response, Reply> {
+    /// The place with its order.
+    pub(crate) async fn with_order<P: Port>(&self, caller: &Caller<P>) -> Result<LinePlace, Reply> {
         let mut body = self.to_api(caller)?;
         if let Some(at) = self.place.order {
             let found = Box::pin(orders::find_order(caller, at)).await?;
             body.place.order = Some(orders::to_api(caller, &found.order, &core::OrderOptions::NONE, found.status, found.index)?.into());
         }
+        Ok(body)
+    }
+
+    pub(super) async fn answer<P: Port>(self, caller: &Caller<P>, status: StatusCode) -> Result<Response, Reply> {
+        let body = self.with_order(caller).await?;
         let mut response = stamped(json_answer(status, &body), self.stamp);
         if status == StatusCode::ACCEPTED
             && let Ok(location) = HeaderValue::try_from(paths::fill(paths::PLACE, &body.place.id))

@@ -10,8 +10,8 @@ use axum::extract::Request;
 use axum::response::Response;
 use bytes::{BufMut, BytesMut};
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{HistoryGap, OrderQuery, OrderStatus, ProblemType, check_key, paths};
-use holdfast_inventory::{LogIndex, Order, OrderOption, OrderOptions, OrderRef, Stamp, Status, check_visible};
+use holdfast_api::{HistoryGap, OrderInfo, OrderQuery, OrderStatus, ProblemType, check_key, paths};
+use holdfast_inventory::{LogIndex, Order, OrderOption, OrderOptions, OrderRef, SkuId, Stamp, Status, check_visible};
 use holdfast_storage::{BuyerChain, ListPage, Query};
 use http::header::LINK;
 use http::{HeaderValue, StatusCode};
@@ -69,32 +69,63 @@ async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed)
     caller.admit_list()?;
     caller.port.await_notice().await;
     let query = query(caller, &asked).await?;
+    let (page, stamp) = current_page(caller, query, asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
+    let mut response = answer(caller, &asked, &page, listed)?;
+    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+    Ok(response)
+}
+
+/// Up to `limit` held and confirmed orders of a buyer with a SKU, newest first, and whether there may be more.
+pub(crate) async fn live_orders<P: Port>(
+    caller: &Caller<P>,
+    buyer: &str,
+    sku: SkuId,
+    limit: usize,
+) -> Result<(Vec<OrderInfo>, bool), Reply> {
+    let statuses = vec![OrderStatus::Held.word(), OrderStatus::Confirmed.word()];
+    let (page, _) =
+        current_page(caller, Query { skus: with_goods(caller, sku), statuses, limit, ..Query::default() }, Some(buyer), None).await?;
+    let live = page.orders.iter().filter(|(.., status)| status.is_live());
+    let orders = live.map(|(order, options, status)| reply::to_api(caller, order, options, *status, page.index));
+    Ok((orders.collect::<Result<_, _>>()?, page.next.is_some() || !page.gaps.is_empty()))
+}
+
+/// The SKU and all under it, ascending. Orders never name a sale, so an empty one finds none.
+fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
+    let mut skus = app.port.inventory().skus_under(sku);
+    skus.push(sku);
+    skus.sort_unstable();
+    skus
+}
+
+/// A page of the order log with the statuses of the state, and the time of that state. `wanted` filters by these statuses.
+async fn current_page<P: Port>(
+    caller: &Caller<P>,
+    query: Query,
+    buyer: Option<&str>,
+    wanted: Option<&'static str>,
+) -> Result<(CurrentPage, Stamp), Reply> {
     // The list of a buyer's orders starts at a reference in this state, so the order log must be as new as the state.
-    let (query, index, stamp) = with_head(caller, query, asked.buyer.as_deref());
+    let (query, index, stamp) = with_head(caller, query, buyer);
     if !caller.port.await_applied(index).await {
         return Err(find::behind());
     }
-    let (reader, wanted) = (Arc::clone(caller), asked.status.map(OrderStatus::word));
+    let reader = Arc::clone(caller);
     let read = Arc::new(move |is_last| {
         let lacks = Lacks::of(&reader);
         let page = reader.port.orders().list(&Query { lost: lacks.lost(), ..query.clone() })?;
         Ok(page.and_then(|page| with_current_status(&reader, page, &lacks, wanted, is_last)))
     });
-    let mut page = None;
     for attempt in 1..=MAX_LOG_READS {
         let read = Arc::clone(&read);
         let current =
             find::blocking(move || read(attempt == MAX_LOG_READS)).await?.ok_or_else(|| Reply::new(ProblemType::Stale, NEEDS_GAP))?;
         if !current.is_old {
-            page = Some(current);
-            break;
+            return Ok((current, stamp));
         }
         caller.port.await_applied(current.index).await;
     }
-    let page = page.ok_or_else(find::behind)?;
-    let mut response = answer(caller, &asked, &page, listed)?;
-    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
-    Ok(response)
+    Err(find::behind())
 }
 
 /// The order that a key owns, as a list of one. A key that owns none was not used, or is forgotten.
@@ -119,7 +150,7 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, list
     if let Some(order) = owned {
         let found = find::find_whole(caller, order).await?;
         let is_asked = asked.status.is_none_or(|status| status.word() == found.status.word())
-            && filter.sku.is_none_or(|sku| found.accepted_lines().iter().any(|line| line.sku == sku))
+            && filter.takes_lines(found.accepted_lines())
             && asked.reference.as_deref().is_none_or(|reference| found.options().reference() == Some(reference));
         (page.index, stamp) = (found.index, found.stamp);
         if is_asked {
@@ -177,9 +208,9 @@ async fn query<P: Port>(app: &App<P>, asked: &OrderQuery) -> Result<Query, Reply
     }
     let before = asked.cursor.as_deref().map(|cursor| app.seal()?.open(cursor).map_err(|_| bad_cursor())).transpose()?;
     let limit = page_limit(asked.limit)?;
-    let sku = match &asked.sku {
-        Some(name) => Some(known_sku(app, name, "query/sku").await?),
-        None => None,
+    let skus = match &asked.sku {
+        Some(name) => with_goods(app, known_sku(app, name, "query/sku").await?),
+        None => Vec::new(),
     };
     let statuses = match asked.status {
         None => Vec::new(),
@@ -187,7 +218,7 @@ async fn query<P: Port>(app: &App<P>, asked: &OrderQuery) -> Result<Query, Reply
         Some(OrderStatus::Expired) => vec![OrderStatus::Expired.word(), OrderStatus::Held.word()],
         Some(status) => vec![status.word()],
     };
-    Ok(Query { sku, buyer: None, reference: asked.reference.clone(), statuses, before, limit, lost: Vec::new() })
+    Ok(Query { skus, buyer: None, reference: asked.reference.clone(), statuses, before, limit, lost: Vec::new() })
 }
 
 /// Adds the newest order of the buyer to the query. Returns the log position of the state that it was read from.

@@ -8,7 +8,8 @@ pub(crate) mod create;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
-mod list;
+mod history;
+pub(crate) mod list;
 mod listed_metadata;
 mod metadata;
 pub(crate) mod order_json;
@@ -27,7 +28,8 @@ pub(crate) use find::{awaits_payment, behind, blocking, find as find_order};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchAnswer, ConfirmOrder, NewOrder, NewOrders, OrderInfo, OrderPage, OrderQuery, ProblemKind as K, ProblemType as P, ReturnUnits,
+    BatchAnswer, ConfirmOrder, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery, ProblemKind as K, ProblemType as P,
+    ReturnUnits,
 };
 
 use crate::gate::endpoints;
@@ -61,6 +63,10 @@ endpoints! {
         listener: Both, may: Permission::ReadOrders, answer: json::<OrderInfo>(), sends: &[STAMP],
         problems: &[P::UnknownOrder, P::NoLeader, P::Draining, P::Stale],
     }
+    /// Lists the events of an order, oldest first.
+    READ_ORDER_HISTORY = "readOrderHistory" GET ORDER_HISTORY => history::history {
+        may: Permission::ReadSales, answer: json::<OrderHistory>(), problems: &[P::UnknownOrder, P::NoLeader, P::Overloaded, P::Draining],
+    }
     /// Confirms a held order: its units are sold. It keeps the first payment that is named, and refuses any other.
     CONFIRM_ORDER = "confirmOrder" POST CONFIRM => transition::confirm {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: Body::Optional(Schema::of::<ConfirmOrder>()),
@@ -68,12 +74,12 @@ endpoints! {
     }
     /// Releases a held order, or some of its units: they go back to stock.
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {
-        listener: Both, may: Permission::Order, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
+        listener: Both, may: Permission::Release, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
         answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
     /// Cancels a confirmed order, or some of its units: they go back to stock.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
-        listener: Both, may: Permission::Sell, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
+        listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
         answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
     /// Extends the hold of an order, once.

@@ -2,7 +2,7 @@
 //!
 //! | module | reads |
 //! |---|---|
-//! | `head`, `origin`, `deadline` | headers |
+//! | `head`, `origin`, `listed_origin`, `deadline` | headers |
 //! | `params`, `paging` | path and query |
 //! | `body`, `shape`, `json`, `text`, `order_body` | the body |
 //! | `asked` | what a call would ignore |
@@ -12,6 +12,7 @@ pub(crate) mod body;
 pub(crate) mod deadline;
 pub(crate) mod head;
 pub(crate) mod json;
+pub(crate) mod listed_origin;
 pub(crate) mod order_body;
 pub(crate) mod origin;
 pub(crate) mod paging;

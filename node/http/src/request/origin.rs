@@ -9,6 +9,7 @@
 //!   [is called](AdminNames::require). With `https` a certificate has proved the name already.
 //! * The console and its overview always need such a name, because a page's reads of its own host carry no `Origin`.
 //! * The api listener refuses only what the browser itself calls cross-site, because a proxy may change `Host` or drop its port.
+//!   It lets the pages of [listed origins](super::listed_origin) pass.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
@@ -16,6 +17,7 @@ use holdfast_api::{ProblemType, paths};
 use http::header::{HOST, ORIGIN};
 use http::{HeaderMap, HeaderName, Method, Request};
 
+use super::listed_origin::FromListedPage;
 use crate::reply::Reply;
 use crate::spec::Listener;
 
@@ -57,11 +59,13 @@ pub(crate) fn check<B>(listener: Listener, names: &AdminNames, request: &Request
     let headers = request.headers();
     if [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method()) {
         let path = request.uri().path();
-        let is_console = listener == Listener::Admin && (path == paths::OVERVIEW || path.starts_with(paths::CONSOLE));
+        let is_console = listener == Listener::Admin && (path.starts_with(paths::OVERVIEW) || path.starts_with(paths::CONSOLE));
         return if is_console { names.require(headers) } else { Ok(()) };
     }
-    if headers.get(FETCH_SITE).is_some_and(|site| site.as_bytes() == CROSS_SITE) {
-        return Err(refusal("header/sec-fetch-site", "A page of another site sent this request. Send it from a page of this host."));
+    if headers.get(FETCH_SITE).is_some_and(|site| site.as_bytes() == CROSS_SITE) && request.extensions().get::<FromListedPage>().is_none() {
+        let or = if listener == Listener::Both { ", or add its origin to http.cors_origins" } else { "" };
+        let detail = format!("A page of another site sent this request. Send it from a page of this host{or}.");
+        return Err(refusal("header/sec-fetch-site", detail));
     }
     if listener == Listener::Both || !headers.contains_key(ORIGIN) {
         return Ok(());
@@ -97,7 +101,7 @@ fn is_same(origin: &str, host: &str, usual: &str) -> bool {
     !one.is_empty() && one.eq_ignore_ascii_case(other) && port.unwrap_or(usual) == other_port.unwrap_or(usual)
 }
 
-fn split_port(host: &str) -> (&str, Option<&str>) {
+pub(super) fn split_port(host: &str) -> (&str, Option<&str>) {
     match host.rsplit_once(':') {
         // The last colon of an IPv6 address without a port is inside the brackets.
         Some((name, port)) if !port.ends_with(']') => (name, Some(port)),

@@ -29,42 +29,48 @@ const NAMES_SKU: &[P] = &[P::UnknownSku, P::Stale];
 endpoints! {
     /// Creates a SKU: goods, or a sale over other SKUs.
     CREATE_SKU = "createSku" POST SKUS => create::create {
-        body: takes::<NewSku>(), status: 201, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, LOCATION],
+        may: Permission::Manage, body: takes::<NewSku>(), status: 201, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, LOCATION],
         problems: &[P::SkuExists, P::UnknownSku, P::OlderMember], newer_problems: &[K::SaleRule],
     }
     /// Lists SKUs in the order of their creation.
     LIST_SKUS = "listSkus" GET SKUS => read::list {
-        may: Permission::Read, query: query::<SkuQuery>(), answer: json::<SkuPage>(), sends: &[STAMP, LINK], problems: NAMES_SKU,
+        may: Permission::ReadSales, query: query::<SkuQuery>(), answer: json::<SkuPage>(), sends: &[STAMP, LINK], problems: NAMES_SKU,
         newer_problems: &[K::SaleRule],
     }
     /// Reads a SKU.
     READ_SKU = "readSku" GET SKU => read::read {
-        may: Permission::Read, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
+        may: Permission::ReadSales, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
     }
     /// Changes the settings of a SKU if they still have the version in If-Match.
     PATCH_SKU = "patchSku" PATCH SKU => patch::patch {
+        may: Permission::Manage,
         headers: &[Header::IfMatch], body: takes::<SkuPatch>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
         problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::LineFixed, P::SkuInUse, P::OlderMember],
         newer_problems: &[K::SaleRule],
     }
     /// Removes a SKU of which no order has units, and for which nobody waits in line. Its name is free again.
     REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {
-        headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
+        may: Permission::Manage, headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
         problems: &[P::UnknownSku, P::Stale, P::VersionStale, P::SkuInUse, P::OlderMember], newer_problems: &[K::SaleRule],
     }
     /// Adds or removes stock, once per key.
     ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {
+        may: Permission::Manage,
         headers: &[Header::Key], body: takes::<AdjustStock>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity, P::OlderMember,
         ],
     }
     /// Stops the sale of a SKU immediately.
-    CLOSE_SKU = "closeSku" POST CLOSE => sale::close { answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU }
+    CLOSE_SKU = "closeSku" POST CLOSE => sale::close {
+        may: Permission::Manage, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
+    }
     /// Resumes the sale of a SKU immediately.
-    OPEN_SKU = "openSku" POST OPEN => sale::open { answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU }
+    OPEN_SKU = "openSku" POST OPEN => sale::open {
+        may: Permission::Manage, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
+    }
     /// Shows where every unit of a SKU is (linearizable).
     AUDIT_SKU = "auditSku" GET AUDIT => audit::audit {
-        may: Permission::Read, answer: json::<AuditInfo>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLeader, P::Stale],
+        may: Permission::ReadSales, answer: json::<AuditInfo>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLeader, P::Stale],
     }
 }

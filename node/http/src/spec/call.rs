@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use holdfast_api::{ProblemKind, ProblemType as P};
+use holdfast_node_access::Mode;
 use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::openapi::{RefOr, schema};
 use utoipa::{IntoParams, ToSchema};
@@ -71,6 +72,8 @@ pub(crate) enum Guard {
     /// The answer has a key, so the call needs an operator's key in every mode. Otherwise anybody who reaches a node before it asks for keys
     /// could take one for later.
     GivesKey,
+    /// The answer depends on who asks, so the gate reads the credential in every mode, also if the call needs none.
+    NamesCaller,
 }
 
 /// A request header.
@@ -186,6 +189,16 @@ impl Call {
         self.may != Permission::Anyone && self.guard != Guard::AboutTheNode
     }
 
+    /// Whether the gate keeps callers to the call's permission in this mode.
+    pub(crate) fn is_enforced_in(&self, mode: Mode) -> bool {
+        mode == Mode::Keys || self.guard == Guard::GivesKey || self.may == Permission::Buyer
+    }
+
+    /// Whether a credential can make a difference.
+    pub(crate) fn reads_credential(&self) -> bool {
+        self.may != Permission::Anyone || self.guard == Guard::NamesCaller
+    }
+
     /// The schema of the request's body, if it may have one.
     pub(crate) fn request(&self) -> Option<Schema> {
         match self.body {
@@ -205,7 +218,7 @@ impl Call {
         let with_log: &[P] =
             if self.method == "GET" { &[] } else { &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin] };
         let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
-        let with_token: &[P] = if matches!(self.may, Permission::Order | Permission::ReadOrders) { &[P::Overloaded] } else { &[] };
+        let with_token: &[P] = if self.may.allows_buyers() { &[P::Overloaded] } else { &[] };
         // A starting node answers `stale`.
         let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::Stale, P::Internal] };
         let is_possible =

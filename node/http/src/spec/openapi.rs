@@ -30,12 +30,16 @@ const IN_PATHS: [(&str, &str, &str); 5] = [
 
 const PROBLEM: Schema = Schema::of::<holdfast_api::Problem>();
 /// Schemas that no body refers to: those of parameters, and released ones that have a successor.
-const FURTHER_SCHEMAS: [Schema; 3] =
-    [Schema::of::<holdfast_api::Consistency>(), Schema::of::<holdfast_api::ChangeEvent>(), Schema::of::<holdfast_api::Overview>()];
+const FURTHER_SCHEMAS: [Schema; 4] = [
+    Schema::of::<holdfast_api::SkuSort>(),
+    Schema::of::<holdfast_api::Consistency>(),
+    Schema::of::<holdfast_api::ChangeEvent>(),
+    Schema::of::<holdfast_api::Overview>(),
+];
 
 /// Name of the security scheme.
 const KEY: &str = "key";
-const ABOUT_KEYS: &str = "A key of a shop, a viewer or an operator, or the token of a buyer. Needed in mode `keys` only.";
+const ABOUT_KEYS: &str = "A key of a shop, a viewer, a merchant or an operator, or the token of a buyer. Needed in mode `keys` only.";
 
 /// The document for these calls, as JSON.
 pub(crate) fn document(calls: &[&Call]) -> String {
@@ -74,10 +78,11 @@ fn operation(call: &Call) -> Operation {
         Listener::Both => "api",
     };
     let mut operation = OperationBuilder::new().operation_id(Some(call.id)).tag(tag).summary(Some(call.summary));
-    if call.may != Permission::Anyone {
+    if call.reads_credential() {
         // Optional, because nobody needs a key in mode `open`.
         let securities = [SecurityRequirement::default(), SecurityRequirement::new(KEY, [""; 0])];
-        operation = operation.securities(Some(securities)).description(Some(format!("In mode `keys` for {}.", call.may.callers())));
+        let modes = if call.may == Permission::Buyer { "every mode" } else { "mode `keys`" };
+        operation = operation.securities(Some(securities)).description(Some(format!("In {modes} for {}.", call.may.callers())));
     }
     for (name, pattern, description) in IN_PATHS.into_iter().filter(|(name, ..)| call.path.contains(&format!("{{{name}}}"))) {
         operation = operation.parameter(text(name, ParameterIn::Path, Required::True, pattern, description));

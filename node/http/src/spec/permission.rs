@@ -2,33 +2,54 @@
 
 use holdfast_node_access::{Identity, Role};
 
-/// Who may make a call. Operators may make every call.
+/// Who may make a call. Operators may make every call that does not need a buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Permission {
     /// Everybody, without a key.
     Anyone,
     /// Viewers.
     Read,
-    /// Shops, viewers, and buyers for their own orders.
+    /// Viewers and merchants.
+    ReadSales,
+    /// Shops, viewers, merchants, and buyers for their own orders.
     ReadOrders,
     /// Shops, and buyers for their own orders.
     Order,
+    /// Shops, merchants, and buyers for their own orders.
+    Release,
     /// Shops. That something is paid is the shop's word, never the buyer's.
     Sell,
+    /// Shops and merchants.
+    Cancel,
+    /// Merchants.
+    Manage,
     /// Operators only.
     Operate,
+    /// Buyers only, in every mode: the token says whom the call is about.
+    Buyer,
 }
 
 impl Permission {
     /// Whether `identity` may make the call. `buyers.rs` says what a buyer may do within it.
     pub(crate) fn allows(self, identity: &Identity) -> bool {
-        match identity {
-            Identity::Nobody => self == Self::Anyone,
-            Identity::Buyer { .. } => matches!(self, Self::Anyone | Self::ReadOrders | Self::Order),
-            Identity::Key { role: Role::Shop, .. } => matches!(self, Self::Anyone | Self::ReadOrders | Self::Order | Self::Sell),
-            Identity::Key { role: Role::Viewer, .. } => matches!(self, Self::Anyone | Self::Read | Self::ReadOrders),
-            Identity::Key { role: Role::Operator, .. } => true,
-        }
+        self == Self::Anyone
+            || match identity {
+                Identity::Buyer { .. } => self.allows_buyers(),
+                Identity::Key { role: Role::Shop, .. } => {
+                    matches!(self, Self::ReadOrders | Self::Order | Self::Release | Self::Sell | Self::Cancel)
+                }
+                Identity::Key { role: Role::Viewer, .. } => matches!(self, Self::Read | Self::ReadSales | Self::ReadOrders),
+                Identity::Key { role: Role::Merchant, .. } => {
+                    matches!(self, Self::ReadSales | Self::ReadOrders | Self::Release | Self::Cancel | Self::Manage)
+                }
+                Identity::Key { role: Role::Operator, .. } => self != Self::Buyer,
+                Identity::Nobody | Identity::Key { .. } => false,
+            }
+    }
+
+    /// Whether a token opens the call.
+    pub(crate) fn allows_buyers(self) -> bool {
+        matches!(self, Self::ReadOrders | Self::Order | Self::Release | Self::Buyer)
     }
 
     /// Who may make the call, for people.
@@ -36,10 +57,15 @@ impl Permission {
         match self {
             Self::Anyone => "everybody",
             Self::Read => "viewers and operators",
-            Self::ReadOrders => "shops, viewers and operators, and buyers for their own orders",
+            Self::ReadSales => "viewers, merchants and operators",
+            Self::ReadOrders => "shops, viewers, merchants and operators, and buyers for their own orders",
             Self::Order => "shops and operators, and buyers for their own orders",
+            Self::Release => "shops, merchants and operators, and buyers for their own orders",
             Self::Sell => "shops and operators",
+            Self::Cancel => "shops, merchants and operators",
+            Self::Manage => "merchants and operators",
             Self::Operate => "operators",
+            Self::Buyer => "buyers with a token",
         }
     }
 }

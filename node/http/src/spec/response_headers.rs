@@ -39,6 +39,11 @@ pub(crate) const RATE_POLICY: ResponseHeader =
 const ALL: [ResponseHeader; 12] =
     [RATE_LIMIT, RATE_POLICY, CACHE_CONTROL, ETAG, LOCATION, LINK, STAMP, CLUSTER, REPLAYED, RETRY_AFTER, REQUEST_ID, WWW_AUTHENTICATE];
 
+/// The names of all of them.
+pub(crate) fn names() -> Vec<&'static str> {
+    ALL.iter().map(|(name, ..)| *name).collect()
+}
+
 /// Every header, for the document's components.
 pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
     let described = |(name, kind, description): ResponseHeader| {

@@ -33,12 +33,12 @@ async fn in_mode_keys_each_call_is_for_the_roles_of_the_table() {
     assert_eq!(TABLE.len(), calls().count());
     for call in calls() {
         let (_, allowed) = TABLE.iter().find(|(id, _)| *id == call.id).expect("the table has every call");
-        let guarded = Guarded::new(Mode::Keys);
+        let mut guarded = Guarded::new(Mode::Keys);
         // Otherwise the feed would not end.
         guarded.shop.node.stopping.cancel();
-        let token = guarded.token("ann");
+        let (token, merchant) = (guarded.token("ann"), guarded.merchant());
         for (who, key) in
-            [('n', ""), ('b', &token), ('s', &guarded.seller), ('v', &guarded.viewer), ('o', &guarded.operator)] as [(char, &str); 5]
+            [('n', ""), ('b', &token), ('s', &guarded.seller), ('v', &guarded.viewer), ('m', &merchant), ('o', &guarded.operator)]
         {
             let mut replies = vec![guarded.admin(key, request(call)).await];
             if call.listener == Listener::Both {

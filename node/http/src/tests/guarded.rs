@@ -4,7 +4,7 @@ use axum::body::Body;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use holdfast_api::{CreateKey, PatchAccess};
+use holdfast_api::{NewKey, PatchAccess};
 use holdfast_inventory::{Deed, Level, SetPolicy, Who};
 use holdfast_node_access::{Mode, PolicyDoc, Role, Root};
 use http::{HeaderValue, Request};
@@ -30,7 +30,7 @@ impl Guarded {
         let root = Root::create(&folder.path().join("access.secret")).unwrap();
         let (mut policy, mut keys) = (PolicyDoc::default(), Vec::new());
         for (name, role) in [("ops", Role::Operator), ("shop-web", Role::Shop), ("board", Role::Viewer)] {
-            let (next, given) = policy.create_key(&CreateKey { name: name.into(), role }, Some(&root), START).unwrap();
+            let (next, given) = policy.create_key(&NewKey::new(name, role), Some(&root), START).unwrap();
             policy = next;
             keys.push(given.key.reveal().to_owned());
         }
@@ -41,6 +41,15 @@ impl Guarded {
         let guarded = Self { shop, root, policy, operator, seller, viewer };
         guarded.set(0, &guarded.policy);
         guarded
+    }
+
+    /// Adds the key `anna.4` of a merchant.
+    pub(super) fn merchant(&mut self) -> String {
+        let (policy, given) = self.policy.create_key(&NewKey::new("anna", Role::Merchant), Some(&self.root), START).unwrap();
+        self.shop.node.raise(Level::MERCHANTS, None);
+        self.set(1, &policy);
+        self.policy = policy;
+        given.key.reveal().to_owned()
     }
 
     /// Replaces the policy as another node would.

@@ -1,6 +1,7 @@
 //! `[http]`: limits of the api and admin listeners.
 
 use holdfast_inventory::Millis;
+use holdfast_node_http::Origin;
 use holdfast_node_http::throttle::Network;
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +37,8 @@ pub struct HttpSection {
     pub drain_timeout_ms: Millis,
     /// Names by which browsers may call the admin listener, besides addresses, `localhost` and the members' hosts.
     pub admin_names: Vec<String>,
+    /// Origins whose pages may call the api listener.
+    pub cors_origins: Vec<Origin>,
     /// Proxies whose `X-Forwarded-For` is believed.
     pub trusted_proxies: Vec<Network>,
 }
@@ -57,6 +60,7 @@ impl Default for HttpSection {
             max_buyer_streams: 10_000,
             drain_timeout_ms: Millis(10_000),
             admin_names: Vec::new(),
+            cors_origins: Vec::new(),
             trusted_proxies: Vec::new(),
         }
     }

@@ -1,0 +1,49 @@
+//! The events of one order.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::order::is_false;
+use crate::{Line, Time};
+
+/// Answer to `GET /v1/orders/{id}/history`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct OrderHistory {
+    /// Oldest first. Extending a hold is no event.
+    pub events: Vec<HistoryEvent>,
+    /// False if events may be lacking, as after a loss of history.
+    pub complete: bool,
+}
+
+/// One event of an order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct HistoryEvent {
+    /// As in the change feed: `order-held`, `order-confirmed`, `order-released`, `order-expired`, `order-cancelled`, `order-reduced` or
+    /// `order-amended`.
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// Cluster time of the event.
+    pub at: Time,
+    /// Log index.
+    pub index: u64,
+    /// The units that `order-reduced` returned. Otherwise those that the order had.
+    pub lines: Vec<Line>,
+    /// The payment that the order got by this event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<String>,
+    /// The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
+    /// Whether a line made the order, when the buyer's turn came.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub by_line: bool,
+}
+
+impl HistoryEvent {
+    /// An event without its optional fields.
+    pub fn new(kind: String, at: Time, index: u64, lines: Vec<Line>) -> Self {
+        Self { kind, at, index, lines, payment: None, by: None, by_line: false }
+    }
+}

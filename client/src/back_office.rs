@@ -1,0 +1,41 @@
+//! The reads behind the console and the shop page.
+
+use holdfast_api::{CallerInfo, Holdings, OrderHistory, SkuSort, SkuTable, SkuTableQuery, paths};
+
+use crate::call::Call;
+use crate::endpoints::Listener;
+use crate::orders::with_query;
+use crate::{Client, ClientError};
+
+impl Client {
+    /// Who this client is to the cluster, and which operations it may use: on the admin listener if it knows one, otherwise on the api listener.
+    pub async fn me(&self) -> Result<CallerInfo, ClientError> {
+        let listener = if self.shared.endpoints(Listener::Admin).current().is_some() { Listener::Admin } else { Listener::Api };
+        self.answer(&Call::read(listener, paths::ME.to_owned())).await
+    }
+
+    /// What the buyer has of a SKU or a sale. The client's credential must be that buyer's token, in every mode.
+    pub async fn holdings(&self, sku: &str) -> Result<Holdings, ClientError> {
+        self.answer(&Call::read(Listener::Api, paths::fill(paths::HOLDINGS, sku))).await
+    }
+
+    /// The events of an order, oldest first.
+    pub async fn order_history(&self, id: &str) -> Result<OrderHistory, ClientError> {
+        self.answer(&Call::read(Listener::Admin, paths::fill(paths::ORDER_HISTORY, id))).await
+    }
+
+    /// A sorted page of SKUs and sales, with the totals of all that match.
+    pub async fn sku_table(&self, query: &SkuTableQuery) -> Result<SkuTable, ClientError> {
+        let word = |sort: SkuSort| serde_json::to_value(sort).ok()?.as_str().map(str::to_owned);
+        let values = [
+            ("sale", query.sale.clone()),
+            ("sku", query.sku.clone()),
+            ("q", query.q.clone()),
+            ("sort", query.sort.and_then(word)),
+            ("desc", query.desc.map(|desc| desc.to_string())),
+            ("offset", query.offset.map(|offset| offset.to_string())),
+            ("limit", query.limit.map(|limit| limit.to_string())),
+        ];
+        self.answer(&Call::read(Listener::Admin, with_query(paths::SKU_TABLE, &values))).await
+    }
+}

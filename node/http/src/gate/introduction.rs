@@ -1,0 +1,57 @@
+//! Tells callers who they are, and what they may do. Both come from the rules that the gate enforces, so a page offers nothing else.
+
+use holdfast_api::{CallerInfo, Holdings};
+use holdfast_inventory::SkuId;
+use holdfast_node_access::{Identity, Mode};
+
+use super::Caller;
+use super::caller::Who;
+use super::refusal::Refusal;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::spec::{Call, Permission};
+
+impl<P: Port> Caller<P> {
+    /// Who asks, and which of `calls` the gate would let in.
+    pub(crate) fn introduction(&self, calls: impl Iterator<Item = &'static Call>) -> CallerInfo {
+        let mut info = CallerInfo::default();
+        info.mode = self.gate.policy.keyring(&self.port).mode();
+        let identity = self.identity_or_nobody();
+        match identity {
+            Identity::Nobody => {}
+            Identity::Key { name, role } => (info.key, info.role) = (Some(name.to_string()), Some(*role)),
+            Identity::Buyer { buyer, .. } => info.buyer = Some(buyer.clone()),
+        }
+        info.operations =
+            calls.filter(|call| !call.is_enforced_in(info.mode) || call.may.allows(identity)).map(|call| call.id.to_owned()).collect();
+        info
+    }
+
+    /// The buyer of the caller's token, and the presale that it names. A node without an access secret lets everybody in, and knows no token.
+    pub(crate) fn bearer(&self) -> Result<Holdings, Reply> {
+        let Identity::Buyer { buyer, presale, .. } = self.identity_or_nobody() else {
+            return Err(Refusal::NoKey(Permission::Buyer).reply());
+        };
+        let mut holdings = Holdings::default();
+        (holdings.buyer, holdings.presale) = (buyer.clone(), presale.as_deref().map(str::to_owned));
+        Ok(holdings)
+    }
+
+    /// Whether the caller's standing would let an order of `sku` pass.
+    pub(crate) fn has_standing(&self, sku: SkuId) -> bool {
+        let (Identity::Buyer { standing, .. }, Some(limits)) = (self.identity_or_nobody(), self.gate.policy.limits(&self.port)) else {
+            return true;
+        };
+        let is_enforced = self.gate.policy.keyring(&self.port).mode() == Mode::Keys;
+        let inventory = self.port.inventory();
+        let asked = inventory.path(sku).into_iter().filter_map(|sku| limits.standing.get(inventory.sku(sku)?.name.as_str())).max();
+        !is_enforced || asked.is_none_or(|least| standing.unwrap_or(0) >= *least)
+    }
+
+    fn identity_or_nobody(&self) -> &Identity {
+        match &self.who {
+            Who::Known(known) => &known.identity,
+            Who::Open | Who::Anyone => &Identity::Nobody,
+        }
+    }
+}

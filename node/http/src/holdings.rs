@@ -1,0 +1,53 @@
+//! `GET /v1/me/skus/{sku}`: what the buyer of a token has of a SKU or a sale, so that a page shows the same on every device.
+//!
+//! No parameter names the buyer, so a public proxy may pass this call on in every mode. Its path is not under `/v1/skus`, which proxies
+//! cache. It costs what one page of the buyer's orders costs, and is shed like a list.
+
+use axum::response::Response;
+use holdfast_api::{Holdings, ProblemType as P};
+use http::StatusCode;
+
+use crate::gate::{Caller, endpoints};
+use crate::limits::MAX_HELD_SHOWN;
+use crate::line::place::Seen;
+use crate::orders::list;
+use crate::port::Port;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::PathParam;
+use crate::skus::{known_sku, name_of};
+use crate::spec::{Listener, Permission, json};
+
+endpoints! {
+    /// Shows the orders, the place and the entitlement that the buyer of a token has for a SKU or a sale.
+    READ_HOLDINGS = "readHoldings" GET HOLDINGS => read {
+        listener: Listener::Both, may: Permission::Buyer, answer: json::<Holdings>(), problems: &[P::UnknownSku, P::NoLeader, P::Draining],
+    }
+}
+
+async fn read<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+    let outcome = run(&caller, &name).await;
+    caller.respond(outcome.map(|holdings| json_answer(StatusCode::OK, &holdings)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Holdings, Reply> {
+    let mut holdings = caller.bearer()?;
+    caller.admit_list()?;
+    caller.require_fresh().await?;
+    caller.port.await_notice().await;
+    let sku = known_sku(caller, name.text()?, "path").await?;
+    holdings.has_standing = caller.has_standing(sku);
+    // Before the orders, so that they include the offer of a served place.
+    let place = {
+        let inventory = caller.port.inventory();
+        holdings.sku = name_of(&inventory, sku);
+        holdings.units = inventory.buyer_units(inventory.buyer_hash(&holdings.buyer), sku);
+        holdings.index = inventory.last_index().0;
+        let place = inventory.path(sku).last().and_then(|top| inventory.place_of(*top, &holdings.buyer));
+        place.map(|at| Seen::in_state(&inventory, at)).transpose()?
+    };
+    if let Some(place) = place {
+        holdings.place = Some(place.with_order(caller).await?);
+    }
+    (holdings.orders, holdings.more) = list::live_orders(caller, &holdings.buyer, sku, MAX_HELD_SHOWN).await?;
+    Ok(holdings)
+}

@@ -1,0 +1,94 @@
+//! The role `merchant`, and what a node tells a caller about itself.
+
+use std::sync::atomic::Ordering;
+
+use holdfast_api::{Access, GivenKey, KeyRole};
+use holdfast_inventory::Level;
+use holdfast_node_access::Mode;
+use serde_json::json as value;
+
+use super::guarded::{Guarded, step};
+use super::{Shop, get, json, one, order};
+use crate::port::Port;
+use crate::router::calls;
+use crate::spec::Listener;
+
+#[tokio::test(start_paused = true)]
+async fn the_first_merchant_raises_the_level_and_released_clients_read_its_key() {
+    let guarded = Guarded::new(Mode::Keys);
+    let (node, ops) = (&guarded.shop.node, guarded.operator.as_str());
+    let create =
+        |role: &str| guarded.admin(ops, json("POST", "/v1/access/keys", &[], &value!({ "name": "anna", "role": role }).to_string()));
+    node.has_older_member.store(true, Ordering::Relaxed);
+    assert_eq!((create("merchant").await.problem(), node.inventory().level(), node.policy_version()), ("older-member", Level::ACCESS, 1));
+    node.has_older_member.store(false, Ordering::Relaxed);
+    assert_eq!(create("Merchant").await.body["pointer"], "/role");
+    let given = create("merchant").await.body;
+    assert_eq!((&given["exact_role"], node.inventory().level()), (&value!("merchant"), Level::MERCHANTS));
+    assert_eq!(serde_json::from_value::<GivenKey>(given).unwrap().role, KeyRole::Operator);
+    assert_eq!(create("operator").await.problem(), "key-exists", "a program that copies `role` makes no operator of her");
+    let rotated = guarded.admin(ops, json("POST", "/v1/access/keys/anna/rotate", &[], "")).await.body;
+    assert_eq!(guarded.admin(rotated["key"].as_str().unwrap(), get("/v1/me")).await.body["role"], "merchant");
+    let listed = guarded.admin(ops, get("/v1/access")).await.body;
+    assert_eq!(listed["keys"][4]["exact_role"], "merchant");
+    assert_eq!(serde_json::from_value::<Access>(listed).unwrap().keys.len(), 5);
+}
+
+#[tokio::test]
+async fn a_merchants_acts_are_recorded_as_an_operators() {
+    let mut guarded = Guarded::new(Mode::Keys);
+    let anna = guarded.merchant();
+    let bought = guarded.api(&guarded.seller, order("k", &one("ann"))).await.body;
+    let id = bought["id"].as_str().unwrap();
+    assert_eq!(guarded.admin(&anna, step(id, "release")).await.status, 200);
+    assert_eq!(guarded.admin(&anna, json("POST", "/v1/skus/tee/close", &[], "")).await.status, 200);
+    assert_eq!(guarded.admin(&anna, json("PUT", "/v1/skus/tee/line", &[], r#"{"order":"arrival"}"#)).await.status, 200);
+    assert_eq!(guarded.admin(&anna, json("POST", "/v1/skus/tee/open", &[], "")).await.status, 200);
+    let offer = guarded.api(&guarded.seller, json("POST", "/v1/skus/tee/line", &[], r#"{"buyer":"bob"}"#)).await.body;
+    assert_eq!(guarded.admin(&anna, step(offer["order"]["id"].as_str().unwrap(), "release")).await.status, 200);
+    let place = guarded.admin(&anna, get("/v1/skus/tee/line/places")).await.body["places"][0].clone();
+    assert_eq!((&place["fate"], &place["by"]), (&value!("returned"), &value!("operator")));
+    let log = guarded.admin(&guarded.viewer, get("/v1/access/log?limit=5")).await.body;
+    assert!(log["acts"].as_array().unwrap().iter().all(|act| act["who"] == "anna.4"), "{log}");
+    assert_eq!(log["acts"][4]["act"], format!("order release {id}: tee:1"));
+    let history = guarded.admin(&anna, get(&format!("/v1/orders/{}/history", offer["order"]["id"].as_str().unwrap()))).await.body;
+    assert_eq!((&history["events"][0]["by_line"], &history["events"][1]["by"]), (&value!(true), &value!("anna.4")));
+}
+
+#[tokio::test]
+async fn a_caller_is_told_the_operations_of_the_table_of_roles() {
+    let mut guarded = Guarded::new(Mode::Keys);
+    let (anna, token) = (guarded.merchant(), guarded.token("ann"));
+    let callers = [('n', ""), ('b', &token), ('s', &guarded.seller), ('v', &guarded.viewer), ('m', &anna), ('o', &guarded.operator)];
+    for (who, key) in callers {
+        for (listener, told) in
+            [(Listener::Admin, guarded.admin(key, get("/v1/me")).await), (Listener::Both, guarded.api(key, get("/v1/me")).await)]
+        {
+            let may = |id| super::roles::TABLE.iter().any(|(call, allowed)| *call == id && allowed.contains(who));
+            let expected: Vec<_> = calls().filter(|call| call.is_served_by(listener) && may(call.id)).map(|call| call.id).collect();
+            assert_eq!((&told.body["operations"], told.header("cache-control")), (&value!(expected), "no-store"), "{who}");
+        }
+    }
+    // The console needs it most when the cluster is broken.
+    guarded.shop.node.is_fresh.store(false, Ordering::Relaxed);
+    let (merchant, buyer) = (guarded.admin(&anna, get("/v1/me")).await.body, guarded.api(&token, get("/v1/me")).await.body);
+    assert_eq!([&merchant["mode"], &merchant["role"], &merchant["key"], &buyer["buyer"]], ["keys", "merchant", "anna.4", "ann"]);
+    assert_eq!(guarded.admin("anna.4.wrong", get("/v1/me")).await.problem(), "unauthorized");
+    assert_eq!(guarded.admin(&anna, get("/v1/me?key=x")).await.problem(), "malformed");
+}
+
+#[tokio::test]
+async fn without_mode_keys_everybody_is_told_all_but_what_needs_a_credential() {
+    let lacking = |told: &serde_json::Value| -> Vec<&str> {
+        calls().map(|call| call.id).filter(|id| !told["operations"].as_array().unwrap().contains(&value!(id))).collect()
+    };
+    assert_eq!(lacking(&Shop::selling(1).get("/v1/me").await.body), ["readHoldings", "createKey", "rotateKey"]);
+    for mode in [Mode::Open, Mode::Observe] {
+        let guarded = Guarded::new(mode);
+        for key in ["", "nonsense", &guarded.viewer] {
+            assert_eq!(lacking(&guarded.admin(key, get("/v1/me")).await.body), ["readHoldings", "createKey", "rotateKey"]);
+        }
+        assert_eq!(lacking(&guarded.admin(&guarded.operator, get("/v1/me")).await.body), ["readHoldings"]);
+        assert_eq!(guarded.admin(&guarded.operator, get("/v1/access")).await.body["would_refuse"], 0);
+    }
+}

@@ -1,0 +1,156 @@
+//! All events of one order.
+//!
+//! Keys lead to its partial returns and its options. Of its changes of status, each round of the writer stores only the last. A change that
+//! was overwritten shows in the next one, which cannot follow from the status before: a held order is never cancelled. It is in the same
+//! round as that one, so a short search backwards finds it. Extensions of a hold leave no such trace, and are no events here, as in the feed.
+
+use std::collections::BTreeSet;
+use std::io;
+
+use holdfast_inventory::{Act, EventKind, Lines, OrderOptions, OrderRef, Stamp, Status};
+
+use super::core::OrderCore;
+use super::keys::{Later, page_key, statuses_range};
+use super::later::LaterReader;
+use super::order_log::OrderLog;
+use super::pages::Page;
+use super::place::{END, Place, after};
+use super::statuses::{self, ByOrder, group_of};
+use crate::limits::BIOGRAPHY_SCAN;
+
+/// The events of an order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Biography {
+    /// Oldest first.
+    pub events: Vec<OrderEvent>,
+    /// False if a change of status must have happened, and was not found.
+    pub is_complete: bool,
+}
+
+/// One event of an order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OrderEvent {
+    /// Where it is in history.
+    pub place: Place,
+    /// Stamp of its entry.
+    pub stamp: Stamp,
+    /// What happened.
+    pub change: OrderChange,
+    /// The units that it is about: those that a reduction returned, otherwise those that the order had.
+    pub lines: Lines,
+    /// The options that the order got by it.
+    pub options: OrderOptions,
+    /// The act directly behind it, which may be about something else.
+    pub act: Option<Act>,
+}
+
+/// What happened to an order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OrderChange {
+    /// It was accepted with this status, or got it.
+    Status(Status),
+    /// A part was returned.
+    Reduced,
+    /// It got options and nothing else.
+    Amended,
+}
+
+impl OrderLog {
+    /// The events of an order, without those in missing ranges. None if the order itself is not in the log.
+    pub fn biography(&self, order: OrderRef) -> io::Result<Option<Biography>> {
+        self.poison_on_error(self.core().biography(order))
+    }
+}
+
+impl OrderCore {
+    fn biography(&self, order: OrderRef) -> io::Result<Option<Biography>> {
+        let accepted = (order.index, order.position);
+        let Some((_, EventKind::Accepted { order: content, status })) = self.event(accepted)? else { return Ok(None) };
+        let mut places = self.status_places(order)?;
+        let is_complete = self.add_overwritten(order, (accepted, status), &mut places)?;
+        places.insert(accepted);
+        for kind in [Later::Reduction, Later::Options] {
+            places.extend(LaterReader::new(kind).places(self, order, END)?);
+        }
+        let (mut events, mut lines) = (Vec::new(), content.lines);
+        for place in places {
+            let Some((stamp, kind)) = self.event(place)? else { continue };
+            let next = self.event(after(place))?.map(|(_, next)| next);
+            let annotation = next.as_ref().map(EventKind::annotation).unwrap_or_default();
+            let (change, lines, options) = match kind {
+                EventKind::Changed { status: Status::Held { .. }, .. } => continue,
+                EventKind::Accepted { status, .. } | EventKind::Changed { status, .. } => {
+                    (OrderChange::Status(status), lines.clone(), annotation)
+                }
+                EventKind::Reduced { returned, left, .. } => {
+                    lines = left;
+                    (OrderChange::Reduced, returned, annotation)
+                }
+                EventKind::Amended { options, .. } => (OrderChange::Amended, lines.clone(), options),
+                _ => continue,
+            };
+            let act = if let Some(EventKind::Acted(act)) = next { Some(*act) } else { None };
+            events.push(OrderEvent { place, stamp, change, lines, options, act });
+        }
+        Ok(Some(Biography { events, is_complete }))
+    }
+
+    fn event(&self, at: Place) -> io::Result<Option<(Stamp, EventKind)>> {
+        let Some(Page { stamp, events, .. }) = self.page_of(at)? else { return Ok(None) };
+        Ok(events.into_iter().find(|event| event.position == at.1).map(|event| (stamp, event.kind)))
+    }
+
+    /// The places of all stored statuses. Reads memory first: the writer drops an item from memory only when the database has it.
+    fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<Place>> {
+        let mut places = BTreeSet::from_iter(self.memtable().status_places(order));
+        let (from, to) = statuses_range(group_of(order));
+        for item in self.engine.range(&from, &to) {
+            let ((key, value), mut round) = (item?, ByOrder::new());
+            statuses::read(&key, &value, &mut round)?;
+            places.extend(round.get(&order).map(|status| status.at));
+        }
+        Ok(places)
+    }
+
+    /// Adds the changes that must lie between those at `places`. Returns whether it found all.
+    fn add_overwritten(&self, order: OrderRef, mut last: (Place, Status), places: &mut BTreeSet<Place>) -> io::Result<bool> {
+        let (mut is_complete, mut pages) = (true, BIOGRAPHY_SCAN);
+        while let Some(&place) = places.range(after(last.0)..).next() {
+            let Some((stamp, EventKind::Changed { status, .. })) = self.event(place)? else { return Ok(false) };
+            if !follows(last.1, status, stamp) {
+                if let Some(found) = self.change_in(order, (after(last.0), place), &mut pages)? {
+                    places.insert(found);
+                    continue;
+                }
+                is_complete = false;
+            }
+            last = (place, status);
+        }
+        Ok(is_complete)
+    }
+
+    /// The last change of the order's status in `from..to`. Each page that is read lowers `pages`.
+    fn change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
+        let mut end = to;
+        while *pages > 0 && end > from {
+            *pages -= 1;
+            let Some((key, value)) = self.last_in(&page_key((from.0, 0)), &page_key(end))? else { break };
+            let page = Page::read(&key, &value)?;
+            let changes = page.events.iter().filter(|event| matches!(event.kind, EventKind::Changed { order: of, .. } if of == order));
+            if let Some(place) = changes.map(|event| (page.first.0, event.position)).rfind(|place| (from..to).contains(place)) {
+                return Ok(Some(place));
+            }
+            end = page.first;
+        }
+        Ok(None)
+    }
+}
+
+/// Whether an order can get the status `next` at `stamp` without a change in between.
+fn follows(last: Status, next: Status, stamp: Stamp) -> bool {
+    match (last, next) {
+        (Status::Held { until, .. }, Status::Confirmed) => stamp < until,
+        (last, Status::Cancelled) => last == Status::Confirmed,
+        _ => true,
+    }
+}
