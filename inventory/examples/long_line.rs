@@ -1,16 +1,17 @@
 //! Measures a long line: memory a place, and the longest `apply` while buyers join, the order is drawn, a snapshot is held and offers expire.
 //! Single-threaded; needs Linux. Exits with 1 above 60 bytes a place or 20 ms of processor time for an entry.
 //!
-//! Run it with `--release`. The arguments are the number of places and the length of a name (default: 10000000 21).
+//! Run it with `--release`. The arguments are the number of places, the length of a name, and the number of goods if the line
+//! is that of a sale (default: 10000000 21 0). There each place names four goods and up to 16 units, and only the last wants the last goods.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)] // An example may look at a clock and read a file; the core may not.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use holdfast_inventory::{
-    Attempt, Batch, Bootstrap, Command, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Incarnation, Inventory, Join, Level,
-    LineCommand, LineOrder, LineTerms, LogIndex, MAX_PLACES, Millis, NodeId, OpenSession, Params, Request, Secret, Seq, SettingsPatch,
-    SkuId, SkuName, SnapshotReader, Stamp,
+    Attempt, Batch, Bootstrap, Choices, Command, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Incarnation, Inventory, Join, Level,
+    LineCommand, LineOrder, LineTerms, LogIndex, MAX_PLACE_UNITS, MAX_PLACES, Millis, NodeId, OpenSession, OrderOption, Params, Request,
+    Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions, SnapshotReader, Stamp,
 };
 
 const MOST_BYTES: u64 = 60;
@@ -28,6 +29,7 @@ struct Sale {
     state: Inventory,
     clock: Stamp,
     joined: u64,
+    goods: u32,
     /// Processor time and elapsed time of each entry since the last report.
     took: Vec<(Duration, Duration)>,
     longest: Duration,
@@ -36,7 +38,7 @@ struct Sale {
 fn main() -> ExitCode {
     let argument = |at, default| std::env::args().nth(at).map_or(default, |text| text.parse().expect("a number"));
     let (places, name_bytes): (usize, usize) = (argument(1, 10_000_000), argument(2, 21));
-    let mut sale = Sale::found();
+    let mut sale = Sale::found(argument(3, 0).try_into().expect("at most 64 goods"));
     let before = resident_bytes();
     println!("{:<28}{:>8}{:>12}{:>12}{:>18}", "processor time", "entries", "median", "longest", "longest elapsed");
     sale.join(places, name_bytes);
@@ -55,7 +57,8 @@ fn main() -> ExitCode {
         sale.report(phase);
         sale.clock = sale.clock + OFFER + Millis(1_000);
     }
-    assert_eq!(sale.state.board(SKU).map(|board| u64::from(board.served)), Some(sale.joined.min(2 * UNITS)));
+    let board = sale.state.board(SKU).expect("a line");
+    assert!(if sale.goods == 0 { u64::from(board.served) == sale.joined.min(2 * UNITS) } else { board.aside > board.served }, "{board:?}");
 
     let (began, mut reader, mut written) = (processor_time(), SnapshotReader::new(), 0);
     for chunk in snapshot {
@@ -75,19 +78,26 @@ fn main() -> ExitCode {
 }
 
 impl Sale {
-    fn found() -> Self {
-        let mut sale = Self::default();
+    fn found(goods: u32) -> Self {
+        let mut sale = Self { goods, ..Self::default() };
         sale.state.apply(LogIndex(1), &Entry::Members(vec![NODE].into()));
         sale.apply(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([5; 16]) }));
         sale.apply(Command::RaiseWithMembers {
-            to: Level::LINES,
+            to: Level::NEWEST,
             records: vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }],
         });
         sale.apply(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
-        let name = SkuName::new("tee").expect("a name");
-        sale.apply(Command::CreateSku(CreateSku { name, stock: UNITS, settings: SettingsPatch::default() }));
+        let create = |number: u32, stock| CreateSku {
+            name: SkuName::new(&format!("tee-{number}")).expect("a name"),
+            stock,
+            settings: SettingsPatch::default(),
+        };
+        sale.apply(Command::create_sku(create(0, UNITS), (goods > 0).then_some(SkuOption::IsSale).into_iter().collect::<SkuOptions>()));
+        (1..=goods)
+            .for_each(|number| sale.apply(Command::create_sku(create(number, UNITS / u64::from(goods)), SkuOption::InSale(Some(SKU)))));
+        let max_quantity = if goods == 0 { 1 } else { MAX_PLACE_UNITS };
         let order = LineOrder::Draw { at: DRAW_AT, beacon: None };
-        let terms = LineTerms { order, offer_ttl: Some(OFFER), per_second: None, max_quantity: 1, max_places: MAX_PLACES };
+        let terms = LineTerms { order, offer_ttl: Some(OFFER), per_second: None, max_quantity, max_places: MAX_PLACES };
         sale.apply(Command::Line(LineCommand::Set { sku: SKU, terms, secret: DrawSecret([8; 32]) }));
         sale.took.clear();
         sale
@@ -95,8 +105,17 @@ impl Sale {
 
     fn join(&mut self, buyers: usize, name_bytes: usize) {
         let name = |number: u64| format!("{number:0name_bytes$}").into();
-        let join = |number| Request::Join(Join { sku: SKU, buyer: name(number), quantity: 1, confirm: false, apply_before: DRAW_AT });
-        let all = self.joined + buyers as u64;
+        let (all, goods) = (self.joined + buyers as u64, self.goods);
+        let join = |number: u64| {
+            let join = Join { sku: SKU, buyer: name(number), quantity: 1, confirm: false, apply_before: DRAW_AT };
+            let chance = u32::try_from(number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 40).expect("24 bits");
+            let choices: Choices = match goods {
+                0 => return Request::Join(join),
+                _ if number + 1 == all => [SkuId(goods)].into_iter().collect(),
+                _ => (0..4.min(goods - 1)).map(|next| SkuId(1 + (chance + next) % (goods - 1))).collect(),
+            };
+            Request::Join(Join { quantity: 1 + (chance >> 12) % MAX_PLACE_UNITS, ..join }).with(OrderOption::Choices(choices).into())
+        };
         while self.joined < all {
             let next = all.min(self.joined + u64::from(self.state.params().max_batch_requests));
             let session = self.state.session_of(NODE).expect("opened");

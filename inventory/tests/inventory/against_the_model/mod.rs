@@ -2,6 +2,7 @@
 //! is restored from a snapshot at a random point, and must end with equal bytes.
 
 mod model;
+mod sales;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -93,6 +94,9 @@ impl Run {
             settings: Settings::clone(&sku.settings),
             version: Version(1),
             removed: false,
+            is_sale: sku.is_sale(),
+            sale: sku.sale(),
+            presales: sku.settings.options.presales().to_vec(),
         });
     }
 
@@ -126,10 +130,12 @@ impl Run {
     #[allow(clippy::needless_pass_by_value)] // Keeps the many calls short.
     fn apply(&mut self, command: Command<'_>) -> CommandOutcome {
         self.index += 1;
-        let founding = matches!(command, Command::Bootstrap(_) | Command::CreateSku(_) | Command::CreateSkuWith { .. });
+        let founding = matches!(command, Command::Bootstrap(_) | Command::CreateSku(_) | Command::CreateSkuWith { .. })
+            || matches!(&command, Command::Operate(command) if matches!(**command, OperatorCommand::CreateSkuWith { .. }));
+        let level = command.level();
         let bytes = codec::stamp_entry(Stamp(self.clock), &codec::encode(&command.by(self.author.clone())));
         let (stamp, command) = codec::read_entry(&bytes).expect("own bytes");
-        let is_act = matches!(command, Command::By { .. }) && self.model.level >= Level::ACCESS;
+        let is_act = matches!(command, Command::By { .. }) && self.model.level >= Level::ACCESS.max(level);
         let entry = Entry::Command(stamp, command);
         let applied = self.state.apply(LogIndex(self.index), &entry);
         let modelled = self.model.apply(LogIndex(self.index), &entry);
@@ -241,6 +247,8 @@ impl Run {
                 self.apply(Command::RemoveSku { sku: sku(n), if_version: None });
             }
             Op::Create { name, most } => self.create(name, most),
+            Op::Move { sku: n, sale } => self.arrange(sku(n), SkuOption::InSale(sale.map(|sale| SkuId(sale.into())))),
+            Op::Presale { sku: n, after_s, lasts_s, up_to, limit } => self.set_presale(sku(n), after_s, lasts_s, up_to, limit),
             Op::Author { has_one } => self.author = has_one.then(Who::anyone),
             Op::Policy { behind, bytes } => {
                 let if_version = self.model.policy.version.saturating_sub(behind.into());
@@ -257,6 +265,8 @@ impl Run {
             assert_eq!((sku.stock, sku.pool), (model.stock, self.model.pool(id)));
             assert_eq!((sku.held, sku.confirmed, sku.sliced()), (self.model.held(id), self.model.confirmed(id), self.model.sliced(id)));
             assert_eq!(sku.slices.iter().map(|slice| (slice.session, slice.units)).collect::<BTreeMap<_, _>>(), model.slices);
+            assert_eq!(self.state.offer(id).map(|offer| offer.available()), Some(self.model.obtainable(id)));
+            assert!(self.model.under(id).eq(self.state.skus_under(id)) && sku.mode == model.mode);
             let limit = sku.settings.per_buyer_limit.unwrap_or(u32::MAX);
             for buyer in BUYERS {
                 let units = self.state.buyer_units(self.state.buyer_hash(buyer), id);
@@ -320,8 +330,8 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 800, ..ProptestConfig::default() })]
 
     #[test]
-    fn every_outcome_and_number_is_that_of_the_slow_model(ops in vec((op(), pace()), 1..250)) {
-        let mut run = Run::new();
+    fn every_outcome_and_number_is_that_of_the_slow_model(has_sales: bool, ops in vec((op(), pace()), 1..250)) {
+        let mut run = Run::new().with_sales(has_sales);
         for (op, pace) in ops {
             run.clock = run.clock.saturating_add_signed(pace);
             run.run(op);
@@ -331,9 +341,9 @@ proptest! {
 
     #[test]
     fn a_snapshot_and_the_rest_of_the_log_give_the_same_bytes_as_the_whole_log(
-        ops in vec((op(), pace()), 1..100), at in 0_usize..110, cut in 1_usize..5_000,
+        has_sales: bool, ops in vec((op(), pace()), 1..100), at in 0_usize..110, cut in 1_usize..5_000,
     ) {
-        let mut run = Run::new();
+        let mut run = Run::new().with_sales(has_sales);
         for (op, pace) in ops {
             run.clock = run.clock.saturating_add_signed(pace);
             run.run(op);

@@ -10,6 +10,7 @@ mod lines;
 mod members;
 mod options;
 mod run;
+mod sales;
 mod shops;
 mod values;
 

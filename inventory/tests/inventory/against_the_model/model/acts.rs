@@ -7,7 +7,8 @@ impl Model {
         let plain = match command.clone() {
             OperatorCommand::SetPolicy(set) => return CommandOutcome::Policy(self.set_policy(&set)),
             OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
-            OperatorCommand::CreateSkuWith { .. } | OperatorCommand::PatchSkuWith { .. } => unreachable!("no option needs this form yet"),
+            OperatorCommand::CreateSkuWith { .. } => return CommandOutcome::Done,
+            OperatorCommand::PatchSkuWith { patch, options } => return CommandOutcome::Sku(self.arrange(index, &patch, &options)),
             OperatorCommand::Member(command) if self.level >= Level::ACCESS => Command::Member(command),
             OperatorCommand::Member(_) => return CommandOutcome::Member(Err(MemberRefusal::Level)),
             OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => return CommandOutcome::Done,

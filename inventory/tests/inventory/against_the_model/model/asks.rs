@@ -18,6 +18,9 @@ impl Run {
                 let options = OrderOptions::of_order(hold.map(|ttl| Millis(ttl.into())), noted.0.then_some("A-1"), noted.1.then_some("{}"));
                 Request::Order(OrderRequest { confirm: confirm && hold.is_none(), ..order(buyer, key, &lines) }).with(options)
             }
+            Ask::Entitled { buyer, key, lines, presale } => {
+                Request::Order(order(buyer, key, &lines)).with(OrderOption::Presale(presale.into()).into())
+            }
             Ask::Part { cancels, pick, key, lines, spoilt } => {
                 let step = self.transition(pick, true, spoilt);
                 // Mostly SKUs that the order has.

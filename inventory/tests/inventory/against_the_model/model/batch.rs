@@ -62,6 +62,7 @@ impl Model {
             }
             _ if self.level < Level::SHOPS => Outcome::Refused(Refusal::UnknownOrder),
             Request::With(_) if self.level < Level::SAFEGUARDS => Outcome::Refused(Refusal::UnknownOrder),
+            Request::With(with) if self.level < Level::SALES && with.options.presale().is_some() => Outcome::Refused(Refusal::UnknownOrder),
             Request::OrderWith(with) | Request::With(with) => match (&with.request, with.options.payment()) {
                 (Request::Order(ask), None) => self.order(index, node, ask, &with.options),
                 (Request::Confirm(step), Some(payment)) => {
@@ -230,7 +231,7 @@ impl Model {
             return if *known == body { Outcome::Replayed { order: *order } } else { Outcome::Refused(Refusal::KeyReused) };
         }
         let session = self.sessions[&node].id;
-        if let Some(refusal) = self.order_refusal(session, ask) {
+        if let Some(refusal) = self.order_refusal(session, ask, options.presale()) {
             return Outcome::Refused(refusal);
         }
         if let Some(ttl) = hold_ttl {
@@ -263,7 +264,7 @@ impl Model {
         Outcome::Accepted { order: at, status }
     }
 
-    fn order_refusal(&self, session: SessionId, ask: &OrderRequest<'_>) -> Option<Refusal> {
+    fn order_refusal(&self, session: SessionId, ask: &OrderRequest<'_>, presale: Option<&str>) -> Option<Refusal> {
         if self.clock >= ask.apply_before {
             return Some(Refusal::TooLate);
         }
@@ -275,41 +276,6 @@ impl Model {
         if (self.keys.len() + keyless) as u64 >= self.params.max_orders {
             return Some(Refusal::Capacity { of_buyer: false });
         }
-        self.lines_refusal(Some(self.clock), session, &ask.buyer, &ask.lines)
-    }
-
-    /// Collects the refusals of all lines and gives the one with the lowest precedence.
-    fn lines_refusal(&self, hours: Option<Stamp>, session: SessionId, buyer: &str, lines: &[Line]) -> Option<Refusal> {
-        let mut causes: Vec<(u8, Refusal)> = Vec::new();
-        for line in lines {
-            let id = line.sku;
-            let Some(sku) = self.skus.get(id.0 as usize).filter(|sku| !sku.removed) else {
-                causes.push((0, Refusal::UnknownSku { sku: id }));
-                continue;
-            };
-            let units = u64::from(line.units);
-            if let (Some(clock), Some(opens_at)) = (hours, sku.settings.opens_at)
-                && clock < opens_at
-            {
-                causes.push((1, Refusal::NotOpen { sku: id, opens_at }));
-            }
-            if hours.is_some_and(|clock| sku.stopped || sku.settings.closes_at.is_some_and(|closes_at| clock >= closes_at)) {
-                causes.push((2, Refusal::Closed { sku: id }));
-            }
-            let bought = self.buyer_units(buyer, id);
-            if let Some(limit) = sku.settings.per_buyer_limit.filter(|&limit| bought + units > u64::from(limit)) {
-                causes.push((3, Refusal::BuyerLimit { sku: id, limit, bought: u32::try_from(bought).expect("in range") }));
-            }
-            let own = self.pool(id) + sku.slices.get(&session).copied().unwrap_or_default();
-            let available = self.pool(id) + self.sliced(id);
-            if own < units && available >= units {
-                causes.push((4, Refusal::Refilling { sku: id }));
-            } else if own < units && available > 0 {
-                causes.push((5, Refusal::InsufficientStock { sku: id, available }));
-            } else if own < units {
-                causes.push((6, Refusal::SoldOut { sku: id, is_final: self.held(id) == 0 }));
-            }
-        }
-        causes.into_iter().min_by_key(|(rank, _)| *rank).map(|(_, refusal)| refusal)
+        self.lines_refusal(Some((self.clock, presale)), session, &ask.buyer, &ask.lines)
     }
 }

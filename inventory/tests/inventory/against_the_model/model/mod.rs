@@ -5,6 +5,7 @@ mod acts;
 mod asks;
 mod batch;
 pub(crate) mod ops;
+mod sales;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,6 +33,9 @@ pub(crate) struct ModelSku {
     pub(crate) settings: Settings,
     pub(crate) version: Version,
     pub(crate) removed: bool,
+    pub(crate) is_sale: bool,
+    pub(crate) sale: Option<SkuId>,
+    pub(crate) presales: Vec<Presale>,
 }
 
 pub(crate) struct ModelSession {
@@ -87,7 +91,7 @@ impl Model {
 
     fn units(&self, sku: SkuId, wanted: impl Fn(&ModelOrder) -> bool) -> u64 {
         let lines = self.orders.values().filter(|order| wanted(order)).flat_map(|order| &order.order.lines);
-        lines.filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum()
+        lines.filter(|line| self.lies_in(line.sku, sku)).map(|line| u64::from(line.units)).sum()
     }
 
     pub(crate) fn buyer_units(&self, buyer: &str, sku: SkuId) -> u64 {
@@ -230,7 +234,7 @@ impl Model {
                     if *mode == Mode::Pooled {
                         sku.slices.clear();
                     }
-                    sku.mode = *mode;
+                    sku.mode = if sku.is_sale || sku.sale.is_some() { Mode::Pooled } else { *mode };
                 }
                 CommandOutcome::Done
             }
@@ -254,7 +258,7 @@ impl Model {
                 CommandOutcome::Member(Ok(MemberDone { node: *node, changed, index }))
             }
             Command::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
-            Command::By { command, .. } => self.act(index, command),
+            Command::By { command, .. } | Command::Operate(command) => self.act(index, command),
             _ => CommandOutcome::Done,
         }
     }
@@ -272,6 +276,9 @@ impl Model {
         if patch.if_version != sku.version {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
+        if sku.is_sale && more.max_hold_ttl.flatten().is_some() {
+            return Err(SaleRefusal::HoldOfSale.into());
+        }
         sku.version.0 += 1;
         sku.settings.options = more.max_hold_ttl.flatten().map(|ttl| SkuOption::MaxHoldTtl(Some(ttl))).into_iter().collect();
         Ok(SkuDone { sku: patch.sku, version: sku.version, replayed: false, index })
@@ -282,9 +289,13 @@ impl Model {
             return Err(SkuRefusal::OutOfBounds);
         }
         let (held, confirmed) = (self.held(id), self.confirmed(id));
+        let skus = self.under(id).count().try_into().expect("few");
         let sku = self.live(id)?;
         if held + confirmed > 0 {
             return Err(SkuRefusal::InUse { held, confirmed });
+        }
+        if skus > 0 {
+            return Err(SaleRefusal::NotEmpty { skus }.into());
         }
         (sku.removed, sku.stock) = (true, 0);
         sku.slices.clear();

@@ -28,12 +28,15 @@ pub(crate) enum Op {
     Create { name: u8, most: Option<u16> },
     Author { has_one: bool },
     Policy { behind: u8, bytes: u8 },
+    Move { sku: u8, sale: Option<u8> },
+    Presale { sku: u8, after_s: u16, lasts_s: Option<u16>, up_to: Option<u8>, limit: Option<u8> },
 }
 
 #[derive(Clone, Debug)]
 pub(crate) enum Ask {
     Order { buyer: u8, key: u8, lines: Vec<(u8, u8)>, confirm: bool, late: bool },
     OrderWith { buyer: u8, key: u8, lines: Vec<(u8, u8)>, confirm: bool, hold: Option<u16>, noted: (bool, bool) },
+    Entitled { buyer: u8, key: u8, lines: Vec<(u8, u8)>, presale: &'static str },
     Part { cancels: bool, pick: u8, key: u8, lines: Vec<(u8, u8)>, spoilt: bool },
     Step { kind: u8, pick: u8, content: bool, spoilt: bool },
     Pay { pick: u8, payment: u8 },
@@ -46,6 +49,8 @@ fn ask() -> impl Strategy<Value = Ask> {
             .prop_map(|(buyer, key, lines, confirm, late)| Ask::Order { buyer, key, lines, confirm, late }),
         5 => (any::<u8>(), any::<u8>(), prop::bool::weighted(0.8), prop::bool::weighted(0.1))
             .prop_map(|(kind, pick, content, spoilt)| Ask::Step { kind, pick, content, spoilt }),
+        3 => (any::<u8>(), 0_u8..24, vec((0_u8..5, 1_u8..3), 1..3), prop::sample::select(vec!["fans", "fans", "club", "other"]))
+            .prop_map(|(buyer, key, lines, presale)| Ask::Entitled { buyer, key, lines, presale }),
         3 => (0_u8..4, 0_u8..2).prop_map(|(pick, payment)| Ask::Pay { pick, payment }),
         1 => (any::<u8>(), 0_u8..8).prop_map(|(sku, units)| Ask::Return { sku, units }),
         2 => (any::<u8>(), 0_u8..24, vec((0_u8..6, 1_u8..5), 1..4), any::<bool>(), prop::option::of(0_u16..4_000), any::<(bool, bool)>())
@@ -76,6 +81,9 @@ pub(crate) fn op() -> impl Strategy<Value = Op> {
         1 => (0_u8..5, prop::option::of(0_u16..5_000)).prop_map(|(name, most)| Op::Create { name, most }),
         1 => any::<bool>().prop_map(|has_one| Op::Author { has_one }),
         1 => (0_u8..3, 0_u8..4).prop_map(|(behind, bytes)| Op::Policy { behind, bytes }),
+        2 => (any::<u8>(), prop::option::of(prop_oneof![3 => 5_u8..7, 1 => 0_u8..9])).prop_map(|(sku, sale)| Op::Move { sku, sale }),
+        1 => (prop_oneof![Just(5), any::<u8>()], 0_u16..700, prop::option::of(0_u16..300), prop::option::of(0_u8..14), prop::option::of(0_u8..5))
+            .prop_map(|(sku, after_s, lasts_s, up_to, limit)| Op::Presale { sku, after_s, lasts_s, up_to, limit }),
     ]
 }
 
