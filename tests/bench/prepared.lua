@@ -7,7 +7,7 @@ local before, after, count, sent = {}, {}, 0, 0
 function init(args)
   for head, rest in assert(io.open(args[2], "rb")):read("*a"):gmatch("([^\f]*)\f([^\f]*)\f") do
     count = count + 1
-    before[count], after[count] = head .. args[1] .. "-", rest
+    before[count], after[count] = head .. args[1] .. "-" .. thread_number .. "-", rest
   end
 end
 

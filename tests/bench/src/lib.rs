@@ -6,11 +6,13 @@
 //! |---|---|
 //! | `compare` | speed in relation to other systems, and to another build |
 //! | `changes` | what changes of members cost while the cluster sells |
+//! | `drop` | a million buyers for few pairs in twelve sizes, with the leader killed at the opening |
 //! | `failover` | the time without an acknowledgement after the leader was killed |
-//! | `generator`, `start` | load from `holdfast bench`; what the three programs share |
+//! | `generator`, `start` | load from `holdfast bench`; what the programs share |
 
 pub mod changes;
 pub mod compare;
+pub mod drop;
 pub mod failover;
 pub mod generator;
 pub mod start;

@@ -33,6 +33,8 @@ pub enum Part {
     BuildsBatches,
     /// What keys and tokens cost ÷ the build of --against, which knows none. Not in a usual run.
     Keys,
+    /// Orders of twelve sizes in a sale ÷ orders of a plain SKU. Not in a usual run.
+    Sales,
     /// Orders behind nginx with 1 % reads ÷ without. Not in a usual run.
     Reads,
     /// What --floor measures.

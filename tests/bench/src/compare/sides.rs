@@ -1,4 +1,4 @@
-//! The product beside itself, in turn: two builds, with keys and without, with reads and without.
+//! The product beside itself, in turn: two builds, with keys and without, in a sale and outside, with reads and without.
 //!
 //! Both sides get the same bytes from prepared requests, so the generator does the same work for both.
 
@@ -10,13 +10,15 @@ use holdfast_harness::http;
 use holdfast_harness::keys::{Keys, token};
 use holdfast_harness::limits::READY_WITHIN;
 use holdfast_harness::nginx::Nginx;
+use holdfast_harness::operator::{create_sku_with, granted};
 use holdfast_harness::turn::Turn;
+use serde_json::json;
 use tempfile::NamedTempFile;
 
 use super::cell::{GENERATOR, Measured, System};
 use super::extra::{Extra, Pairs};
 use super::holdfast::{Holdfast, SKU};
-use super::limits::{PREPARED_BUYERS, TRAILING};
+use super::limits::{PREPARED_BUYERS, STOCK, TRAILING};
 use super::row::Target;
 use super::run::Compare;
 use super::subject::Subject;
@@ -25,6 +27,9 @@ use crate::start::Verdict;
 
 /// Connections of the rows for keys and reads.
 const CONNECTIONS: u32 = 100;
+
+/// Connections of the row for sales.
+const SALE_CONNECTIONS: u32 = 256;
 
 /// One request in this many is a read.
 const READ_EVERY: u32 = 100;
@@ -84,6 +89,24 @@ pub async fn keys(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
         end(sides).await?;
     }
     Ok(rows)
+}
+
+/// Orders of twelve sizes in a sale with a capacity and a limit ÷ those of a plain SKU with the same limit, on all three nodes.
+pub async fn sales(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let sides = [Holdfast::start(turn, &asked.holdfast).await?, Holdfast::start(turn, &asked.holdfast).await?];
+    let (size, limit) = (|buyer: u32| format!("size-{:02}", buyer % 12), 1_000);
+    create_sku_with(sides[0].admin(), &json!({ "sku": "sale", "kind": "sale", "stock": STOCK, "per_buyer_limit": limit })).await?;
+    for number in 0..12 {
+        create_sku_with(sides[0].admin(), &json!({ "sku": size(number), "sale": "sale", "stock": STOCK })).await?;
+    }
+    create_sku_with(sides[1].admin(), &json!({ "sku": "plain-1", "stock": STOCK, "per_buyer_limit": limit })).await?;
+    granted(sides[1].admin(), "plain-1", Holdfast::NODES.into()).await?;
+    let requests = [prepare(|buyer| Some(order_of(&size(buyer), buyer, "")))?, prepare(|buyer| Some(order_of("plain-1", buyer, "")))?];
+    let side = async |side: usize| send(&sides[side].subject(System::Spread)?, &requests[side], SALE_CONNECTIONS, asked.seconds).await;
+    let (pairs, what) = (warm(asked, side).await?, "in a sale ÷ of a plain SKU");
+    let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.85)));
+    rows.push(processor_time(what, &pairs));
+    end(sides).await.map(|()| rows)
 }
 
 /// Orders behind nginx when 1 % of the requests are lists, which the fast path does not serve, ÷ those without.
@@ -149,7 +172,11 @@ fn prepare(request: impl Fn(u32) -> Option<String>) -> Result<NamedTempFile> {
 }
 
 fn order(buyer: u32, key: &str) -> String {
-    let body = format!(r#"{{"buyer":"buyer-{buyer}","lines":[{{"sku":"{SKU}","quantity":1}}]}}"#);
+    order_of(SKU, buyer, key)
+}
+
+fn order_of(sku: &str, buyer: u32, key: &str) -> String {
+    let body = format!(r#"{{"buyer":"buyer-{buyer}","lines":[{{"sku":"{sku}","quantity":1}}]}}"#);
     let authorization = if key.is_empty() { String::new() } else { format!("Authorization: Bearer {key}\r\n") };
     let head = format!("POST /v1/orders HTTP/1.1\r\nHost: 127.0.0.1\r\n{authorization}Content-Type: application/json\r\n");
     format!("{head}Content-Length: {}\r\nIdempotency-Key: \x0c\r\n\r\n{body}\x0c", body.len())
