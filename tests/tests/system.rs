@@ -41,6 +41,7 @@ mod quiet_log;
 mod readme;
 mod refused_start;
 mod released_data;
+mod sales;
 mod sellout;
 mod sheets;
 mod space;
