@@ -98,7 +98,8 @@ impl<W> Desk<W> {
     }
 
     /// Judges and places a request that was admitted before.
-    pub(super) fn place_again(&mut self, now: Moment, pending: Pending<W>, records: &impl Records) {
+    pub(super) fn place_again(&mut self, now: Moment, mut pending: Pending<W>, records: &impl Records) {
+        pending.follow_moves(records);
         match self.judge(now, &pending, records) {
             Placement::Refuse(refusal) => self.refuse_by_mirror(pending, refusal, records),
             placement => self.put(now, pending, placement),
@@ -175,6 +176,7 @@ impl<W> Desk<W> {
                 // Without a leader or session no refill can arrive: requests wait until their deadline, and `refill_wait` starts anew.
                 pending.waits_since = None;
             }
+            pending.follow_moves(records);
             match self.judge(now, &pending, records) {
                 Placement::WaitForUnits(short) if self.has_waited_enough(now, &pending) => {
                     self.refuse_by_mirror(pending, Refusal::Refilling { sku: short }, records);

@@ -1,17 +1,17 @@
 //! Orders in a sale or a presale.
 //!
 //! The mirror admits them like a basket of their written and implied lines. But it never refuses one: its shelves may be of different ages,
-//! so that they show a path which never existed. When the mirror sees a reason to refuse, the state gives the refusal, or none.
+//! so that they show a path which never existed. When the mirror does not admit one, the state gives the refusal, or none.
 
 use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
 use crate::desk::{ClusterTime, Desk, Records};
 use crate::planted::{self, Planted};
-use crate::{Lines, Moment, Refusal, Stamp, sale};
+use crate::{Line, Lines, Moment, Refusal, SkuId, Stamp, sale};
 
 /// What a Desk notes of such an order when it arrives.
 pub(super) struct InSale {
-    /// The implied lines by the paths of that moment. They never change, so that the order frees exactly the units that it claimed.
+    /// The implied lines. They change only while the order claims nothing, so that it frees exactly the units that it claimed.
     pub(super) implied: Lines,
     /// The interval that held the leader's clock.
     between: (Stamp, Stamp),
@@ -22,23 +22,43 @@ impl<W> Desk<W> {
     #[inline]
     pub(super) fn in_sale(&mut self, time: ClusterTime, pending: &Pending<W>, records: &impl Records) -> Option<Box<InSale>> {
         let written = &pending.order().filter(|_| !planted::is(Planted::DeskForgetsSale))?.lines;
-        let mut has_presales = false;
+        let mut is_of_sale = false;
         let all = sale::with_implied(written, |sku| {
             let view = &self.shelves.load(sku, self.generation, records)?.view;
-            has_presales |= view.has_presales;
+            is_of_sale |= view.has_presales || view.is_sale;
             view.sale
         });
         let implied = &all[written.len()..];
-        (has_presales || !implied.is_empty()).then(|| Box::new(InSale { implied: implied.into(), between: time.interval() }))
+        (is_of_sale || !implied.is_empty()).then(|| Box::new(InSale { implied: implied.into(), between: time.interval() }))
     }
 
     /// Corrects the mirror's judgement of such an order.
     pub(super) fn judge_in_sale(&self, now: Moment, pending: &Pending<W>, by_mirror: Placement, records: &impl Records) -> Placement {
         match by_mirror {
-            Placement::Refuse(_) => certain_refusal(pending, records).map_or(Placement::Fits, Placement::Refuse),
-            Placement::Fits => self.judge_ceilings(now, pending, records).unwrap_or(Placement::Fits),
-            waits => waits,
+            Placement::Fits => match self.ordered_sale(pending) {
+                Some(sale) => self.refusal(now, pending, sale, records).unwrap_or(by_mirror),
+                None => self.judge_ceilings(now, pending, records).unwrap_or(by_mirror),
+            },
+            // The bound on orders is read from the state.
+            Placement::WaitForProof(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
+            Placement::WaitForUnits(sku) => self.refusal(now, pending, sku, records).unwrap_or(by_mirror),
+            Placement::Refuse(_) => {
+                let is_short = |line: &&Line| self.shelves.get(line.sku).is_some_and(|shelf| shelf.sellable(true) < line.units.into());
+                let admitted = || pending.lines().find(is_short).map_or(Placement::Fits, |line| Placement::WaitForUnits(line.sku));
+                certain_refusal(pending, records).map_or_else(admitted, Placement::Refuse)
+            }
         }
+    }
+
+    /// A sale that the order names itself. Such an order must claim no units, also while no proof lets the Desk refuse it.
+    fn ordered_sale(&self, pending: &Pending<W>) -> Option<SkuId> {
+        pending.order()?.lines.iter().map(|line| line.sku).find(|sku| self.shelves.get(*sku).is_some_and(|shelf| shelf.view.is_sale))
+    }
+
+    /// The state's refusal, if it has one. Without a proof the order waits for one at `sku`.
+    fn refusal(&self, now: Moment, pending: &Pending<W>, sku: SkuId, records: &impl Records) -> Option<Placement> {
+        let refusal = certain_refusal(pending, records)?;
+        Some(if self.is_fresh(now) { Placement::Refuse(refusal) } else { Placement::WaitForProof(sku) })
     }
 
     /// Keeps an order out of the log if the provisional units fill its presale.
@@ -50,10 +70,21 @@ impl<W> Desk<W> {
             let units = (shelf.view.held + shelf.view.confirmed).saturating_add(shelf.provisional).saturating_add(line.units.into());
             (units > records.state().presale_ceiling(line.sku, name, earliest)?).then_some(shelf)
         })?;
-        match certain_refusal(pending, records) {
-            Some(refusal) if self.is_fresh(now) => Some(Placement::Refuse(refusal)),
-            Some(_) => Some(Placement::WaitForProof(full.view.sku)),
-            None => (full.provisional > 0).then_some(Placement::WaitForUnits(full.view.sku)),
+        let sku = full.view.sku;
+        self.refusal(now, pending, sku, records).or((full.provisional > 0).then_some(Placement::WaitForUnits(sku)))
+    }
+}
+
+impl<W> Pending<W> {
+    /// Reads the paths of an order again, before it is judged again: its goods may have entered or left a sale while it waited.
+    pub(super) fn follow_moves(&mut self, records: &impl Records) {
+        let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
+        let implied = Lines::from_slice(&records.state().with_implied(&order.lines)[order.lines.len()..]);
+        match &mut self.in_sale {
+            Some(in_sale) => in_sale.implied = implied,
+            None if implied.is_empty() => {}
+            // Plain orders do not keep the time of their arrival.
+            None => self.in_sale = Some(Box::new(InSale { implied, between: (Stamp(0), Stamp(u64::MAX)) })),
         }
     }
 }
