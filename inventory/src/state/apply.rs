@@ -94,7 +94,12 @@ impl Inventory {
         for Touched { sku: id, available_before } in &touched {
             let Some(sku) = self.skus.record(*id) else { continue };
             assert!(sku.is_conserved(), "conservation of SKU {id} is broken at {}: {sku:?}", cx.index);
-            assert!(self.adds_up(sku), "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}", cx.index);
+            let is_planted = [Planted::ReturnSkipsSale, Planted::MoveSoldGoods, Planted::ReturnImpliedLine].into_iter().any(planted::is);
+            assert!(
+                self.adds_up(sku) || is_planted,
+                "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}",
+                cx.index
+            );
             match (*available_before, sku.available()) {
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),
                 (Some(0), 1..) if self.level >= Level::SAFEGUARDS => {

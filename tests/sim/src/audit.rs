@@ -16,7 +16,7 @@ impl Ledger {
         // All of them, removed or not, whatever the entry says that it touched.
         for sku in (0..head.sku_numbers()).filter_map(|id| head.sku_or_removed(SkuId(id))) {
             let id = sku.id;
-            let numbers = self.numbers[id.0 as usize][self.numbers[id.0 as usize].len() - 1];
+            let numbers = self.numbers_now(id);
             hold!(Conservation, sku.is_conserved(), "{sku:?}");
             let ours = (numbers.stock, numbers.held, numbers.confirmed);
             hold!(Conservation, sku.stock == ours.0, "{id} has a stock of {} and was given {}", sku.stock, ours.0);

@@ -57,6 +57,8 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
     match OperatorCommand::clone(inner) {
         OperatorCommand::CreateSku { create, more } => Command::create_sku(create, more),
         OperatorCommand::PatchSku { patch, more } => Command::patch_sku(patch, more),
+        OperatorCommand::CreateSkuWith { create, options } => Command::create_sku(create, options),
+        OperatorCommand::PatchSkuWith { patch, options } => Command::patch_sku(patch, options),
         OperatorCommand::AdjustStock(adjust) => Command::AdjustStock(adjust),
         OperatorCommand::SetSale { sku, open } => Command::SetSale { sku, open },
         OperatorCommand::RemoveSku { sku, if_version } => Command::RemoveSku { sku, if_version },
@@ -144,6 +146,7 @@ fn refusal_in(outcome: &CommandOutcome) -> Option<ActRefusal> {
 fn topic(command: &OperatorCommand) -> &str {
     match command {
         OperatorCommand::SetPolicy(set) => &set.deed.what,
+        OperatorCommand::CreateSku { .. } | OperatorCommand::CreateSkuWith { .. } => "sku create",
         OperatorCommand::AdjustStock(_) => "sku adjust",
         OperatorCommand::SetSale { open: true, .. } => "sku open",
         OperatorCommand::SetSale { open: false, .. } => "sku close",

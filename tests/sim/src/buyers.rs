@@ -1,8 +1,10 @@
 //! Buyers, who retry at other nodes with the same key, give up, and change their orders; and the operator.
 
+use std::ops::Range;
+
 use holdfast_inventory::{
-    AdjustStock, Answer, ClusterTime, Command, LateConfirm, Level, Line, Lines, Millis, Moment, OrderRef, PatchSku, SettingsPatch, SkuId,
-    Stamp, codec,
+    AdjustStock, Answer, ClusterTime, Command, LateConfirm, Level, Line, Lines, LogIndex, Millis, Moment, OrderRef, PatchSku,
+    SettingsPatch, SkuId, Stamp, codec,
 };
 
 use super::World;
@@ -52,7 +54,7 @@ impl World {
             Operation::LongestHold => self.allow_longer_holds(),
             Operation::RemoveSku => self.remove_sku(),
             Operation::SetLine => {
-                let sku = self.any_sku();
+                let sku = self.any_line();
                 self.set_line(sku);
             }
             Operation::DrawLine => self.draw_line(),
@@ -60,11 +62,19 @@ impl World {
             Operation::LeaveLine | Operation::ChangePlace => self.change_place(operation),
             Operation::RefuseBuyers => self.refuse_buyers(),
             Operation::CreateKey | Operation::RevokeKey => self.change_keys(operation),
+            Operation::MoveGoods => self.move_goods(),
+            Operation::CreateInSale => self.create_in_sale(),
+            Operation::SetPresales => self.set_presales(),
+            Operation::WrongCommand => self.wrong_command(),
         }
     }
 
     pub(super) fn any_sku(&mut self) -> SkuId {
-        SkuId(u32::try_from(self.random.below(self.plan.skus.len() as u64)).unwrap_or_default())
+        self.any_of(0..self.plan.all_skus())
+    }
+
+    pub(super) fn any_of(&mut self, skus: Range<usize>) -> SkuId {
+        SkuId(u32::try_from(skus.start + self.random.place(skus.len())).unwrap_or_default())
     }
 
     /// A new order, sometimes at two nodes at once.
@@ -87,10 +97,10 @@ impl World {
     }
 
     fn some_lines(&mut self) -> Lines {
-        let first = self.any_sku();
+        let first = self.any_goods();
         let units = |world: &mut Self| u32::try_from(world.random.between(1, world.plan.most_units)).unwrap_or(1);
         let mut lines = Lines::from_slice(&[Line { sku: first, units: units(self) }]);
-        let second = self.any_sku();
+        let second = self.any_goods();
         if second != first && self.random.chance(400) {
             lines.push(Line { sku: second, units: units(self) });
         }
@@ -161,6 +171,8 @@ impl World {
         let life = self.nodes[at].life;
         let attempt = self.history.begin(wish, (at, life), self.now, time.now, time.now + asked_for, ttl);
         self.history.attempts[attempt].content = content;
+        self.history.attempts[attempt].stamp = self.stamp_now();
+        self.history.attempts[attempt].known = self.nodes[at].untold.first().map_or(applied, |untold| LogIndex(untold.index.0 - 1));
         self.history.attempts[attempt].options = self.options_of(attempt, at);
         let ask = self.history.ask(attempt);
         self.trace.note(self.now, || format!("attempt {attempt} at node {}: {:?}", at + 1, self.history.attempts[attempt].wish));
@@ -168,10 +180,15 @@ impl World {
         Some(attempt)
     }
 
+    /// What the leader would stamp now, if there is one.
+    pub(super) fn stamp_now(&self) -> Option<Stamp> {
+        self.log.leader.map(|leader| self.nodes[leader].clock.at(self.now))
+    }
+
     /// Cluster time as a node believes it to be, with an honest bound on how wrong it is.
     fn time_at(&self, at: usize) -> ClusterTime {
         let own = self.nodes[at].clock.at(self.now);
-        let error = match self.log.leader.map(|leader| self.nodes[leader].clock.at(self.now)) {
+        let error = match self.stamp_now() {
             Some(leader) => Millis(own.0.abs_diff(leader.0) + 2),
             None => Millis(3_600_000),
         };

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Ask, Author, ChangePlace, Content, Hashes, Join, KeyHash, Level, Lines, Millis, Moment, OrderOption, OrderOptions, OrderRef,
-    OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition,
+    Answer, Ask, Author, ChangePlace, Choices, Content, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis, Moment, OrderOption,
+    OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition,
 };
 
 use super::tally::Operation;
@@ -29,6 +29,8 @@ pub(super) enum LineWish {
     Join {
         sku: SkuId,
         buyer: String,
+        /// Empty if the SKU is meant itself.
+        choices: Choices,
         quantity: u32,
         confirm: bool,
     },
@@ -42,6 +44,15 @@ pub(super) enum LineWish {
 }
 
 impl LineWish {
+    /// The goods that a join would take, best first.
+    pub(super) fn goods(&self) -> &[SkuId] {
+        match self {
+            Self::Join { sku, choices, .. } if choices.is_empty() => std::slice::from_ref(sku),
+            Self::Join { choices, .. } => choices,
+            Self::Leave(_) | Self::Change { .. } => &[],
+        }
+    }
+
     pub(super) fn sku(&self) -> SkuId {
         let (Self::Join { sku, .. } | Self::Leave(PlaceRef { sku, .. }) | Self::Change { place: PlaceRef { sku, .. }, .. }) = self;
         *sku
@@ -89,12 +100,16 @@ pub(super) struct Attempt {
     pub(super) wish: Wish,
     /// The order that it changes, as its node knew it.
     pub(super) content: Option<Content<'static>>,
-    /// What it says beside its wish: its payment, or its author.
+    /// What it says beside its wish: its payment, its author, or its presale.
     pub(super) options: OrderOptions,
     pub(super) node: usize,
+    /// The last entry that its Desk had been told of.
+    pub(super) known: LogIndex,
     /// Life of the node's process that was called.
     pub(super) life: u64,
     pub(super) invoked: Moment,
+    /// What the leader would have stamped then, if there was one.
+    pub(super) stamp: Option<Stamp>,
     /// By its node's reckoning it must be answered by then, unless it was proposed.
     pub(super) deadline: Moment,
     /// No two attempts have the same: so an entry of the log tells whose attempt it carries.
@@ -149,8 +164,10 @@ impl History {
             content: None,
             options: OrderOptions::NONE,
             node,
+            known: LogIndex(0),
             life,
             invoked: now,
+            stamp: None,
             deadline,
             apply_before,
             answer: None,
@@ -200,8 +217,9 @@ impl History {
             Wish::Step { step: Operation::Cancel, order } => Request::Cancel(step(order)),
             Wish::Step { step: Operation::Extend, order } => Request::Extend(step(order)),
             Wish::Step { order, .. } => Request::Confirm(step(order)),
-            &Wish::Line(LineWish::Join { sku, ref buyer, quantity, confirm }) => {
-                Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: *apply_before })
+            &Wish::Line(LineWish::Join { sku, ref buyer, ref choices, quantity, confirm }) => {
+                let request = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: *apply_before });
+                if choices.is_empty() { request } else { request.with(OrderOption::Choices(choices.clone()).into()) }
             }
             Wish::Line(LineWish::Leave(place)) => Request::Leave { place: *place, apply_before: *apply_before },
             &Wish::Line(LineWish::Change { place, change, is_own }) => {
@@ -214,7 +232,8 @@ impl History {
                 if *cancels { Request::CancelPart(part) } else { Request::ReleasePart(part) }
             }
         };
-        Ask::new(if options.is_empty() { request } else { request.with(options.clone()) }, &self.hashes)
+        let options = request.options().iter().chain(options.iter()).cloned().collect();
+        Ask::new(request.with(options), &self.hashes)
     }
 }
 

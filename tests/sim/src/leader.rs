@@ -95,6 +95,9 @@ impl World {
         for action in actions {
             let checked = super::roster::grants_to_sellers(&action, &self.nodes[at].inventory);
             self.check(checked);
+            let state = &self.nodes[at].inventory;
+            let checked = super::sales::sums::stays_pooled(&action, self.ledger.offers.at(state.last_index()));
+            self.check(checked);
             self.act(at, action);
         }
     }
@@ -118,7 +121,7 @@ impl World {
 
     /// Whatever a leader proposes is safe: grants of what is not there to whom it may concern, modes back and forth.
     fn propose_nonsense(&mut self, at: usize) {
-        let skus = self.plan.skus.len() as u64;
+        let skus = self.plan.all_skus() as u64;
         let sku = SkuId(u32::try_from(self.random.below(skus + 1)).unwrap_or_default());
         let sessions: Vec<SessionId> = self.head.sessions().map(|session| session.id).collect();
         let session = if self.random.chance(100) {

@@ -4,12 +4,14 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    AdjustStock, Applied, BatchResult, Command, CommandOutcome, EventKind, Inventory, KeyHash, Line, LogIndex, Millis, NodeId, OrderRef,
-    Outcome, Params, SessionId, SessionOpened, SkuId, SkuView, Stamp, Status, Transitioned,
+    AdjustStock, Applied, BatchResult, Command, CommandOutcome, EventKind, Inventory, KeyHash, Line, LogIndex, NodeId, OrderRef, Outcome,
+    Params, SessionId, SessionOpened, SkuId, Stamp, Status, Transitioned,
 };
 
 use super::history::{History, Wish};
+use super::offers::Offers;
 use super::parts::Returned;
+use super::sales::{shape, sums};
 use super::sold::{Sold, values_at};
 use super::tally::{Seen, Tally};
 use super::turns::Turns;
@@ -37,9 +39,6 @@ pub(super) struct Track {
     last_seq: u64,
 }
 
-/// The settings of a SKU, and the longest hold that an order may ask for.
-type Offer = (SkuView, Millis);
-
 /// The attempts behind the events of one entry.
 #[derive(Debug, Default)]
 pub(super) struct Makers {
@@ -61,8 +60,7 @@ pub(super) struct Ledger {
     pub(super) bought: BTreeMap<(String, SkuId), Vec<(LogIndex, u32)>>,
     /// What apply said to each attempt, and where.
     pub(super) judged: BTreeMap<usize, Vec<(LogIndex, Outcome)>>,
-    /// What every SKU offers from the entry on that changed it; none once it is removed.
-    offers: Vec<Vec<(LogIndex, Option<Offer>)>>,
+    pub(super) offers: Offers,
     /// The partial returns under each key.
     pub(super) returned: BTreeMap<KeyHash, Vec<Returned>>,
     /// Stamp of every entry.
@@ -81,15 +79,13 @@ impl Ledger {
     /// Begins with the state that the world was founded with.
     pub(super) fn new(head: &Inventory) -> Self {
         let index = head.last_index();
-        let numbers = head.skus().map(|sku| vec![Numbers { index, stock: sku.stock, held: 0, confirmed: 0 }]).collect();
-        let offers = head.skus().map(|sku| vec![(index, offer(head, sku.id))]).collect();
-        Self {
-            offers,
+        let mut ledger = Self {
+            offers: Offers::default(),
             returned: BTreeMap::new(),
             orders: BTreeMap::new(),
             owners: BTreeMap::new(),
             forgotten: BTreeMap::new(),
-            numbers,
+            numbers: Vec::new(),
             bought: BTreeMap::new(),
             judged: BTreeMap::new(),
             stamps: vec![head.clock(); usize::try_from(index.0).unwrap_or_default()],
@@ -99,7 +95,9 @@ impl Ledger {
             turns: Turns::default(),
             last_order: None,
             recounted: Vec::new(),
-        }
+        };
+        ledger.note_offers(head);
+        ledger
     }
 
     pub(super) fn stamp(&self, index: LogIndex) -> Option<Stamp> {
@@ -111,14 +109,9 @@ impl Ledger {
         self.numbers.get(sku.0 as usize).map_or(&[], |numbers| values_at(numbers, index, |numbers| numbers.index))
     }
 
-    /// The settings that a SKU had at an entry.
-    pub(super) fn settings_at(&self, sku: SkuId, index: LogIndex) -> Option<&SkuView> {
-        self.offer_at(sku, index).map(|(settings, _)| settings)
-    }
-
-    pub(super) fn offer_at(&self, sku: SkuId, index: LogIndex) -> Option<&Offer> {
-        let offers = self.offers.get(sku.0 as usize)?;
-        offers[..offers.partition_point(|(at, _)| *at <= index)].last().and_then(|(_, offer)| offer.as_ref())
+    pub(super) fn numbers_now(&self, sku: SkuId) -> Numbers {
+        let numbers = &self.numbers[sku.0 as usize];
+        numbers[numbers.len() - 1]
     }
 
     /// The orders that owned a key at an entry, before, in and after it.
@@ -141,7 +134,11 @@ impl Ledger {
         self.note_session(applied, head, tally)?;
         let mut makers = Makers::default();
         if let Some((_, command)) = command {
-            self.turns.note(command, applied, head, history, tally)?;
+            if let CommandOutcome::Sku(result) = applied.outcome {
+                self.note_offers(head);
+                shape::judge(command, result, self, head, tally)?;
+            }
+            self.turns.note(command, applied, (head, self.offers.at(applied.index)), history, tally)?;
             makers.orders.extend(self.turns.makers(applied));
         }
         if let Some((_, Command::Batch(batch))) = command
@@ -149,15 +146,15 @@ impl Ledger {
             && let BatchResult::Judged(outcomes) = &taken.result
         {
             for (request, outcome) in batch.requests.iter().zip(&outcomes.outcomes) {
-                self.note_outcome(history.attempt_of(request), applied, outcome, history, &mut makers)?;
+                let attempt = history.attempt_of(request);
+                self.note_outcome(attempt, applied, outcome, history, &mut makers)?;
+                if let Some(attempt) = attempt {
+                    self.was_worth_an_entry(&history.attempts[attempt], applied.index, tally)?;
+                }
             }
         }
-        match command {
-            Some((_, Command::AdjustStock(adjust))) => self.note_adjustment(adjust, applied, head.params())?,
-            Some((_, Command::PatchSku(_) | Command::PatchSkuWith { .. } | Command::SetSale { .. } | Command::RemoveSku { .. })) => {
-                self.note_offers(applied, head);
-            }
-            _ => {}
+        if let Some((_, Command::AdjustStock(adjust))) = command {
+            self.note_adjustment(adjust, applied, head.params())?;
         }
         for (_, attempt) in &makers.parts {
             self.note_part(*attempt, applied, head.params().idempotency_ttl, history)?;
@@ -168,6 +165,7 @@ impl Ledger {
             }
             self.note_event(&event.kind, applied, head, history, &makers, tally)?;
         }
+        sums::compare(self.offers.at(applied.index), applied, head)?;
         self.compare(applied, head, history, tally)?;
         self.remembered.push(self.remembered(head));
         Ok(())
@@ -274,10 +272,12 @@ impl Ledger {
         Ok(())
     }
 
-    fn note_offers(&mut self, applied: &Applied, head: &Inventory) {
-        for (sku, offers) in (0..).map(SkuId).zip(&mut self.offers) {
-            offers.push((applied.index, offer(head, sku)));
-        }
+    /// Takes the settings of all SKUs, and the stock of new ones.
+    fn note_offers(&mut self, head: &Inventory) {
+        self.offers.note(head);
+        let known = self.numbers.len();
+        let new = head.skus().filter(|sku| sku.id.0 as usize >= known);
+        self.numbers.extend(new.map(|sku| vec![Numbers { index: head.last_index(), stock: sku.stock, held: 0, confirmed: 0 }]));
     }
 
     fn note_event(
@@ -306,6 +306,7 @@ impl Ledger {
                     self.forgotten.insert(before, applied.index);
                 }
                 self.count(applied, head, (None, *status), &sold.buyer, &sold.lines)?;
+                self.was_on_sale(order.at, &sold, history.attempts[attempt].options.presale(), applied, tally)?;
                 self.orders.insert(order.at, sold);
                 Ok(())
             }
@@ -317,12 +318,15 @@ impl Ledger {
                 super::life::is_an_arrow(*order, &sold, *status, applied.stamp, head, tally)?;
                 makers.end_whole(*order, &sold, *status, history, tally)?;
                 self.count(applied, head, (Some(sold.status()), *status), &sold.buyer, sold.lines_now())?;
+                if sold.status() == Status::Expired {
+                    self.could_return(*order, &sold, applied, tally)?;
+                }
                 sold.change(applied.index, applied.stamp, *status, head.params());
                 self.orders.insert(*order, sold);
                 Ok(())
             }
             EventKind::Adjusted { sku, delta, .. } => {
-                let last = self.numbers[sku.0 as usize][self.numbers[sku.0 as usize].len() - 1];
+                let last = self.numbers_now(*sku);
                 let stock = last.stock.checked_add_signed(*delta);
                 hold!(Conservation, stock.is_some(), "{sku} loses more than it has");
                 self.numbers[sku.0 as usize].push(Numbers { index: applied.index, stock: stock.unwrap_or_default(), ..last });
@@ -342,7 +346,7 @@ impl Ledger {
         }
     }
 
-    /// Moves units of an order from one status to the next, of its SKUs and of its buyer.
+    /// Moves units of an order from one status to the next, of the SKUs on its paths and of its buyer.
     pub(super) fn count(
         &mut self,
         applied: &Applied,
@@ -351,7 +355,10 @@ impl Ledger {
         buyer: &str,
         lines: &[Line],
     ) -> Checked {
-        for line in lines {
+        // Holds expire before the command of their entry, which may move their goods.
+        let was_live = from.is_some_and(Status::is_live);
+        let shop = if was_live { self.offers.before(applied.index) } else { self.offers.at(applied.index) };
+        for line in shop.implied(lines) {
             let units = u64::from(line.units);
             let numbers = &mut self.numbers[line.sku.0 as usize];
             let mut now = numbers[numbers.len() - 1];
@@ -367,7 +374,6 @@ impl Ledger {
             }
             numbers.push(now);
             hold!(NoOversell, now.held + now.confirmed <= now.stock, "{} is sold {} of {}", line.sku, now.held + now.confirmed, now.stock);
-            let was_live = from.is_some_and(Status::is_live);
             if was_live != to.is_live() {
                 let bought = self.bought.entry((buyer.to_owned(), line.sku)).or_insert_with(|| vec![(LogIndex(0), 0)]);
                 let before = bought[bought.len() - 1].1;
@@ -381,8 +387,4 @@ impl Ledger {
         }
         Ok(())
     }
-}
-
-fn offer(head: &Inventory, sku: SkuId) -> Option<Offer> {
-    head.sku(sku).map(|sku| (sku.view(None), sku.settings.longest_hold()))
 }

@@ -24,7 +24,8 @@
 //! | `losses` | nodes that are lost for good, and the operator who follows the cluster's advice |
 //! | `authors` | commands with an author, keys, and their checks |
 //! | `buyers`, `shops`, `lines`, `history` | requests and answers |
-//! | `ledger`, `sold`, `parts`, `audit`, `life`, `verdict`, `invariants`, `settle` | checks |
+//! | `ledger`, `offers`, `sold`, `parts`, `audit`, `life`, `verdict`, `invariants`, `settle` | checks |
+//! | `sales` | sales and presales, and their checks |
 //! | `turns` | checks of the lines |
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
@@ -49,6 +50,7 @@ mod log;
 mod losses;
 mod members;
 mod node;
+mod offers;
 mod oracle;
 mod parts;
 mod payments;
@@ -58,6 +60,7 @@ mod random;
 pub mod regressions;
 mod roster;
 pub mod runner;
+mod sales;
 mod settle;
 mod shops;
 mod sold;
@@ -74,8 +77,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use holdfast_client::oracle::Judgement;
 use holdfast_inventory::{Answer, Moment, SkuId};
 
-pub use plan::LINES_FROM;
 use plan::Plan;
+pub use plan::{LINES_FROM, SALES_FROM};
 #[cfg(feature = "planted-bugs")]
 pub use planting::plant;
 use random::Random;

@@ -43,21 +43,22 @@ impl World {
 
     pub(super) fn draw_line(&mut self) {
         let other = if self.plan.guards_lines() { "07" } else { "8" };
-        let (sku, number) = (self.any_sku(), self.random.one(["7", other]).into());
+        let (sku, number) = (self.any_line(), self.random.one(["7", other]).into());
         let command = if self.random.chance(20) { LineCommand::End { sku } } else { LineCommand::Draw { sku, number } };
         self.command(Operation::DrawLine, &Command::Line(command));
     }
 
     /// Sometimes at two nodes at once.
     pub(super) fn join_line(&mut self) {
-        let sku = self.any_sku();
+        let sku = self.any_line();
         if self.head.board(sku).is_none() && self.random.chance(900) {
             return self.set_line(sku);
         }
         // One buyer comes back again and again, to use up a share of the tickets.
         let is_eager = self.plan.guards_lines() && self.random.chance(300);
         let buyer = format!("buyer-{}", if is_eager { 0 } else { self.random.below(self.plan.buyers + MORE_BUYERS) });
-        let join = LineWish::Join { sku, buyer, quantity: self.random.one([1, 1, 1, 2, 3]), confirm: self.random.chance(100) };
+        let choices = self.choices_in(sku);
+        let join = LineWish::Join { sku, buyer, choices, quantity: self.random.one([1, 1, 1, 2, 3]), confirm: self.random.chance(100) };
         self.intents.push(Intent { wish: Wish::Line(join), tries: 0 });
         self.tally.did(Operation::JoinLine);
         for _ in 0..self.random.one([1, 1, 1, 2]) {
@@ -67,7 +68,7 @@ impl World {
 
     /// Leaves, removes or lowers a place.
     pub(super) fn change_place(&mut self, operation: Operation) {
-        let sku = self.any_sku();
+        let sku = self.any_line();
         let Some(board) = self.head.board(sku) else { return };
         let ticket = Ticket(u32::try_from(self.random.between(0, board.joined.into())).unwrap_or_default());
         let wish = if operation == Operation::LeaveLine {

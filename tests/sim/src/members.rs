@@ -71,12 +71,7 @@ impl World {
 
     /// The command that raises the cluster to a level.
     pub(super) fn raising(&self, to: Level) -> Command<'static> {
-        let first = |node: &Node| FirstMember { node: node.id, disk: node.disk, weight: 1, votes: true };
-        if to < Level::MEMBERS {
-            Command::RaiseLevel { to }
-        } else {
-            Command::RaiseWithMembers { to, records: self.nodes.iter().map(first).collect() }
-        }
+        raising(to, self.nodes.iter().map(|node| (node.id, node.disk)))
     }
 
     fn member_command(&mut self, act: Act, leader: usize) -> Option<MemberCommand> {
@@ -199,4 +194,12 @@ impl World {
 
 fn addresses() -> Addresses {
     Addresses { peer: "host:1".into(), api: "host:1".into(), admin: "host:1".into() }
+}
+
+/// The command that raises a cluster of these nodes to a level.
+pub(super) fn raising(to: Level, nodes: impl Iterator<Item = (NodeId, DiskId)>) -> Command<'static> {
+    if to < Level::MEMBERS {
+        return Command::RaiseLevel { to };
+    }
+    Command::RaiseWithMembers { to, records: nodes.map(|(node, disk)| FirstMember { node, disk, weight: 1, votes: true }).collect() }
 }

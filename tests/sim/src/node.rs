@@ -78,7 +78,7 @@ impl Node {
         let id = NodeId(at as u64 + 1);
         Self {
             id,
-            disk: DiskId(id.0.into()),
+            disk: Self::founders_disk(id),
             stage: Stage::Member,
             is_up: true,
             life: 1,
@@ -106,6 +106,10 @@ impl Node {
             steward: Steward::new(plan.steward),
             heard: BTreeMap::new(),
         }
+    }
+
+    pub(super) fn founders_disk(id: NodeId) -> DiskId {
+        DiskId(id.0.into())
     }
 
     /// A node that was just admitted.

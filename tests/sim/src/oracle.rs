@@ -34,6 +34,7 @@ impl World {
         !self.plan.operations.contains(&Operation::Settings)
             && !self.plan.uses_shops()
             && !self.plan.uses_lines()
+            && self.plan.sales == 0
             && !self.plan.pays()
             && !self.plan.drift
             && !bends_time.iter().any(|fault| self.plan.faults.contains(fault))
@@ -65,7 +66,7 @@ impl World {
             history.record(Call { began_us: at.0, ended_us: self.now.0, node: 0, asked, heard: Heard::Nothing });
         }
         let ledger = ledger_of(&self.record.feed, &mut history.names);
-        let founded = self.plan.skus.iter().zip(0..).map(|(sku, at)| Terms {
+        let founded = self.plan.skus.iter().zip(0..).map(|((sku, _), at)| Terms {
             sku: sku_name(SkuId(at), &mut history.names),
             stock: sku.stock,
             per_buyer_limit: sku.settings.per_buyer_limit.flatten(),
@@ -161,7 +162,11 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::UnknownPlace
         | Refusal::TicketsUsed { .. }
         | Refusal::PlaceOver { .. }
-        | Refusal::PlaceServed { .. } => unreachable!("the oracle judges no run with lines"),
+        | Refusal::PlaceServed { .. }
+        | Refusal::NotGoods { .. }
+        | Refusal::NotAChoice { .. }
+        | Refusal::NoChoice { .. }
+        | Refusal::PresaleFull { .. } => unreachable!("the oracle judges no run with lines or sales"),
     };
     let sku = about.map(|sku| sku_name(sku, names));
     let available = if let Refusal::InsufficientStock { available, .. } = refusal { Some(available) } else { None };

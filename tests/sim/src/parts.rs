@@ -50,6 +50,9 @@ impl Ledger {
         let is_rest = !left.is_empty() && rest.as_ref() == Some(left);
         hold!(OneLife, is_rest, "{order} had {:?}, returned {returned:?} and keeps {left:?}", sold.lines_now());
         tally.saw(if *status == Status::Confirmed { Seen::PartCancelled } else { Seen::PartReleased });
+        if returned.iter().any(|line| self.offers.at(applied.index).top(line.sku) != line.sku) {
+            tally.saw(Seen::PartReturnedToSale);
+        }
         self.count(applied, head, (Some(*status), Status::Released), &sold.buyer, returned)?;
         sold.left.push((applied.index, left.clone()));
         self.orders.insert(*order, sold);

@@ -27,6 +27,7 @@ impl World {
     pub(super) fn options_of(&mut self, attempt: usize, at: usize) -> OrderOptions {
         let names_authors = self.plan.pays() && self.nodes[at].inventory.level() >= Level::SAFEGUARDS;
         let option = match self.history.attempts[attempt].wish {
+            Wish::Order { .. } if self.plan.entitles => return self.entitlement(),
             Wish::Step { step: Operation::Pay, .. } => OrderOption::Payment(self.random.one(["pay-a", "pay-b"]).into()),
             Wish::Step { step: Operation::Release | Operation::Cancel, .. } | Wish::Part { .. } if names_authors => {
                 match self.random.below(3) {

@@ -3,7 +3,8 @@
 
 use holdfast_inventory::steward::StewardConfig;
 use holdfast_inventory::{
-    CreateSku, DeskConfig, Incarnation, LateConfirm, Level, Millis, NodeId, Params, ReconcileConfig, SettingsPatch, SkuName, Stamp,
+    CreateSku, DeskConfig, Incarnation, LateConfirm, Level, Millis, NodeId, Params, ReconcileConfig, SettingsPatch, SkuId, SkuName,
+    SkuOptions, Stamp,
 };
 
 use super::random::Random;
@@ -27,7 +28,14 @@ pub(super) enum Policy {
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
     pub(super) nodes: usize,
-    pub(super) skus: Vec<CreateSku>,
+    /// The SKUs that it begins with.
+    pub(super) skus: Vec<(CreateSku, SkuOptions)>,
+    /// So many of the first are sales. With any, the cluster begins at [`Level::SALES`].
+    pub(super) sales: usize,
+    /// Goods that are created during the run.
+    pub(super) late_goods: Option<(CreateSku, SkuOptions)>,
+    /// Whether orders name presales.
+    pub(super) entitles: bool,
     pub(super) params: Params,
     pub(super) desk: DeskConfig,
     pub(super) reconcile: ReconcileConfig,
@@ -93,12 +101,16 @@ const SHOPS: [Operation; 5] =
 /// The million seeds from this one on all have lines. Of the others one in eight has.
 pub const LINES_FROM: u64 = 1_000_000_000;
 
+/// The million seeds from this one on all have sales. Of the others, but for those with lines above, three in eleven have.
+pub const SALES_FROM: u64 = 2_000_000_000;
+
 impl Plan {
     /// The run of a seed. Half of all seeds also use a random half of what `Level::SHOPS` added. A quarter changes members, in a random
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
     pub(super) fn of_seed(seed: u64, random: &mut Random) -> Self {
         let mut plan = Self::of(random);
-        let is_new = !super::regressions::SEEDS.iter().any(|(known, _)| *known == seed);
+        let is_new = !super::regressions::is_older(seed);
+        let is_from = |first: u64| (first..first + 1_000_000).contains(&seed);
         if is_new {
             // Mostly so small that requests, faults and entries come between the pieces of a batch.
             plan.desk.settle_at_once = [1, 2, plan.desk.settle_at_once][(seed % 3) as usize];
@@ -114,17 +126,10 @@ impl Plan {
             plan.loses_nodes = is_new && seed % 32 >= 16;
             plan.first_level = if is_new && seed % 16 >= 8 { Level::NEWEST } else { Level::MEMBERS };
         }
-        if seed % 8 == 5 || (LINES_FROM..LINES_FROM + 1_000_000).contains(&seed) {
-            plan.operations.extend([Operation::JoinLine; 5]);
-            plan.operations.push(Operation::DrawLine);
-            plan.operations.extend(half_of(random, &[Operation::SetLine, Operation::LeaveLine, Operation::LeaveLine]));
-            if is_new && seed % 16 >= 8 {
-                plan.operations.extend([Operation::ChangePlace; 3]);
-                // Runs with keys keep those in the policy.
-                plan.operations.extend((seed % 5 != 4).then_some(Operation::RefuseBuyers));
-            }
-            // A line needs a crowd.
-            plan.operate_every = plan.operate_every.min(Millis(5));
+        if seed % 8 == 5 || is_from(LINES_FROM) {
+            plan.draw_lines(random, is_new && seed % 16 >= 8);
+            // Runs with keys keep those in the policy.
+            plan.operations.extend((plan.guards_lines() && seed % 5 != 4).then_some(Operation::RefuseBuyers));
         }
         if is_new && seed % 5 == 4 {
             plan.operations.extend([Operation::CreateKey, Operation::RevokeKey, Operation::Adjust]);
@@ -132,7 +137,35 @@ impl Plan {
         if is_new && seed % 7 < 2 && !seed.is_multiple_of(4) {
             plan.operations.extend([Operation::Pay, Operation::Pay, Operation::Release]);
         }
+        if is_new && matches!(seed % 11, 1..=3) && !is_from(LINES_FROM) || is_from(SALES_FROM) {
+            plan.draw_sales(random);
+            if plan.entitles && seed % 2 == 1 {
+                plan.leave_all_to_presales();
+            }
+        }
         plan
+    }
+
+    /// Lets buyers join lines. `are_guarded`: places are also removed and lowered.
+    pub(super) fn draw_lines(&mut self, random: &mut Random, are_guarded: bool) {
+        self.operations.extend([Operation::JoinLine; 5]);
+        self.operations.push(Operation::DrawLine);
+        self.operations.extend(half_of(random, &[Operation::SetLine, Operation::LeaveLine, Operation::LeaveLine]));
+        if are_guarded {
+            self.operations.extend([Operation::ChangePlace; 3]);
+        }
+        // A line needs a crowd.
+        self.operate_every = self.operate_every.min(Millis(5));
+    }
+
+    /// The number of SKUs, with the one that may be created later.
+    pub(super) fn all_skus(&self) -> usize {
+        self.skus.len() + usize::from(self.late_goods.is_some())
+    }
+
+    /// The first SKU that is no sale. It is never removed, so that there is always one to order.
+    pub(super) fn first_goods(&self) -> SkuId {
+        SkuId(u32::try_from(self.sales).unwrap_or_default())
     }
 
     /// Whether confirms name payments, and returns their authors. A fifth of all seeds does.
@@ -169,7 +202,7 @@ impl Plan {
     pub(super) fn of(random: &mut Random) -> Self {
         let tiny = random.chance(750);
         let nodes = if tiny { random.one([2, 3, 3, 4, 5]) } else { random.one([3, 3, 5, 5, 7, 10]) };
-        let skus = (0..random.one([1, 1, 2, 2, 3])).map(|at| sku(random, at, tiny)).collect();
+        let skus = (0..random.one([1, 1, 2, 2, 3])).map(|at| (sku(random, at, tiny), SkuOptions::NONE)).collect();
         // A shop that lives long: days pass within a run, so that records come to the end of their time.
         let lives_long = random.chance(150);
         let faults = match random.below(100) {
@@ -183,6 +216,9 @@ impl Plan {
         Self {
             nodes,
             skus,
+            sales: 0,
+            late_goods: None,
+            entitles: false,
             desk: desk(random, &params, request_ttl),
             params,
             reconcile: reconcile(random),
@@ -214,7 +250,7 @@ impl Plan {
         let mut plan = Self::of(&mut Random::new(1));
         let settings = SettingsPatch { hold_ttl: Some(Millis(0)), ..SettingsPatch::default() };
         plan.nodes = nodes;
-        plan.skus = vec![CreateSku { name: name(0), stock, settings }];
+        plan.skus = vec![(CreateSku { name: name(0), stock, settings }, SkuOptions::NONE)];
         plan.params = Params { pooled_below_per_node: 4, sliced_above_per_node: 8, ..Params::default() };
         plan.desk = DeskConfig::new(NodeId(0), Incarnation(0));
         plan.reconcile = ReconcileConfig::default();
@@ -242,11 +278,11 @@ impl Plan {
     }
 }
 
-fn name(at: u64) -> SkuName {
+pub(super) fn name(at: u64) -> SkuName {
     SkuName::new(&format!("sku-{at}")).expect("a plain name")
 }
 
-fn half_of<T: Copy>(random: &mut Random, all: &[T]) -> Vec<T> {
+pub(super) fn half_of<T: Copy>(random: &mut Random, all: &[T]) -> Vec<T> {
     all.iter().copied().filter(|_| random.chance(500)).collect()
 }
 

@@ -23,6 +23,11 @@ pub(super) struct Roster {
 }
 
 impl Roster {
+    /// Begins with the state that the world was founded with.
+    pub(super) fn new(head: &Inventory) -> Self {
+        Self { disks: head.member_records().iter().map(|record| (record.node, record.disk)).collect(), ..Self::default() }
+    }
+
     /// Takes an entry that changed the member records from `before` to those of `head`.
     pub(super) fn note(
         &mut self,

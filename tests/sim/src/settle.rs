@@ -1,6 +1,8 @@
 //! The end of a run: faults are over, every request gets an answer, and all remaining units can be sold at any node.
 
-use holdfast_inventory::{Answer, Command, Line, Lines, Millis, Moment, PatchSku, Refusal, SettingsPatch, SkuId, codec};
+use holdfast_inventory::{
+    Answer, Command, Line, Lines, Millis, Moment, PatchSku, Refusal, SettingsPatch, Sku, SkuId, SkuOption, SkuOptions, codec,
+};
 
 use super::World;
 use super::history::{Terms, Wish};
@@ -25,8 +27,8 @@ impl World {
         if self.violation.is_some() {
             return;
         }
-        for sku in 0..self.plan.skus.len() {
-            self.sell_out(SkuId(u32::try_from(sku).unwrap_or_default()));
+        for sku in (0..).map(SkuId).take(self.plan.all_skus()).skip(self.plan.sales) {
+            self.sell_out(sku);
         }
         self.come_to_rest();
         let checked = self.is_at_rest();
@@ -88,7 +90,7 @@ impl World {
                 return;
             }
             for &at in &silent {
-                asked.extend(self.ask_one(at, SkuId(0), &format!("first-{at}-{round}")));
+                asked.extend(self.ask_one(at, self.plan.first_goods(), &format!("first-{at}-{round}")));
             }
             round += 1;
             let patience = self.now.after(Millis(20));
@@ -120,11 +122,14 @@ impl World {
     /// Asks for everything that is left of a SKU until it is gone and every node says so. Each round sells a unit or ends: units
     /// come back only from the holds of the run, of which there are so many.
     fn sell_out(&mut self, sku: SkuId) {
-        self.open_sale(sku);
+        for on in self.shop().path(sku).collect::<Vec<_>>() {
+            self.open_sale(on);
+        }
         while self.sell_rest(sku) && !self.ask_for_none(sku) {}
     }
 
     /// Asks at random nodes until nothing is left. False if no more can be bought: of a full state, or something is wrong.
+    /// Of goods without a limit one order is enough.
     fn sell_rest(&mut self, sku: SkuId) -> bool {
         let mut tries = 0;
         loop {
@@ -134,6 +139,7 @@ impl World {
             }
             let answer = self.buy(sku, left, &format!("rest-{sku}-{}", self.history.attempts.len()));
             match answer {
+                Some(Answer::Accepted { .. }) if left > self.plan.params.max_stock / 2 => return false,
                 Some(Answer::Accepted { .. }) => {
                     tries = 0;
                     continue;
@@ -152,7 +158,7 @@ impl World {
     }
 
     fn left(&self, sku: SkuId) -> u64 {
-        self.head.sku(sku).map_or(0, holdfast_inventory::Sku::available)
+        self.shop().path(sku).map(|on| self.head.sku(on).map_or(0, Sku::available)).min().unwrap_or(0)
     }
 
     /// The bound on remembered orders is reached, which is nobody's fault.
@@ -188,12 +194,14 @@ impl World {
 
     /// The operator lets everybody buy everything.
     fn open_sale(&mut self, sku: SkuId) {
-        let Some(if_version) = self.head.sku(sku).map(|sku| sku.version) else { return };
+        let Some(now) = self.head.sku(sku) else { return };
+        let (if_version, has_presales) = (now.version, !now.settings.options.presales().is_empty());
+        let options: SkuOptions = has_presales.then_some(SkuOption::Presales(Vec::new())).into_iter().collect();
         let settings =
             SettingsPatch { opens_at: Some(None), closes_at: Some(None), per_buyer_limit: Some(None), ..SettingsPatch::default() };
         let Some(leader) = self.log.leader else { return };
         self.append(leader, &codec::encode(&Command::SetSale { sku, open: true }));
-        self.append(leader, &codec::encode(&Command::PatchSku(PatchSku { sku, if_version, settings })));
+        self.append(leader, &codec::encode(&Command::patch_sku(PatchSku { sku, if_version, settings }, options)));
         self.run_until(self.now.after(Millis(20)));
     }
 
@@ -225,6 +233,8 @@ impl World {
         for (at, node) in self.present().into_iter().map(|at| (at, &self.nodes[at])) {
             let (queued, flying, keys) = (node.desk.queued(), node.desk.in_flight(), node.desk.keys_in_progress());
             hold!(Live, queued + flying + keys == 0, "node {} at rest: {queued} queued, {flying} in flight, {keys} keys", at + 1);
+            let promised = self.shop().ids().find(|sku| node.desk.provisional(*sku) > 0);
+            hold!(NothingStranded, promised.is_none(), "node {} at rest has provisional units of {promised:?}", at + 1);
             let behind = committed.0 - node.inventory.last_index().0;
             hold!(Live, behind < 8, "node {} is {behind} entries behind at rest", at + 1);
             hold!(Live, node.desk.session().is_some(), "node {} has no session at rest", at + 1);

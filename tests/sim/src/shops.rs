@@ -1,7 +1,7 @@
 //! What [`Level::SHOPS`](holdfast_inventory::Level::SHOPS) lets buyers and operators do: orders on terms of their own, partial returns, longer
 //! holds, removed SKUs.
 
-use holdfast_inventory::{Command, Line, Lines, Millis, MoreSettings, OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Status};
+use holdfast_inventory::{Command, Line, Lines, Millis, MoreSettings, OrderOptions, OrderRef, PatchSku, SettingsPatch, Status};
 
 use super::World;
 use super::buyers::Intent;
@@ -22,6 +22,7 @@ impl World {
         let Some(order) = self.late_order() else { return };
         let sold = &self.ledger.orders[&order];
         let (had, is_sold) = (sold.lines_now().clone(), sold.status() == Status::Confirmed);
+        let sale = self.shop().path(had[0].sku).nth(1);
         let cancels = is_sold != self.random.chance(50);
         for _ in 0..self.random.one([1, 1, 2]) {
             let mut lines = Lines::new();
@@ -32,6 +33,11 @@ impl World {
                 if units > 0 {
                     lines.push(Line { units, ..*line });
                 }
+            }
+            // A return that names the sale must not lower the buyer's count there.
+            if let Some(sale) = sale.filter(|_| self.random.chance(200)) {
+                lines.truncate(self.random.place(2));
+                lines.push(Line { sku: sale, units: 1 });
             }
             lines.sort_unstable();
             if !lines.is_empty() {
@@ -60,10 +66,9 @@ impl World {
         self.command(Operation::LongestHold, &Command::PatchSkuWith { patch, more: MoreSettings { max_hold_ttl } });
     }
 
-    /// The first SKU stays, so that there is always one to sell.
     pub(super) fn remove_sku(&mut self) {
         let sku = self.any_sku();
-        if sku != SkuId(0) {
+        if sku != self.plan.first_goods() {
             self.command(Operation::RemoveSku, &Command::RemoveSku { sku, if_version: None });
         }
     }

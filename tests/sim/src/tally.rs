@@ -1,5 +1,7 @@
 //! Counts what happened in a run. A run without faults proves nothing.
 
+use holdfast_inventory::Refusal;
+
 macro_rules! counted {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $words:literal,)* }) => {
         $(#[$doc])*
@@ -45,6 +47,10 @@ counted! {
         CreateKey = "keys to create",
         RevokeKey = "keys to revoke",
         Pay = "confirms with a payment",
+        MoveGoods = "goods to move into or out of a sale",
+        CreateInSale = "goods to create during a sale",
+        SetPresales = "changes of presales",
+        WrongCommand = "commands that would break a sale",
     }
 }
 
@@ -169,6 +175,72 @@ counted! {
         OfferEnded = "the end of an offer in the public record",
         InLine = "an order refused because others wait",
         PlaceRefused = "a join or a leave refused by its line",
+        SoldInNestedSale = "an order in a sale within a sale",
+        BasketInSale = "a basket within one sale",
+        BasketAcrossSales = "a basket that reaches beyond a sale",
+        PartReturnedToSale = "a part of an order returned to a sale",
+        LateConfirmInSale = "a late confirm in a sale",
+        SaleSoldOutJudged = "a sale told sold out by apply",
+        SaleSoldOutProven = "a sale told sold out with a proof",
+        SaleInsufficient = "too few units left in a sale",
+        SaleLimit = "a sale's limit met",
+        SaleNotOnSale = "goods refused by the hours of their sale",
+        NotGoods = "a sale refused as goods",
+        SaleReturned = "a partial return refused that names a sale",
+        GoodsCreated = "goods created during a sale",
+        GoodsEntered = "goods that entered a sale",
+        GoodsLeft = "goods that left a sale",
+        MovedUnderway = "an order whose Desk did not know its present sale",
+        MoveInUse = "a move refused for goods that orders have",
+        ShapeRefused = "a command refused that would break a sale",
+        SoldInPresale = "an order in a presale",
+        NotEntitled = "an order without a presale refused before the opening",
+        PresaleFull = "a presale's ceiling met",
+        PresaleLimit = "a presale's limit met",
+        LateConfirmInPresale = "a late confirm before the opening",
+        InLineOfSale = "an order refused by the line of its sale",
+        WrongChoice = "a join refused for its choices",
+        ServedFirstChoice = "a place served with its first choice",
+        ServedLaterChoice = "a place served with a later choice",
+        ChoiceOverLimit = "a place in a sale passed over for a limit",
+        LostWithUnitsLeft = "a place told that it lost, with other goods left",
+        LoserServed = "a place served that had lost",
+    }
+}
+
+impl Seen {
+    /// What a refusal counts as. `judged`: apply gave it, not a Desk.
+    pub(super) fn of(refusal: &Refusal, judged: bool) -> Self {
+        match refusal {
+            Refusal::KeyReused => Self::KeyReused,
+            Refusal::TooLate => Self::TooLate,
+            Refusal::Capacity { .. } => Self::Capacity,
+            Refusal::NotOpen { .. } | Refusal::Closed { .. } | Refusal::UnknownSku { .. } => Self::NotOnSale,
+            Refusal::BuyerLimit { .. } => Self::BuyerLimit,
+            Refusal::Refilling { .. } => Self::Refilling,
+            Refusal::InsufficientStock { .. } => Self::Insufficient,
+            Refusal::SoldOut { .. } if judged => Self::SoldOutJudged,
+            Refusal::SoldOut { .. } => Self::SoldOutProven,
+            Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
+            Refusal::OtherPayment => Self::OtherPayment,
+            Refusal::HoldTooLong { .. } => Self::HoldTooLong,
+            Refusal::OrderChanged => Self::OrderChanged,
+            Refusal::MoreThanLeft { .. } => Self::MoreThanLeft,
+            Refusal::HoldExpired { .. } => Self::HoldExpired,
+            Refusal::InLine { waiting: 0, .. } => Self::KeptForDraw,
+            Refusal::InLine { .. } => Self::InLine,
+            Refusal::NotGoods { .. } => Self::NotGoods,
+            Refusal::NotAChoice { .. } | Refusal::NoChoice { .. } => Self::WrongChoice,
+            Refusal::PresaleFull { .. } => Self::PresaleFull,
+            Refusal::TicketsUsed { .. } => Self::TicketsUsed,
+            Refusal::NoLine { .. }
+            | Refusal::LineFull { .. }
+            | Refusal::TooManyUnits { .. }
+            | Refusal::OtherPlace { .. }
+            | Refusal::UnknownPlace
+            | Refusal::PlaceOver { .. }
+            | Refusal::PlaceServed { .. } => Self::PlaceRefused,
+        }
     }
 }
 

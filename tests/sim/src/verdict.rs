@@ -2,7 +2,7 @@
 //!
 //! The ledger checks later that acknowledged orders stay in the log, and that refused ones never enter it.
 
-use holdfast_inventory::{Answer, LogIndex, Millis, Moment, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status};
+use holdfast_inventory::{Answer, Line, LogIndex, Millis, Moment, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status};
 
 use super::history::{Attempt, History, LineWish, Terms, Wish};
 use super::ledger::Ledger;
@@ -120,42 +120,47 @@ impl Court<'_> {
         self.had_no_effect(at, &Answer::Refused { refusal, index, stamp })?;
         self.is_stamped(index, stamp)?;
         let judged = self.was_judged(at, index, |outcome| *outcome == Outcome::Refused(refusal));
-        tally.saw(seen(&refusal, judged));
+        tally.saw(Seen::of(&refusal, judged));
+        self.see_sale(attempt, refusal, (index, judged), tally);
         self.owns_nothing(attempt, refusal, (index, stamp))?;
         match refusal {
             Refusal::SoldOut { sku, is_final } => {
                 let is_true = |at: &super::ledger::Numbers| at.available() == 0 && is_final == (at.held == 0);
                 let numbers = self.ledger.numbers_at(sku, index);
-                self.wanted(at, sku)?;
+                self.wanted(at, sku, index)?;
                 hold!(HonestRefusal, numbers.iter().any(is_true), "{sku} is told sold out (final: {is_final}) at {index}: {numbers:?}");
                 self.is_fresh(attempt, sku, index)
             }
             Refusal::InsufficientStock { sku, available } => {
                 let numbers = self.ledger.numbers_at(sku, index);
-                let wanted = self.wanted(at, sku)?;
+                let wanted = self.wanted(at, sku, index)?;
                 let is_true = available > 0 && available < wanted && numbers.iter().any(|at| at.available() == available);
                 hold!(HonestRefusal, is_true, "{available} of {sku} are told to one who wants {wanted} at {index}: {numbers:?}");
+                self.has_fewest(attempt, sku, available, index)?;
                 self.is_fresh(attempt, sku, index)
             }
             Refusal::Refilling { sku } => {
-                let (wanted, numbers) = (self.wanted(at, sku)?, self.ledger.numbers_at(sku, index));
+                let (wanted, numbers) = (self.wanted(at, sku, index)?, self.ledger.numbers_at(sku, index));
                 let is_true = numbers.iter().any(|at| at.available() >= wanted);
                 hold!(HonestRefusal, is_true, "a refill of {sku} is told to one who wants {wanted} at {index}: {numbers:?}");
                 Ok(())
             }
             Refusal::BuyerLimit { sku, bought, limit } => {
                 self.is_fresh(attempt, sku, index)?;
-                let set = self.ledger.settings_at(sku, index).and_then(|settings| settings.per_buyer_limit);
-                hold!(HonestRefusal, set == Some(limit), "a limit of {limit} of {sku} is told at {index}, it is {set:?}");
-                let wanted = self.wanted(at, sku)?;
+                let set = [
+                    self.ledger.offers.at(index).get(sku).and_then(|offer| offer.settings.per_buyer_limit),
+                    self.presale_of(attempt, sku, (index, stamp)).and_then(|presale| presale.per_buyer_limit),
+                ];
+                hold!(HonestRefusal, set.contains(&Some(limit)), "a limit of {limit} of {sku} is told at {index}, it is {set:?}");
+                let wanted = self.wanted(at, sku, index)?;
                 let passes = u64::from(bought) + wanted > u64::from(limit);
                 hold!(HonestRefusal, passes, "{wanted} of {sku} are refused to one who has {bought} and may have {limit}");
                 self.has_bought(attempt, sku, bought, index)
             }
             Refusal::InLine { sku, waiting } => {
-                self.wanted(at, sku)?;
-                // Only apply keeps units for a draw, and the record of the lines saw at the entry whether it should.
-                let is_true = if waiting == 0 { judged } else { self.ledger.turns.had_waiting(sku, waiting, index) };
+                self.wanted(at, sku, index)?;
+                let turns = &self.ledger.turns;
+                let is_true = if waiting == 0 { turns.had_draw_to_come(sku, index) } else { turns.had_waiting(sku, waiting, index) };
                 hold!(HonestRefusal, is_true, "{waiting} are told to wait for {sku} at {index}");
                 self.is_fresh(attempt, sku, index)
             }
@@ -173,10 +178,16 @@ impl Court<'_> {
             }
             Refusal::NotOpen { sku, .. } | Refusal::Closed { sku } => {
                 self.is_fresh(attempt, sku, index)?;
-                self.is_not_on_sale(sku, index, stamp, matches!(refusal, Refusal::Closed { .. }))
+                self.wanted(at, sku, index)?;
+                self.is_not_on_sale(attempt, sku, (index, stamp), matches!(refusal, Refusal::Closed { .. }))
             }
+            Refusal::PresaleFull { sku, opens_at } => {
+                self.is_fresh(attempt, sku, index)?;
+                self.is_presale_full(at, sku, opens_at, (index, stamp))
+            }
+            Refusal::NotGoods { .. } | Refusal::NotAChoice { .. } | Refusal::NoChoice { .. } => self.is_misnamed(attempt, refusal, index),
             Refusal::UnknownSku { sku } => {
-                hold!(HonestRefusal, self.ledger.settings_at(sku, index).is_none(), "{sku} is told unknown at {index}");
+                hold!(HonestRefusal, self.ledger.offers.at(index).get(sku).is_none(), "{sku} is told unknown at {index}");
                 Ok(())
             }
             Refusal::UnknownOrder => self.is_forgotten(attempt, index, stamp),
@@ -200,17 +211,20 @@ impl Court<'_> {
         }
     }
 
-    /// Units of a SKU that an attempt is about.
-    fn wanted(&self, at: usize, sku: SkuId) -> Result<u64, Violation> {
-        let attempt = &self.history.attempts[at];
+    /// Units of a SKU that an attempt is about, by the paths at `index`.
+    pub(super) fn wanted(&self, at: usize, sku: SkuId, index: LogIndex) -> Result<u64, Violation> {
+        let (attempt, shop) = (&self.history.attempts[at], self.ledger.offers.at(index));
         let lines = match &attempt.wish {
-            Wish::Order { lines, .. } => Some(lines),
-            Wish::Line(LineWish::Join { sku: of, quantity, .. }) if *of == sku => return Ok(u64::from(*quantity)),
-            Wish::Line(_) => None,
-            Wish::Step { .. } | Wish::Part { .. } => attempt.content.as_ref().map(|content| &content.lines),
+            Wish::Order { lines, .. } => shop.implied(lines),
+            Wish::Line(wish @ LineWish::Join { quantity, .. }) => {
+                let skus = wish.goods().iter().flat_map(|goods| shop.path(*goods)).chain([wish.sku()]);
+                skus.map(|sku| Line { sku, units: *quantity }).collect()
+            }
+            Wish::Line(_) => Vec::new(),
+            Wish::Step { .. } | Wish::Part { .. } => attempt.content.iter().flat_map(|content| shop.implied(&content.lines)).collect(),
         };
-        let line = lines.and_then(|lines| lines.iter().find(|line| line.sku == sku));
-        hold!(HonestRefusal, line.is_some(), "attempt {at} is told of {sku}, which it is not about: {lines:?}");
+        let line = lines.iter().find(|line| line.sku == sku);
+        hold!(HonestRefusal, line.is_some(), "attempt {at} is told of {sku} at {index}, which it is not about: {lines:?}");
         Ok(line.map_or(0, |line| u64::from(line.units)))
     }
 
@@ -258,15 +272,20 @@ impl Court<'_> {
         Ok(())
     }
 
-    /// By the settings at the index the sale is not open, or is closed, at the stamp of the index or by the leader's clock.
-    fn is_not_on_sale(&self, sku: SkuId, index: LogIndex, stamp: Stamp, closed: bool) -> Checked {
-        let settings = self.ledger.settings_at(sku, index);
-        let says = |at: Stamp| match settings.map(|settings| settings.sale_state(at)) {
+    /// Whether something is so at the stamp of an answer's index, or by the leader's clock at the call or now.
+    pub(super) fn was_at_some_time(&self, attempt: &Attempt, stamp: Stamp, is: impl Fn(Stamp) -> bool) -> bool {
+        is(stamp) || attempt.stamp.is_some_and(&is) || self.stamp_now.is_none_or(is)
+    }
+
+    /// By the settings at the index the sale is not open, or is closed.
+    fn is_not_on_sale(&self, attempt: &Attempt, sku: SkuId, (index, stamp): (LogIndex, Stamp), closed: bool) -> Checked {
+        let settings = self.ledger.offers.at(index).get(sku);
+        let says = |at: Stamp| match settings.map(|settings| settings.state(attempt.options.presale(), at)) {
             Some(SaleState::Closed) => closed,
             Some(SaleState::NotOpen { .. }) => !closed,
             _ => false,
         };
-        let is_true = says(stamp) || self.stamp_now.is_none_or(says);
+        let is_true = self.was_at_some_time(attempt, stamp, says);
         hold!(HonestRefusal, is_true, "{sku} is told {} at {stamp}: {settings:?}", if closed { "closed" } else { "not open" });
         Ok(())
     }
@@ -323,7 +342,7 @@ impl Court<'_> {
             hold!(HonestRefusal, false, "a step is refused for the length of its hold");
             return Ok(());
         };
-        let longest = self.ledger.offer_at(sku, index).map(|(_, longest)| *longest);
+        let longest = self.ledger.offers.at(index).get(sku).map(|offer| offer.settings.longest_hold());
         let is_true = longest == Some(most) && terms.options.hold_ttl() > Some(most);
         hold!(HonestRefusal, is_true, "{terms:?} are refused for {sku} at {index}, which is held for {longest:?} and not {most}");
         Ok(())
@@ -334,35 +353,5 @@ impl Court<'_> {
         let statuses = self.ledger.orders.get(&order).map(|sold| sold.statuses_at(index)).unwrap_or_default();
         hold!(HonestRefusal, statuses.iter().any(|(_, status)| is(*status)), "{order} is refused a step at {index}: {statuses:?}");
         Ok(())
-    }
-}
-
-fn seen(refusal: &Refusal, judged: bool) -> Seen {
-    match refusal {
-        Refusal::KeyReused => Seen::KeyReused,
-        Refusal::TooLate => Seen::TooLate,
-        Refusal::Capacity { .. } => Seen::Capacity,
-        Refusal::NotOpen { .. } | Refusal::Closed { .. } | Refusal::UnknownSku { .. } => Seen::NotOnSale,
-        Refusal::BuyerLimit { .. } => Seen::BuyerLimit,
-        Refusal::Refilling { .. } => Seen::Refilling,
-        Refusal::InsufficientStock { .. } => Seen::Insufficient,
-        Refusal::SoldOut { .. } if judged => Seen::SoldOutJudged,
-        Refusal::SoldOut { .. } => Seen::SoldOutProven,
-        Refusal::UnknownOrder | Refusal::OrderState { .. } => Seen::WrongState,
-        Refusal::OtherPayment => Seen::OtherPayment,
-        Refusal::HoldTooLong { .. } => Seen::HoldTooLong,
-        Refusal::OrderChanged => Seen::OrderChanged,
-        Refusal::MoreThanLeft { .. } => Seen::MoreThanLeft,
-        Refusal::HoldExpired { .. } => Seen::HoldExpired,
-        Refusal::InLine { waiting: 0, .. } => Seen::KeptForDraw,
-        Refusal::InLine { .. } => Seen::InLine,
-        Refusal::TicketsUsed { .. } => Seen::TicketsUsed,
-        Refusal::NoLine { .. }
-        | Refusal::LineFull { .. }
-        | Refusal::TooManyUnits { .. }
-        | Refusal::OtherPlace { .. }
-        | Refusal::UnknownPlace
-        | Refusal::PlaceOver { .. }
-        | Refusal::PlaceServed { .. } => Seen::PlaceRefused,
     }
 }

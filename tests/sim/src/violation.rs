@@ -75,6 +75,18 @@ pub enum Invariant {
     RevokedStays,
     /// Of all payments of an order only the first is accepted, and history has it once.
     OnePayment,
+    /// A sale's held and confirmed units are the sums under it, all of it is pooled, and buyers read the least on a path.
+    SaleAddsUp,
+    /// Sales form trees that keep their rules, no goods move while orders have them, and a command is refused for a true reason.
+    SaleShape,
+    /// Units are taken only while their whole path sells; before an opening only by entitled buyers, within the presale's bounds.
+    OnSale,
+    /// An order for what its Desk knows to be sold out writes no entry.
+    QuietWhenSoldOut,
+    /// A place gets its first choice that has room.
+    BestChoice,
+    /// A place is called final if and only if no returned hold could serve it, and the board tells the truth of each choice.
+    LosersKnow,
     /// The core did not stop itself by an assertion.
     NoPanic,
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Bootstrap, Command, CommandOutcome, CreateSku, Desk, Effect, Entry, Hashes, Inventory, LogIndex, Membership, Moment, NodeId,
+    Answer, Bootstrap, Command, CommandOutcome, Desk, Effect, Entry, Hashes, Inventory, Level, LogIndex, Membership, Moment, NodeId,
     NodeRecords, Secret,
 };
 
@@ -16,7 +16,7 @@ use super::invariants::Before;
 use super::ledger::Ledger;
 use super::log::{Log, Slot};
 use super::losses::MOST_REPLACED;
-use super::members::MOST_JOINED;
+use super::members::{MOST_JOINED, raising};
 use super::node::{Effects, Node};
 use super::oracle::Record;
 use super::payments::Payments;
@@ -104,7 +104,7 @@ impl World {
     pub(super) fn new(plan: Plan, mut random: Random, trace: Trace) -> Self {
         let founders: Vec<NodeId> = (1..=plan.nodes as u64).map(NodeId).collect();
         let mut log = Log::new(Membership::of_voters(&founders));
-        let head = found(&plan, founders, &mut log);
+        let head = found(&plan, &founders, &mut log);
         let digests = vec![head.digest(); usize::try_from(head.last_index().0).unwrap_or_default()];
         let clocks: Vec<Clock> = (0..plan.nodes).map(|_| clock(&plan, &mut random)).collect();
         let nodes = clocks.into_iter().enumerate().map(|(at, clock)| Node::new(at, &plan, &head, clock)).collect();
@@ -117,7 +117,7 @@ impl World {
             // More may join when all is over, in the place of lost nodes.
             bus: Bus::new(plan.nodes + if plan.changes_members() { MOST_JOINED + MOST_REPLACED } else { 0 }),
             ledger: Ledger::new(&head),
-            roster: Roster::default(),
+            roster: Roster::new(&head),
             authors: Authors::default(),
             payments: Payments::default(),
             record: Record::default(),
@@ -278,7 +278,7 @@ impl World {
             log: &self.log,
             now: self.now,
             fresh_for: self.plan.desk.fresh_for,
-            stamp_now: self.log.leader.map(|leader| self.nodes[leader].clock.at(self.now)),
+            stamp_now: self.stamp_now(),
             params: &self.plan.params,
         };
         let checked = court.judge(attempt, &answer, self.nodes[at].inventory.last_index(), &mut self.tally);
@@ -371,16 +371,20 @@ impl World {
 }
 
 /// The entries that every node begins with.
-fn found(plan: &Plan, members: Vec<NodeId>, log: &mut Log) -> Inventory {
+fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory {
     let mut head = Inventory::new();
     let bootstrap = Bootstrap { params: plan.params.clone(), secret: Secret([9; 16]) };
-    let mut entries = vec![Entry::Members(members.into()), Entry::Command(BEGIN, Command::Bootstrap(bootstrap))];
-    entries.extend(plan.skus.iter().map(|sku: &CreateSku| Entry::Command(BEGIN, Command::CreateSku(sku.clone()))));
+    let raise = (plan.sales > 0).then(|| raising(Level::SALES, members.iter().map(|id| (*id, Node::founders_disk(*id)))));
+    let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
+    let commands = [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(skus);
+    let entries: Vec<_> =
+        [Entry::Members(members.into())].into_iter().chain(commands.map(|command| Entry::Command(BEGIN, command))).collect();
     for entry in &entries {
         let index = log.append(Slot::Blank);
         log.commit_next(Moment(0));
         head.apply(index, entry);
     }
+    assert_eq!(head.skus().count(), plan.skus.len(), "a plan has only SKUs that can be created");
     head
 }
 

@@ -4,7 +4,7 @@ use holdfast_client::oracle::Invariant as Judged;
 use holdfast_inventory::planted::Planted;
 use holdfast_sim::{self as sim, Invariant};
 
-/// A bug is found within so many seeds, or as many that all have lines.
+/// A bug is found within so many seeds, or as many that all have lines, or sales.
 const SEEDS: u64 = 200;
 
 /// What a bug is named for: any of these tells of it.
@@ -16,7 +16,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::ForgetKeysInSnapshot => &[Invariant::OneOrderPerKey, Invariant::ReplicasAgree],
         Planted::ReturnStockTwice => &[Invariant::Conservation],
         Planted::HashOrder => &[Invariant::ReplicasAgree],
-        Planted::LimitOffByOne | Planted::LateConfirmUncounted => &[Invariant::BuyerLimit],
+        Planted::LimitOffByOne | Planted::LateConfirmUncounted | Planted::JudgeLinesApart => &[Invariant::BuyerLimit],
         Planted::LimitTooStrict | Planted::SoldOutWhileCutOff | Planted::ProofFromItsAnswer => &[Invariant::HonestRefusal],
         Planted::EvictKeysEarly => &[Invariant::KeysKept],
         Planted::KeepProvisional | Planted::StrandSlices => &[Invariant::NothingStranded],
@@ -25,12 +25,12 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::AdmitBeyondSlice => &[Invariant::LocalBound],
         Planted::ApplyTooLate => &[Invariant::NoPhantom],
         Planted::IdOfTheEntryBefore => &[Invariant::IdsGrow],
-        Planted::CancelTwice | Planted::TrustOldLines => &[Invariant::OneLife],
+        Planted::CancelTwice | Planted::TrustOldLines | Planted::ReturnImpliedLine => &[Invariant::OneLife],
         Planted::AnswerIndexOfSession => &[Invariant::RealTime],
         Planted::ReadDeadlinesLate | Planted::ForgetAside => &[Invariant::SnapshotIsReplay],
         Planted::QueueWithoutBound | Planted::TicketsWithoutShare => &[Invariant::Bounded],
         Planted::ForgetWaitersOfSession => &[Invariant::Live],
-        Planted::ReturnUnitTooMany => &[Invariant::NoPanic],
+        Planted::ReturnUnitTooMany | Planted::LateConfirmSkipsSale => &[Invariant::NoPanic],
         Planted::KeepSessionOfRemoved => &[Invariant::RemovedHasNothing],
         Planted::ChangeTwoVotes => &[Invariant::OneVoteAtATime],
         Planted::StayJoint => &[Invariant::ChangesEnd],
@@ -38,12 +38,17 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::ShortenOffers => &[Invariant::LineGuarded],
         Planted::BlameTheBuyer => &[Invariant::TrueRecord],
         Planted::LowerInPlace => &[Invariant::NoIdleUnit, Invariant::InTurn],
-        Planted::KeepReturnedUnit => &[Invariant::NoIdleUnit],
-        Planted::ServeTwice | Planted::ServeLeftPlace => &[Invariant::OnePlace],
+        Planted::KeepReturnedUnit | Planted::RestockWakesNobody => &[Invariant::NoIdleUnit],
+        Planted::ServeTwice | Planted::ServeLeftPlace | Planted::ServeEachChoice => &[Invariant::OnePlace],
         Planted::CountLateJoiners => &[Invariant::FairDraw],
         Planted::ForgetActs => &[Invariant::ActsRecorded],
         Planted::OverwritePolicy => &[Invariant::RevokedStays],
         Planted::KeepBothPayments => &[Invariant::OnePayment],
+        Planted::ReturnSkipsSale | Planted::MoveSoldGoods => &[Invariant::SaleAddsUp],
+        Planted::LateConfirmPastPresale | Planted::PresaleIgnoresStop => &[Invariant::OnSale],
+        Planted::DeskForgetsSale => &[Invariant::QuietWhenSoldOut],
+        Planted::ServeLastChoice => &[Invariant::BestChoice],
+        Planted::FinalDespiteHolds => &[Invariant::LosersKnow],
     }
 }
 
@@ -59,7 +64,7 @@ fn every_planted_bug_is_caught_by_what_it_breaks() {
 /// Looks for the bug seed by seed, on this thread, where it is planted. Prints what caught it.
 fn search(bug: Planted) -> bool {
     sim::plant(Some(bug));
-    for seed in (0..SEEDS).chain(sim::LINES_FROM..sim::LINES_FROM + SEEDS) {
+    for seed in [0, sim::LINES_FROM, sim::SALES_FROM].into_iter().flat_map(|first| first..first + SEEDS) {
         if let Some(violation) = sim::run(seed, false).violation.filter(|violation| named_for(bug).contains(&violation.invariant)) {
             println!("{bug:?} → seed {seed} → {violation}");
             return true;

@@ -70,7 +70,10 @@ impl Inventory {
         let (hashes, lines) = (Hashes::new(*self.secret()), Lines::from_slice(&[units]));
         let buyer = hashes.buyer(name);
         let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
-        let (key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));
+        let (mut key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));
+        while planted::is(Planted::ServeEachChoice) && self.keys.get(key).is_some() {
+            key.0 = key.0.wrapping_add(1);
+        }
         let plan = Plan { all: self.with_implied(&lines), key, fingerprint, buyer, previous, hold };
         // No session has this number, so all units come from the pool.
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0

@@ -1,19 +1,21 @@
 //! What [`Level::SAFEGUARDS`] adds to the record of the lines: changes of places, the fate of each ticket, and the rules against steering.
 
 use holdfast_inventory::{
-    Applied, Author, EventKind, Fate, Inventory, Level, Millis, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Sku, Stamp, Status,
+    Applied, Author, EventKind, Fate, Inventory, Level, Millis, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Sku, SkuId, Stamp, Status,
     Ticket, Transitioned,
 };
 
 use super::{Queue, Spot, Turns};
+use crate::offers::Shop;
 use crate::tally::{Seen, Tally};
 use crate::violation::{Checked, hold};
 
 /// What the rules compare from one entry to the next.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Times {
     closes_at: Option<Stamp>,
-    offer: Millis,
+    /// How long an offer of each of its goods is held.
+    offers: Vec<(SkuId, Millis)>,
 }
 
 impl Turns {
@@ -98,24 +100,22 @@ impl Queue {
     }
 
     /// Compares the public record after an entry, and the settings with those before it.
-    pub(super) fn compare_guarded(&mut self, sku: &Sku, head: &Inventory) -> Checked {
-        let hold_ttl = Some(sku.settings.hold_ttl).filter(|ttl| ttl.0 > 0);
-        let now = Times { closes_at: sku.settings.closes_at, offer: self.terms.offer_ttl.or(hold_ttl).unwrap_or(Millis(u64::MAX)) };
-        let before = self.times.replace(now);
+    pub(super) fn compare_guarded(&mut self, sku: &Sku, shop: Shop<'_>, head: &Inventory) -> Checked {
+        let hold_ttl = |goods| shop.get(goods).map(|offer| offer.settings.hold_ttl).filter(|ttl| ttl.0 > 0);
+        let offer = |goods| (goods, self.terms.offer_ttl.or(hold_ttl(goods)).unwrap_or(Millis(u64::MAX)));
+        let now = Times { closes_at: sku.settings.closes_at, offers: shop.goods_of(sku.id).map(offer).collect() };
+        let before = self.times.replace(now.clone());
         for (ticket, spot) in (0..).map(Ticket).zip(&self.places).filter(|_| sku.changed_at == head.last_index()) {
             let mark = head.place(PlaceRef { sku: sku.id, ticket }).map(|place| place.mark);
             hold!(TrueRecord, mark == Some(spot.mark), "the record of {} has {mark:?} for {spot:?}", sku.id);
         }
         let Some(draw_at) = self.terms.order.draw_at().filter(|_| head.level() >= Level::SAFEGUARDS && !self.ended) else { return Ok(()) };
-        let has_moved = self.is_pending() && before.is_none_or(|before| before.closes_at != now.closes_at);
+        let has_moved = self.is_pending() && before.as_ref().is_none_or(|before| before.closes_at != now.closes_at);
         hold!(LineGuarded, !has_moved || now.closes_at.is_none_or(|at| at > draw_at), "{sku:?} closes before its draw at {draw_at}");
         let is_frozen = draw_at <= head.clock() && !self.places.is_empty();
-        hold!(
-            LineGuarded,
-            !is_frozen || before.is_none_or(|before| before.offer <= now.offer),
-            "{before:?} becomes {now:?} for {}",
-            sku.id
-        );
+        let falls = |(goods, was): &(SkuId, Millis)| now.offers.iter().any(|(same, offer)| same == goods && offer < was);
+        let is_shortened = before.iter().flat_map(|before| &before.offers).any(falls);
+        hold!(LineGuarded, !(is_frozen && is_shortened), "{before:?} becomes {now:?} for {}", sku.id);
         Ok(())
     }
 }

@@ -2,29 +2,31 @@
 //! was served, and who was not.
 
 mod guards;
+mod losers;
+mod serving;
 
 use std::collections::BTreeMap;
 
 use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
     Applied, BatchApplied, BatchResult, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level, LineCommand,
-    LineTerms, LogIndex, Mark, Millis, Mode, OrderRef, Outcome, Party, PlaceChange, PlaceRef, PlaceStatus, Refusal, Request, SaleState,
-    Sku, SkuId, Stamp, Ticket, draw_seed, next_roll,
+    LineTerms, LogIndex, Mark, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Ticket, draw_seed,
+    next_roll,
 };
 
-use self::guards::{Times, fate_of, party};
+use self::guards::{Times, party};
 use super::history::{History, LineWish, Wish};
+use super::offers::Shop;
 use super::sold::values_at;
 use super::tally::{Seen, Tally};
 use super::violation::{Checked, hold};
-
-/// A line rests no longer than this when the cluster can remember no more orders.
-const PAUSE: Millis = Millis(1_000);
 
 /// All lines.
 #[derive(Debug, Default)]
 pub(super) struct Turns {
     lines: BTreeMap<SkuId, Queue>,
+    /// Whether the line of a SKU had a draw to come, from each entry on that changed this.
+    pending: BTreeMap<SkuId, Vec<(LogIndex, bool)>>,
     /// Whether the level is [`Level::SAFEGUARDS`].
     is_guarded: bool,
 }
@@ -53,6 +55,12 @@ struct Spot {
     buyer: String,
     /// Quantity, and whether to confirm at once.
     wants: (u32, bool),
+    /// The goods that it would take, best first.
+    choices: Vec<SkuId>,
+    /// Those that it was served.
+    got: Option<SkuId>,
+    /// It was told that it has lost.
+    was_final: bool,
     joined: Stamp,
     /// The attempt that last made it wait.
     attempt: usize,
@@ -74,6 +82,21 @@ impl Turns {
         waiting > 0 && counts.iter().any(|(_, count)| *count == waiting as usize)
     }
 
+    /// Whether a draw was to come before or after an entry.
+    pub(super) fn had_draw_to_come(&self, sku: SkuId, index: LogIndex) -> bool {
+        self.pending.get(&sku).is_some_and(|pending| values_at(pending, index, |(at, _)| *at).iter().any(|(_, was)| *was))
+    }
+
+    /// Whether somebody waited before, in and after an entry.
+    pub(super) fn has_waited_throughout(&self, sku: SkuId, index: LogIndex) -> bool {
+        self.lines.get(&sku).is_some_and(|line| values_at(&line.waited, index, |(at, _)| *at).iter().all(|(_, count)| *count > 0))
+    }
+
+    /// Whether the SKU ever had a line, and if so whether that runs.
+    pub(super) fn runs(&self, sku: SkuId) -> Option<bool> {
+        self.lines.get(&sku).map(|line| !line.ended)
+    }
+
     /// The orders that an entry gave to places, each with the attempt that joined.
     pub(super) fn makers(&self, applied: &Applied) -> impl Iterator<Item = (OrderRef, usize)> {
         served(applied).filter_map(|(place, order)| Some((order, self.spot(place)?.attempt)))
@@ -84,7 +107,7 @@ impl Turns {
         &mut self,
         command: &Command<'_>,
         applied: &Applied,
-        head: &Inventory,
+        (head, shop): (&Inventory, Shop<'_>),
         history: &History,
         tally: &mut Tally,
     ) -> Checked {
@@ -105,7 +128,7 @@ impl Turns {
                     }
                     let Some(attempt) = history.attempt_of(request) else { continue };
                     let asked = (attempt, &history.attempts[attempt].wish, party(request.options().author()));
-                    self.note_outcome(asked, *outcome, applied.index, applied.stamp, tally)?;
+                    self.note_outcome(asked, *outcome, applied, shop, tally)?;
                 }
             }
             _ => {}
@@ -113,12 +136,17 @@ impl Turns {
         for (id, line) in &mut self.lines {
             if let Some(sku) = head.sku(*id) {
                 line.note_draw(*id, applied, head, tally)?;
-                line.note_passed_over(sku, head, tally)?;
-                line.note_served(sku, applied, head, tally)?;
-                line.compare(sku, head)?;
-                line.compare_guarded(sku, head)?;
+                line.note_passed_over(sku, shop, head, tally)?;
+                line.note_served(*id, shop, applied, head, tally)?;
+                line.compare(sku, shop, head)?;
+                line.compare_guarded(sku, shop, head)?;
+                line.compare_losers(sku, shop, head, tally)?;
             }
             line.count(applied.index);
+            let pending = self.pending.entry(*id).or_default();
+            if pending.last().is_none_or(|(_, was)| *was != line.is_pending()) {
+                pending.push((applied.index, line.is_pending()));
+            }
         }
         Ok(())
     }
@@ -157,15 +185,15 @@ impl Turns {
         &mut self,
         (attempt, wish, by): (usize, &Wish, Party),
         outcome: Outcome,
-        index: LogIndex,
-        stamp: Stamp,
+        &Applied { index, stamp, .. }: &Applied,
+        shop: Shop<'_>,
         tally: &mut Tally,
     ) -> Checked {
         let is_guarded = self.is_guarded;
         match (wish, outcome) {
             (Wish::Order { lines, .. }, Outcome::Accepted { order, .. }) => {
                 let is_kept = |line: &Queue| line.waiting() > 0 || is_guarded && line.keeps_units(stamp);
-                let passed = lines.iter().find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
+                let passed = shop.implied(lines).into_iter().find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
                 hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");
             }
             (Wish::Order { .. }, Outcome::Refused(Refusal::InLine { sku, waiting: 0 })) => {
@@ -179,8 +207,11 @@ impl Turns {
                 if let LineWish::Join { buyer, quantity, confirm, .. } = wish {
                     let is_beyond = is_guarded && ticket == line.places.len() && line.is_share_used(buyer);
                     hold!(Bounded, !is_beyond, "{buyer} gets {place:?} beyond a share");
-                    let (buyer, wants) = (buyer.clone(), (*quantity, *confirm));
-                    line.note_join(ticket, changed, Spot { buyer, wants, joined: stamp, attempt, waits: true, ..Spot::default() })?;
+                    let are_goods = wish.goods().iter().all(|choice| shop.goods_of(place.sku).any(|goods| goods == *choice));
+                    hold!(SaleShape, are_goods, "{wish:?} gets {place:?}");
+                    let (buyer, wants, choices) = (buyer.clone(), (*quantity, *confirm), wish.goods().to_vec());
+                    let spot = Spot { buyer, wants, choices, joined: stamp, attempt, waits: true, ..Spot::default() };
+                    line.note_join(ticket, changed, spot)?;
                 } else if let LineWish::Change { place: asked, change, .. } = wish {
                     hold!(OnePlace, *asked == place, "{wish:?} comes to {outcome:?}");
                     line.note_change(ticket, *change, by, changed, tally)?;
@@ -210,9 +241,12 @@ impl Turns {
             (LineWish::Join { quantity, .. }, Refusal::TooManyUnits { most, .. }) => {
                 *quantity > most && line.is_some_and(|line| line.terms.max_quantity == most)
             }
-            (LineWish::Join { buyer, quantity, confirm, .. }, Refusal::OtherPlace { place }) => self
-                .spot(place)
-                .is_some_and(|spot| spot.buyer == *buyer && (spot.waits || spot.served) && spot.wants != (*quantity, *confirm)),
+            (LineWish::Join { buyer, quantity, confirm, .. }, Refusal::OtherPlace { place }) => self.spot(place).is_some_and(|spot| {
+                let is_other = spot.wants != (*quantity, *confirm) || spot.choices != wish.goods();
+                spot.buyer == *buyer && (spot.waits || spot.served) && is_other
+            }),
+            // The verdict judges these, with the settings.
+            (LineWish::Join { .. }, Refusal::NotGoods { .. } | Refusal::NotAChoice { .. } | Refusal::NoChoice { .. }) => true,
             (LineWish::Join { buyer, .. }, Refusal::TicketsUsed { .. }) => {
                 self.is_guarded && line.is_some_and(|line| line.is_share_used(buyer))
             }
@@ -255,13 +289,6 @@ impl Queue {
         self.waited.push((index, self.waiting()));
     }
 
-    /// The ticket of the earliest rank that `free` units can serve.
-    fn next(&self, free: u64) -> Option<usize> {
-        let drawn = self.drawn.as_ref().filter(|_| !self.ended)?;
-        let mut tickets = drawn.iter().copied().chain(drawn.len()..self.places.len());
-        tickets.find(|ticket| self.places[*ticket].waits && u64::from(self.places[*ticket].wants.0) <= free)
-    }
-
     fn note_join(&mut self, ticket: usize, changed: bool, new: Spot) -> Checked {
         let latest = self.places.iter().rposition(|spot| spot.buyer == new.buyer);
         if ticket == self.places.len() {
@@ -272,10 +299,11 @@ impl Queue {
         }
         hold!(OnePlace, latest == Some(ticket), "{new:?} gets ticket {ticket} and has {latest:?}");
         let old = &mut self.places[ticket];
-        hold!(OnePlace, changed != (old.waits || old.served) && (changed || old.wants == new.wants), "{new:?} finds {old:?}");
+        let is_same = old.wants == new.wants && old.choices == new.choices;
+        hold!(OnePlace, changed != (old.waits || old.served) && (changed || is_same), "{new:?} finds {old:?}");
         hold!(OnePlace, !old.is_over, "{new:?} returns to {old:?}");
         if changed {
-            if let Some(by) = old.mark.by.filter(|_| old.wants != new.wants) {
+            if let Some(by) = old.mark.by.filter(|_| !is_same) {
                 old.note_changer(by);
             }
             *old = Spot { joined: old.joined, mark: Mark { changed_by: old.mark.changed_by, ..Mark::default() }, ..new };
@@ -310,74 +338,6 @@ impl Queue {
         self.drawn = Some((0..count).map(|rank| shuffle.ticket(rank) as usize).collect());
         (count, seed)
     }
-
-    /// Serving only adds to what a buyer has, so a limit that stopped a place still does after the entry.
-    fn note_passed_over(&mut self, sku: &Sku, head: &Inventory, tally: &mut Tally) -> Checked {
-        for (ticket, spot) in (0..).map(Ticket).zip(&mut self.places).filter(|(_, spot)| spot.waits && sku.changed_at == head.last_index())
-        {
-            match head.place(PlaceRef { sku: sku.id, ticket }).map(|place| place.status) {
-                Some(PlaceStatus::OverLimit) => {
-                    let buyer = head.buyer_hash(&spot.buyer);
-                    let is_over = sku.settings.per_buyer_limit.is_some_and(|limit| head.buyer_units(buyer, sku.id) + spot.wants.0 > limit);
-                    let is_full = head.has_room(Some(buyer)) == Err(Refusal::Capacity { of_buyer: true });
-                    hold!(InTurn, is_over || is_full, "{spot:?} is passed over");
-                    (spot.waits, spot.is_over) = (false, true);
-                }
-                Some(PlaceStatus::Gone) => {
-                    hold!(InTurn, spot.is_refused(head), "{spot:?} is passed over");
-                    (spot.waits, spot.is_over, spot.mark.fate) = (false, true, Some(Fate::Refused));
-                    tally.saw(Seen::BuyerPassedOver);
-                }
-                Some(PlaceStatus::Aside) => {
-                    spot.is_aside = true;
-                    tally.saw(Seen::SetAside);
-                }
-                _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    fn note_served(&mut self, sku: &Sku, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
-        let tickets = || served(applied).filter(|(place, _)| place.sku == sku.id).map(|(place, _)| place.ticket.0 as usize);
-        let mut free = sku.pool + tickets().filter_map(|ticket| self.places.get(ticket)).map(|spot| u64::from(spot.wants.0)).sum::<u64>();
-        for ticket in tickets() {
-            let (spot, next) = (self.places.get(ticket), self.next(free));
-            hold!(OnePlace, spot.is_some_and(|spot| spot.waits), "ticket {ticket} of {} is served and does not wait: {spot:?}", sku.id);
-            hold!(InTurn, next == Some(ticket), "ticket {ticket} of {} is served before {next:?}", sku.id);
-            hold!(InTurn, is_open(sku, applied.stamp), "{sku:?} serves at {}", applied.stamp);
-            let spot = &mut self.places[ticket];
-            hold!(InTurn, !spot.is_refused(head), "{spot:?} is refused, and served");
-            (spot.waits, spot.served) = (false, true);
-            if head.level() >= Level::SAFEGUARDS {
-                spot.offer =
-                    served(applied).find(|(place, _)| place.sku == sku.id && place.ticket.0 as usize == ticket).map(|(_, order)| order);
-                spot.mark.fate = spot.offer.and_then(|order| head.order(order)).map(|order| fate_of(order.status.status));
-            }
-            free -= u64::from(spot.wants.0);
-            let gap = self.terms.per_second.map_or(0, |pace| 1_000_u64.div_ceil(pace.into()));
-            self.rests_until = self.rests_until.max(applied.stamp + Millis(gap));
-            tally.saw(Seen::Served);
-        }
-        Ok(())
-    }
-
-    fn compare(&mut self, sku: &Sku, head: &Inventory) -> Checked {
-        hold!(OnePlace, sku.waiting.map(|waiting| waiting as usize) == Some(self.waiting()), "{} wait for {sku:?}", self.waiting());
-        hold!(NoIdleUnit, sku.mode == Mode::Pooled, "{sku:?} has a line");
-        if head.has_room(None).is_err() {
-            self.rests_until = head.clock() + PAUSE;
-        }
-        let Some(next) = self.next(sku.pool).filter(|_| is_open(sku, head.clock())) else { return Ok(()) };
-        hold!(NoIdleUnit, head.clock() < self.rests_until, "ticket {next} waits, and {} units of {} are free", sku.pool, sku.id);
-        let is_woken = head.next_deadline().is_some_and(|due| due <= self.rests_until) || !is_open(sku, self.rests_until);
-        hold!(NoIdleUnit, is_woken, "no tick is due for ticket {next} of {}", sku.id);
-        Ok(())
-    }
-}
-
-fn is_open(sku: &Sku, stamp: Stamp) -> bool {
-    sku.view(None).sale_state(stamp) == SaleState::Open
 }
 
 fn served(applied: &Applied) -> impl Iterator<Item = (PlaceRef, OrderRef)> {

@@ -1,0 +1,62 @@
+//! Checks that units are taken only while their whole path sells, and before an opening only within a presale.
+
+use holdfast_inventory::{Applied, OrderRef, Presale, SaleState, SkuId};
+
+use crate::ledger::Ledger;
+use crate::sold::Sold;
+use crate::tally::{Seen, Tally};
+use crate::violation::{Checked, hold};
+
+impl Ledger {
+    /// Checks a new order, whose units are counted. `presale`: what its buyer is entitled to.
+    pub(crate) fn was_on_sale(&self, order: OrderRef, sold: &Sold, presale: Option<&str>, applied: &Applied, tally: &mut Tally) -> Checked {
+        let shop = self.offers.at(applied.index);
+        let ordered_sale = sold.lines.iter().find(|line| shop.is_sale(line.sku));
+        hold!(SaleShape, ordered_sale.is_none(), "{order} is for a sale itself: {ordered_sale:?}");
+        for line in shop.implied(&sold.lines) {
+            let offer = shop.get(line.sku);
+            let sells = offer.is_some_and(|offer| offer.state(presale, applied.stamp) == SaleState::Open);
+            hold!(OnSale, sells, "{order} with {presale:?} takes units of {} at {}: {offer:?}", line.sku, applied.stamp);
+            if let Some(presale) = offer.and_then(|offer| offer.running(presale, applied.stamp)) {
+                hold!(OnSale, self.is_within(presale, line.sku, &sold.buyer), "{order} goes beyond {presale:?} of {}", line.sku);
+                tally.saw(Seen::SoldInPresale);
+            }
+        }
+        if sold.lines.iter().any(|line| shop.path(line.sku).count() > 2) {
+            tally.saw(Seen::SoldInNestedSale);
+        }
+        if let [one, other, ..] = sold.lines[..]
+            && let tops @ [top, _] = [one, other].map(|line| shop.top(line.sku))
+            && shop.is_sale(top)
+        {
+            tally.saw(if tops == [top; 2] { Seen::BasketInSale } else { Seen::BasketAcrossSales });
+        }
+        Ok(())
+    }
+
+    /// Checks a late confirm, whose units are counted. It needs no open hours, but it passes neither a presale's bounds nor a line.
+    pub(crate) fn could_return(&self, order: OrderRef, sold: &Sold, applied: &Applied, tally: &mut Tally) -> Checked {
+        let (shop, now) = (self.offers.at(applied.index), applied.stamp);
+        for line in shop.implied(sold.lines_now()) {
+            let Some(offer) = shop.get(line.sku) else { continue };
+            let is_passed = !offer.is_closed(now) && self.turns.has_waited_throughout(line.sku, applied.index);
+            hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);
+            if offer.opens_after(now).is_some() && !offer.presales().is_empty() {
+                let fits = offer.presales().iter().any(|presale| presale.opens_at <= now && self.is_within(presale, line.sku, &sold.buyer));
+                hold!(OnSale, fits, "{order} is confirmed late at {now}, beyond the presales of {}: {offer:?}", line.sku);
+                tally.saw(Seen::LateConfirmInPresale);
+            }
+            if offer.is_sale() {
+                tally.saw(Seen::LateConfirmInSale);
+            }
+        }
+        Ok(())
+    }
+
+    fn is_within(&self, presale: &Presale, sku: SkuId, buyer: &str) -> bool {
+        let numbers = self.numbers_now(sku);
+        let bought = self.bought.get(&(buyer.to_owned(), sku)).and_then(|bought| bought.last()).map_or(0, |(_, units)| *units);
+        presale.up_to.is_none_or(|most| numbers.held + numbers.confirmed <= most)
+            && presale.per_buyer_limit.is_none_or(|most| bought <= most)
+    }
+}
