@@ -12,7 +12,7 @@ use holdfast_tests::http::{self, Answer, Call};
 use holdfast_tests::keys::{self, Keys};
 use holdfast_tests::limits::READY_WITHIN;
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, program, wait};
+use holdfast_tests::{program, wait};
 use serde_json::{Value, json};
 
 const SIZES: [&str; 4] = ["s", "m", "l", "xl"];
@@ -88,6 +88,16 @@ async fn rush(cluster: &Cluster, group: &str, buyers: usize) -> Result<(Vec<Stri
     Ok((winners, refusals))
 }
 
+/// The batches of orders that all nodes have proposed. The log index says less: the leader also logs entries of its own.
+async fn batches(cluster: &Cluster) -> Result<u64> {
+    let mut batches = 0;
+    for id in cluster.ids() {
+        let metrics = http::call(cluster.admin(id), &Call::get("/metrics")).await?;
+        batches += metrics.sample::<u64>("holdfast_batch_requests_count").context("no count of batches")?;
+    }
+    Ok(batches)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn limit_and_capacity_are_exact_at_all_nodes_and_after_a_restore_and_a_sell_out_writes_nothing() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options()).await?;
@@ -118,15 +128,10 @@ async fn limit_and_capacity_are_exact_at_all_nodes_and_after_a_restore_and_a_sel
         let sizes = left["skus"].as_array().context("no SKUs")?;
         ensure!(left["final"] == true && sizes.len() == 4 && sizes.iter().all(|size| size["sold_out"] == true), "node {id}: {left}");
     }
-    // The leader logs entries of its own from time to time, but not during every rush.
-    let mut grown = Vec::new();
-    while grown.last() != Some(&0) {
-        ensure!(grown.len() < 10, "refusals made the log grow by {grown:?} entries");
-        let (first, _) = operator::digest(cluster.admin(1)).await?;
-        let (_, refusals) = rush(&cluster, &format!("last-{}", grown.len()), 6).await?;
-        ensure!(refusals == [("sold-out drop".to_owned(), 24)].into(), "{refusals:?}");
-        grown.push(operator::digest(cluster.admin(1)).await?.0 - first);
-    }
+    let proposed = batches(&cluster).await?;
+    let (_, refusals) = rush(&cluster, "last", 100).await?;
+    ensure!(refusals == [("sold-out drop".to_owned(), 400)].into(), "{refusals:?}");
+    ensure!(proposed > 0 && batches(&cluster).await? == proposed, "refusals of a sold-out sale went into the log");
 
     let after = shop.verify().await?;
     ensure!(after["drop"] == 90 && SIZES.iter().filter_map(|size| after[size].as_u64()).sum::<u64>() == 90, "{after}");

@@ -33,7 +33,7 @@ enum Command {
     Dev(dev::DevArgs),
     Serve(serve::ServeArgs),
     #[command(flatten)]
-    Call(holdfast_node_cli::Command),
+    Call(Box<holdfast_node_cli::Command>),
     Backup(backup::take::BackupArgs),
     Restore(backup::restore::RestoreArgs),
     Verify(verify::VerifyArgs),

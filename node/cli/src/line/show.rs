@@ -63,6 +63,7 @@ fn moment(board: &Board) -> String {
         (_, SaleState::Closed) => "the sale is closed".into(),
         (Some(_), _) => "buyers join for the draw".into(),
         (None, SaleState::NotOpen) => format!("waits for the opening at {}", or_dash(board.opens_at)),
+        _ if board.is_final && board.available > 0 => "nothing that is left fits a waiting place".into(),
         _ if board.is_final => "sold out: only cancellations or new stock can help".into(),
         _ if board.available == 0 => "waits for held units to come back".into(),
         _ => "serves".into(),

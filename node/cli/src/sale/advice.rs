@@ -18,7 +18,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
             format!("Set a later opening with `holdfast sku set {sku} --opens-at TIME`, or use `holdfast presale remove`.")
         }
         (ProblemKind::SaleRule, Some("presale-before-line")) => format!("`holdfast presale list {sku}` shows when they end."),
-        (ProblemKind::Released(_), Some("/choices")) => "Give --choice once for each SKU, best first.".to_owned(),
+        (ProblemKind::Released(_), Some("/choices")) => "Give --choice once for each.".to_owned(),
         _ => return None,
     })
 }

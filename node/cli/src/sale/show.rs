@@ -52,7 +52,7 @@ pub(super) async fn all(client: &Client, json: bool) -> Result<(), Failure> {
         [
             sale.sku.clone(),
             or_dash(sale.sale.as_ref()),
-            sale.state.to_string(),
+            sku::state(sale),
             goods.to_string(),
             units(sale.stock, sale.unlimited),
             units(availability.available, availability.unlimited),
@@ -68,7 +68,7 @@ pub(super) async fn all(client: &Client, json: bool) -> Result<(), Failure> {
 pub(super) fn fields(sale: &SkuInfo, availability: Option<&AvailabilityInfo>) -> Vec<(&'static str, String)> {
     let mut fields = vec![("sale", sale.sku.clone()), ("title", or_dash(sale.title.as_ref()))];
     fields.extend(sale.sale.clone().map(|above| ("in sale", above)));
-    fields.extend([("state", sale.state.to_string()), ("capacity", units(sale.stock, sale.unlimited))]);
+    fields.extend([("state", sku::state(sale)), ("capacity", units(sale.stock, sale.unlimited))]);
     if let Some(now) = availability {
         fields.push(("available", units(now.available, now.unlimited)));
         fields.extend([("held", sale.held.to_string()), ("confirmed", sale.confirmed.to_string())]);
@@ -83,7 +83,7 @@ fn sku_row(sku: &SkuInfo, of_sale: &AvailabilityInfo) -> [String; 8] {
     [
         sku.sku.clone(),
         super::part(sku.kind, sku.sale.as_deref()),
-        sku.state.to_string(),
+        sku::state(sku),
         units(sku.stock, sku.unlimited),
         or_dash(now.map(|now| units(now.available, now.unlimited))),
         sku.held.to_string(),

@@ -46,7 +46,7 @@ pub(super) fn show(skus: &[SkuInfo], json: bool) -> Result<(), Failure> {
     let row = |sku: &SkuInfo| {
         let [stock, available] = [sku.stock, sku.available].map(|number| units(number, sku.unlimited));
         let (held, confirmed, part) = (sku.held.to_string(), sku.confirmed.to_string(), sale::part(sku.kind, sku.sale.as_deref()));
-        [sku.sku.clone(), sku.state.to_string(), sku.mode.to_string(), stock, available, held, confirmed, part]
+        [sku.sku.clone(), super::state(sku), sku.mode.to_string(), stock, available, held, confirmed, part]
     };
     let rows: Vec<_> = skus.iter().map(row).collect();
     output::lines(&output::trimmed_table_lines(["SKU", "STATE", "MODE", "STOCK", "AVAILABLE", "HELD", "CONFIRMED", "SALE"], &rows))?;

@@ -11,7 +11,7 @@ mod set;
 mod stock;
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::{SkuInfo, SkuKind};
+use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
 
 use self::adjust::AdjustArgs;
 use self::audit::AuditArgs;
@@ -120,6 +120,11 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
     show(&sku, json)
 }
 
+/// Before the opening a stop does not show in the state, although it ends the presales and outlasts the opening.
+pub(crate) fn state(sku: &SkuInfo) -> String {
+    if sku.stopped && sku.state != SaleState::Closed { format!("{} and closed", sku.state) } else { sku.state.to_string() }
+}
+
 fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
     if json {
         return output::json(sku);
@@ -132,7 +137,7 @@ fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
         ("title", Some(or_dash(sku.title.as_ref()))),
         ("kind", is_sale.then(|| format!("sale: `holdfast sale show {}` lists what is in it", output::word(&sku.sku)))),
         ("in sale", sku.sale.as_ref().map(|sale| format!("{sale}, whose capacity, limit and hours apply too"))),
-        ("state", Some(sku.state.to_string())),
+        ("state", Some(state(sku))),
         ("mode", Some(sku.mode.to_string())),
         ("stock", Some(units(sku.stock, sku.unlimited))),
         ("available", Some(units(sku.available, sku.unlimited))),
