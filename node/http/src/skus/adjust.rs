@@ -2,9 +2,10 @@
 
 use axum::extract::Request;
 use axum::response::Response;
+use holdfast_api::ProblemType;
 use holdfast_api::headers::IDEMPOTENCY_REPLAYED;
 use holdfast_api::limits::{MAX_STOCK, MAX_TEXT_CHARS};
-use holdfast_inventory::{AdjustStock, Command};
+use holdfast_inventory::{AdjustStock, Command, SkuId};
 use http::{HeaderValue, StatusCode};
 
 use super::settings::check_text;
@@ -27,20 +28,27 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let key = body::require_key(&headers)?;
     let body: holdfast_api::AdjustStock = json::parse(&bytes)?;
     check(&body)?;
-    let adjust = AdjustStock {
-        sku: command::named(caller, name).await?,
-        delta: body.delta,
-        reason: body.reason.into(),
-        reference: body.reference.map(Into::into),
-        key: key.into(),
-    };
-    let done = command::run(caller, name, Command::AdjustStock(adjust)).await?;
+    let sku = command::named(caller, name).await?;
+    let adjust =
+        AdjustStock { sku, delta: body.delta, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };
+    let done = command::run(caller, name, Command::AdjustStock(adjust)).await.map_err(|refusal| explain(caller, sku, refusal))?;
     if !done.replayed {
         return reply::current(caller, done.sku, StatusCode::OK);
     }
     let mut response = reply::replayed(caller, &done)?;
     response.headers_mut().insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
     Ok(response)
+}
+
+/// A stock without a limit is the largest there is, so the log refuses to add to it.
+fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
+    let inventory = caller.port.inventory();
+    let is_out_of_bounds = refusal.kind == ProblemType::Malformed;
+    let Some(view) = inventory.view(sku, None).filter(|view| is_out_of_bounds && reply::is_unlimited(view, &inventory)) else {
+        return refusal;
+    };
+    let detail = format!("The SKU has no limit. To give it one, adjust by the wanted stock minus {}.", view.stock);
+    refusal.with(|problem| (problem.pointer, problem.detail) = (Some("/delta".to_owned()), detail.into()))
 }
 
 fn check(body: &holdfast_api::AdjustStock) -> Result<(), Reply> {

@@ -127,6 +127,8 @@ async fn no_limit_is_marked_until_a_capacity_is_set_and_only_in_sales() {
     shop.admin(create(&value!({ "sku": "pass", "sale": "stream" }))).await;
     assert_eq!([&sale["unlimited"], &availability(&shop, "pass").await.body["unlimited"]], [true; 2]);
     assert_eq!([&shop.get("/v1/skus/tee").await.body["unlimited"], &availability(&shop, "tee").await.body["unlimited"]], [&Value::Null; 2]);
+    let more = shop.admin(json("POST", "/v1/skus/stream/adjustments", &[("idempotency-key", "m")], r#"{"delta":7,"reason":"more"}"#)).await;
+    assert!(more.body["detail"].as_str().unwrap().starts_with("The SKU has no limit."), "{more:?}");
     let delta = 7 - i64::try_from(serde_json::from_value::<Sku>(sale).unwrap().stock).unwrap();
     let body = value!({ "delta": delta, "reason": "a capacity" }).to_string();
     shop.admin(json("POST", "/v1/skus/stream/adjustments", &[("idempotency-key", "k")], &body)).await;
