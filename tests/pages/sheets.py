@@ -149,8 +149,9 @@ def no_reader_finds_a_formula(stage: Stage) -> None:
     script = "async (all) => { const { csvRow } = await import('/console/sheet/write.js'); return all.map((text) => csvRow([text], ',')); }"
     page = console(stage)
     for line in page.evaluate(script, texts):
-        for separator, quoting in itertools.product(",;\t|", (csv.QUOTE_MINIMAL, csv.QUOTE_NONE)):
-            cells = itertools.chain(*csv.reader(io.StringIO(line, newline=""), delimiter=separator, quoting=quoting))
+        for separator, is_quoted in itertools.product(",;\t|", (True, False)):
+            rows = csv.reader(io.StringIO(line, newline=""), delimiter=separator, quoting=csv.QUOTE_MINIMAL if is_quoted else csv.QUOTE_NONE)
+            cells = itertools.chain(*rows)
             assert not any(cell.lstrip().startswith(("=", "-")) for cell in cells), (line, separator)
     plain = ["tee-m", "a@b", "Tee - M", "x=1"]
     assert page.evaluate(script, plain) == [f'"{text}"\r\n' for text in plain]

@@ -99,7 +99,8 @@ async function refresh() {
   try {
     while (refreshesAgain) {
       refreshesAgain = false;
-      await view?.refresh?.();
+      // Not one that is being replaced: it would read the parameters of the next.
+      if (shownAt === JSON.stringify(parts())) await view?.refresh?.();
     }
     document.body.classList.remove("behind");
   } catch (error) {

@@ -149,6 +149,7 @@ export function form(action, children, run, ...buttons) {
   const problem = h("p", { class: "error", role: "alert" });
   const submit = h("button", "primary", action);
   const element = h("form", { class: "stack", novalidate: true }, ...children, problem, h("div", "buttons", buttons, submit));
+  element.oninput = () => say(problem, "");
   element.onsubmit = async (event) => {
     event.preventDefault();
     if (submit.ariaDisabled) return;
