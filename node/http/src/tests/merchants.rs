@@ -1,6 +1,7 @@
 //! The role `merchant`, and what a node tells a caller about itself.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use holdfast_api::{Access, GivenKey, KeyRole};
 use holdfast_inventory::Level;
@@ -22,6 +23,8 @@ async fn the_first_merchant_raises_the_level_and_released_clients_read_its_key()
     node.has_older_member.store(true, Ordering::Relaxed);
     assert_eq!((create("merchant").await.problem(), node.inventory().level(), node.policy_version()), ("older-member", Level::ACCESS, 1));
     node.has_older_member.store(false, Ordering::Relaxed);
+    // A request of the same instant would share the failure.
+    tokio::time::advance(Duration::from_millis(1)).await;
     assert_eq!(create("Merchant").await.body["pointer"], "/role");
     let given = create("merchant").await.body;
     assert_eq!((&given["exact_role"], node.inventory().level()), (&value!("merchant"), Level::MERCHANTS));
