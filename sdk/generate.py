@@ -24,8 +24,9 @@ WIDTH = 140
 
 # The operations that the SDKs have a method for.
 OPERATIONS = [
-    *("readTime", "readAvailability", "followEvents"),
+    *("readTime", "readAvailability", "followEvents", "readHoldings"),
     *("createOrder", "createOrders", "readOrder", "listOrders", "confirmOrder", "releaseOrder", "cancelOrder", "extendOrder"),
+    "readOrderHistory",
     *("readBoard", "readRoll", "joinLine", "setLine", "drawLine", "endLine"),
     *("readPlace", "leaveLine", "lowerPlace", "listPlaces", "removePlace"),
     *("createSku", "readSku", "listSkus", "patchSku", "removeSku", "adjustStock", "closeSku", "openSku"),

@@ -3,6 +3,7 @@
 import json
 import os
 import threading
+from collections.abc import Callable
 from datetime import UTC, datetime
 from itertools import islice
 from unittest import TestCase
@@ -11,6 +12,7 @@ from holdfast import Holdfast, RefusedError, UnavailableError, models, params, s
 
 API, ADMIN, KEY = (os.environ[f"HOLDFAST_{name}"] for name in ("API", "ADMIN", "KEY"))
 SKU = "py / größe 5%?"
+SALE, SMALL, LARGE = "py-drop", "py-s", "py-l"
 operator, shop = Holdfast(API, admin=ADMIN, key=os.environ["OPERATOR_KEY"]), Holdfast(API, admin=ADMIN, key=KEY)
 orders, lines, places = shop.orders, shop.lines, shop.places
 raises = TestCase().assertRaises
@@ -78,11 +80,57 @@ def draw() -> None:
     operator.skus.remove(SKU)
 
 
+def refusal(call: Callable[[], object]) -> str | None:
+    with raises(RefusedError) as caught:
+        call()
+    return caught.exception.code
+
+
+def pair(size: str) -> list[params.CreateLine]:
+    return [{"sku": size, "quantity": 1}]
+
+
+def presale() -> str:
+    """Sells all of the small size. Returns one of the orders."""
+    presales: list[params.Presale] = [{"name": "fans", "opens_at": datetime(2020, 1, 1, tzinfo=UTC), "up_to": 2}]
+    operator.skus.create(sku=SALE, kind="sale", per_buyer_limit=1, opens_at="2099-01-01T00:00:00Z", presales=presales)
+    for size, pairs in ((SMALL, 2), (LARGE, 3)):
+        operator.skus.create(sku=size, sale=SALE, stock=pairs)
+    assert [size.sku for size in operator.skus.list(sale=SALE, limit=1)] == [SMALL, LARGE]
+    assert refusal(lambda: orders.create(buyer="py-early", lines=pair(SMALL))) == "not-open"
+    assert refusal(lambda: orders.create(buyer="py-whole", lines=pair(SALE))) == "not-goods"
+    token = sign_buyer_token(KEY, buyer="py-fan", presale="fans")
+    with Holdfast(API, key=token) as fan:
+        order_id = fan.orders.create(buyer="py-fan", lines=pair(SMALL)).id
+        assert [order.id for order in fan.holdings(SALE).orders] == [order_id]
+    has = shop.holdings(LARGE, token=token)
+    assert (has.buyer, has.presale, has.orders) == ("py-fan", "fans", [])
+    orders.confirm(order_id)
+    orders.create(buyer="py-friend", lines=pair(SMALL), presale="fans", confirm=True)
+    assert refusal(lambda: orders.create(buyer="py-third", lines=pair(LARGE), presale="fans")) == "presale-full"
+    left = shop.skus.availability(SALE, consistency="linearizable")
+    assert ([size.available for size in left.skus], left.presales[0].state) == ([0, 3], "open")
+    assert [event.type for event in operator.orders.history(order_id).events] == ["order-held", "order-confirmed"]
+    return order_id
+
+
+def line_with_choices(small_order: str) -> None:
+    assert refusal(lambda: operator.lines.set(SMALL, order="arrival")) == "sale-rule"
+    operator.skus.update(SALE, operator.skus.get(SALE).version, presales=None, opens_at=None)
+    operator.lines.set(SALE, order="arrival")
+    assert refusal(lambda: lines.join(SALE, buyer="py-astray", choices=["demo"])) == "not-a-choice"
+    loses, wins = lines.join(SALE, buyer="py-loses", choices=[SMALL]), lines.join(SALE, buyer="py-wins", choices=[SMALL, LARGE])
+    assert (places.wait(wins.id).goods, places.wait(loses.id).final) == (LARGE, True)
+    threading.Timer(0.5, orders.cancel, [small_order]).start()
+    assert places.wait(loses.id, past_final=True).goods == SMALL
+
+
 if __name__ == "__main__":
     stock()
     life_of_orders()
     as_a_buyer()
     draw()
+    line_with_choices(presale())
     event = verify_webhook(**json.loads(os.environ["WEBHOOK"])).event
     assert event.type == "order-held" and event.order.buyer == "bob"
     print("done")

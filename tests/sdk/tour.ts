@@ -69,6 +69,37 @@ await operator.lines.end(sku);
 await orders.release(offer?.id ?? "");
 await operator.skus.remove(sku);
 
+const presales = [{ name: "fans", opens_at: new Date(0), up_to: 2 }];
+const sale = await operator.skus.create({ sku: "ts-drop", kind: "sale", per_buyer_limit: 1, opens_at: "2099-01-01T00:00:00Z", presales });
+const [small, large] = ["ts-s", "ts-l"];
+for (const size of [small, large]) await operator.skus.create({ sku: size, sale: sale.sku, stock: size === small ? 2 : 3 });
+assert.equal((await all(operator.skus.list({ sale: sale.sku, limit: 1 }))).length, 2);
+const pair = (buyer: string, size = small) => ({ buyer, lines: [{ sku: size, quantity: 1 }] });
+await assert.rejects(orders.create(pair("ts-early")), { code: "not-open" });
+await assert.rejects(orders.create(pair("ts-whole", sale.sku)), { code: "not-goods" });
+const token = await signBuyerToken(key, { buyer: "ts-fan", presale: "fans" });
+const fan = new Holdfast({ api, key: token });
+const fans = await fan.orders.create(pair("ts-fan"));
+await orders.confirm(fans.id);
+await orders.create({ ...pair("ts-friend"), presale: "fans", confirm: true });
+await assert.rejects(orders.create({ ...pair("ts-third", large), presale: "fans" }), { code: "presale-full" });
+const left = await skus.availability(sale.sku, { consistency: "linearizable" });
+assert.deepEqual([left.skus?.map(({ available }) => available), left.presales?.[0]?.state], [[0, 3], "open"]);
+for (const has of [await fan.holdings(sale.sku), await operator.holdings(large, { token })]) {
+  assert.deepEqual([has.buyer, has.presale, has.orders.map(({ id }) => id)], ["ts-fan", "fans", has.sku === large ? [] : [fans.id]]);
+}
+assert.equal((await operator.orders.history(fans.id)).events.map(({ type }) => type).join(), "order-held,order-confirmed");
+
+await assert.rejects(operator.lines.set(small, { order: "arrival" }), { code: "sale-rule" });
+await operator.skus.update(sale.sku, (await operator.skus.get(sale.sku)).version, { presales: null, opens_at: null });
+await operator.lines.set(sale.sku, { order: "arrival" });
+await assert.rejects(lines.join(sale.sku, { buyer: "ts-astray", choices: ["demo"] }), { code: "not-a-choice" });
+const loses = await lines.join(sale.sku, { buyer: "ts-loses", choices: [small] });
+const wins = await lines.join(sale.sku, { buyer: "ts-wins", choices: [small, large] });
+assert.deepEqual([(await places.wait(wins.id)).goods, (await places.wait(loses.id)).final], [large, true]);
+const [lucky] = await Promise.all([places.wait(loses.id, { pastFinal: true }), sleep(500).then(() => orders.cancel(fans.id))]);
+assert.equal(lucky.goods, small);
+
 const { body, headers, secret } = JSON.parse(WEBHOOK);
 const { event } = await verifyWebhook(body, headers, secret);
 assert.equal(event.type === "order-held" && event.order.buyer, "bob");

@@ -84,6 +84,15 @@ def test_a_new_token_is_asked_for_once_when_the_old_one_is_refused(nodes: Nodes)
     assert [seen.headers["authorization"].removeprefix("Bearer ") for seen in node.seen] == ["t1", "t1", "t2", "t2", "t3"]
 
 
+def test_a_call_with_a_token_of_its_own_neither_sends_nor_renews_the_clients(nodes: Nodes) -> None:
+    node = nodes.start("order", "unauthorized", "order")
+    with patient(node.url, key=["t2", "t1"].pop) as holdfast:
+        holdfast.orders.get("o-1")
+        pytest.raises(RefusedError, holdfast.holdings, "drop", token="anns")
+        holdfast.orders.get("o-1")
+    assert [seen.headers["authorization"].removeprefix("Bearer ") for seen in node.seen] == ["t1", "anns", "t1"]
+
+
 def test_an_open_attempt_is_still_told_when_the_function_for_the_key_fails(nodes: Nodes) -> None:
     with patient(nodes.start("lose", "unauthorized").url, key=["t1"].pop) as holdfast:
         for error in (OutcomeUnknownError, UnavailableError):
@@ -142,6 +151,7 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.skus.update("tee", 1, closes_at=datetime.fromisoformat("2040-05-01T10:00")),
         lambda: holdfast.skus.update("tee", NOTHING, title="Tee"),
         lambda: next(holdfast.orders.list(buyer=NOTHING)),
+        lambda: holdfast.holdings("drop", token=NOTHING),
         lambda: holdfast.events(buyer=NOTHING),
         lambda: holdfast.events(after="7"),
         lambda: Holdfast(node.url).orders.page(),

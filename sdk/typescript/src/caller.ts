@@ -78,7 +78,8 @@ export class Caller {
   /** Sends the request to the current node, and once more if that refuses a token that can be renewed. */
   async attempt(request: Request, fates: Fate[], mayRenew = true): Promise<Answered | Setback> {
     const node = this.nodes(request).current();
-    const key = this.#key.header();
+    // A call with a token of its own leaves the client's key alone.
+    const key = request.headers.authorization ? undefined : this.#key.header();
     const headers = { ...request.headers };
     try {
       if (key) headers.authorization = await (request.signal ? abortable(key, request.signal) : key);
@@ -97,7 +98,7 @@ export class Caller {
     request.signal?.throwIfAborted();
     for (const fate of fates) fate.note(untilMs);
     const reply = await this.#send(node, { ...request, headers });
-    const renews = reply instanceof Reply && reply.response.status === 401 && this.#key.forget(key) && mayRenew;
+    const renews = reply instanceof Reply && reply.response.status === 401 && key && this.#key.forget(key) && mayRenew;
     if (renews || (reply instanceof Fault && !reply.maybeSent)) for (const fate of fates) fate.withdraw(untilMs);
     if (renews) return this.attempt(request, fates, false);
     return reply instanceof Fault ? { ...reply, waitMs: 0 } : { reply, untilMs };

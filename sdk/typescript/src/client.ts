@@ -2,11 +2,12 @@
 
 import { Caller } from "./caller.js";
 import { Feed, type FeedOptions } from "./feed.js";
+import { bearer } from "./key.js";
 import { Lines, Places } from "./lines.js";
-import type { CallOptions, HoldfastOptions } from "./options.js";
+import { type CallOptions, type HoldfastOptions, only } from "./options.js";
 import { Orders } from "./orders.js";
 import { Skus } from "./skus.js";
-import type { FollowEventsQuery, ServerTime } from "./types.js";
+import type { FollowEventsQuery, Holdings, ServerTime } from "./types.js";
 
 /**
  * Calls the nodes of one cluster. Make one and keep it: it remembers which node serves, and which attempts are still open.
@@ -36,6 +37,17 @@ export class Holdfast {
   /** The change feed, for `for await`. Without `buyer` it has all events, and needs the admin listener. */
   events(query: FollowEventsQuery = {}, options: FeedOptions = {}): Feed {
     return new Feed(this.#caller, query, options);
+  }
+
+  /**
+   * What a buyer has of a SKU or a sale: her held and confirmed orders, and her place. The buyer is that of `token`, or else that of the
+   * client's own token: a shop's key names none.
+   */
+  async holdings(sku: string, options: CallOptions & { token?: string } = {}): Promise<Holdings> {
+    const { token, signal } = only(options, "token", "signal");
+    // A token that is undefined by mistake must not show what the client's own buyer has.
+    const headers = "token" in options ? { authorization: bearer(token) } : undefined;
+    return this.#caller.call("readHoldings", { id: sku, headers }, { signal });
   }
 
   /** Cluster time. Count down with it, not with the visitor's clock. */

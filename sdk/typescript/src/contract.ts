@@ -7,6 +7,7 @@ export interface Shapes {
   readTime: { query: undefined; body: undefined; answer: types.ServerTime };
   readAvailability: { query: types.ReadAvailabilityQuery; body: undefined; answer: types.Availability };
   followEvents: { query: types.FollowEventsQuery; body: undefined; answer: types.FeedEvent };
+  readHoldings: { query: undefined; body: undefined; answer: types.Holdings };
   createOrder: { query: undefined; body: types.CreateOrder; answer: types.Order };
   createOrders: { query: undefined; body: types.CreateOrders; answer: types.BatchAnswer };
   readOrder: { query: undefined; body: undefined; answer: types.Order };
@@ -15,6 +16,7 @@ export interface Shapes {
   releaseOrder: { query: undefined; body: types.ReturnUnits; answer: types.Order };
   cancelOrder: { query: undefined; body: types.ReturnUnits; answer: types.Order };
   extendOrder: { query: undefined; body: undefined; answer: types.Order };
+  readOrderHistory: { query: undefined; body: undefined; answer: types.OrderHistory };
   readBoard: { query: undefined; body: undefined; answer: types.LineBoard };
   readRoll: { query: types.ReadRollQuery; body: undefined; answer: types.RollPage };
   joinLine: { query: undefined; body: types.JoinLine; answer: types.LinePlace };
@@ -50,6 +52,10 @@ export const OPERATIONS = {
     method: "GET", path: "/v1/events", admin: false, bounded: false,
     fields: [],
   },
+  readHoldings: {
+    method: "GET", path: "/v1/me/skus/{sku}", admin: false, bounded: false,
+    fields: ["buyer", "sku", "has_standing", "units", "orders", "more", "index"],
+  },
   createOrder: {
     method: "POST", path: "/v1/orders", admin: false, bounded: true,
     fields: ["id", "status", "buyer", "lines", "created_at", "node", "index"],
@@ -81,6 +87,10 @@ export const OPERATIONS = {
   extendOrder: {
     method: "POST", path: "/v1/orders/{id}/extend", admin: false, bounded: true,
     fields: ["id", "status", "buyer", "lines", "created_at", "node", "index"],
+  },
+  readOrderHistory: {
+    method: "GET", path: "/v1/orders/{id}/history", admin: true, bounded: false,
+    fields: ["events", "complete"],
   },
   readBoard: {
     method: "GET", path: "/v1/skus/{sku}/line", admin: false, bounded: false,
@@ -215,4 +225,8 @@ export const PROBLEMS = {
   "no-line": { retry: false, harmless: true },
   "unknown-place": { retry: false, harmless: true },
   "internal": { retry: true, harmless: false },
+  "not-goods": { retry: false, harmless: true },
+  "not-a-choice": { retry: false, harmless: true },
+  "presale-full": { retry: false, harmless: true },
+  "sale-rule": { retry: false, harmless: true },
 } as const;

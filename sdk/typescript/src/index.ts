@@ -22,7 +22,7 @@ export {
   WebhookError,
 } from "./errors.js";
 export type { Feed, FeedOptions } from "./feed.js";
-export type { Lines, Places } from "./lines.js";
+export type { Lines, Places, WaitOptions } from "./lines.js";
 export type { CallOptions, HoldfastOptions, KeyedOptions } from "./options.js";
 export type { BatchOrder, Orders, PlacedOrder } from "./orders.js";
 export { solvePuzzle } from "./puzzle.js";

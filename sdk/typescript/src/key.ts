@@ -40,7 +40,7 @@ function within<T>(ms: number, work: Promise<T>): Promise<T> {
   });
 }
 
-function bearer(key: unknown): string {
+export function bearer(key: unknown): string {
   // A file with a key ends with a newline.
   if (typeof key === "string" && /^[!-~]+$/.test(key.trim())) return `Bearer ${key.trim()}`;
   throw new UsageError("The key is empty or has characters that no key has. Copy it again.");

@@ -7,6 +7,13 @@ import { sleep } from "./pace.js";
 import { walk } from "./pages.js";
 import type { JoinLine, LineBoard, LinePlace, ListPlacesQuery, PlacePage, ReadRollQuery, RollPage, SetLine } from "./types.js";
 
+export interface WaitOptions extends CallOptions {
+  /** Default: no limit. */
+  timeoutMs?: number;
+  /** Goes on waiting when the place is `final`, for a cancellation or new stock. */
+  pastFinal?: boolean;
+}
+
 export class Lines {
   readonly #caller: Caller;
 
@@ -14,7 +21,7 @@ export class Lines {
     this.#caller = caller;
   }
 
-  /** Joins the line of a SKU. A buyer who has a place gets that place, so the call can be repeated. */
+  /** Joins the line of a SKU, or with `choices` that of a sale. It can be repeated: a buyer who has a place gets that place. */
   join(sku: string, body: JoinLine, options?: CallOptions): Promise<LinePlace> {
     return this.#caller.call("joinLine", { id: sku, body }, options);
   }
@@ -56,13 +63,13 @@ export class Places {
     return this.#caller.call("readPlace", { id }, options);
   }
 
-  /** The place when it waits no more, or as it is after `timeoutMs`. For a few buyers: a crowd reads the board instead. */
-  async wait(id: string, options: CallOptions & { timeoutMs?: number } = {}): Promise<LinePlace> {
-    const { timeoutMs, signal } = only(options, "timeoutMs", "signal");
+  /** The place when it waits no more or is `final`, or as it is after `timeoutMs`. For a few buyers: a crowd reads the board instead. */
+  async wait(id: string, options: WaitOptions = {}): Promise<LinePlace> {
+    const { timeoutMs, pastFinal, signal } = only(options, "timeoutMs", "pastFinal", "signal");
     const waitUntil = performance.now() + (timeoutMs === undefined ? Infinity : whole("timeoutMs", timeoutMs, 0));
     // A node would delay its answer for a place that is final already.
     let place = await this.get(id, { signal });
-    while (place.status === "waiting" && performance.now() < waitUntil) {
+    while (place.status === "waiting" && (pastFinal || !place.final) && performance.now() < waitUntil) {
       await sleep(POLL_PAUSE_MS, signal);
       place = await this.#caller.call("readPlace", { id, waitUntil }, { signal });
     }

@@ -8,7 +8,7 @@ import { type CallOptions, type KeyedOptions, visible } from "./options.js";
 import { walk } from "./pages.js";
 import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
 import { isObject } from "./transport.js";
-import type { ConfirmOrder, CreateLine, CreateOrder, ListOrdersQuery, Order, OrderList } from "./types.js";
+import type { ConfirmOrder, CreateLine, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList } from "./types.js";
 
 /** An accepted order. It is durable on a majority of nodes. */
 export interface PlacedOrder extends Order {
@@ -47,6 +47,11 @@ export class Orders {
 
   get(id: string, options?: CallOptions): Promise<Order> {
     return this.#caller.call("readOrder", { id }, options);
+  }
+
+  /** What happened to an order, oldest first. For viewers, merchants and operators, on the admin listener. */
+  history(id: string, options?: CallOptions): Promise<OrderHistory> {
+    return this.#caller.call("readOrderHistory", { id }, options);
   }
 
   /** One page of orders, newest first. Without `buyer` it needs the admin listener. */

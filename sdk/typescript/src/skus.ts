@@ -17,11 +17,12 @@ export class Skus {
     this.#caller = caller;
   }
 
-  /** How many units can be bought now. For everybody. */
+  /** How many units can be bought now; of a sale also those of each SKU under it. For everybody. */
   availability(sku: string, query: ReadAvailabilityQuery = {}, options?: CallOptions): Promise<Availability> {
     return this.#caller.call("readAvailability", { id: sku, query }, options);
   }
 
+  /** Puts stock on sale. With `kind: "sale"` it makes a sale, which the SKUs under it name as their `sale`. */
   create(body: CreateSku, options?: CallOptions): Promise<Sku> {
     return this.#caller.call("createSku", { body }, options);
   }

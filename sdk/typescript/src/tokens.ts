@@ -12,17 +12,24 @@ export interface BuyerClaims {
   expiresInSeconds?: number;
   /** How far you trust the account, for SKUs that ask for a standing. */
   standing?: number;
+  /** The name of a presale in which the buyer may order. */
+  presale?: string;
 }
 
 /** A buyer's token. Call it on your server only: a shop's key can sign for every buyer. */
 export async function signBuyerToken(shopKey: string, claims: BuyerClaims): Promise<string> {
-  const { buyer, expiresInSeconds = 900, standing } = only(claims, "buyer", "expiresInSeconds", "standing");
+  const { buyer, expiresInSeconds = 900, standing, presale } = only(claims, "buyer", "expiresInSeconds", "standing", "presale");
+  // A node would take the token, and it would entitle to nothing.
+  if (presale !== undefined && !(typeof presale === "string" && /^[\w.-]{1,64}$/.test(presale))) {
+    throw new UsageError("presale must be a name of 1 to 64 letters, digits, dots, underscores and hyphens.");
+  }
   const [, kid, secret] = /^([!-~]+\.\d+)\.([^.\s]+)$/.exec(String(shopKey).trim()) ?? [];
   if (!kid || !secret) throw new UsageError("This is not a shop's key, which looks like shop-web.1.SECRET.");
   const payload = {
     sub: visible("buyer", buyer),
     exp: Math.floor(Date.now() / 1000) + whole("expiresInSeconds", expiresInSeconds, 1, MAX_TOKEN_SECONDS),
     standing: standing === undefined ? undefined : whole("standing", standing, 0, 2 ** 32 - 1),
+    presale,
   };
   const signed = [{ alg: "HS256", typ: "JWT", kid }, payload].map((part) => toBase64Url(utf8(JSON.stringify(part)))).join(".");
   const signature = await subtle().sign("HMAC", await hmacKey(utf8(secret)), utf8(signed));

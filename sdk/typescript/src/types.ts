@@ -9,7 +9,10 @@ export interface AdjustStock {
   reference?: string | null;
 }
 
-/** Answer to `GET /v1/skus/{sku}/availability`. */
+/**
+ * Answer to `GET /v1/skus/{sku}/availability`: what a buyer can get. In a sale, units, limit and hours are the strictest of the SKU
+ * and the sales above it. A sale has at most the sum of the units under it.
+ */
 export interface Availability {
   /** The SKU's name. */
   sku: string;
@@ -27,14 +30,30 @@ export interface Availability {
   index: number;
   /** The answer includes every change acknowledged up to this cluster time, in milliseconds. */
   as_of_ms: number;
-  /** How long an order is held, in milliseconds. With 0 it is confirmed immediately. Older builds do not say. */
+  /** When the sale ends or ended. */
+  closes_at?: Time | null;
+  /** How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds. */
   hold_ttl_ms?: number | null;
+  /** Whether it is a sale. Absent for goods. */
+  kind?: SkuKind;
   /** When the sale starts or started. */
   opens_at?: Time | null;
   /** Most units that one buyer may have, if there is a limit. */
   per_buyer_limit?: number | null;
+  /** Earlier openings for entitled buyers. `state` is `not_open` while one of them runs. */
+  presales?: PresaleAvailability[];
+  /** The sale directly above it. */
+  sale?: string | null;
+  /** Of a sale: every SKU under it, in order of creation. */
+  skus?: SkuAvailability[];
+  /** Whether an operator has closed the SKU or a sale above it. */
+  stopped?: boolean;
   /** The SKU's title, if it has one. */
   title?: string | null;
+  /** The topmost sale above it, which has the line and the presales. */
+  top_sale?: string | null;
+  /** Whether nothing limits the units. Then `available` is a huge number. */
+  unlimited?: boolean;
   /** Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused. */
   waiting?: number | null;
 }
@@ -47,6 +66,26 @@ export interface BatchAnswer {
 
 /** Result of one order of a batch. */
 export type BatchResult = { order: Order } | { problem: Problem };
+
+/** Goods that the places in the line of a sale can choose. */
+export interface ChoiceBoard {
+  /** The SKU's name. */
+  sku: string;
+  /** Waiting places that have it among their choices. */
+  waiting: number;
+  /** Units that a place could get. */
+  available: number;
+  /** Units in held orders that could come back to it. */
+  held: number;
+  /** Whether no waiting place would get it, even if all holds came back. */
+  final: boolean;
+  /** The highest rank that got it; absent before the first. */
+  served_to?: number | null;
+  /** The SKU's title, if it has one. */
+  title?: string | null;
+  /** Whether nothing limits the units. Then `available` is a huge number. */
+  unlimited?: boolean;
+}
 
 /** Body of `POST /v1/orders/{id}/confirm`, which may also have none. */
 export interface ConfirmOrder {
@@ -83,6 +122,11 @@ export interface CreateOrder {
   hold_ttl_ms?: number | null;
   /** Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep. */
   metadata?: Record<string, unknown> | null;
+  /**
+   * The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
+   * claim `presale` instead.
+   */
+  presale?: string | null;
   /** The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters. */
   reference?: string | null;
 }
@@ -97,8 +141,8 @@ export interface CreateOrders {
 export interface CreateSku {
   /** The SKU's name: visible text of 1–128 bytes, which may have spaces inside, but is not `.` or `..`. No other SKU may have it. */
   sku: string;
-  /** Initial stock: 0–10^12 units. */
-  stock: number;
+  /** Allows a new presale outside mode `keys`, where anybody can order in it. */
+  any_name?: boolean;
   /** The sale closes at this time. Orders at that time or later are refused. */
   closes_at?: Time | Date | null;
   /**
@@ -106,6 +150,11 @@ export interface CreateSku {
    * immediately. Default: the cluster's default.
    */
   hold_ttl_ms?: number | null;
+  /**
+   * A `sale` has other SKUs under it, which share its stock, limit and hours. It has no hold times and no `late_confirm`. Default:
+   * `goods`.
+   */
+  kind?: SkuKind;
   /** What confirming an expired hold does. Default: `refuse`. */
   late_confirm?: LateConfirm | null;
   /**
@@ -117,6 +166,12 @@ export interface CreateSku {
   opens_at?: Time | Date | null;
   /** Maximum number of units per buyer, held and confirmed together. Default: no limit. */
   per_buyer_limit?: number | null;
+  /** Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale. */
+  presales?: Presale[];
+  /** The sale that it is in. A sale can be in a sale that is in no other. */
+  sale?: string | null;
+  /** Initial stock: 0–10^12 units. Required, except for a sale or a SKU in one: there the default is no limit. */
+  stock?: number | null;
   /** Display name: at most 500 characters. */
   title?: string | null;
 }
@@ -384,6 +439,27 @@ export interface GapEvent {
   status?: OrderStatus | null;
 }
 
+/** One event of an order. */
+export interface HistoryEvent {
+  /**
+   * As in the change feed: `order-held`, `order-confirmed`, `order-released`, `order-expired`, `order-cancelled`, `order-reduced` or
+   * `order-amended`.
+   */
+  type: string;
+  /** Cluster time of the event. */
+  at: Time;
+  /** Log index. */
+  index: number;
+  /** The units that `order-reduced` returned. Otherwise those that the order had. */
+  lines: Line[];
+  /** The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers. */
+  by?: string | null;
+  /** Whether a line made the order, when the buyer's turn came. */
+  by_line?: boolean;
+  /** The payment that the order got by this event. */
+  payment?: string | null;
+}
+
 /** Log entries whose events are missing: orders, changes of their status, and acts of operators. */
 export interface HistoryGap {
   /** Log index of the first entry. */
@@ -394,17 +470,41 @@ export interface HistoryGap {
   accepted_at?: Time | null;
 }
 
+/** Answer to `GET /v1/me/skus/{sku}`: what the buyer of a token has of a SKU, or of all goods under a sale. */
+export interface Holdings {
+  /** The buyer of the token. */
+  buyer: string;
+  /** The SKU's name. */
+  sku: string;
+  /** False if the SKU, or a sale above it, asks for a higher standing than the token has. */
+  has_standing: boolean;
+  /** The buyer's held and confirmed units, as the SKU's `per_buyer_limit` counts them. Without a limit old ones may be forgotten. */
+  units: number;
+  /** The buyer's held and confirmed orders, newest first: at most 20. */
+  orders: Order[];
+  /** Whether the buyer may have further ones. `GET /v1/orders` lists all. */
+  more: boolean;
+  /** Log index at which `units` and the place's status were true. The orders are at least as new. */
+  index: number;
+  /** The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`. */
+  place?: LinePlace | null;
+  /** The presale that the token entitles to. The availability says whether the SKU has one of this name. */
+  presale?: string | null;
+}
+
 /** Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again. */
 export interface JoinLine {
   /** The shop's identifier of the buyer: 1–255 visible ASCII characters. */
   buyer: string;
+  /** Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. */
+  choices?: string[];
   /** Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token. */
   confirm?: boolean;
   /** Number of units, which are served together: at most the line's `max_quantity`. Default: 1. */
   quantity?: number;
 }
 
-/** One order of a batch: a [`CreateOrder`](crate::CreateOrder) with its own key. */
+/** One order of a batch, with its own key. */
 export interface KeyedOrder {
   /** The order is created at most once per key: 1–255 visible ASCII characters. */
   idempotency_key: string;
@@ -421,6 +521,11 @@ export interface KeyedOrder {
   hold_ttl_ms?: number | null;
   /** Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep. */
   metadata?: Record<string, unknown> | null;
+  /**
+   * The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
+   * claim `presale` instead.
+   */
+  presale?: string | null;
   /** The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters. */
   reference?: string | null;
 }
@@ -480,10 +585,14 @@ export interface LineBoard {
   per_second?: number | null;
   /** The only spelling in which the draw takes its number; absent if it takes any. */
   beacon_format?: string | null;
+  /** In the line of a sale: all its goods, in order of creation. */
+  choices?: ChoiceBoard[];
   /** Places that a shop or an operator has removed; absent if there is none. The roll says which. */
   removed?: number | null;
   /** The shortest time for which an offer of this line was held, in milliseconds; absent before the first. */
   shortest_offer_ms?: number | null;
+  /** Whether nothing limits the units. Then `available` is a huge number. */
+  unlimited?: boolean;
 }
 
 /** How a line decides whose turn it is. */
@@ -515,15 +624,21 @@ export interface LinePlace {
   rank?: number | null;
   /** Who caused the fate `returned`, `left` or `removed`. */
   by?: Party | null;
+  /** In the line of a sale: the goods that it asks for, best first. */
+  choices?: string[];
   /** What became of it. Absent while it waits for its turn. */
   fate?: TicketFate | null;
+  /** Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help. */
+  final?: boolean;
+  /** In the line of a sale: the choice that a served place got. */
+  goods?: string | null;
   /** In a list: the id of `order`, which a list leaves out. */
   order_id?: string | null;
 }
 
 /** Query of `GET /v1/orders`. */
 export interface ListOrdersQuery {
-  /** Only orders with a line of this SKU. */
+  /** Only orders with a line of this SKU, or of any goods that are now under this sale. */
   sku?: string;
   /** Only this buyer's orders. */
   buyer?: string;
@@ -560,6 +675,10 @@ export interface ListSkusQuery {
   cursor?: string;
   /** Maximum number of entries on the page: 1–1,000. Default: 100. */
   limit?: number;
+  /** Only the SKUs under this sale, at any depth. */
+  sale?: string;
+  /** Only sales, or only goods. */
+  kind?: SkuKind;
 }
 
 /** Body of `PATCH /v1/places/{place}`. */
@@ -600,6 +719,14 @@ export interface Order {
   reference?: string | null;
 }
 
+/** Answer to `GET /v1/orders/{id}/history`. */
+export interface OrderHistory {
+  /** Oldest first. Extending a hold is no event. */
+  events: HistoryEvent[];
+  /** False if events may be lacking, as after a loss of history. */
+  complete: boolean;
+}
+
 /** A page of orders. */
 export interface OrderList {
   /** The orders of this page. A page may be empty although a next one exists. */
@@ -620,6 +747,8 @@ export type Party = "buyer" | "shop" | "operator" | "unknown";
 
 /** Body of `PATCH /v1/skus/{sku}`. An absent field leaves the setting unchanged; `null` removes it. */
 export interface PatchSku {
+  /** Allows a new presale outside mode `keys`, where anybody can order in it. */
+  any_name?: boolean;
   /** The sale closes at this time. Orders at that time or later are refused. */
   closes_at?: Time | Date | null;
   /** How long an order is held, in milliseconds. With 0, orders are confirmed immediately. Cannot be removed. */
@@ -632,6 +761,10 @@ export interface PatchSku {
   opens_at?: Time | Date | null;
   /** Maximum number of units per buyer, held and confirmed together. */
   per_buyer_limit?: number | null;
+  /** All presales: the list replaces the present one. */
+  presales?: Presale[] | null;
+  /** The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves. */
+  sale?: string | null;
   /** Display name: at most 500 characters. */
   title?: string | null;
 }
@@ -646,6 +779,50 @@ export interface PlacePage {
 
 /** Status of a place: `waiting → served | left | over_limit`. */
 export type PlaceStatus = "waiting" | "served" | "left" | "over_limit";
+
+/** An earlier opening for entitled buyers. It ends when the SKU opens for everybody, at the latest. */
+export interface Presale {
+  /** The name that entitles an order or a token: 1–64 letters, digits, `.`, `_` and `-`. */
+  name: string;
+  /** The presale opens at this time, which is before the SKU's `opens_at`. */
+  opens_at: Time | Date;
+  /** The presale closes at this time. Default: the SKU's `opens_at`. */
+  closes_at?: Time | Date | null;
+  /** Most units that a buyer has of the SKU after an order of this presale. The SKU's own limit applies too. */
+  per_buyer_limit?: number | null;
+  /** Most held and confirmed units of the SKU after an order of this presale. Those of other presales count too. Default: no limit. */
+  up_to?: number | null;
+}
+
+/** What an entitled buyer can get in a presale. */
+export interface PresaleAvailability {
+  /** The name that entitles an order or a token. */
+  name: string;
+  /** Whether it sells. It is `closed` while an operator has closed the SKU. */
+  state: SaleState;
+  /** When it starts or started. */
+  opens_at: Time;
+  /** When it ends or ended. */
+  closes_at: Time;
+  /** Units that can be sold in it. */
+  available: number;
+  /** The presale's own limit per buyer, if it has one. */
+  per_buyer_limit?: number | null;
+}
+
+/** A presale as it was set. */
+export interface PresaleInfo {
+  /** The name that entitles an order or a token. */
+  name: string;
+  /** The presale opens at this time. */
+  opens_at: Time;
+  /** The presale closes at this time, or at the SKU's `opens_at` if that is earlier. */
+  closes_at?: Time | null;
+  /** Most units that a buyer has of the SKU after an order of this presale. */
+  per_buyer_limit?: number | null;
+  /** Most held and confirmed units of the SKU after an order of this presale. */
+  up_to?: number | null;
+}
 
 /**
  * What went wrong. Each problem type has its own extension fields; the others are absent. Clients must tolerate unknown types and
@@ -665,9 +842,13 @@ export interface Problem {
   /**
    * `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that
    * the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
+   * `sale-rule`: most SKUs under the sale.
    */
   limit?: number | null;
-  /** `not-open`, `closed`: when the sale starts or started, if that time is set. */
+  /**
+   * `not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`: when it opens for everybody.
+   * `sale-rule`: when the last presale ends.
+   */
   opens_at?: Time | null;
   /** `order-state`: the order's status. */
   order_status?: OrderStatus | null;
@@ -689,7 +870,10 @@ export interface Problem {
   request_id?: string | null;
   /** How long to wait before a retry, in milliseconds. The `Retry-After` header has the same time rounded up to seconds. */
   retry_after_ms?: number | null;
-  /** The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`. */
+  /**
+   * The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`. `sale-rule`:
+   * the rule of sales that the request breaks.
+   */
   rule?: string | null;
   /**
    * `not-open`, `closed`: cluster time of the refusal. `overloaded`: cluster time at which the request arrived, if that was after its
@@ -736,7 +920,10 @@ export interface ReadAvailabilityQuery {
 
 /** Query of `GET /v1/places/{place}`. */
 export interface ReadPlaceQuery {
-  /** Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. Default: 0. */
+  /**
+   * Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. The wait also ends when the
+   * place becomes `final`. Default: 0.
+   */
   wait_ms?: number;
 }
 
@@ -819,7 +1006,7 @@ export interface SetLine {
   per_second?: number | null;
 }
 
-/** A SKU, as it was at log index `index`. */
+/** A SKU, as it was at log index `index`. Numbers, limit and hours are its own, whatever a sale above it allows. */
 export interface Sku {
   /** The SKU's name. */
   sku: string;
@@ -833,7 +1020,7 @@ export interface Sku {
   confirmed: number;
   /** Where orders take their units from. The cluster switches it by itself. */
   mode: Mode;
-  /** Whether the SKU is on sale. */
+  /** Whether the SKU and every sale above it sell. */
   state: SaleState;
   /** How long an order is held, in milliseconds. With 0, orders are confirmed immediately. */
   hold_ttl_ms: number;
@@ -845,15 +1032,62 @@ export interface Sku {
   index: number;
   /** The sale closes at this time. Orders at that time or later are refused. */
   closes_at?: Time | null;
+  /** Whether it is a sale. Absent for goods. */
+  kind?: SkuKind;
   /** The longest hold that an order may ask for, in milliseconds. Absent if it is `hold_ttl_ms`. */
   max_hold_ttl_ms?: number | null;
   /** The sale opens at this time. Earlier orders are refused. */
   opens_at?: Time | null;
   /** Maximum number of units per buyer, held and confirmed together. */
   per_buyer_limit?: number | null;
+  /** Earlier openings for entitled buyers. */
+  presales?: PresaleInfo[];
+  /** The sale directly above it. */
+  sale?: string | null;
+  /** Whether an operator has closed this SKU itself. */
+  stopped?: boolean;
   /** Display name. */
   title?: string | null;
+  /** Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`. */
+  unlimited?: boolean;
 }
+
+/** What a buyer can get of a SKU under a sale. */
+export interface SkuAvailability {
+  /** The SKU's name. */
+  sku: string;
+  /** The sale directly above it. */
+  sale: string;
+  /** Units that can be sold now. */
+  available: number;
+  /** Units in held orders that could come back to it. */
+  held: number;
+  /** Whether no unit can be sold. */
+  sold_out: boolean;
+  /** Whether the SKU is sold out and no order holds units that could come back. */
+  final: boolean;
+  /** Whether the SKU is on sale. */
+  state: SaleState;
+  /** When the sale ends or ended. */
+  closes_at?: Time | null;
+  /** How long an order is held, in milliseconds. Absent for a sale. */
+  hold_ttl_ms?: number | null;
+  /** Whether it is a sale. Absent for goods. */
+  kind?: SkuKind;
+  /** When the sale starts or started. */
+  opens_at?: Time | null;
+  /** Most units that one buyer may have, if there is a limit. */
+  per_buyer_limit?: number | null;
+  /** Whether an operator has closed the SKU or a sale above it. */
+  stopped?: boolean;
+  /** The SKU's title, if it has one. */
+  title?: string | null;
+  /** Whether nothing limits the units. Then `available` is a huge number. */
+  unlimited?: boolean;
+}
+
+/** What a SKU is. */
+export type SkuKind = "goods" | "sale";
 
 /** A page of SKUs, in order of creation. */
 export interface SkuList {

@@ -63,6 +63,16 @@ describe("a call", { concurrency: true }, () => {
     assert.equal(seen.map(({ headers }) => headers.authorization?.slice(7)).join(), "t1,t1,t2,t2,t3");
   });
 
+  it("with a token of its own neither sends nor renews the client's", async (test) => {
+    const { url, seen } = await node(test, ["order", "unauthorized", "order"]);
+    let tokens = 0;
+    const holdfast = new Holdfast({ api: url, key: () => `t${++tokens}`, ...PATIENT });
+    await holdfast.orders.get("o-1");
+    await assert.rejects(holdfast.holdings("drop", { token: "anns" }), { code: "unauthorized" });
+    await holdfast.orders.get("o-1");
+    assert.equal(seen.map(({ headers }) => headers.authorization?.slice(7)).join(), "t1,anns,t1");
+  });
+
   it("still tells of an open attempt when the function for the key fails", async (test) => {
     const { url } = await node(test, ["lose", "unauthorized"]);
     const [tokens, cause] = [["t1"], new Error("signed out")];
@@ -118,6 +128,7 @@ describe("a call", { concurrency: true }, () => {
       () => holdfast.skus.update("tee", 1, { closes_at: new Date("soon") }),
       () => holdfast.skus.update("tee", null as never, { title: "Tee" }),
       () => first(holdfast.orders.list({ buyer: undefined })),
+      () => holdfast.holdings("drop", { token: undefined }),
       async () => holdfast.events({ buyer: undefined }),
       async () => holdfast.events({}, { after: "7" }),
       () => new Holdfast({ api: url }).orders.page(),

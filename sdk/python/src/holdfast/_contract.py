@@ -7,6 +7,7 @@ from ._request import Operation
 READ_TIME = Operation("GET", "/v1/time", models.ServerTime, is_admin=False, is_bounded=False)
 READ_AVAILABILITY = Operation("GET", "/v1/skus/{sku}/availability", models.Availability, is_admin=False, is_bounded=False)
 FOLLOW_EVENTS = Operation("GET", "/v1/events", Model, is_admin=False, is_bounded=False)
+READ_HOLDINGS = Operation("GET", "/v1/me/skus/{sku}", models.Holdings, is_admin=False, is_bounded=False)
 CREATE_ORDER = Operation("POST", "/v1/orders", models.Order, is_admin=False, is_bounded=True)
 CREATE_ORDERS = Operation("POST", "/v1/orders/batch", Model, is_admin=False, is_bounded=True)
 READ_ORDER = Operation("GET", "/v1/orders/{id}", models.Order, is_admin=False, is_bounded=False)
@@ -15,6 +16,7 @@ CONFIRM_ORDER = Operation("POST", "/v1/orders/{id}/confirm", models.Order, is_ad
 RELEASE_ORDER = Operation("POST", "/v1/orders/{id}/release", models.Order, is_admin=False, is_bounded=True)
 CANCEL_ORDER = Operation("POST", "/v1/orders/{id}/cancel", models.Order, is_admin=False, is_bounded=True)
 EXTEND_ORDER = Operation("POST", "/v1/orders/{id}/extend", models.Order, is_admin=False, is_bounded=True)
+READ_ORDER_HISTORY = Operation("GET", "/v1/orders/{id}/history", models.OrderHistory, is_admin=True, is_bounded=False)
 READ_BOARD = Operation("GET", "/v1/skus/{sku}/line", models.LineBoard, is_admin=False, is_bounded=False)
 READ_ROLL = Operation("GET", "/v1/skus/{sku}/line/roll", models.RollPage, is_admin=False, is_bounded=False)
 JOIN_LINE = Operation("POST", "/v1/skus/{sku}/line", models.LinePlace, is_admin=False, is_bounded=True)
@@ -90,6 +92,10 @@ PROBLEMS = {
     "no-line": (False, True),
     "unknown-place": (False, True),
     "internal": (True, False),
+    "not-goods": (False, True),
+    "not-a-choice": (False, True),
+    "presale-full": (False, True),
+    "sale-rule": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

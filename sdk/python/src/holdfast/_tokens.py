@@ -11,13 +11,14 @@ from ._errors import UsageError
 from ._limits import MAX_TOKEN_SECONDS
 
 
-def sign_buyer_token(shop_key: str, *, buyer: str, expires_in: float = 900, standing: int | None = None) -> str:
+def sign_buyer_token(shop_key: str, *, buyer: str, expires_in: float = 900, standing: int | None = None, presale: str | None = None) -> str:
     """A buyer's token. Call it on your server only: a shop's key can sign for every buyer.
 
     Args:
         buyer: Your id of the buyer, as in an order.
         expires_in: Seconds, at most 30 days.
         standing: How far you trust the account, for SKUs that ask for a standing.
+        presale: The name of a presale in which the buyer may order.
     """
     parts = re.fullmatch(r"([!-~]+\.[0-9]+)\.([^.\s]+)", str(shop_key).strip())
     if not parts:
@@ -25,6 +26,11 @@ def sign_buyer_token(shop_key: str, *, buyer: str, expires_in: float = 900, stan
     claims = {"sub": visible("buyer", buyer), "exp": int(time.time() + within("expires_in", expires_in, 1, MAX_TOKEN_SECONDS))}
     if standing is not None:
         claims["standing"] = whole("standing", standing, 0, 2**32 - 1)
+    if presale is not None:
+        # A node would take the token, and it would entitle to nothing.
+        if not isinstance(presale, str) or not re.fullmatch("[A-Za-z0-9._-]{1,64}", presale):
+            raise UsageError("presale must be a name of 1 to 64 letters, digits, dots, underscores and hyphens.")
+        claims["presale"] = presale
     head = {"alg": "HS256", "typ": "JWT", "kid": parts[1]}
     signed = ".".join(_base64_url(json.dumps(part, separators=(",", ":")).encode()) for part in (head, claims))
     return f"{signed}.{_base64_url(hmac.digest(parts[2].encode(), signed.encode(), 'sha256'))}"

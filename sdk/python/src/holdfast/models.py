@@ -13,8 +13,67 @@ SaleState: TypeAlias = Literal["open", "not_open", "closed"]
 
 
 @dataclass(frozen=True, kw_only=True)
+class PresaleAvailability(Model):
+    """What an entitled buyer can get in a presale."""
+
+    name: str
+    """The name that entitles an order or a token."""
+    state: SaleState
+    """Whether it sells. It is `closed` while an operator has closed the SKU."""
+    opens_at: datetime
+    """When it starts or started."""
+    closes_at: datetime
+    """When it ends or ended."""
+    available: int
+    """Units that can be sold in it."""
+    per_buyer_limit: int | None = None
+    """The presale's own limit per buyer, if it has one."""
+
+
+SkuKind: TypeAlias = Literal["goods", "sale"]
+"""What a SKU is."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SkuAvailability(Model):
+    """What a buyer can get of a SKU under a sale."""
+
+    sku: str
+    """The SKU's name."""
+    sale: str
+    """The sale directly above it."""
+    available: int
+    """Units that can be sold now."""
+    held: int
+    """Units in held orders that could come back to it."""
+    sold_out: bool
+    """Whether no unit can be sold."""
+    final: bool
+    """Whether the SKU is sold out and no order holds units that could come back."""
+    state: SaleState
+    """Whether the SKU is on sale."""
+    closes_at: datetime | None = None
+    """When the sale ends or ended."""
+    hold_ttl_ms: int | None = None
+    """How long an order is held, in milliseconds. Absent for a sale."""
+    kind: SkuKind | None = None
+    """Whether it is a sale. Absent for goods."""
+    opens_at: datetime | None = None
+    """When the sale starts or started."""
+    per_buyer_limit: int | None = None
+    """Most units that one buyer may have, if there is a limit."""
+    stopped: bool | None = None
+    """Whether an operator has closed the SKU or a sale above it."""
+    title: str | None = None
+    """The SKU's title, if it has one."""
+    unlimited: bool | None = None
+    """Whether nothing limits the units. Then `available` is a huge number."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Availability(Model):
-    """Answer to `GET /v1/skus/{sku}/availability`."""
+    """Answer to `GET /v1/skus/{sku}/availability`: what a buyer can get. In a sale, units, limit and hours are the strictest of the
+    SKU and the sales above it. A sale has at most the sum of the units under it."""
 
     sku: str
     """The SKU's name."""
@@ -32,14 +91,30 @@ class Availability(Model):
     """Log index at which these numbers were read."""
     as_of_ms: int
     """The answer includes every change acknowledged up to this cluster time, in milliseconds."""
+    closes_at: datetime | None = None
+    """When the sale ends or ended."""
     hold_ttl_ms: int | None = None
-    """How long an order is held, in milliseconds. With 0 it is confirmed immediately. Older builds do not say."""
+    """How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds."""
+    kind: SkuKind | None = None
+    """Whether it is a sale. Absent for goods."""
     opens_at: datetime | None = None
     """When the sale starts or started."""
     per_buyer_limit: int | None = None
     """Most units that one buyer may have, if there is a limit."""
+    presales: list[PresaleAvailability] = field(default_factory=list)
+    """Earlier openings for entitled buyers. `state` is `not_open` while one of them runs."""
+    sale: str | None = None
+    """The sale directly above it."""
+    skus: list[SkuAvailability] = field(default_factory=list)
+    """Of a sale: every SKU under it, in order of creation."""
+    stopped: bool | None = None
+    """Whether an operator has closed the SKU or a sale above it."""
     title: str | None = None
     """The SKU's title, if it has one."""
+    top_sale: str | None = None
+    """The topmost sale above it, which has the line and the presales."""
+    unlimited: bool | None = None
+    """Whether nothing limits the units. Then `available` is a huge number."""
     waiting: int | None = None
     """Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused."""
 
@@ -116,9 +191,11 @@ class Problem(Model):
     """Log index at which the refusal was true."""
     limit: int | None = None
     """`buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that
-    the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for."""
+    the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
+    `sale-rule`: most SKUs under the sale."""
     opens_at: datetime | None = None
-    """`not-open`, `closed`: when the sale starts or started, if that time is set."""
+    """`not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`: when it opens for everybody.
+    `sale-rule`: when the last presale ends."""
     order_status: OrderStatus | None = None
     """`order-state`: the order's status."""
     place: str | None = None
@@ -136,7 +213,8 @@ class Problem(Model):
     retry_after_ms: int | None = None
     """How long to wait before a retry, in milliseconds. The `Retry-After` header has the same time rounded up to seconds."""
     rule: str | None = None
-    """The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`."""
+    """The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
+    `sale-rule`: the rule of sales that the request breaks."""
     server_time: datetime | None = None
     """`not-open`, `closed`: cluster time of the refusal. `overloaded`: cluster time at which the request arrived, if that was after
     its `Apply-Before`."""
@@ -426,6 +504,106 @@ FeedEvent: TypeAlias = (
 """Anything that the change feed sends."""
 
 
+Party: TypeAlias = Literal["buyer", "shop", "operator", "unknown"]
+"""Who made a request."""
+
+
+PlaceStatus: TypeAlias = Literal["waiting", "served", "left", "over_limit"]
+"""Status of a place: `waiting → served | left | over_limit`."""
+
+
+TicketFate: TypeAlias = (
+    Literal["waiting", "aside", "paid", "held", "expired", "returned", "served", "left", "removed", "refused", "over_limit", "unknown"]
+)
+"""What became of a ticket. Later releases may add values."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class LinePlace(Model):
+    """A place, as it was at log index `index`."""
+
+    id: str
+    """The place's id: an opaque token."""
+    status: PlaceStatus
+    """The place's status."""
+    sku: str
+    """The SKU's name."""
+    buyer: str
+    """The shop's identifier of the buyer."""
+    quantity: int
+    """Number of units."""
+    confirm: bool
+    """Whether its order is confirmed at once."""
+    ticket: int
+    """How many joined before it."""
+    receipt: str
+    """What the public roll must have at this ticket, in hex."""
+    index: int
+    """Log index at which the answer was true."""
+    order: Order | None = None
+    """The order of a served place, for as long as the cluster remembers idempotency keys. Later the buyer's list of orders has it."""
+    rank: int | None = None
+    """Its turn, from 0. Absent while that depends on a draw to come."""
+    by: Party | None = None
+    """Who caused the fate `returned`, `left` or `removed`."""
+    choices: list[str] = field(default_factory=list)
+    """In the line of a sale: the goods that it asks for, best first."""
+    fate: TicketFate | None = None
+    """What became of it. Absent while it waits for its turn."""
+    final: bool | None = None
+    """Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help."""
+    goods: str | None = None
+    """In the line of a sale: the choice that a served place got."""
+    order_id: str | None = None
+    """In a list: the id of `order`, which a list leaves out."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Holdings(Model):
+    """Answer to `GET /v1/me/skus/{sku}`: what the buyer of a token has of a SKU, or of all goods under a sale."""
+
+    buyer: str
+    """The buyer of the token."""
+    sku: str
+    """The SKU's name."""
+    has_standing: bool
+    """False if the SKU, or a sale above it, asks for a higher standing than the token has."""
+    units: int
+    """The buyer's held and confirmed units, as the SKU's `per_buyer_limit` counts them. Without a limit old ones may be forgotten."""
+    orders: list[Order]
+    """The buyer's held and confirmed orders, newest first: at most 20."""
+    more: bool
+    """Whether the buyer may have further ones. `GET /v1/orders` lists all."""
+    index: int
+    """Log index at which `units` and the place's status were true. The orders are at least as new."""
+    place: LinePlace | None = None
+    """The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`."""
+    presale: str | None = None
+    """The presale that the token entitles to. The availability says whether the SKU has one of this name."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChoiceBoard(Model):
+    """Goods that the places in the line of a sale can choose."""
+
+    sku: str
+    """The SKU's name."""
+    waiting: int
+    """Waiting places that have it among their choices."""
+    available: int
+    """Units that a place could get."""
+    held: int
+    """Units in held orders that could come back to it."""
+    final: bool
+    """Whether no waiting place would get it, even if all holds came back."""
+    served_to: int | None = None
+    """The highest rank that got it; absent before the first."""
+    title: str | None = None
+    """The SKU's title, if it has one."""
+    unlimited: bool | None = None
+    """Whether nothing limits the units. Then `available` is a huge number."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class Draw(Model):
     """What is public of a draw. A field that is not `null` never changes once somebody has joined."""
@@ -500,58 +678,45 @@ class LineBoard(Model):
     """Most places that are served in a second."""
     beacon_format: str | None = None
     """The only spelling in which the draw takes its number; absent if it takes any."""
+    choices: list[ChoiceBoard] = field(default_factory=list)
+    """In the line of a sale: all its goods, in order of creation."""
     removed: int | None = None
     """Places that a shop or an operator has removed; absent if there is none. The roll says which."""
     shortest_offer_ms: int | None = None
     """The shortest time for which an offer of this line was held, in milliseconds; absent before the first."""
-
-
-Party: TypeAlias = Literal["buyer", "shop", "operator", "unknown"]
-"""Who made a request."""
-
-
-PlaceStatus: TypeAlias = Literal["waiting", "served", "left", "over_limit"]
-"""Status of a place: `waiting → served | left | over_limit`."""
-
-
-TicketFate: TypeAlias = (
-    Literal["waiting", "aside", "paid", "held", "expired", "returned", "served", "left", "removed", "refused", "over_limit", "unknown"]
-)
-"""What became of a ticket. Later releases may add values."""
+    unlimited: bool | None = None
+    """Whether nothing limits the units. Then `available` is a huge number."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class LinePlace(Model):
-    """A place, as it was at log index `index`."""
+class HistoryEvent(Model):
+    """One event of an order."""
 
-    id: str
-    """The place's id: an opaque token."""
-    status: PlaceStatus
-    """The place's status."""
-    sku: str
-    """The SKU's name."""
-    buyer: str
-    """The shop's identifier of the buyer."""
-    quantity: int
-    """Number of units."""
-    confirm: bool
-    """Whether its order is confirmed at once."""
-    ticket: int
-    """How many joined before it."""
-    receipt: str
-    """What the public roll must have at this ticket, in hex."""
+    type: str
+    """As in the change feed: `order-held`, `order-confirmed`, `order-released`, `order-expired`, `order-cancelled`, `order-reduced` or
+    `order-amended`."""
+    at: datetime
+    """Cluster time of the event."""
     index: int
-    """Log index at which the answer was true."""
-    order: Order | None = None
-    """The order of a served place, for as long as the cluster remembers idempotency keys. Later the buyer's list of orders has it."""
-    rank: int | None = None
-    """Its turn, from 0. Absent while that depends on a draw to come."""
-    by: Party | None = None
-    """Who caused the fate `returned`, `left` or `removed`."""
-    fate: TicketFate | None = None
-    """What became of it. Absent while it waits for its turn."""
-    order_id: str | None = None
-    """In a list: the id of `order`, which a list leaves out."""
+    """Log index."""
+    lines: list[Line]
+    """The units that `order-reduced` returned. Otherwise those that the order had."""
+    by: str | None = None
+    """The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers."""
+    by_line: bool | None = None
+    """Whether a line made the order, when the buyer's turn came."""
+    payment: str | None = None
+    """The payment that the order got by this event."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class OrderHistory(Model):
+    """Answer to `GET /v1/orders/{id}/history`."""
+
+    events: list[HistoryEvent]
+    """Oldest first. Extending a hold is no event."""
+    complete: bool
+    """False if events may be lacking, as after a loss of history."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -649,8 +814,24 @@ Mode: TypeAlias = Literal["sliced", "pooled"]
 
 
 @dataclass(frozen=True, kw_only=True)
+class PresaleInfo(Model):
+    """A presale as it was set."""
+
+    name: str
+    """The name that entitles an order or a token."""
+    opens_at: datetime
+    """The presale opens at this time."""
+    closes_at: datetime | None = None
+    """The presale closes at this time, or at the SKU's `opens_at` if that is earlier."""
+    per_buyer_limit: int | None = None
+    """Most units that a buyer has of the SKU after an order of this presale."""
+    up_to: int | None = None
+    """Most held and confirmed units of the SKU after an order of this presale."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Sku(Model):
-    """A SKU, as it was at log index `index`."""
+    """A SKU, as it was at log index `index`. Numbers, limit and hours are its own, whatever a sale above it allows."""
 
     sku: str
     """The SKU's name."""
@@ -665,7 +846,7 @@ class Sku(Model):
     mode: Mode
     """Where orders take their units from. The cluster switches it by itself."""
     state: SaleState
-    """Whether the SKU is on sale."""
+    """Whether the SKU and every sale above it sell."""
     hold_ttl_ms: int
     """How long an order is held, in milliseconds. With 0, orders are confirmed immediately."""
     late_confirm: LateConfirm
@@ -676,14 +857,24 @@ class Sku(Model):
     """Log index at which these numbers were read. In the answer to a replayed adjustment, the index of the adjustment."""
     closes_at: datetime | None = None
     """The sale closes at this time. Orders at that time or later are refused."""
+    kind: SkuKind | None = None
+    """Whether it is a sale. Absent for goods."""
     max_hold_ttl_ms: int | None = None
     """The longest hold that an order may ask for, in milliseconds. Absent if it is `hold_ttl_ms`."""
     opens_at: datetime | None = None
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: int | None = None
     """Maximum number of units per buyer, held and confirmed together."""
+    presales: list[PresaleInfo] = field(default_factory=list)
+    """Earlier openings for entitled buyers."""
+    sale: str | None = None
+    """The sale directly above it."""
+    stopped: bool | None = None
+    """Whether an operator has closed this SKU itself."""
     title: str | None = None
     """Display name."""
+    unlimited: bool | None = None
+    """Whether its stock is \"no limit\", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -750,5 +941,9 @@ ProblemType: TypeAlias = Literal[
     "no-line",
     "unknown-place",
     "internal",
+    "not-goods",
+    "not-a-choice",
+    "presale-full",
+    "sale-rule",
 ]
 """The problem types that this release knows."""

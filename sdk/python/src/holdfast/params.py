@@ -46,12 +46,15 @@ class CreateOrder(TypedDict):
     immediately. Not together with `confirm`. Default: the settings of its SKUs."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
+    presale: NotRequired[str | None]
+    """The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
+    claim `presale` instead."""
     reference: NotRequired[str | None]
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
 
 
 class KeyedOrder(TypedDict):
-    """One order of a batch: a [`CreateOrder`](crate::CreateOrder) with its own key."""
+    """One order of a batch, with its own key."""
 
     idempotency_key: str
     """The order is created at most once per key: 1–255 visible ASCII characters."""
@@ -66,6 +69,9 @@ class KeyedOrder(TypedDict):
     immediately. Not together with `confirm`. Default: the settings of its SKUs."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
+    presale: NotRequired[str | None]
+    """The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
+    claim `presale` instead."""
     reference: NotRequired[str | None]
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
 
@@ -81,18 +87,40 @@ LateConfirm: TypeAlias = Literal["refuse", "reacquire"]
 """What confirming an expired hold does."""
 
 
+class Presale(TypedDict):
+    """An earlier opening for entitled buyers. It ends when the SKU opens for everybody, at the latest."""
+
+    name: str
+    """The name that entitles an order or a token: 1–64 letters, digits, `.`, `_` and `-`."""
+    opens_at: datetime | str
+    """The presale opens at this time, which is before the SKU's `opens_at`."""
+    closes_at: NotRequired[datetime | str | None]
+    """The presale closes at this time. Default: the SKU's `opens_at`."""
+    per_buyer_limit: NotRequired[int | None]
+    """Most units that a buyer has of the SKU after an order of this presale. The SKU's own limit applies too."""
+    up_to: NotRequired[int | None]
+    """Most held and confirmed units of the SKU after an order of this presale. Those of other presales count too. Default: no limit."""
+
+
+SkuKind: TypeAlias = Literal["goods", "sale"]
+"""What a SKU is."""
+
+
 class CreateSku(TypedDict):
     """Body of `POST /v1/skus`."""
 
     sku: str
     """The SKU's name: visible text of 1–128 bytes, which may have spaces inside, but is not `.` or `..`. No other SKU may have it."""
-    stock: int
-    """Initial stock: 0–10^12 units."""
+    any_name: NotRequired[bool]
+    """Allows a new presale outside mode `keys`, where anybody can order in it."""
     closes_at: NotRequired[datetime | str | None]
     """The sale closes at this time. Orders at that time or later are refused."""
     hold_ttl_ms: NotRequired[int | None]
     """How long an order is held, in milliseconds; at most the cluster's `orders.max_hold_ttl_ms`. With 0, orders are confirmed
     immediately. Default: the cluster's default."""
+    kind: NotRequired[SkuKind]
+    """A `sale` has other SKUs under it, which share its stock, limit and hours. It has no hold times and no `late_confirm`. Default:
+    `goods`."""
     late_confirm: NotRequired[LateConfirm | None]
     """What confirming an expired hold does. Default: `refuse`."""
     max_hold_ttl_ms: NotRequired[int | None]
@@ -102,6 +130,12 @@ class CreateSku(TypedDict):
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]
     """Maximum number of units per buyer, held and confirmed together. Default: no limit."""
+    presales: NotRequired[Sequence[Presale]]
+    """Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale."""
+    sale: NotRequired[str | None]
+    """The sale that it is in. A sale can be in a sale that is in no other."""
+    stock: NotRequired[int | None]
+    """Initial stock: 0–10^12 units. Required, except for a sale or a SKU in one: there the default is no limit."""
     title: NotRequired[str | None]
     """Display name: at most 500 characters."""
 
@@ -127,6 +161,8 @@ class JoinLine(TypedDict):
 
     buyer: str
     """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
+    choices: NotRequired[Sequence[str]]
+    """Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units."""
     confirm: NotRequired[bool]
     """Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token."""
     quantity: NotRequired[int]
@@ -141,7 +177,7 @@ class ListOrdersQuery(TypedDict):
     """Query of `GET /v1/orders`."""
 
     sku: NotRequired[str]
-    """Only orders with a line of this SKU."""
+    """Only orders with a line of this SKU, or of any goods that are now under this sale."""
     buyer: NotRequired[str]
     """Only this buyer's orders."""
     reference: NotRequired[str]
@@ -181,6 +217,10 @@ class ListSkusQuery(TypedDict):
     """Start of the page: `next` of the previous page. Opaque."""
     limit: NotRequired[int]
     """Maximum number of entries on the page: 1–1,000. Default: 100."""
+    sale: NotRequired[str]
+    """Only the SKUs under this sale, at any depth."""
+    kind: NotRequired[SkuKind]
+    """Only sales, or only goods."""
 
 
 class LowerPlace(TypedDict):
@@ -193,6 +233,8 @@ class LowerPlace(TypedDict):
 class PatchSku(TypedDict):
     """Body of `PATCH /v1/skus/{sku}`. An absent field leaves the setting unchanged; `null` removes it."""
 
+    any_name: NotRequired[bool]
+    """Allows a new presale outside mode `keys`, where anybody can order in it."""
     closes_at: NotRequired[datetime | str | None]
     """The sale closes at this time. Orders at that time or later are refused."""
     hold_ttl_ms: NotRequired[int]
@@ -205,6 +247,10 @@ class PatchSku(TypedDict):
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]
     """Maximum number of units per buyer, held and confirmed together."""
+    presales: NotRequired[Sequence[Presale] | None]
+    """All presales: the list replaces the present one."""
+    sale: NotRequired[str | None]
+    """The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves."""
     title: NotRequired[str | None]
     """Display name: at most 500 characters."""
 
@@ -224,7 +270,8 @@ class ReadPlaceQuery(TypedDict):
     """Query of `GET /v1/places/{place}`."""
 
     wait_ms: NotRequired[int]
-    """Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. Default: 0."""
+    """Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. The wait also ends when the
+    place becomes `final`. Default: 0."""
 
 
 class ReadRollQuery(TypedDict):

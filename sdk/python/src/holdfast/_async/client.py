@@ -1,13 +1,14 @@
 """The client."""
 
 from collections.abc import Sequence
+from types import EllipsisType
 from typing import Self, Unpack
 
 import httpx
 
 from .. import _async_io, models, params
-from .._checks import within
-from .._contract import FOLLOW_EVENTS, READ_TIME
+from .._checks import bearer, within
+from .._contract import FOLLOW_EVENTS, READ_HOLDINGS, READ_TIME
 from .._errors import UsageError
 from .._limits import FEED_SILENCE_SECONDS, IDLE_CONNECTIONS, MAX_CONNECTIONS, MAX_PUZZLE_BITS
 from .._nodes import Nodes, trust
@@ -90,6 +91,17 @@ class AsyncHoldfast:
         request.headers["accept"] = "text/event-stream"
         request.silence = within("silence", silence, 0.001)
         return AsyncFeed(self._caller, request, after, cluster_id)
+
+    async def holdings(self, sku: str, *, token: str | EllipsisType = ...) -> models.Holdings:
+        """What a buyer has of a SKU or a sale: her held and confirmed orders, and her place.
+
+        The buyer is that of `token`, or else that of the client's own token: a shop's key names none.
+        """
+        request = READ_HOLDINGS.request(sku)
+        # A token that is None by mistake must not show what the client's own buyer has.
+        if token is not ...:
+            request.headers["authorization"] = bearer(token)
+        return await self._caller.call(request)
 
     async def time(self) -> models.ServerTime:
         """Cluster time. Count down with it, not with the visitor's clock."""

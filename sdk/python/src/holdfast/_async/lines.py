@@ -17,7 +17,7 @@ class AsyncLines:
         self._caller = caller
 
     async def join(self, sku: str, **body: Unpack[params.JoinLine]) -> models.LinePlace:
-        """Joins the line of a SKU. A buyer who has a place gets that place, so the call can be repeated."""
+        """Joins the line of a SKU, or with `choices` that of a sale. It can be repeated: a buyer who has a place gets that place."""
         return await self._caller.call(_contract.JOIN_LINE.request(sku, body=body))
 
     async def board(self, sku: str) -> models.LineBoard:
@@ -49,13 +49,16 @@ class AsyncPlaces:
         """A place's current state."""
         return await self._caller.call(_contract.READ_PLACE.request(place_id))
 
-    async def wait(self, place_id: str, *, timeout: float | None = None) -> models.LinePlace:
-        """The place when it waits no more, or as it is after `timeout` seconds. For a few buyers: a crowd reads the board instead."""
+    async def wait(self, place_id: str, *, timeout: float | None = None, past_final: bool = False) -> models.LinePlace:
+        """The place when it waits no more or is `final`, or as it is after `timeout` seconds.
+
+        With `past_final` it goes on waiting, for a cancellation or new stock. For a few buyers: a crowd reads the board instead.
+        """
         request = _contract.READ_PLACE.request(place_id)
         request.wait_until = time.monotonic() + (math.inf if timeout is None else within("timeout", timeout, 0))
         # A node would delay its answer for a place that is final already.
         place = await self.get(place_id)
-        while place.status == "waiting" and request.wait:
+        while place.status == "waiting" and (past_final or not place.final) and request.wait:
             await _async_io.sleep(POLL_PAUSE_SECONDS)
             place = await self._caller.call(request)
         return place

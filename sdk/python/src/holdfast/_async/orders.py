@@ -42,6 +42,10 @@ class AsyncOrders:
         """An order's current state."""
         return await self._caller.call(_contract.READ_ORDER.request(order_id))
 
+    async def history(self, order_id: str) -> models.OrderHistory:
+        """What happened to an order, oldest first. For viewers, merchants and operators, on the admin listener."""
+        return await self._caller.call(_contract.READ_ORDER_HISTORY.request(order_id))
+
     async def page(self, **query: Unpack[params.ListOrdersQuery]) -> models.OrderList:
         """One page of orders, newest first. Without `buyer` it needs the admin listener."""
         return await self._caller.call(_listing(query))

@@ -20,11 +20,11 @@ class AsyncSkus:
         self._caller = caller
 
     async def availability(self, sku: str, **query: Unpack[params.ReadAvailabilityQuery]) -> models.Availability:
-        """How many units can be bought now. For everybody."""
+        """How many units can be bought now; of a sale also those of each SKU under it. For everybody."""
         return await self._caller.call(_contract.READ_AVAILABILITY.request(sku, query=query))
 
     async def create(self, **body: Unpack[params.CreateSku]) -> models.Sku:
-        """Puts stock on sale."""
+        """Puts stock on sale. With `kind="sale"` it makes a sale, which the SKUs under it name as their `sale`."""
         return await self._caller.call(_contract.CREATE_SKU.request(body=body))
 
     async def get(self, sku: str) -> models.Sku:

@@ -84,7 +84,7 @@ class Caller:
         try:
             # A function that hangs would stop all calls for good.
             with _sync_io.timeout(max(self.attempt_timeout, self.retry_for)):
-                key = self.key.header()
+                key = None if "authorization" in request.headers else self.key.header()
         except Exception as error:  # noqa: BLE001 - The caller must still learn whether an earlier attempt is open.
             return Setback("the function for the key failed", math.inf, cause=error)
         headers = request.headers | ({"authorization": key} if key else {})
@@ -98,7 +98,7 @@ class Caller:
         for fate in fates:
             fate.note(until_ms)
         reply = self._send(node, request, headers)
-        renews = isinstance(reply, Reply) and reply.response.status_code == 401 and self.key.forget(key) and may_renew
+        renews = isinstance(reply, Reply) and reply.response.status_code == 401 and key and self.key.forget(key) and may_renew
         if renews or (isinstance(reply, Fault) and not reply.maybe_sent):
             for fate in fates:
                 fate.withdraw(until_ms)

@@ -22,11 +22,11 @@ class Skus:
         self._caller = caller
 
     def availability(self, sku: str, **query: Unpack[params.ReadAvailabilityQuery]) -> models.Availability:
-        """How many units can be bought now. For everybody."""
+        """How many units can be bought now; of a sale also those of each SKU under it. For everybody."""
         return self._caller.call(_contract.READ_AVAILABILITY.request(sku, query=query))
 
     def create(self, **body: Unpack[params.CreateSku]) -> models.Sku:
-        """Puts stock on sale."""
+        """Puts stock on sale. With `kind="sale"` it makes a sale, which the SKUs under it name as their `sale`."""
         return self._caller.call(_contract.CREATE_SKU.request(body=body))
 
     def get(self, sku: str) -> models.Sku:
