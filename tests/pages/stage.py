@@ -136,7 +136,7 @@ def shop_page_from_disk() -> str:
 
 
 @contextmanager
-def staged(about: str | None) -> Iterator[Stage]:
+def staged(about: str | None, has_dev: bool = True) -> Iterator[Stage]:
     parser = arguments(about)
     parser.add_argument("--shots", type=Path, help="folder for screenshots")
     parser.add_argument("--from-disk", action="store_true", help="take the pages from the source tree: no build after a change")
@@ -149,8 +149,9 @@ def staged(about: str | None) -> Iterator[Stage]:
         closing(playwright.chromium.launch(executable_path=chromium)) as browser,
         Stage(options, browser) as stage,
     ):
-        stage.dev()
-        until("the greeting of dev", lambda: f"watch  {stage.url(1, 'admin')}/console" in stage.log("dev"))
+        if has_dev:
+            stage.dev()
+            until("the greeting of dev", lambda: f"watch  {stage.url(1, 'admin')}/console" in stage.log("dev"))
         try:
             yield stage
         except Exception:

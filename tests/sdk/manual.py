@@ -6,8 +6,10 @@ import os
 import re
 import secrets
 import shutil
+import threading
 from base64 import b64encode
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from functools import partial
+from http.server import BaseHTTPRequestHandler, HTTPServer, SimpleHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 from harness import HOST, PATIENCE_SECONDS, TOP, Checks, Site, arguments, run
@@ -16,6 +18,18 @@ from playwright.sync_api import sync_playwright
 
 MOST_LINES = 15
 IN_A_BROWSER = "## In a browser"
+# Drops the first accepted order's answer, and notes two headers of the next.
+LOSE_FIRST_ORDER = """
+const realFetch = fetch;
+window.fetch = async (url, init) => {
+  const answer = await realFetch(url, init);
+  if (answer.status !== 201) return answer;
+  window.shownHeaders = [answer.headers.get("idempotency-replayed"), answer.headers.has("holdfast-stamp")];
+  if (window.lostOrder) return answer;
+  window.lostOrder = (await answer.json()).id;
+  throw new TypeError("the answer is lost");
+};
+"""
 
 
 def examples(markdown: str, language: str, site: Site) -> list[str]:
@@ -35,6 +49,9 @@ def first_example(site: Site, installed: Installed, checks: Checks) -> None:
         example = examples(guide, language, site)[0]
         checks.that(len(example.splitlines()) <= MOST_LINES, f"the guide's first example in {language} has at most {MOST_LINES} lines")
         checks.that(output(installed, language, example, {}) == examples(guide, "text", site)[0].strip(), "it prints what the guide says")
+    source = "".join(file.read_text() for file in (TOP / "examples/shop/src").glob("*.ts"))
+    strays = [line for excerpt in examples(guide, "js", site)[1:] for line in excerpt.splitlines() if line.strip() not in source]
+    checks.that(not strays, f"its other code is that of the example shop: {strays or 'every line'}")
 
 
 def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:
@@ -42,6 +59,10 @@ def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict
     page = (TOP / "docs/sdk.md").read_text().partition(IN_A_BROWSER)[0]
     site.run("sku", "create", "cap", "--stock", 10)
     site.run("line", "set", "cap")
+    site.run("sale", "create", "shoe")
+    for size, pairs in ((42, 0), (43, 1)):
+        site.run("sku", "create", f"shoe-{size}", "--sale", "shoe", "--stock", pairs)
+    site.run("line", "set", "shoe")
     for language in ("js", "python"):
         program = "".join(examples(page, language, site))
         printed, promised = output(installed, language, program, env).splitlines(), re.findall(r" prints: (.*)", program)
@@ -70,43 +91,71 @@ def real_webhook(site: Site) -> dict[str, Any]:
     return got
 
 
-def in_a_browser(site: Site, installed: Installed, checks: Checks, token: str) -> None:
-    """The page has the origin of a node. The first answer to its order is lost, and its first token is refused."""
-    example = examples((TOP / "docs/sdk.md").read_text().partition(IN_A_BROWSER)[2], "js", site)[0]
-    html = '<script type="importmap">{"imports": {"holdfast-sdk": "/sdk/index.js"}}</script>' + f'<script type="module">{example}</script>'
-    dist, tokens = installed.dir / "node_modules/holdfast-sdk/dist", [token, "ended"]
-    lost: list[str] = []
+def origin(site: Site, is_listed: bool) -> str:
+    return f"http://{HOST}:{site.base_port + (0 if is_listed else 1)}"
 
-    def lose_first_order(route: Any) -> None:
-        if lost:
-            route.continue_()
-            return
-        answer = route.fetch()
-        if answer.status == 201:
-            lost.append(answer.json()["id"])
-            route.abort()
-        else:
-            route.fulfill(response=answer)
+
+def start_with_origin(site: Site) -> None:
+    """The first start writes the configuration, and the second has the origin of the shop's page in it."""
+    first = site.dev()
+    first.terminate()
+    first.wait(2 * PATIENCE_SECONDS)
+    with (site.data / "cluster.toml").open("a") as config:
+        config.write(f'\n[http]\ncors_origins = ["{origin(site, is_listed=True)}"]\n')
+    site.dev()
+
+
+def in_a_browser(site: Site, installed: Installed, checks: Checks, token: str) -> None:
+    """The page has another origin than the nodes. Its first token is refused. Nothing is intercepted, so Chromium enforces CORS."""
+    example = examples((TOP / "docs/sdk.md").read_text().partition(IN_A_BROWSER)[2], "js", site)[0]
+    imports = '<script type="importmap">{"imports": {"holdfast-sdk": "/index.js"}}</script>'
+    dist, tokens = installed.dir / "node_modules/holdfast-sdk/dist", ["ended"]
+
+    class Shop(SimpleHTTPRequestHandler):
+        def do_GET(self) -> None:
+            if self.path.endswith(".js"):
+                return super().do_GET()
+            self.send_response_only(200)
+            self.send_header("content-type", "text/html")
+            self.end_headers()
+            page = f'{imports}<script>{LOSE_FIRST_ORDER}</script><script type="module">{example}</script>'
+            self.wfile.write((page if self.path != "/token" else tokens.pop() if tokens else token).encode())
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    for port in (site.base_port, site.base_port + 1):
+        server = site.enter_context(ThreadingHTTPServer((HOST, port), partial(Shop, directory=str(dist))))
+        threading.Thread(target=server.serve_forever).start()
+        site.callback(server.shutdown)
+
+    def newest() -> list[str]:
+        return [order["id"] for order in site.ask("order", "list", "--buyer", "eve")["orders"]]
 
     with sync_playwright() as playwright:
         page = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--no-proxy-server"]).new_page()
-        page.on("pageerror", lambda error: print(error))
-        page.route("**/page", lambda route: route.fulfill(content_type="text/html", body=html))
-        page.route("**/sdk/*.js", lambda route: route.fulfill(path=dist / route.request.url.rsplit("/", 1)[1]))
-        page.route("**/token", lambda route: route.fulfill(body=tokens.pop()))
-        page.route("**/v1/orders", lose_first_order)
-        with page.expect_console_message(lambda message: message.type == "log", timeout=1000 * PATIENCE_SECONDS) as said:
-            page.goto(f"{site.url(1)}/page")
-        checks.that(said.value.text == "order-held", "in Chromium the example renews its token, solves a puzzle and follows its order")
-    newest = [order["id"] for order in site.ask("order", "list", "--buyer", "eve")["orders"]]
-    checks.that(len(newest) == 2 and lost == newest[:1], "its lost answer made no second order")
+        page.set_default_timeout(1000 * PATIENCE_SECONDS)
+        said: list[str] = []
+        page.on("console", lambda message: said.append(message.text))
+        page.on("pageerror", lambda error: said.append(f"{error.name}: {error.message}"))
+        with page.expect_event("console", lambda message: message.text.startswith("order-")):
+            page.goto(origin(site, is_listed=True))
+        checks.that(said[-1] == "order-held", "from a listed origin the example renews its token, solves a puzzle and follows its order")
+        checks.that(newest()[:-1] == [page.evaluate("lostOrder")], "its lost answer made no second order")
+        checks.that(page.evaluate("shownHeaders") == ["true", True], "it may read the headers that tell a replay and cluster time")
+
+        with page.expect_event("pageerror") as refused:
+            page.goto(origin(site, is_listed=False))
+        is_blocked = any("blocked by CORS policy" in text for text in said)
+        checks.that(is_blocked and refused.value.name == "UnavailableError", "from another origin Chromium blocks it, and nothing was done")
+        checks.that(len(newest()) == 2, "that page ordered nothing")
 
 
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
     with Site(args.holdfast, args.base_port) as site:
         installed = Installed(site.dir / "installed")
-        site.dev()
+        start_with_origin(site)
         first_example(site, installed, checks)
         webhook = real_webhook(site)
 

@@ -1,0 +1,63 @@
+// The shop's pages. `html` escapes every value, so names and titles stay text.
+
+import type { Availability, Order } from "holdfast-sdk";
+import type { User } from "./stand-ins/accounts.js";
+import { type Call, hidden, html, page } from "./web.js";
+
+const NOTES = new Map([
+  ["sold-out", "Somebody was faster: that size is gone."],
+  ["buyer-limit", "It is one pair a person, and you have one."],
+  ["hold-expired", "That pair is no longer held for you."],
+  ["no-size", "Choose one of the sizes."],
+  ["no-name", "Enter a name of up to 40 characters."],
+  ["paid-twice", "You paid twice. We kept one payment and refunded the other."],
+  ["too-late", "A payment came after its hold had ended, and could not buy the pair. We refunded it."],
+]);
+
+type View = { sale: Availability; price: string; user?: User; order?: Order; refunds: string[]; note: string };
+
+export function front({ sale, price, user, order, refunds, note }: View): Response {
+  const notes = [...new Set([note, ...refunds])].filter(Boolean).map((code) => NOTES.get(code) ?? "That did not work.");
+  const account = user && html`<form method="post" action="/sign-out">
+    <bdi>${user.name}</bdi> <button class="plain">Sign out</button></form>`;
+  return page(sale.title ?? sale.sku, html`<header><b>Example shop</b>${account}</header>
+    <main class="product"><img src="/shoe.svg" alt="An orange sneaker with a white sole" width="640" height="480"><div>
+      <h1>${sale.title ?? sale.sku}</h1><p class="price">${price} <span>One pair a person</span></p>
+      ${notes.map((text) => html`<p class="note" role="status">${text}</p>`)}
+      ${order ? ordered(order, sale) : user ? sizes(sale) : SIGN_IN}</div></main>`);
+}
+
+const SIGN_IN = html`<form method="post" action="/sign-in"><h2>Sign in to buy</h2>
+  <label>Your name <input name="name" required maxlength="40" autocomplete="nickname"></label><button>Sign in</button>
+  <p class="small">This example asks for no password. The same name is the same buyer.</p></form>`;
+
+function sizes(sale: Availability) {
+  if (sale.state !== "open") return html`<h2>${sale.state === "not_open" ? "The drop has not started" : "The drop is closed"}</h2>`;
+  if (sale.sold_out) return html`<h2>${sale.final ? "Sold out" : "All pairs are taken, but unpaid ones may come back"}</h2>`;
+  const choices = sale.skus?.map(({ sku, title, available, state, final }) => html`<label class="size">
+    <input type="radio" name="size" value="${sku}" required ${(available === 0 || state !== "open") && "disabled"}><b>${title ?? sku}</b>
+    <span>${state !== "open" ? "not on sale" : available ? `${available} left` : final ? "sold out" : "on hold"}</span></label>`);
+  return html`<form method="post" action="/hold">${hidden("cart", crypto.randomUUID())}
+    <fieldset><legend>Your size</legend><div class="sizes">${choices}</div></fieldset><button>Hold and pay</button>
+    <p class="small">We hold your pair for ${span(sale.skus?.[0]?.hold_ttl_ms ?? 0)}.
+    If you pay later and it is gone, we refund you.</p></form>`;
+}
+
+function span(ms: number): string {
+  return ms >= 120_000 ? `${Math.floor(ms / 60_000)} minutes` : `${Math.max(0, Math.floor(ms / 1000))} seconds`;
+}
+
+function ordered({ id, lines, expires_at, status }: Order, sale: Availability) {
+  const size = sale.skus?.find(({ sku }) => sku === lines[0]?.sku)?.title;
+  if (status === "confirmed") return html`<h2>Your pair in ${size} is paid</h2><p class="small">Order ${id}</p>`;
+  return html`<h2>${size} is held for you</h2>
+    <p>Pay within ${span(Date.parse(expires_at ?? "") - sale.as_of_ms)} to be sure of it.</p>
+    <form method="post" action="/pay">${hidden("order", id)}<button>Pay</button>
+    <button class="plain" formaction="/give-back">Give it back</button></form>`;
+}
+
+export function tryAgain({ path, fields }: Call): Response {
+  return page("No answer yet", html`<main class="card"><h1>No answer yet</h1><p>It is safe to try again: nothing happens twice.</p>
+    <form method="post" action="${path}">${[...fields].map(([name, value]) => hidden(name, value))}<button>Try again</button></form>
+    <p><a href="/">Back to the shop</a></p></main>`, 503);
+}

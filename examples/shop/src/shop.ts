@@ -1,0 +1,89 @@
+// The shop: holds a pair, sends the buyer to the checkout, and confirms or refunds each payment. It stores nothing itself.
+
+import { Holdfast, HoldfastError, type Order, RefusedError, signBuyerToken } from "holdfast-sdk";
+import { front, tryAgain } from "./pages.js";
+import { signIn, signOut, type User, userOf } from "./stand-ins/accounts.js";
+import { Checkout } from "./stand-ins/checkout.js";
+import { type Call, redirect, serve } from "./web.js";
+
+const [SALE, PRICE] = ["aero", "€180"];
+const [KEY, PORT] = [process.env.HOLDFAST_KEY ?? "", Number(process.env.SHOP_PORT)];
+const HOME = `http://127.0.0.1:${PORT}/`;
+
+const holdfast = new Holdfast({ api: process.env.HOLDFAST_API, key: KEY });
+const checkout = await Checkout.start({ port: PORT + 1, noticeUrl: `${HOME}notice`, returnUrl: HOME });
+
+async function show(call: Call): Promise<Response> {
+  const user = userOf(call);
+  const sale = await holdfast.skus.availability(SALE);
+  // The cluster knows what she has, so every tab and device shows the same.
+  const has = user && (await holdfast.holdings(SALE, { token: await signBuyerToken(KEY, { buyer: user.id }) }));
+  const refunds = user ? checkout.refundsOf(user.id) : [];
+  return front({ sale, price: PRICE, user, order: has?.orders[0], refunds, note: call.field("note") });
+}
+
+async function hold(call: Call, user: User): Promise<Response> {
+  // The shop's key could order any SKU.
+  const size = (await holdfast.skus.availability(SALE)).skus?.find(({ sku }) => sku === call.field("size"));
+  if (!size) return redirect("/?note=no-size");
+  // The form has a random cart id, so a double click or a retry finds the same order.
+  const idempotencyKey = `${call.field("cart")}/${size.sku}`;
+  return toCheckout(await holdfast.orders.create({ buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }] }, { idempotencyKey }), user);
+}
+
+async function toCheckout(order: Order, user: User): Promise<Response> {
+  if (order.status !== "held") return redirect(order.status === "confirmed" ? "/" : "/?note=hold-expired");
+  return redirect(checkout.createSession({ reference: order.id, customer: user, price: PRICE, minutes: 30 }));
+}
+
+async function giveBack(order: Order): Promise<Response> {
+  await holdfast.orders.release(order.id);
+  return redirect("/");
+}
+
+/** A notice may come twice, late, or for an order that another tab has paid. Holdfast decides whether the payment counts. */
+async function takeNotice(call: Call): Promise<Response> {
+  const notice = checkout.verifyNotice(call);
+  if (!notice) return new Response("The signature is wrong.", { status: 400 });
+  try {
+    await holdfast.orders.confirm(notice.reference, { payment: notice.payment });
+  } catch (error) {
+    // Any other error says nothing about the payment. It becomes a 500, and the notice comes again.
+    if (!(error instanceof RefusedError && error.refundRequired)) throw error;
+    checkout.refund(notice.payment, error.problem.order_status === "confirmed" ? "paid-twice" : "too-late");
+  }
+  return new Response("Done.");
+}
+
+/** For the forms of a buyer who is signed in. After a refusal she reads why; after any other error she can send the same form again. */
+function asBuyer(step: (call: Call, user: User) => Promise<Response>) {
+  return async (call: Call) => {
+    const user = userOf(call);
+    try {
+      return user ? await step(call, user) : redirect("/");
+    } catch (error) {
+      if (error instanceof RefusedError) return redirect(`/?note=${error.code}`);
+      if (error instanceof HoldfastError) return tryAgain(call);
+      throw error;
+    }
+  };
+}
+
+/** The shop's key reads every order, so the shop must check whose it is. */
+function withOwnOrder(step: (order: Order, user: User) => Promise<Response>) {
+  return asBuyer(async (call, user) => {
+    const order = await holdfast.orders.get(call.field("order"));
+    return order.buyer === user.id ? step(order, user) : redirect("/?note=unknown-order");
+  });
+}
+
+await serve(PORT, {
+  "GET /": show,
+  "POST /sign-in": signIn,
+  "POST /sign-out": signOut,
+  "POST /hold": asBuyer(hold),
+  "POST /pay": withOwnOrder(toCheckout),
+  "POST /give-back": withOwnOrder(giveBack),
+  "POST /notice": takeNotice,
+});
+console.log(`shop     ${HOME}`);
