@@ -21,16 +21,22 @@ type Parts = [String; 7];
 
 /// An order whose signature covers all that it must, except `without`.
 fn sign(credential: &str, body: &str, created: u64, without: &str) -> Parts {
-    let (name, secret) = credential.rsplit_once('.').unwrap();
     let digest = format!("sha-256=:{}:", STANDARD.encode(Sha256::digest(body)));
     let all = [("@method", "POST"), ("@path", "/v1/orders"), ("@query", "?_=1"), ("content-digest", &digest), ("idempotency-key", "cart")];
-    let covered = all.iter().filter(|(name, _)| *name != without);
-    let (names, lines): (Vec<_>, String) = covered.map(|(name, value)| (format!("{name:?}"), format!("{name:?}: {value}\n"))).unzip();
+    let covered: Vec<_> = all.into_iter().filter(|(name, _)| *name != without).collect();
+    let [input, signature] = signature(credential, &covered, created);
+    ["POST", "/v1/orders?_=1", &digest, "cart", &input, &signature, body].map(str::to_owned)
+}
+
+/// The values of `Signature-Input` and `Signature` for these parts of a request.
+fn signature(credential: &str, covered: &[(&str, &str)], created: u64) -> [String; 2] {
+    let (name, secret) = credential.rsplit_once('.').unwrap();
+    let (names, lines): (Vec<_>, String) =
+        covered.iter().map(|(name, value)| (format!("{name:?}"), format!("{name:?}: {value}\n"))).unzip();
     let input = format!("({});created={created};keyid={name:?}", names.join(" "));
     let mut mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).unwrap();
     mac.update(format!("{lines}\"@signature-params\": {input}").as_bytes());
-    let signature = format!("sig=:{}:", STANDARD.encode(mac.finalize().into_bytes()));
-    ["POST", "/v1/orders?_=1", &digest, "cart", &format!("sig={input}"), &signature, body].map(str::to_owned)
+    [format!("sig={input}"), format!("sig=:{}:", STANDARD.encode(mac.finalize().into_bytes()))]
 }
 
 /// `None` if the parts are no HTTP. An empty header is left out.
@@ -147,4 +153,16 @@ async fn mode_observe_counts_a_signature_beside_a_valid_bearer() {
     let both = request(&sign(&guarded.seller, &one("ann"), NOW, "")).unwrap();
     assert_eq!(guarded.api(&guarded.seller, both).await.status, 201);
     assert_eq!(guarded.admin(&guarded.viewer, super::get("/v1/access")).await.body["would_refuse"], 1);
+}
+
+#[tokio::test]
+async fn a_signature_names_the_buyer_in_every_mode() {
+    for mode in [Mode::Open, Mode::Observe, Mode::Keys] {
+        let guarded = Guarded::new(mode);
+        for path in ["/v1/me", "/v1/me/skus/tee"] {
+            let [input, signature] = signature(&guarded.token("ann"), &[("@method", "GET"), ("@path", path), ("@query", "?")], NOW);
+            let seen = send(&guarded, &["GET", path, "", "", &input, &signature, ""].map(str::to_owned)).await;
+            assert_eq!(seen.body["buyer"], "ann", "{mode} {path}: {seen:?}");
+        }
+    }
 }
