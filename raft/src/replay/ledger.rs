@@ -285,7 +285,7 @@ mod tests {
         let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
         let create = |name, options: &[SkuOption]| {
             let create = CreateSku { name: SkuName::new(name).unwrap(), stock: 10, settings: SettingsPatch::default() };
-            Command::create_sku(create, options.iter().cloned().collect())
+            Command::create_sku(create, options.iter().cloned().collect::<holdfast_inventory::SkuOptions>())
         };
         let [tour, floor, adult, seat] = [1, 2, 3, 4].map(SkuId);
         let lines = [Line { sku: adult, units: 2 }, Line { sku: seat, units: 1 }].into_iter().collect();
