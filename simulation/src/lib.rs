@@ -17,6 +17,7 @@
 //! | `network`, `call` | connections, cuts; calls of buyers |
 //! | `shopkeeper`, `shop`, `buyers`, `recorder` | the sale, its buyers, the final check |
 //! | `line` | with some seeds a sale by line, and its checks |
+//! | `tour`, `choices` | with some seeds a sale over several goods, with presales; a line over a sale |
 //! | `keys` | with some seeds keys, tokens and the log of acts, and their checks |
 //! | `operator`, `acts`, `wishes`, `settle` | changes of members: who asks for them, what a seed draws, what must become of them |
 //! | `progress`, `directory` | what the parts of a run tell each other; the nodes that buyers know |
@@ -26,6 +27,7 @@
 mod acts;
 mod buyers;
 mod call;
+mod choices;
 mod climate;
 mod cluster;
 mod directory;
@@ -43,6 +45,7 @@ mod recorder;
 mod settle;
 mod shop;
 mod shopkeeper;
+mod tour;
 pub mod trace;
 mod turn;
 mod wishes;
@@ -50,5 +53,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
-pub use plan::LINES_FROM;
+pub use plan::{LINES_FROM, SALES_FROM};
 pub use world::run;

@@ -56,6 +56,18 @@ pub(crate) const LINE_UNITS: u32 = 4;
 /// How long an offer of the line is held.
 pub(crate) const OFFER_MS: u64 = 300;
 
+/// Returning buyers of the tour.
+pub(crate) const FANS: usize = 8;
+
+/// How long a ticket of the tour is held. So short that buyers pay late within a run.
+pub(crate) const TICKET_HOLD_MS: u64 = 400;
+
+/// Of a hundred actions of a buyer, those in the tour.
+pub(crate) const TOUR_PERCENT: u32 = 50;
+
+/// Buyers who join the line over a sale.
+pub(crate) const CHOOSERS: u32 = 16;
+
 /// Longest frame between buyers and nodes.
 pub(crate) const MAX_FRAME_BYTES: usize = 64 << 20;
 

@@ -14,7 +14,7 @@ struct Options {
     /// Number of seeds.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// The first seed. The million from 1000000000 on all have a line.
+    /// The first seed. The million from 1000000000 on all have a line, and those from 2000000000 on all have sales.
     #[arg(long, default_value_t = 0)]
     from: u64,
     /// Run only this seed and print its trace.

@@ -27,7 +27,7 @@ pub struct Counts {
     pub gaps: u64,
     /// Faults that took effect, by kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// Changes of members and of keys, lost machines, and what came of them, by kind.
+    /// Changes of members and of keys, lost machines, what came of them, and what happened in sales, by kind.
     pub acts: BTreeMap<&'static str, u64>,
 }
 

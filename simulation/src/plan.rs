@@ -8,8 +8,39 @@ use rand::{RngExt, SeedableRng};
 use crate::acts::{self, PlannedAct, SPARES};
 use crate::climate::{Slowness, WrongClocks};
 
-/// The million seeds from this one on all have a line. Of the others three in sixteen have, but none that once found a bug.
+/// The million seeds from this one on all have a line. Of the others about one in seven has, but none that once found a bug.
 pub const LINES_FROM: u64 = 1_000_000_000;
+
+/// The million seeds from this one on all have a sale with presales, and a line over another. Of the others four in eleven have a sale, but
+/// none that once found a bug.
+pub const SALES_FROM: u64 = 2_000_000_000;
+
+/// The sales of a seed.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Selling {
+    /// Whether buyers also order the goods of a sale.
+    pub(crate) tour: bool,
+    /// Whether that sale has presales.
+    pub(crate) presales: bool,
+    /// Whether another sale is sold by a line with choices. It replaces the line of one SKU.
+    pub(crate) choices: bool,
+}
+
+impl Selling {
+    fn of(seed: u64) -> Self {
+        match seed % 11 {
+            _ if is_among(seed, LINES_FROM) => Self::default(),
+            _ if is_among(seed, SALES_FROM) => Self { tour: true, presales: true, choices: true },
+            rest @ (1 | 8..=10) => Self { tour: true, presales: matches!(rest, 8 | 10), choices: rest >= 9 },
+            _ => Self::default(),
+        }
+    }
+}
+
+/// Whether a seed is one of the million from `first` on.
+fn is_among(seed: u64, first: u64) -> bool {
+    (first..first + 1_000_000).contains(&seed)
+}
 
 /// The target of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,6 +125,7 @@ pub(crate) struct Plan {
     pub(crate) line: bool,
     /// Whether the orders of one more SKU get two payments each.
     pub(crate) payments: bool,
+    pub(crate) selling: Selling,
     pub(crate) faults: Vec<Planned>,
     /// Changes of members, one after the other.
     pub(crate) acts: Vec<PlannedAct>,
@@ -119,6 +151,7 @@ impl Plan {
         let mut faults: Vec<Planned> = (0..count).map(|_| planned(&mut random, targets, load)).collect();
         faults.sort_by_key(|planned| planned.at);
         let least = random.random_range(100..1_000);
+        let selling = Selling::of(seed);
         let mut plan = Self {
             nodes,
             buyers: random.random_range(3..=8),
@@ -130,7 +163,8 @@ impl Plan {
             keep_entries: random.random_range(1..40),
             notes: matches!(seed % 8, 0 | 4 | 5),
             payments: seed % 7 == 6,
-            line: matches!(seed % 16, 4 | 6 | 15) || (LINES_FROM..LINES_FROM + 1_000_000).contains(&seed),
+            line: matches!(seed % 16, 4 | 6 | 15) && !selling.choices || is_among(seed, LINES_FROM),
+            selling,
             faults,
             acts,
             slowness: Slowness::of(seed, nodes),

@@ -53,7 +53,7 @@ impl Progress {
         self.violations.borrow_mut().push(description);
     }
 
-    /// Counts an accepted change of members.
+    /// Counts an accepted change of members, or something else that a run shall have.
     pub(crate) fn count(&self, act: &'static str) {
         *self.acts.borrow_mut().entry(act).or_default() += 1;
     }

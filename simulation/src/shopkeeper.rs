@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use futures_util::future::{OptionFuture, join_all, try_join_all};
 use holdfast_client::api::{Audit, Change, ClusterStatus, Event};
-use holdfast_client::oracle::{self, Asked, Closing, Heard, Ledger};
+use holdfast_client::oracle::{self, Asked, Closing, Heard, Ledger, Sales};
 use serde_json::json;
 use tokio::time::Instant;
 
 use crate::buyers::Buyer;
 use crate::call::Call;
+use crate::choices::{self, SizeLine};
 use crate::cluster::{Cluster, host};
 use crate::directory::Directory;
 use crate::keys::{self, Warden, is_audited};
@@ -24,7 +25,8 @@ use crate::plan::Plan;
 use crate::progress::Progress;
 use crate::recorder::{Attempted, Recorder};
 use crate::settle::{Members, settle};
-use crate::shop::{BRIEF, HELD, TINY, WARES};
+use crate::shop::{BRIEF, HELD, TINY, WARES, Ware};
+use crate::tour::{self, FLOOR, Hours, TOUR};
 use crate::{failover, network, trace};
 
 /// The reference of the adjustment that marks the end of the ledger.
@@ -58,6 +60,8 @@ impl Shopkeeper {
         for ware in WARES {
             self.until("the sale to open", QUIET_WITHIN, async || self.create(&ware.creation()).await).await?;
         }
+        let sizes = self.plan.selling.choices.then(|| SizeLine::new(&self.directory, &self.progress, self.seed, self.plan.load));
+        self.create_sales().await?;
         let line = self.plan.line.then(|| LineSale::new(&self.directory, self.seed, self.plan.load));
         if let Some(line) = &line {
             self.until("the SKU of the line", QUIET_WITHIN, async || self.create(&LineSale::creation()).await).await?;
@@ -71,15 +75,19 @@ impl Shopkeeper {
         let mut keys = None;
         if keys::are_asked_for(self.seed) {
             self.until("the audited SKU", QUIET_WITHIN, async || self.create(&Warden::creation()).await).await?;
-            keys = Some(warden.ask_for_keys().await?);
+            // A merchant needs the newest level, so only seeds with a sale have one.
+            keys = Some(warden.ask_for_keys(if self.plan.selling.tour { "merchant" } else { "operator" }).await?);
         }
+        let hours = self.open_sales(sizes.as_ref(), keys.is_none()).await?;
         self.progress.opened.set(Some(trace::now()));
         trace::log(format_args!("the sale is open"));
         // A buyer that waits for a node which does not sell may end long after the healing.
         let buyers = self.let_buyers_come(line.as_ref(), keys.as_ref().map(|keys| keys.shop.as_str()));
         let key_work = OptionFuture::from(keys.as_ref().map(|keys| warden.work(keys, &self.plan)));
         let paying = OptionFuture::from(payer.as_ref().map(|payer| payer.run(self.plan.load)));
-        let ((), _, members, failover, ended) = tokio::join!(buyers, paying, self.change_members(), failover::demand(self), key_work);
+        let choosing = OptionFuture::from(sizes.as_ref().map(SizeLine::run));
+        let ((), _, _, members, failover, ended) =
+            tokio::join!(buyers, paying, choosing, self.change_members(), failover::demand(self), key_work);
         failover?;
         let members = members?;
         if let (Some(keys), Some(ended)) = (&keys, ended.transpose()?) {
@@ -90,18 +98,58 @@ impl Shopkeeper {
             Some(line) => Some((line, self.until("serving the whole line", QUIET_WITHIN, async || line.at_rest().await).await?)),
             None => None,
         };
-        let (histories, closing) = self.close(&members).await?;
+        let chosen = match &sizes {
+            Some(sizes) => Some((sizes, self.until("I17: a result for every place", QUIET_WITHIN, async || sizes.at_rest().await).await?)),
+            None => None,
+        };
+        let (histories, closing) = self.close(&members, sizes.as_ref()).await?;
         for (payer, node) in payer.iter().cycle().zip(&members.present) {
             self.until("the paid orders", QUIET_WITHIN, async || payer.check(*node).await).await?;
         }
         let (ledgers, feeds): (Vec<_>, Vec<_>) = histories.into_iter().unzip();
         if let Some((line, (board, roll))) = rested {
-            for feed in feeds {
-                self.progress.served.set(line.judge(&board, &roll, &feed).map_err(|error| format!("the line: {error:#}"))?);
+            for feed in &feeds {
+                self.progress.served.set(line.judge(&board, &roll, feed).map_err(|error| format!("the line: {error:#}"))?);
             }
         }
-        self.judge(&ledgers, &closing);
+        if let Some((sizes, board)) = chosen {
+            for feed in &feeds {
+                self.progress.served.set(sizes.judge(&board, feed)?);
+            }
+        }
+        self.judge(&ledgers, hours, &closing);
         Ok(())
+    }
+
+    /// The SKUs that the ordinary buyers order.
+    fn wares(&self) -> impl Iterator<Item = Ware> {
+        WARES.into_iter().chain(tour::SKUS.into_iter().filter(|_| self.plan.selling.tour))
+    }
+
+    /// Creates the SKUs of the seed's sales, from the top down. The first raises the cluster's level.
+    async fn create_sales(&self) -> Timely<()> {
+        let of_choices = choices::SKUS.into_iter().filter(|_| self.plan.selling.choices);
+        let skus: Vec<Ware> = self.wares().skip(WARES.len()).chain(of_choices).collect();
+        for layer in [(true, false), (true, true), (false, true)] {
+            let wares = skus.iter().filter(|ware| (ware.is_sale, ware.sale.is_some()) == layer);
+            try_join_all(wares.map(|ware| self.until("a SKU of a sale", QUIET_WITHIN, async move || self.create(&ware.creation()).await)))
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Sets the line over a sale, and the presales. Their times count from now.
+    async fn open_sales(&self, sizes: Option<&SizeLine<'_>>, any_name: bool) -> Timely<Option<Hours>> {
+        if let Some(sizes) = sizes {
+            self.until("the line over a sale to open", QUIET_WITHIN, async || sizes.open().await).await?;
+        }
+        let hours = self.plan.selling.presales.then(|| Hours::starting_now(self.plan.load));
+        if let Some(hours) = hours {
+            let call = Call::patch(format!("/v1/skus/{}", TOUR.sku), &hours.settings(any_name)).admin();
+            let set = async || call.ask(&host(1), ATTEMPT_WITHIN).await.ok().filter(|answer| answer.status == 200);
+            self.until("the presales", QUIET_WITHIN, set).await?;
+        }
+        Ok(hours)
     }
 
     /// Lets the operator work. Returns the members once their changes are complete and all of them sell.
@@ -125,8 +173,8 @@ impl Shopkeeper {
     async fn create(&self, body: &serde_json::Value) -> Option<()> {
         for node in 1..=self.plan.nodes {
             let answer = Call::post("/v1/skus", body).admin().ask(&host(node), ATTEMPT_WITHIN).await;
-            // 409: an earlier attempt created it, but its answer was lost.
-            if answer.is_ok_and(|answer| matches!(answer.status, 201 | 409)) {
+            // An earlier attempt may have created it, whose answer was lost.
+            if answer.is_ok_and(|answer| answer.status == 201 || answer.body.contains("sku-exists")) {
                 return Some(());
             }
         }
@@ -138,7 +186,8 @@ impl Shopkeeper {
         let come = |number: u64| {
             let seed = self.seed.wrapping_mul(1_000_003).wrapping_add(number);
             let buyer = Buyer::new(&self.recorder, &self.directory, format!("b{number}"), seed).with_notes(self.plan.notes);
-            tokio::task::spawn_local(buyer.with_key(key, &self.progress).come(self.plan.pace_ms, until))
+            let buyer = buyer.with_key(key, &self.progress).with_tour(self.plan.selling.tour, &self.progress);
+            tokio::task::spawn_local(buyer.come(self.plan.pace_ms, until))
         };
         let buyers: Vec<_> = (0..self.plan.buyers).map(come).collect();
         if let Some(line) = line {
@@ -217,16 +266,16 @@ impl Shopkeeper {
     }
 
     /// The ledger of every node, and their final reports.
-    async fn close(&self, members: &Members) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
+    async fn close(&self, members: &Members, sizes: Option<&SizeLine<'_>>) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
         let first = members.present.first().copied().unwrap_or(1);
-        for sku in [BRIEF.sku, TINY.sku] {
+        for sku in [BRIEF.sku, TINY.sku].into_iter().chain(self.plan.selling.tour.then_some(FLOOR.sku)) {
             self.until("brief holds to end", QUIET_WITHIN, async || self.audit(first, sku).await.filter(|audit| audit.held == 0)).await?;
         }
         self.until("the last adjustment", QUIET_WITHIN, async || self.adjust(first).await).await?;
         let closing = self.until("audits under the same sessions", QUIET_WITHIN, async || self.books(members).await).await?;
         let mut ledgers = Vec::new();
         for node in &members.present {
-            ledgers.push(self.until("a ledger", QUIET_WITHIN, async || self.ledger(*node).await).await?);
+            ledgers.push(self.until("a ledger", QUIET_WITHIN, async || self.ledger(*node, sizes).await).await?);
         }
         Ok((ledgers, closing))
     }
@@ -236,7 +285,7 @@ impl Shopkeeper {
     async fn books(&self, members: &Members) -> Option<Closing> {
         let mut closing = Closing { sessions: self.sessions(members).await?, ..Closing::default() };
         for node in &members.present {
-            for ware in WARES {
+            for ware in self.wares() {
                 closing.audits.push((self.recorder.name(ware.sku), self.audit(*node, ware.sku).await?));
             }
         }
@@ -267,7 +316,7 @@ impl Shopkeeper {
     }
 
     /// A node's ledger, and apart from it the events of the line.
-    async fn ledger(&self, node: u64) -> Option<(Ledger, Vec<Event>)> {
+    async fn ledger(&self, node: u64, sizes: Option<&SizeLine<'_>>) -> Option<(Ledger, Vec<Event>)> {
         let call = Call::get("/v1/events?from=1").admin().until(&format!("\"{THE_END}\""));
         let feed = call.ask(&host(node), ATTEMPT_WITHIN).await.ok()?.body;
         let (mut ledger, mut history) = (Ledger::default(), self.recorder.history.borrow_mut());
@@ -275,7 +324,7 @@ impl Shopkeeper {
         for line in feed.lines() {
             let Some(data) = line.strip_prefix("data:") else { continue };
             let event: Event = serde_json::from_str(data).ok()?;
-            if is_of_the_line(&event) {
+            if is_of_the_line(&event) || sizes.is_some_and(|sizes| sizes.concerns(&event)) {
                 of_the_line.push(event);
                 continue;
             }
@@ -290,14 +339,21 @@ impl Shopkeeper {
         None
     }
 
-    fn judge(&self, ledgers: &[Ledger], closing: &Closing) {
-        let terms: Vec<_> = WARES.iter().map(|ware| ware.terms(self.recorder.name(ware.sku))).collect();
+    fn judge(&self, ledgers: &[Ledger], hours: Option<Hours>, closing: &Closing) {
+        let terms: Vec<_> = self.wares().map(|ware| ware.terms(self.recorder.name(ware.sku))).collect();
+        let mut sales = Sales::default();
+        for (sku, sale) in self.wares().filter_map(|ware| Some((ware.sku, ware.sale?))) {
+            sales.put(self.recorder.name(sku), self.recorder.name(sale));
+        }
+        if let Some(hours) = hours {
+            hours.add_to(&mut sales, &mut self.recorder.history.borrow_mut().names);
+        }
         let history = self.recorder.history.borrow();
         let Some((first, others)) = ledgers.split_first() else { return };
         for difference in others.iter().filter_map(|other| first.difference(other)) {
             self.progress.violation(format!("I14: ledgers differ: {difference}"));
         }
-        let judgement = oracle::judge(&history, first, &terms, Some(closing));
+        let judgement = oracle::judge_with_sales(&history, first, &terms, &sales, Some(closing));
         for violation in &judgement.violations {
             self.progress.violation(format!("{:?}: {}", violation.invariant, violation.told));
         }

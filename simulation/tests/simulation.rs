@@ -5,7 +5,7 @@
 use std::process::Command;
 
 use holdfast_inventory::planted::{self, Planted as Core};
-use holdfast_simulation::{LINES_FROM, Outcome, Planted, plant, run, trace};
+use holdfast_simulation::{LINES_FROM, Outcome, Planted, SALES_FROM, plant, run, trace};
 
 /// A planted bug must be found within this many seeds.
 const SEEDS: u64 = 200;
@@ -93,6 +93,24 @@ fn planted_bugs_of_the_line_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that all have sales. No sale here is stopped, and no goods move.
+const IN_SALES: [Core; 8] = [
+    Core::ReturnSkipsSale,
+    Core::LateConfirmSkipsSale,
+    Core::JudgeLinesApart,
+    Core::LateConfirmPastPresale,
+    Core::ServeEachChoice,
+    Core::ServeLastChoice,
+    Core::RestockWakesNobody,
+    Core::FinalDespiteHolds,
+];
+
+#[test]
+fn planted_bugs_of_sales_are_found() {
+    let missed: Vec<Core> = IN_SALES.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// The environment variable that passes the bug to the child process.
 const PLANTED: &str = "HOLDFAST_PLANT";
 
@@ -116,9 +134,13 @@ fn is_found(bug: &dyn std::fmt::Debug) -> bool {
 fn search_for_what_is_planted() {
     let Ok(name) = std::env::var(PLANTED) else { return };
     plant(Planted::ALL.into_iter().find(|bug| format!("{bug:?}") == name));
-    let bug = IN_THE_CORE.into_iter().chain(IN_THE_LINE).find(|bug| format!("{bug:?}") == name);
+    let bug = IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).find(|bug| format!("{bug:?}") == name);
     planted::plant(bug);
-    let first = if bug.is_some_and(|bug| IN_THE_LINE.contains(&bug)) { LINES_FROM } else { 0 };
+    let first = match bug {
+        Some(bug) if IN_THE_LINE.contains(&bug) => LINES_FROM,
+        Some(bug) if IN_SALES.contains(&bug) => SALES_FROM,
+        _ => 0,
+    };
     let found = (first..first + SEEDS).find_map(|seed| run(seed, false).violations.first().map(|told| (seed, told.clone())));
     if let Some((seed, told)) = found {
         println!("{name} → seed {seed} → {told}");

@@ -27,10 +27,13 @@ pub(crate) fn root_key() -> String {
     signed(&SECRET, &format!("root.{}", END.as_secs()))
 }
 
-/// The token that the shop with this key signs for a buyer.
-pub(crate) fn token(key: &str, buyer: &str) -> String {
+/// The token that the shop with this key signs for a buyer, who may be entitled to a presale.
+pub(crate) fn token(key: &str, buyer: &str, presale: Option<&str>) -> String {
     let (name, secret) = key.rsplit_once('.').unwrap_or_default();
-    let parts = [json!({ "alg": "HS256", "kid": name }), json!({ "sub": buyer, "exp": END.as_secs() })];
+    let mut parts = [json!({ "alg": "HS256", "kid": name }), json!({ "sub": buyer, "exp": END.as_secs() })];
+    if let Some(presale) = presale {
+        parts[1]["presale"] = presale.into();
+    }
     signed(secret.as_bytes(), &parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join("."))
 }
 

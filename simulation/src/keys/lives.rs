@@ -64,7 +64,7 @@ impl Warden<'_> {
     async fn try_key(&self, key: &str, expected: Said, lasts: Duration) -> Result<(), String> {
         let until = Instant::now() + lasts;
         while Instant::now() < until {
-            let credential = if self.random.borrow_mut().random() { key.to_owned() } else { token(key, "prober") };
+            let credential = if self.random.borrow_mut().random() { key.to_owned() } else { token(key, "prober", None) };
             let running = self.cluster.members.iter().filter(|(_, machine)| machine.running.borrow().is_some());
             for (node, said) in join_all(running.map(async |(node, _)| (*node, show(&credential, *node).await))).await {
                 match said {

@@ -71,12 +71,12 @@ impl<'a> Warden<'a> {
         acts::creation()
     }
 
-    /// Makes the first keys and asks for keys, all at once and at any nodes.
-    pub(crate) async fn ask_for_keys(&self) -> Result<Keys, String> {
+    /// Makes the first keys and asks for keys, all at once and at any nodes. The key that adjusts stock has this role.
+    pub(crate) async fn ask_for_keys(&self, role: &str) -> Result<Keys, String> {
         let mode = Call::patch(paths::ACCESS, &json!({ "mode": "keys" })).admin();
         let (shop, operator, first, second, _) = tokio::try_join!(
             self.create("shop", "shop"),
-            self.create("ann", "operator"),
+            self.create("ann", role),
             self.create("first", "shop"),
             self.create("second", "shop"),
             self.act(&mode, "access change: mode=keys"),

@@ -1,5 +1,8 @@
 //! Buyers: they place orders with idempotency keys, repeat them at other nodes, and confirm, release, cancel or extend them.
 
+mod fans;
+
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -13,7 +16,7 @@ use tokio::time::Instant;
 use crate::call::Call;
 use crate::directory::Directory;
 use crate::keys::token;
-use crate::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, ATTEMPT_WITHIN, RETRY_PAUSE_MS};
+use crate::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, ATTEMPT_WITHIN, RETRY_PAUSE_MS, TOUR_PERCENT};
 use crate::progress::Progress;
 use crate::recorder::{Attempted, Recorder};
 use crate::shop::{BRIEF, HELD, HOT, LIMITED, TINY, WARES};
@@ -32,6 +35,10 @@ pub(crate) struct Buyer {
     notes: bool,
     /// The shop's key, where the cluster asks for keys, and who counts its use.
     shop: Option<(String, Rc<Progress>)>,
+    /// If the seed has the tour: who counts what happens there.
+    tour: Option<Rc<Progress>>,
+    /// Orders of the tour to confirm when their holds have expired.
+    unpaid: VecDeque<(Instant, String)>,
     name: String,
     wishes: u64,
     random: SmallRng,
@@ -43,6 +50,8 @@ struct Wish {
     key_name: Name,
     /// The buyer, if the order comes with the buyer's own token.
     own: Option<String>,
+    /// The presale in that token.
+    presale: Option<&'static str>,
     body: Value,
     body_id: BodyId,
     is_bounded: bool,
@@ -59,6 +68,8 @@ impl Buyer {
             is_hasty: true,
             notes: false,
             shop: None,
+            tour: None,
+            unpaid: VecDeque::new(),
             name,
             wishes: 0,
             random,
@@ -90,6 +101,11 @@ impl Buyer {
         Self { shop: key.map(|key| (key.to_owned(), Rc::clone(progress))), ..self }
     }
 
+    /// Lets the buyer spend a share of their actions in the tour.
+    pub(crate) fn with_tour(self, has_tour: bool, progress: &Rc<Progress>) -> Self {
+        Self { tour: has_tour.then(|| Rc::clone(progress)), ..self }
+    }
+
     /// Does one random action after another until `until`.
     pub(crate) async fn come(mut self, pace_ms: u64, until: Instant) {
         while Instant::now() < until {
@@ -110,6 +126,9 @@ impl Buyer {
     }
 
     async fn live(&mut self) {
+        if self.tour.is_some() && self.random.random_range(0..100) < TOUR_PERCENT {
+            return self.visit_tour().await;
+        }
         let units = self.random.random_range(1..4);
         match self.random.random_range(0..100) {
             0..30 => {
@@ -131,10 +150,14 @@ impl Buyer {
             }
             _ => {
                 let sku = WARES[self.random.random_range(0..WARES.len())].sku;
-                let asked = Asked::Look { sku: self.recorder.name(sku) };
-                self.ask(&Call::get(format!("/v1/skus/{sku}/availability?consistency=linearizable")), asked, None).await;
+                self.look(sku).await;
             }
         }
+    }
+
+    async fn look(&mut self, sku: &str) {
+        let asked = Asked::Look { sku: self.recorder.name(sku) };
+        self.ask(&Call::get(format!("/v1/skus/{sku}/availability?consistency=linearizable")), asked, None).await;
     }
 
     async fn hold(&mut self, sku: &str, units: u32) {
@@ -183,7 +206,7 @@ impl Buyer {
         let lines: Vec<Line> = lines.iter().map(|(sku, units)| Line { sku: history.names.number(sku), units: *units }).collect();
         let (key_name, buyer) = (history.names.number(&key), history.names.number(buyer));
         let body_id = history.body(buyer, &lines, confirm);
-        Wish { key, key_name, own, body, body_id, is_bounded: self.random.random() && self.is_hasty }
+        Wish { key, key_name, own, presale: None, body, body_id, is_bounded: self.random.random() && self.is_hasty }
     }
 
     /// Sends the order until the answer is definite or time runs out. Returns the order's id.
@@ -196,7 +219,7 @@ impl Buyer {
                 call = call.header("apply-before", ms.to_string());
             }
             let asked = Asked::Order { key: wish.key_name, body: wish.body_id, apply_before };
-            match self.attempt(&call, asked, wish.own.as_deref()).await {
+            match self.attempt(&call, asked, wish.own.as_deref(), wish.presale).await {
                 Attempted::Answered(Heard::Order { .. }, order) => return order,
                 Attempted::Answered(answer, _) if answer.is_final_no() => return None,
                 Attempted::Answered(..) | Attempted::NotSent => self.pause().await,
@@ -219,7 +242,7 @@ impl Buyer {
     async fn ask(&mut self, call: &Call, asked: Asked, own: Option<&str>) {
         let deadline = Instant::now() + ASKED_WITHIN;
         while Instant::now() < deadline {
-            match self.attempt(call, asked, own).await {
+            match self.attempt(call, asked, own, None).await {
                 Attempted::Answered(Heard::Order { .. } | Heard::Available { .. }, _) => return,
                 Attempted::Answered(answer, _) if answer.is_final_no() => return,
                 Attempted::Answered(..) | Attempted::NotSent => self.pause().await,
@@ -228,10 +251,10 @@ impl Buyer {
     }
 
     /// One attempt, with the token of the buyer `own` or with the shop's key. Both are valid throughout.
-    async fn attempt(&mut self, call: &Call, asked: Asked, own: Option<&str>) -> Attempted {
+    async fn attempt(&mut self, call: &Call, asked: Asked, own: Option<&str>, presale: Option<&str>) -> Attempted {
         let (node, within) = self.turn();
         let Some((key, progress)) = &self.shop else { return self.recorder.attempt(node, asked, call, within).await };
-        let call = call.clone().key(&own.map_or_else(|| key.clone(), |buyer| token(key, buyer)));
+        let call = call.clone().key(&own.map_or_else(|| key.clone(), |buyer| token(key, buyer, presale)));
         let attempted = self.recorder.attempt(node, asked, &call, within).await;
         match attempted {
             Attempted::Answered(Heard::Refused { problem: problem @ (ProblemType::Unauthorized | ProblemType::Forbidden), .. }, _) => {
