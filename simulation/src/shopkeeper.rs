@@ -145,7 +145,7 @@ impl Shopkeeper {
         }
         let hours = self.plan.selling.presales.then(|| Hours::starting_now(self.plan.load));
         if let Some(hours) = hours {
-            let call = Call::patch(format!("/v1/skus/{}", TOUR.sku), &hours.settings(any_name)).admin();
+            let call = Call::patch(format!("/v1/skus/{}", TOUR.sku), &hours.settings(any_name)).header("if-match", "*").admin();
             let set = async || call.ask(&host(1), ATTEMPT_WITHIN).await.ok().filter(|answer| answer.status == 200);
             self.until("the presales", QUIET_WITHIN, set).await?;
         }

@@ -118,10 +118,14 @@ class Upgrade:
 
     def old_skus_enter_a_sale(self) -> None:
         created = self.send(1, "admin", "POST", "/v1/skus", SALE)
-        entered = [self.send(2, "admin", "PATCH", f"/v1/skus/{size}", {"sale": "drop"}).body.get("sale") for size in SIZES]
+        self.cluster.run("sale", "add", "drop", *SIZES)
+        entered = [self.send(2, "admin", "GET", f"/v1/skus/{size}").body.get("sale") for size in SIZES]
         self.checks.that(created.status == 201 and entered == ["drop", "drop"], f"SKUs of the old release enter a new sale: {entered}")
-        sold = self.send(3, "admin", "PATCH", f"/v1/skus/{SKU}", {"sale": "drop"})
-        self.checks.that(outcome(sold) == "sku-in-use tee", f"one that has sold does not: {outcome(sold)}")
+        try:
+            told = self.cluster.run("sale", "add", "drop", SKU)
+        except RuntimeError as refusal:
+            told = str(refusal).strip().splitlines()[-1]
+        self.checks.that("sku-in-use" in told, f"one that has sold does not: {told}")
         # The first two orders reach ann's limit, and bob's takes the last unit.
         wanted = [("ann", "held"), ("ann", "held"), ("ann", "buyer-limit drop"), ("bob", "held"), ("cy", "sold-out drop")]
         for number, (buyer, due) in enumerate(wanted):

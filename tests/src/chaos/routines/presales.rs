@@ -62,7 +62,8 @@ impl Presale {
         presale.from_ms = routines.now_ms().await?;
         let terms = json!({ "name": PRESALE, "opens_at": Time(presale.from_ms), "up_to": UP_TO, "per_buyer_limit": PRESALE_LIMIT });
         let hours = json!({ "opens_at": Time(presale.opens_at_ms()), "presales": [terms], "any_name": routines.crowd.shop_key.is_none() });
-        routines.insist(admin, &Call::new(Method::PATCH, format!("/v1/skus/{}", presale.sale)).json(&hours)).await?.expect(200)?;
+        let call = Call::new(Method::PATCH, format!("/v1/skus/{}", presale.sale)).json(&hours).header("if-match", "*");
+        routines.insist(admin, &call).await?.expect(200)?;
         Ok(presale)
     }
 
