@@ -125,7 +125,7 @@ class Upgrade:
             told = self.cluster.run("sale", "add", "drop", SKU)
         except RuntimeError as refusal:
             told = str(refusal).strip().splitlines()[-1]
-        self.checks.that("sku-in-use" in told, f"one that has sold does not: {told}")
+        self.checks.that("cannot move" in told, f"one that has sold does not: {told}")
         # The first two orders reach ann's limit, and bob's takes the last unit.
         wanted = [("ann", "held"), ("ann", "held"), ("ann", "buyer-limit drop"), ("bob", "held"), ("cy", "sold-out drop")]
         for number, (buyer, due) in enumerate(wanted):
