@@ -52,8 +52,10 @@ export function goodsName(sku) {
 export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped);
 
 /** The presales that have not ended, earliest first. */
-export const comingPresales = () =>
-  (page.sale?.presales ?? []).filter((presale) => msOf(presale.closes_at) > now()).sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
+export function comingPresales() {
+  const coming = (page.sale?.presales ?? []).filter((presale) => msOf(presale.closes_at) > Math.max(now(), msOf(presale.opens_at)));
+  return coming.sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
+}
 
 export const myPresale = () => comingPresales().find((presale) => presale.name === session.presale);
 
