@@ -99,6 +99,9 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     for page in (ann, bob):
         pick(page, "42")
     stage.look(ann, "buyer-sizes")
+    show_as(bob, 390, False)
+    bob.evaluate("scrollTo(0, 0)")
+    expect(bob.locator("#go")).to_be_in_viewport(ratio=1)
     choose(ann, "Hold for me")
     for page in (ann, tab):
         says(page, "It is yours, for now")
@@ -112,7 +115,7 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     expect(ann.get_by_role("dialog")).to_be_hidden()
     phone = device(stage, f"{url}/", "ann")
     says(phone, f"Order {order['id']}")
-    expect(phone.locator("#terms")).to_have_text("42")
+    expect(phone.locator("#terms")).to_have_text("Your choice: 42")
     stage.look(phone, "buyer-held")
     stage.run("order", "confirm", order["id"])
     for page in (ann, tab, phone):
@@ -135,7 +138,7 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     set_up_shop(stage, **SHOP, skus={"raffle": {"picture": "/runner.svg", "price": "€180"}})
     url = sell_sizes(stage, "raffle", {"41": 0, "42": 1, "43": 0, "44": 0, "49": 5}, opens_at=after(3600))
     pages = {name: device(stage, url, name) for name in ("ann", "bob")}
-    stage.run("line", "set", "raffle", "--draw-at", after(40), "--beacon", "the lottery", "--offer-ttl-ms", "60000")
+    stage.run("line", "set", "raffle", "--draw-at", after(50), "--beacon", "the lottery", "--offer-ttl-ms", "60000")
     for page in pages.values():
         says(page, "Choose up to 4")
         pick(page, "43", "42", "44", "41")
@@ -225,7 +228,7 @@ def an_offer_in_a_hidden_tab_is_announced_and_extended(stage: Stage) -> None:
 
 def a_presale_opens_only_with_its_entitlement(stage: Stage) -> None:
     set_up_shop(stage, **SHOP, skus={"tour-adult": {"price": "€59"}, "tour-child": {"price": "€29"}})
-    presale = {"name": "fans", "opens_at": after(20), "up_to": 3, "per_buyer_limit": 2}
+    presale = {"name": "fans", "opens_at": after(30), "up_to": 3, "per_buyer_limit": 2}
     tour = {"sku": "tour", "kind": "sale", "title": "The Long Way Home, Berlin", "stock": 5000, "per_buyer_limit": 4}
     stage.call("POST", "/v1/skus", {**tour, "opens_at": after(200_000), "presales": [presale]})
     for kind in ("Adult", "Child"):
@@ -280,13 +283,15 @@ def a_paused_sale_is_not_over(stage: Stage) -> None:
     says(page, "It is yours, for now")
     other = device(stage, sell(stage, "over", closes_at=after(3)), "ann")
     says(other, "The sale is closed")
+    other.goto(sell(stage, "draft", opens_at="9999-01-01T00:00:00Z"))
+    says(other, "Not on sale yet")
 
 
 def a_failing_token_address_is_not_a_buyer_who_signed_out(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     page = device(stage, sell(stage, "token"))
     says(page, "3,486 left")
-    says(page, "Sign in to take part")
+    expect(page.get_by_role("link", name="Sign in")).to_be_visible()
 
     def fail(route: Route) -> None:
         route.fulfill(status=502, body="Bad gateway")
@@ -294,7 +299,7 @@ def a_failing_token_address_is_not_a_buyer_who_signed_out(stage: Stage) -> None:
     page.route("**/token", fail)
     come_back(page)
     says(page, "The shop's sign-in does not answer.")
-    never_says(page, "Sign in to take part")
+    expect(page.get_by_role("link", name="Sign in")).to_be_hidden()
     expect(page.locator("#go")).to_be_disabled()
     stage.look(page, "buyer-no-token")
     sign_in(page, shop_key(stage), sub="ann")
@@ -356,10 +361,10 @@ def three_languages_with_their_times(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     url = sell_sizes(stage, "words", {"41": 4, "42": 1200}, opens_at="2040-11-20T14:00:00Z")
     for locale, link, language, texts in [
-        ("en-GB", "", "en", ["Opens at 20 Nov 2040, 15:00", "At most 1 a person."]),
+        ("en-GB", "", "en", ["Opens on 20 Nov 2040, 15:00", "At most 1 a person."]),
         ("de-AT", "", "de", ["Start: 20.11.2040, 15:00", "Höchstens 1 pro Person.", "Maschinell übersetzt"]),
         ("zh-CN", "", "zh", ["2040年11月20日 15:00 开售", "每人限购 1 件。", "机器翻译"]),
-        ("fr-FR", "", "en", ["Opens at 20 nov. 2040, 15:00"]),
+        ("fr-FR", "", "en", ["Opens on 20 nov. 2040, 15:00"]),
         ("en-US", "?lang=de", "de", ["Noch nicht geöffnet"]),
         ("en-US", "?lang=constructor", "en", ["Nov 20, 2040, 3:00"]),
     ]:
@@ -375,7 +380,7 @@ def three_languages_with_their_times(stage: Stage) -> None:
 def a_second_device_knows_its_order_while_the_leader_is_down(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     url = sell_sizes(stage, "down", {"41": 4, "42": 4})
-    shop_key(stage)
+    shop_key(stage)  # It needs a leader.
     stage.run("buy", "down-41", "--buyer", "ann")
     leader = stage.call("GET", "/v1/cluster")["leader"]
     stage.kill(leader)

@@ -150,7 +150,7 @@ def in_mode_keys_a_shops_copy_orders_with_a_token(stage: Stage) -> None:
     page.context.unroute_all()
     page.route("**/token", lambda route: route.fulfill(status=401))
     page.goto(url)
-    says(page, "Sign in to take part")
+    expect(page.get_by_role("link", name="Sign in")).to_be_visible()
     page.unroute("**/token")
     sign_in(page, stage.run("key", "create", "web", "--role", "shop"), sub="ann")
     says(page, "Hold for me")

@@ -1,7 +1,7 @@
 // What the page says about a sale by button, with its presales.
 
 import { msOf, now } from "./clock.js";
-import { sentences, spanText, t, timeText } from "./language.js";
+import { sentences, spanText, t, whenText } from "./language.js";
 import { buy } from "./purchase.js";
 import { allGoods, chosenGoods, comingPresales, isOver, myPresale, openingOf, usablePresale } from "./sale.js";
 import { session } from "./session.js";
@@ -14,7 +14,7 @@ function presaleText() {
   if (usablePresale()) return t("presaleYours");
   if (myPresale()) return t("presaleSoldOut");
   if (!first) return "";
-  const when = msOf(first.opens_at) > now() ? t("presaleFrom", { time: timeText(msOf(first.opens_at)) }) : t("presaleRuns");
+  const when = msOf(first.opens_at) > now() ? t("presaleFrom", { time: whenText(msOf(first.opens_at)) }) : t("presaleRuns");
   return sentences(when, session.state === "out" ? t("presaleSignIn") : session.buyer && t("presaleNotYours"));
 }
 
@@ -28,7 +28,7 @@ export function byButton(sale) {
   const left = sale.unlimited && count === sale.available ? "" : t("left", { count });
   const until = openingOf(offer);
   if (until > now()) {
-    const head = t(presale && until === msOf(presale.opens_at) ? "presaleOpens" : "opens", { time: timeText(until) });
+    const head = t(presale && until === msOf(presale.opens_at) ? "presaleOpens" : "opens", { time: whenText(until) });
     const stock = left && allGoods().length === 1 && t("inStock", { count });
     const text = sentences(stock, presaleText(), offer.stopped ? t("pausedEarly") : session.buyer && t("wakesUp"));
     return { head, text, until, go: t("notOpenYet"), choice };
@@ -41,7 +41,7 @@ export function byButton(sale) {
     return { head: t("allTaken"), text, go: t("waitingForOne") };
   }
   const ttl = offer.hold_ttl_ms;
-  const ends = presale && t("presaleUntil", { time: timeText(msOf(presale.closes_at)) });
+  const ends = presale && t("presaleUntil", { time: whenText(msOf(presale.closes_at)) });
   const text = sentences(ends, ttl && t("timeToPay", { span: spanText(ttl) }));
   const open = { head: t(presale ? "presaleNow" : "onSale"), text, figure: allGoods().length === 1 ? left : "", choice };
   if (!goods) return { ...open, go: t("chooseFirst") };

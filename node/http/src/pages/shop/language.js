@@ -42,12 +42,17 @@ export function t(name, values = {}) {
 /** Joins those that are there. @param {unknown[]} all */
 export const sentences = (...all) => all.filter(Boolean).join(language === "zh" ? "" : " ");
 
+const isToday = (/** @type {number} */ ms) => new Date(ms).toDateString() === new Date(now()).toDateString();
+
 /** A time of day, with its date unless that is today. @param {number} ms */
 export function timeText(ms) {
   const at = new Date(ms);
-  if (at.toDateString() !== new Date(now()).toDateString()) return formats.day.format(at);
+  if (!isToday(ms)) return formats.day.format(at);
   return (at.getSeconds() ? formats.second : formats.minute).format(at);
 }
+
+/** The same with its preposition. @param {number} ms */
+export const whenText = (ms) => t(isToday(ms) ? "atTime" : "onDay", { time: timeText(ms) });
 
 /** A length of time, rounded down. @param {number} ms */
 export function spanText(ms) {

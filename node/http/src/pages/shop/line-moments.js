@@ -2,7 +2,7 @@
 
 import { msOf, now } from "./clock.js";
 import { holdings } from "./holdings.js";
-import { sentences, spanText, t, timeText } from "./language.js";
+import { sentences, spanText, t, timeText, whenText } from "./language.js";
 import { isAside, join, mayBeServed, prospectsOf } from "./line.js";
 import { allGoods, chosenGoods, goodsName, isOver } from "./sale.js";
 import { session } from "./session.js";
@@ -20,6 +20,7 @@ const sameChance = (board) => t("sameChance", { time: timeText(msOf(board.draw?.
 
 /** @param {Board} board @param {number} least A cached board may not count this buyer yet. */
 function crowd(board, least = 0) {
+  if (!board.waiting && !least) return board.available && !board.unlimited ? t("inStock", { count: board.available }) : "";
   const people = t("peopleWait", { count: Math.max(board.waiting, least) });
   if (board.unlimited) return t("crowdOnly", { people });
   const units = board.available || !board.held ? t("units", { count: board.available }) : t("heldUnits", { count: board.held });
@@ -38,12 +39,13 @@ export function outsideLine(sale, board) {
   const isSure = session.state === "guest" || holdings.areKnown;
   const elsewhere = !isSure && t(session.state === "in" ? "joinedElsewhere" : "joinedSignIn");
   if (sale.final) {
-    const text = sentences(t("crowdOnly", { people: t("peopleWait", { count: board.waiting }) }), t("hopeless"), elsewhere);
+    const others = board.waiting && t("crowdOnly", { people: t("peopleWait", { count: board.waiting }) });
+    const text = sentences(others, t("hopeless"), elsewhere);
     return { head: t("soldOut"), text, ...offer(t("joinLine")) };
   }
   const until = lineOpening(board);
   const rule = t(board.draw ? (isSure ? "drawClosedYou" : "drawClosed") : "firstCome");
-  const text = sentences(crowd(board), rule, until > now() && t("opensAt", { time: timeText(until) }), paused, elsewhere);
+  const text = sentences(crowd(board), rule, until > now() && t("opensAt", { time: whenText(until) }), paused, elsewhere);
   return { head: t("soldInTurn"), text, until, ...offer(t("joinLine")) };
 }
 

@@ -1,7 +1,7 @@
 //! The shop page. Its sources are modules, but a buyer gets one file.
 //!
-//! So a crowd makes one request each, no cache mixes two builds, a shop's saved copy outlasts an upgrade, and a proxy that answers every path
-//! under `/shop/` with the page, as `shop.conf` does, needs no change. Joining is plain: the modules follow each other without their
+//! So a crowd makes one request each, no cache mixes two builds, a shop's saved copy outlasts an upgrade, and a proxy that answers every
+//! path under `/shop/` with the page, as `shop.conf` does, needs no change. Joining is plain: the modules follow each other without their
 //! `import` lines. An import therefore has one line and renames nothing, and no two modules declare the same name.
 
 use std::sync::LazyLock;

@@ -3,16 +3,19 @@
 import { byButton } from "./button-moments.js";
 import { msOf, now } from "./clock.js";
 import { holdings, myUnits } from "./holdings.js";
-import { sentences, t, timeText } from "./language.js";
+import { sentences, t, whenText } from "./language.js";
 import { insideLine, outsideLine, placeNote } from "./line-moments.js";
 import { isOffer, pay, unitsIn, urgentHold } from "./orders.js";
 import { buy } from "./purchase.js";
-import { goodsName, hasLine, isOver, limitNow } from "./sale.js";
+import { goodsName, hasLine, isOver, limitNow, usablePresale } from "./sale.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
 import { myOrders, myPlace, myPurchase, page, waitingPlace } from "./state.js";
 
 /** @import { KeptOrder, Moment, Order } from "./types.js" */
+
+/** An opening after this is no date: the console keeps a draft closed by it. */
+const NO_DATE = Date.UTC(9000, 0);
 
 /** @returns {Moment} */
 export function moment() {
@@ -30,6 +33,7 @@ export function moment() {
   if (sale === null) return { head: t("notForSale"), text: t("checkLink") };
   if (!sale || (hasLine() && !board)) return { head: t("oneMoment") };
   if (isOver(sale)) return { head: t("saleClosed") };
+  if (msOf(sale.opens_at) > NO_DATE && !usablePresale()) return { head: t("nothingYet"), text: t("keepsLooking") };
   const limit = limitNow();
   const terms = limit < Infinity ? t("limit", { count: limit }) : "";
   return { terms, ...forThisBuyer(board ? outsideLine(sale, board) : byButton(sale)) };
@@ -41,6 +45,8 @@ export function contentOf({ lines }) {
   return lines.map(({ sku, quantity }) => (quantity === 1 ? goodsName(sku) : `${quantity} × ${goodsName(sku)}`)).join(", ");
 }
 
+const goodsOf = (/** @type {Order} */ order) => contentOf(order) && t("yourGoods", { content: contentOf(order) });
+
 /** @param {KeptOrder} order @returns {Moment} */
 function holdMoment(order) {
   const until = msOf(order.expires_at);
@@ -48,13 +54,13 @@ function holdMoment(order) {
   const wasDrawn = (myPlace()?.ticket ?? Infinity) < (page.board?.draw?.drawn ?? 0);
   const button = shop.checkout() ? { go: t("payNow"), action: () => pay(order) } : { go: t("heldForYou") };
   const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), t("payInTime"));
-  return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: contentOf(order), until, order, ...button };
+  return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: goodsOf(order), until, order, ...button };
 }
 
 /** @param {KeptOrder[]} paid @returns {Moment} */
 function paidMoment(paid) {
   const more = { go: t("orderMore"), action: () => Object.assign(page, { wantsMore: true }) };
-  const terms = paid.length === 1 ? contentOf(paid[0]) : "";
+  const terms = paid.length === 1 ? goodsOf(paid[0]) : "";
   const head = t("yours", { count: unitsIn(paid) });
   return { head, text: t("confirmed", { count: paid.length }), terms, ...(canOrderMore() ? more : {}) };
 }
@@ -73,7 +79,7 @@ function forThisBuyer(open) {
   if (session.state === "unknown" || session.state === "failing") return { ...open, go: t("waitingForSignIn"), action: undefined };
   if (!holdings.hasStanding) return barred(t("noStanding"));
   if (myUnits() < limitNow()) return open;
-  const later = myUnits() < (page.sale?.per_buyer_limit ?? Infinity) && t("everybodyAt", { time: timeText(msOf(page.sale?.opens_at)) });
+  const later = myUnits() < (page.sale?.per_buyer_limit ?? Infinity) && t("everybodyAt", { time: whenText(msOf(page.sale?.opens_at)) });
   return barred(sentences(t("limitReached", { limit: limitNow(), count: myUnits() }), later));
 }
 

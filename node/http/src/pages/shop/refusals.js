@@ -1,7 +1,7 @@
 // Why the cluster refused an order or a join, in the buyer's words.
 
 import { msOf } from "./clock.js";
-import { sentences, t, timeText } from "./language.js";
+import { sentences, t, whenText } from "./language.js";
 import { session } from "./session.js";
 
 /** @import { Answer } from "./types.js" */
@@ -12,7 +12,7 @@ const REFUSALS = {
   "insufficient-stock": (problem) => t("onlyLeft", { count: problem.available }),
   "buyer-limit": (problem) => t("limitReached", { limit: problem.limit, count: problem.bought }),
   "not-open": () => t("hadNotStarted"),
-  "presale-full": (problem) => sentences(t("presaleFull"), t("everybodyAt", { time: timeText(msOf(problem.opens_at)) })),
+  "presale-full": (problem) => sentences(t("presaleFull"), t("everybodyAt", { time: whenText(msOf(problem.opens_at)) })),
   "not-goods": () => t("refused"),
   "in-line": (problem) => t(problem.waiting ? "othersWait" : "soldByDraw"),
   closed: () => t("wasClosed"),

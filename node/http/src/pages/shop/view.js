@@ -35,6 +35,7 @@ export function draw() {
   const title = page.sale?.title || (page.sale === undefined ? "" : page.sku) || t("shop");
   const texts = { title, terms, head, text, go, timer: countdown(until) || figure, note: remark() };
   for (const [id, value] of Object.entries(texts)) write(element(id), value);
+  element("timer").classList.toggle("wordy", (texts.timer ?? "").length > 12);
   announce(title, order);
   drawLook(shown);
   drawPicker(Boolean(shown.choice));
