@@ -52,9 +52,10 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
 
 fn page<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Response, Reply> {
     let inventory = app.port.inventory();
-    inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?;
+    let frozen = inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?.frozen;
     let (tickets, next) = choose(&inventory, sku, query, limit);
-    let seen = tickets.into_iter().map(|ticket| Seen::in_state(&inventory, PlaceRef { sku, ticket })).collect::<Result<Vec<_>, _>>()?;
+    let seen = tickets.into_iter().map(|ticket| Seen::in_line(&inventory, PlaceRef { sku, ticket }, || frozen));
+    let seen = seen.collect::<Result<Vec<_>, _>>()?;
     let stamp = inventory.clock();
     drop(inventory);
     let mut page = PlacePage::default();
