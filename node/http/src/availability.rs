@@ -1,7 +1,7 @@
 //! `GET /v1/skus/{sku}/availability`: how many units are left.
 //!
-//! Like an order, this call answers "sold out" only from fresh state, also of a SKU under the sale that it is about. Otherwise the node first asks for a freshness proof, and answers
-//! `stale` if none comes.
+//! Like an order, this call answers "sold out" only from fresh state, also of a presale, or of a SKU under the sale that it is about.
+//! Otherwise the node first asks for a freshness proof, and answers `stale` if none comes.
 //!
 //! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
 //! is nothing to buy is always said by a node, because a buyer who reads it gives up.
@@ -134,12 +134,14 @@ fn presale(presale: &Presale, top: &Sku, others_open: Option<Stamp>, offer: &Ava
 }
 
 fn has_sold_out(now: &AvailabilityInfo) -> bool {
-    now.sold_out || now.skus.iter().any(|sku| sku.sold_out)
+    let is_full = |presale: &PresaleAvailability| presale.state == SaleState::Open && presale.available == 0;
+    now.sold_out || now.skus.iter().any(|sku| sku.sold_out) || now.presales.iter().any(is_full)
 }
 
 /// The `Cache-Control` of an answer from the node's own state.
 pub(crate) fn cached_for(now: &AvailabilityInfo) -> &'static str {
-    if now.state == SaleState::Open && !has_sold_out(now) { "max-age=1" } else { NO_STORE }
+    let has_open_goods = now.kind.is_goods() || now.skus.iter().any(|sku| sku.kind.is_goods() && sku.state == SaleState::Open);
+    if now.state == SaleState::Open && has_open_goods && !has_sold_out(now) { "max-age=1" } else { NO_STORE }
 }
 
 fn answer(body: &AvailabilityInfo, cached_for: &'static str) -> Response {

@@ -90,6 +90,21 @@ async fn a_shop_names_the_presale_of_each_order_which_keeps_its_bounds() {
 }
 
 #[tokio::test]
+async fn only_fresh_state_shows_a_presale_as_full() {
+    let door = concert(Mode::Keys).await;
+    let set_fresh = |is_fresh: bool| {
+        door.shop.node.is_fresh.store(is_fresh, Ordering::Relaxed);
+        door.shop.node.proof_comes.store(is_fresh, Ordering::Relaxed);
+    };
+    for (buyer, quantity, status) in [("ann", 2, 200_u16), ("bob", 1, 503)] {
+        set_fresh(true);
+        assert_eq!(door.api(&door.seller, order("k", &seats(buyer, quantity, Some("fans")))).await.status, 201);
+        set_fresh(false);
+        assert_eq!(door.shop.api(get("/v1/skus/seat/availability")).await.status, status, "after the order of {buyer}");
+    }
+}
+
+#[tokio::test]
 async fn availability_has_the_hours_and_the_room_of_each_presale() {
     let door = concert(Mode::Keys).await;
     let press = value!({ "name": "press", "opens_at": Time(START + 1_000), "closes_at": Time(START + 2_000) });

@@ -121,6 +121,16 @@ async fn one_sold_out_sku_under_a_sale_needs_fresh_state_and_is_not_cached() {
 }
 
 #[tokio::test]
+async fn an_open_sale_is_cached_only_while_some_of_its_goods_are_open() {
+    let shop = on_tour().await;
+    for (goods, cached_for) in [("adult", "max-age=1"), ("child", "max-age=1"), ("seat", "no-store")] {
+        shop.admin(json("POST", &format!("/v1/skus/{goods}/close"), &[], "")).await;
+        let tour = availability(&shop, "tour").await;
+        assert_eq!(tour.header("cache-control"), cached_for, "after closing {goods}");
+    }
+}
+
+#[tokio::test]
 async fn no_limit_is_marked_until_a_capacity_is_set_and_only_in_sales() {
     let shop = Shop::selling(holdfast_api::limits::MAX_STOCK);
     let sale = shop.admin(create(&value!({ "sku": "stream", "kind": "sale" }))).await.body;
