@@ -163,6 +163,7 @@ def a_pasted_sale_that_breaks_off_is_never_on_sale_and_goes_on(stage: Stage) -> 
     page = merchant(stage, "new")
     cells = f"SKU\tTitle\tUnits\ntour-adult\tAdult\t\ntour-child\t{MARKUP}\t40\ntour-student\tStudent\t60\ntour-vip\tVIP\t1 000"
     enter(page, {"Title": f"Tour {MARKUP}", "SKU of the sale": "tour", "Capacity": "500", "Sizes or ticket kinds": cells})
+    enter(page, {"Time to pay, in minutes": "600"})
     tick(page, "At once")
     page.route("**/v1/skus", changes_only(break_at_the_third))
     act(page, "Create the sale")
@@ -222,7 +223,7 @@ def a_draw_is_set_up_and_gets_its_number(stage: Stage) -> None:
     enter(page, {"Joining ends": "2040-01-01T00:00"})
     stage.look(page, "merchant-draw")
     # The field has whole minutes.
-    ends = datetime.now(UTC) + timedelta(seconds=75)
+    ends = datetime.now(UTC) + timedelta(seconds=100)
     enter(page, {"Joining ends": f"{ends:%Y-%m-%dT%H:%M}"})
     act(page, "Set it up", "Let buyers join")
     says(page, "buyers can join")
@@ -352,6 +353,7 @@ def an_order_is_found_and_cancelled_in_part_and_whole(stage: Stage) -> None:
     act(page, "Cancel the order", "Cancel these units")
     expect(page.locator("#history b")).to_have_text(["Ordered and held", "Sold", "Cancelled in part", "Cancelled"])
     expect(page.locator("#history li")).to_contain_text(["3 × tour-adult", "payment pi_1", "by anna", "by anna"])
+    expect(page.locator("h1")).to_be_focused()
     stage.look(page, "merchant-order")
     assert stage.call("GET", "/v1/skus/tour")["confirmed"] == 160
 
@@ -388,7 +390,8 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
     tick(page, "Stock")
     enter(page, {"SKU of a sale or item": "tour"})
     assert [(row["Stock"], row["Sold"]) for row in exported(page, ";")] == [("", "100"), ("40", "0"), ("60", "60"), ("1000", "1")]
-    enter(page, {"SKU of a sale or item": "mistyped"})
+    enter(page, {"SKU of a sale or item": "Classic"})
+    expect(page.locator("datalist option")).to_have_attribute("value", "court")
     act(page, "Download the CSV file")
     expect(field(page, "SKU of a sale or item")).to_have_attribute("aria-invalid", "true")
 

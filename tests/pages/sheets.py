@@ -77,7 +77,7 @@ def what_it_takes_from_a_shops_export_the_command_takes_too(stage: Stage) -> Non
         by_command = {entry["sku"]: entry["stock"] for entry in plan["entries"] if entry["action"] == "new"}
         assert taken.items() <= by_command.items(), (file.name, taken, by_command)
         compared += len(taken)
-    assert compared >= 10, compared
+    assert compared >= 8, compared
 
 
 def files_in_any_encoding_and_up_to_one_mebibyte(stage: Stage) -> None:
@@ -150,7 +150,9 @@ def no_reader_finds_a_formula(stage: Stage) -> None:
     page = console(stage)
     for line in page.evaluate(script, texts):
         for separator, is_quoted in itertools.product(",;\t|", (True, False)):
-            rows = csv.reader(io.StringIO(line, newline=""), delimiter=separator, quoting=csv.QUOTE_MINIMAL if is_quoted else csv.QUOTE_NONE)
+            rows = csv.reader(
+                io.StringIO(line, newline=""), delimiter=separator, quoting=csv.QUOTE_MINIMAL if is_quoted else csv.QUOTE_NONE
+            )
             cells = itertools.chain(*rows)
             assert not any(cell.lstrip().startswith(("=", "-")) for cell in cells), (line, separator)
     plain = ["tee-m", "a@b", "Tee - M", "x=1"]

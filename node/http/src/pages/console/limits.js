@@ -9,9 +9,12 @@ export const OVERVIEW_WITHIN_MS = 4000;
 export const CHANGE_WITHIN_MS = 20_000;
 /** Attempts of one call of a long job, such as an import or an export. */
 export const ATTEMPTS = 4;
+/** The cluster keeps the key of a partial cancellation for a day. After that, a repeat would cancel again. */
+export const REPEAT_WITHIN_MS = 12 * 3_600_000;
 /** A browser has six connections to a host, and the overview needs one. */
 export const CALLS_AT_ONCE = 5;
 export const ROWS_ON_A_PAGE = 50;
+export const SUGGESTIONS = 20;
 export const PREVIEW_ROWS = 20;
 /** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
 export const PAGES_AT_ONCE = 20;

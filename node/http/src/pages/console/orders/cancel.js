@@ -4,6 +4,8 @@
 // has come it offers only to repeat that request, also after a reload.
 
 import { call, isFailure, may } from "../api.js";
+import { now } from "../cluster/watch.js";
+import { REPEAT_WITHIN_MS } from "../limits.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, numberField, radios } from "../ui/forms.js";
@@ -11,13 +13,19 @@ import { notice } from "../ui/parts.js";
 import { counted } from "../ui/words.js";
 
 /** @import { Act, Lines, Order } from "../types.js" */
-/** @typedef {{step: "cancel" | "release", lines?: Lines, key: string}} Request */
+/** @typedef {{step: "cancel" | "release", lines?: Lines, key: string, at: number}} Request */
 
 /** @param {Order} order */
 const noteOf = (order) => `holdfast cancel ${order.id}`;
 
+/** @param {Request} request */
+const isTooOld = ({ at }) => now() - at > REPEAT_WITHIN_MS;
+
 /** @param {Order} order @returns {Request | null} */
-const pending = (order) => JSON.parse(sessionStorage.getItem(noteOf(order)) ?? "null");
+function pending(order) {
+  const request = JSON.parse(sessionStorage.getItem(noteOf(order)) ?? "null");
+  return request && !isTooOld(request) ? request : null;
+}
 
 /** The orders whose request is on its way. @type {Set<string>} */
 const sending = new Set();
@@ -35,6 +43,7 @@ const stepFor = ({ status }) => (status === "held" ? "release" : status === "con
 /** @param {Order} order @param {Request} request */
 async function send(order, request) {
   const { step, lines, key } = request;
+  if (isTooOld(request)) throw new Wrong("This dialog has been open for too long. Go back, and read the history of the order.");
   const isRepeat = pending(order) !== null;
   sessionStorage.setItem(noteOf(order), JSON.stringify(request));
   sending.add(order.id);
@@ -95,6 +104,7 @@ function cancel(order, step, titles) {
   extent.watch((value) => {
     parts.hidden = value !== "part";
   });
+  const at = now();
   const money = step === "cancel" ? "Holdfast moves no money: refund the buyer in your shop." : "The buyer can no longer pay for them.";
   return {
     question: "Cancel the order?",
@@ -105,12 +115,12 @@ function cancel(order, step, titles) {
     run: async (key) => {
       const earlier = pending(order);
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
-      if (earlier || extent.value() === "whole") return send(order, earlier ?? { step, key });
+      if (earlier || extent.value() === "whole") return send(order, earlier ?? { step, key, at });
       const lines = order.lines
         .map(({ sku }, place) => ({ sku, quantity: amounts[place].read() ?? 0 }))
         .filter(({ quantity }) => quantity > 0);
       if (lines.length === 0) throw amounts[0].wrong("Enter how many units to cancel.");
-      return send(order, { step, lines, key });
+      return send(order, { step, lines, key, at });
     },
   };
 }

@@ -8,12 +8,12 @@ import { listSkus, readSku } from "../sales/changes.js";
 import { slug } from "../sheet/read.js";
 import { csvRow, download } from "../sheet/write.js";
 import { h, say } from "../ui/dom.js";
-import { Wrong, form, pair, radios, selectField, textField } from "../ui/forms.js";
+import { Wrong, form, pair, radios, selectField } from "../ui/forms.js";
 import { card, heading } from "../ui/parts.js";
 import { timeField, zoneField } from "../ui/times.js";
 import { counted, number } from "../ui/words.js";
 import { wallTime, zone } from "../ui/zones.js";
-import { ordersOf, statusField } from "./find.js";
+import { ordersOf, skuField, statusField } from "./find.js";
 
 /** @import { OrderList, Place, View } from "../types.js" */
 /** @typedef {{sku: string, status: string, since: string | null, until: string | null}} Filters */
@@ -97,7 +97,7 @@ export function exportView() {
     kinds.map(({ value, label, hint }) => [value, label, hint]),
     chosen(given.what).value,
   );
-  const sku = textField("SKU of a sale or item", { value: given.sku });
+  const sku = skuField(given.sku);
   const separator = selectField(
     "Cells are separated by",
     [

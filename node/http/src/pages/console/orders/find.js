@@ -2,9 +2,10 @@
 
 import { address, go, parameters, saleAddress } from "../address.js";
 import { call, unless, withQuery } from "../api.js";
-import { PAGES_AT_ONCE, ROWS_ON_A_PAGE } from "../limits.js";
+import { PAGES_AT_ONCE, ROWS_ON_A_PAGE, SUGGESTIONS } from "../limits.js";
+import { readTable } from "../sales/table.js";
 import { announce } from "../ui/acts.js";
-import { h, patch } from "../ui/dom.js";
+import { h, newId, patch } from "../ui/dom.js";
 import { explained, form, selectField, textField } from "../ui/forms.js";
 import { button, card, heading, link, notice, table } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
@@ -17,6 +18,24 @@ import { STATUSES, linesText, readOrder, statusChip } from "./order.js";
 export const statusField = (chosen) =>
   selectField("Status", [["", "Any"], ...[...STATUSES].map(([value, [text]]) => /** @type {[string, string]} */ ([value, text]))], chosen);
 
+/** It suggests sales by their titles too. @param {string | undefined} value */
+export function skuField(value) {
+  const suggestions = h("datalist", { id: newId() });
+  const made = textField("SKU of a sale or item", { value, list: suggestions.id, maxlength: 200 });
+  async function suggest() {
+    const q = made.text();
+    const found = await readTable({ q, limit: SUGGESTIONS }).catch(unless());
+    if (found && q === made.text())
+      patch(
+        suggestions,
+        found.skus.map(({ sku, title }) => h("option", { value: sku }, title)),
+      );
+  }
+  for (const event of ["focus", "input"]) made.control.addEventListener(event, suggest);
+  made.element.append(suggestions);
+  return made;
+}
+
 /** Also those whose status is lost with a part of the history. @param {OrderList} page */
 export const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort((a, b) => b.created_at.localeCompare(a.created_at));
 
@@ -24,7 +43,7 @@ export const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort
 export async function ordersView() {
   const { q = "", sku, status } = parameters();
   const text = textField("Order id, buyer or reference", { type: "search", value: q, maxlength: 255 });
-  const [ofSku, ofStatus] = [textField("SKU of a sale or item", { value: sku }), statusField(status)];
+  const [ofSku, ofStatus] = [skuField(sku), statusField(status)];
   const search = () => go(address(["orders"], { q: text.text(), sku: ofSku.text(), status: ofStatus.text() }));
   const finding = form("Find", [text.element, ofSku.element, ofStatus.element], search);
   finding.element.className = "card finder";

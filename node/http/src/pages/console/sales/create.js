@@ -78,8 +78,6 @@ export function createView() {
     const sale = name.text().normalize();
     if (!title.text()) throw title.wrong("Give the sale a title.");
     if (!sale || problemOfName(sale)) throw name.wrong(problemOfName(sale) || "Give the sale a SKU.");
-    const creates = { title: title.text(), stock: capacity.read() ?? undefined, per_buyer_limit: limit.read() };
-    const [shared, hours] = [{ hold_ttl_ms: hold.read() ?? undefined }, schedule.read()];
     const taken = await insist(() => readSku(sale).catch(unless("unknown-sku")));
     if (taken)
       throw name.wrong(
@@ -91,13 +89,18 @@ export function createView() {
       return comparing(sale)(all);
     });
     if (entries.length === 0) throw new Wrong("The list has no item to create.");
+    if (sale !== name.text().normalize() || (!capacity.text() && entries.some(({ units }) => units === undefined))) {
+      throw new Wrong("The form was changed while it was checked. Look at the preview, and try again.");
+    }
+    const creates = { title: title.text(), per_buyer_limit: limit.read(), stock: capacity.read() ?? undefined };
+    const [shared, hours] = [{ hold_ttl_ms: hold.read() ?? undefined }, schedule.read()];
     start({ label: quoted(title.text()), sale, creates, schedule: hours, shared, items: entries.map(itemOf) });
   }
 
   async function createSeparately() {
-    const shared = { ...schedule.read(), per_buyer_limit: limit.read(), hold_ttl_ms: hold.read() ?? undefined };
     const entries = await items.read(comparing());
     if (entries.length === 0) throw new Wrong("The list has no item to create.");
+    const shared = { per_buyer_limit: limit.read(), hold_ttl_ms: hold.read() ?? undefined, ...schedule.read() };
     start({ label: counted(entries.length, "item"), shared, items: entries.map(itemOf) });
   }
 

@@ -1,7 +1,7 @@
 // Creates a sale or many items, which takes one call for each. Every step can be repeated, and the browser keeps the plan until it is done,
 // so a job that breaks off goes on where it stopped. Until its last step a sale is INCOMPLETE, and nobody can order.
 
-import { call, insist, newKey, unless } from "../api.js";
+import { call, insist, isFailure, newKey, unless } from "../api.js";
 import { live } from "../cluster/watch.js";
 import { CALLS_AT_ONCE, MAX_SALE_SKUS } from "../limits.js";
 import { Wrong, explained } from "../ui/forms.js";
@@ -69,7 +69,7 @@ export async function runJob(id, isNew = false) {
     job.isFinished = true;
     forgetJob(id);
   } catch (error) {
-    job.problem = explained(error);
+    job.problem = isFailure(error) && error.isUnknown ? "No clear answer came." : explained(error);
   } finally {
     job.isRunning = false;
   }

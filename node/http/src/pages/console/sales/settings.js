@@ -31,7 +31,7 @@ export function settingsTab(row, sku) {
   const unfinished = notice("warn", h("p", {}, "It can be scheduled when it has all its items. Its overview says how to finish it."));
   const cards = [
     card("Schedule", schedule ? schedule.element : unfinished),
-    card("Details", title.element, hold ? pair(limit, hold) : pair(limit)),
+    card("Details", title.element, hold ? pair(limit, hold) : [pair(limit), h("p", "soft", "The time to pay is a setting of each item.")]),
   ];
 
   const settings = form("Save", cards, async () => {

@@ -26,16 +26,23 @@ const VARIANT = /^(option[123]value|variationname)$/;
 const YES = /^(y|yes|true|wahr|vrai|1([.,]0+)?)$/;
 const NO = /^(n|no|false|falsch|faux|0([.,]0+)?)$/;
 
-/** A heading, and whether a value in its column keeps the row off sale. @type {[RegExp, (value: string) => boolean][]} */
+const ACTIVE = /^(active|unlisted|enabled|publish(ed)?|in stock|)$/;
+
+/** @typedef {[heading: RegExp, applies: (value: string) => boolean]} Rule */
+
+/** Values that keep a product off sale, with its variants. @type {Rule[]} */
 const OFF_SALE = [
-  [
-    /^(status|poststatus|productonline|published(ononlinestore)?)$/,
-    (value) => !YES.test(value) && !/^(active|unlisted|enabled|publish(ed)?|in stock)$/.test(value),
-  ],
+  [/^(status|poststatus|productonline|published(ononlinestore)?)$/, (value) => !YES.test(value) && !ACTIVE.test(value)],
   [/^((is)?instock|stockstatus|sellable)$/, (value) => NO.test(value) || value === "outofstock"],
   [/^archived$/, (value) => YES.test(value)],
   [/^squareonlineitemvisibility$/, (value) => value === "unavailable"],
+];
+/** Values with which the number of a row means nothing. @type {Rule[]} */
+const UNCOUNTED = [
   [/^producttype$/, (value) => /^(configurable|bundle|grouped)$/.test(value)],
+  [/^storeviewcode$/, (value) => value !== ""],
+  [/^(variant)?inventorytracker$/, (value) => value === ""],
+  [/^managestock$/, (value) => NO.test(value)],
 ];
 
 /** @param {string[]} headings @param {RegExp} pattern */
@@ -82,22 +89,33 @@ export function isHeader({ cells }) {
  * @param {string[]} headings @param {Row[]} all @param {Columns} columns
  */
 export function productsOf(headings, all, columns) {
-  const [handle, parent, id] = [/^(url)?handle$/, /^parent$/, /^id$/].map((pattern) => matching(headings, pattern)[0] ?? -1);
-  const rules = OFF_SALE.flatMap(([pattern, isOff]) => matching(headings, pattern).map((column) => ({ column, isOff })));
+  const column = (/** @type {RegExp} */ pattern) => matching(headings, pattern)[0] ?? -1;
+  const [handle, parent, id] = [/^(url)?handle$/, /^parent$/, /^id$/].map(column);
+  const [children, usesDefault] = [/^configurablevariations$/, /^useconfigmanagestock$/].map(column);
+  const placed = (/** @type {Rule[]} */ rules) =>
+    rules.flatMap(([pattern, applies]) => matching(headings, pattern).map((at) => ({ at, applies })));
+  const [offSale, uncounted] = [placed(OFF_SALE), placed(UNCOUNTED)];
   const variants = matching(headings, VARIANT);
+  /** By the name under which its variants find it: Shopify's handle, WooCommerce's SKU or id, or in Magento their own SKUs. */
   const products = /** @type {Map<string, Row>} */ (new Map());
   for (const row of all) {
-    const names = handle >= 0 ? [row.cells[handle]] : parent >= 0 ? [row.cells[columns.sku], `id:${row.cells[id]}`] : [];
+    const listed = row.cells[children]?.split(/[|,]/).flatMap((pair) => (pair.startsWith("sku=") ? pair.slice(4) : [])) ?? [];
+    const names = handle >= 0 ? [row.cells[handle]] : parent >= 0 ? [row.cells[columns.sku], `id:${row.cells[id]}`] : listed;
     for (const name of names) if (name && !products.has(name)) products.set(name, row);
   }
-  const product = (/** @type {Row} */ row) => products.get(row.cells[handle] ?? row.cells[parent]) ?? row;
-  const reason = (/** @type {Row} */ { cells }) => {
-    const rule = rules.find(({ column, isOff }) => cells[column] && isOff(unguarded(cells[column]).toLowerCase()));
-    return rule && `${headings[rule.column]} is ${cells[rule.column]}`;
+  const product = (/** @type {Row} */ row) => products.get(row.cells[handle] ?? row.cells[parent] ?? row.cells[columns.sku]) ?? row;
+  /** @param {Row} row @param {typeof offSale} rules @param {string} meaning */
+  const reason = ({ cells }, rules, meaning) => {
+    const isOverruled = (/** @type {number} */ at) => folded(headings[at]) === "managestock" && YES.test(cells[usesDefault] ?? "");
+    const rule = rules.find(({ at, applies }) => applies(unguarded(cells[at] ?? "").toLowerCase()) && !isOverruled(at));
+    return rule && `${meaning}: ${headings[rule.at]} is ${cells[rule.at] || "empty"}.`;
   };
   return {
-    read: [handle, ...variants, ...rules.map((rule) => rule.column)],
-    offSale: (/** @type {Row} */ row) => reason(row) ?? reason(product(row)),
+    read: [handle, children, usesDefault, ...variants, ...[...offSale, ...uncounted].map((rule) => rule.at)],
+    whyLeftOut: (/** @type {Row} */ row) =>
+      reason(row, offSale, "Not for sale") ??
+      reason(product(row), offSale, "Its product is not for sale") ??
+      reason(row, uncounted, "The shop counts no units in this row"),
     title: (/** @type {Row} */ row) => {
       const options = variants.map((column) => row.cells[column]).filter((cell) => cell && !/^(Default Title|Regular)$/.test(cell));
       return [row.cells[columns.title] || (handle >= 0 && product(row).cells[columns.title]), ...options].filter(Boolean).join(", ");

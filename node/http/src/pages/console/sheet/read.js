@@ -76,8 +76,8 @@ export function readSheet(written, choices) {
     if (header && isSameRow(row, header)) return entry("skipped", "It repeats the headings.");
     const shift = shifted(row, layout);
     if (shift) return { ...entry("wrong", shift), units: undefined };
-    const off = products.offSale(row);
-    if (off) return entry("skipped", `Not for sale: ${off}.`);
+    const off = products.whyLeftOut(row);
+    if (off) return entry("skipped", off);
     sheet.isAmbiguous ||= isAmbiguous === true;
     const lack = named ? "" : columns.sku < 0 ? "It has no name." : "It has no SKU.";
     const garbled = isGarbled(title) ? `${quoted(title)} is garbled by a wrong encoding.` : "";

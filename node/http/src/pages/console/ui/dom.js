@@ -48,8 +48,9 @@ export function say(element, text) {
 export function patch(parent, ...children) {
   const focused = document.activeElement;
   patchChildren(parent, nodes(children));
-  // A row that moves loses the focus.
-  if (focused instanceof HTMLElement && focused !== document.activeElement) focused.focus({ preventScroll: true });
+  if (!(focused instanceof HTMLElement) || focused === document.activeElement) return;
+  // A row that moves loses the focus. That of a button that is gone goes to the heading.
+  (focused.isConnected ? focused : find("h1"))?.focus({ preventScroll: true });
 }
 
 /** @param {Node} node */
