@@ -20,7 +20,10 @@ const sameChance = (board) => t("sameChance", { time: timeText(msOf(board.draw?.
 
 /** @param {Board} board @param {number} least A cached board may not count this buyer yet. */
 function crowd(board, least = 0) {
-  if (!board.waiting && !least) return board.available && !board.unlimited ? t("inStock", { count: board.available }) : "";
+  if (!board.waiting && !least) {
+    if (board.available) return board.unlimited ? "" : t("inStock", { count: board.available });
+    return board.held ? t("onlyHeld", { count: board.held }) : "";
+  }
   const people = t("peopleWait", { count: Math.max(board.waiting, least) });
   if (board.unlimited) return t("crowdOnly", { people });
   const units = board.available || !board.held ? t("units", { count: board.available }) : t("heldUnits", { count: board.held });

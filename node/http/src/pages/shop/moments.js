@@ -83,8 +83,20 @@ function forThisBuyer(open) {
   return barred(sentences(t("limitReached", { limit: limitNow(), count: myUnits() }), later));
 }
 
+/** What the buyer had when the note appeared. */
+let notedWith = "";
+
+/** A note ends when a place or an order changes, in whichever tab: "Nothing was ordered" must not stand beside a new order. */
+function dropOldNote() {
+  const has = String([myPlace(), ...myOrders()].map((one) => [one?.id, one?.status]));
+  if (page.isBusy || !page.note) notedWith = "";
+  else if (!notedWith) notedWith = has;
+  else if (notedWith !== has) page.note = "";
+}
+
 /** The one remark under the buttons. */
 export function remark() {
+  dropOldNote();
   const [newest] = myOrders();
   const ended = newest && newest.status !== "held" && newest.status !== "confirmed" && !newest.seen && !waitingPlace() && t(newest.status);
   const failing = session.state === "failing" && t("signInFailing");

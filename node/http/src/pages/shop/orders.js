@@ -34,8 +34,7 @@ export function keepOrder(order) {
   const all = myOrders();
   const old = all.find(({ id }) => id === order.id);
   if (order.buyer !== session.buyer || (old && old.index > order.index)) return;
-  // "Nothing was ordered" must not stand beside a new order.
-  if (!old && isLive(order)) Object.assign(page, { note: "", wantsMore: false });
+  if (!old && isLive(order)) page.wantsMore = false;
   const extended = old?.extended || order.extended || msOf(order.expires_at) > msOf(old?.expires_at);
   const kept = { missed: isOffer(order) && document.hidden, ...old, ...order, extended };
   const newestFirst = [kept, ...all.filter((other) => other !== old)].sort((a, b) => msOf(b.created_at) - msOf(a.created_at));
