@@ -67,7 +67,7 @@ export function rowButtons(row) {
 /** @param {Row} row @returns {Act} */
 const stop = (row) => ({
   question: `Stop the sale of ${quoted(nameOf(row))}?`,
-  effect: `New orders are refused at once, until you resume it. Held units can still be paid: ${number(row.held)} now.`,
+  effect: "New orders are refused at once, until you resume it. Units that are held can still be paid.",
   confirm: "Stop the sale",
   isGrave: true,
   run: () => call(skuPath(row.sku, "/close"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is stopped.`),

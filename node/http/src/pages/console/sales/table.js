@@ -33,7 +33,7 @@ export const readTable = (query) => call(withQuery("/v1/overview/skus", query));
 
 /** A field for the parameter `q`. @param {string} label */
 export function searchBox(label) {
-  const element = h("input", { type: "search", maxlength: 200, placeholder: label, "aria-label": label });
+  const element = h("input", { type: "search", maxlength: 200, placeholder: "Search", "aria-label": label });
   element.oninput = () => adjust({ q: element.value.trim(), from: "" });
   const follow = () => {
     if (element.value.trim() !== (parameters().q ?? "")) element.value = parameters().q ?? "";
