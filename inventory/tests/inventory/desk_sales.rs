@@ -88,6 +88,7 @@ fn an_old_path_in_the_mirror_refuses_nothing() {
     buy(&mut bench, "ann", SIZES[0], None);
     bench.commit_untold(&put(2, None));
     buy(&mut bench, "bob", SIZES[0], None);
+    bench.pass(100);
     bench.commit_proposal(0);
     assert_eq!(answers(&mut bench), ["ann: refused SoldOut", "bob: accepted"]);
 }

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::limits::STATUS_WATCH_PAUSE;
 use crate::output::{self, or_dash};
 use crate::screen::Screen;
-use crate::{sale, sku};
+use crate::sku;
 
 /// Show members, leader, stock and alarms.
 #[derive(Debug, Args)]
@@ -201,5 +201,5 @@ fn stock_row(audit: &AuditInfo) -> [String; 8] {
     let conserved = if sku::conserved(audit) { "yes" } else { "NO" }.to_owned();
     let [stock, pool] = [audit.stock, audit.pool].map(|number| output::units(number, audit.unlimited));
     let [held, confirmed] = [audit.held, audit.confirmed].map(|units| units.to_string());
-    [audit.sku.clone(), stock, pool, slices, held, confirmed, conserved, sale::part(audit.kind, audit.sale.as_deref())]
+    [audit.sku.clone(), stock, pool, slices, held, confirmed, conserved, sku::part(audit.kind, audit.sale.as_deref())]
 }

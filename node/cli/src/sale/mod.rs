@@ -133,16 +133,6 @@ pub(crate) async fn under(client: &Client, sale: &str) -> Result<Vec<SkuInfo>, F
     sku::matching(client, query).await
 }
 
-/// What a table says about the part that a SKU has in sales. Empty for a plain SKU.
-pub(crate) fn part(kind: SkuKind, sale: Option<&str>) -> String {
-    match (kind, sale) {
-        (SkuKind::Sale, Some(sale)) => format!("is a sale in {sale}"),
-        (SkuKind::Sale, None) => "is a sale".to_owned(),
-        (_, Some(sale)) => format!("in {sale}"),
-        (_, None) => String::new(),
-    }
-}
-
 impl From<CreateArgs> for NewSku {
     fn from(args: CreateArgs) -> Self {
         let mut sale = Self::sale(args.name);

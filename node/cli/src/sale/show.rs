@@ -82,7 +82,7 @@ fn sku_row(sku: &SkuInfo, of_sale: &AvailabilityInfo) -> [String; 8] {
     let now = of_sale.skus.iter().find(|now| now.sku == sku.sku);
     [
         sku.sku.clone(),
-        super::part(sku.kind, sku.sale.as_deref()),
+        sku::part(sku.kind, sku.sale.as_deref()),
         sku::state(sku),
         units(sku.stock, sku.unlimited),
         or_dash(now.map(|now| units(now.available, now.unlimited))),

@@ -6,7 +6,6 @@ use holdfast_client::api::{SkuInfo, SkuKind, SkuQuery};
 
 use crate::failure::Failure;
 use crate::output::{self, units};
-use crate::sale;
 
 const OWN_NUMBERS: &str =
     "A sale's HELD and CONFIRMED are the sums under it. AVAILABLE ignores the sales above: `holdfast sale show` has what buyers can get.";
@@ -45,7 +44,7 @@ pub(super) fn show(skus: &[SkuInfo], json: bool) -> Result<(), Failure> {
     }
     let row = |sku: &SkuInfo| {
         let [stock, available] = [sku.stock, sku.available].map(|number| units(number, sku.unlimited));
-        let (held, confirmed, part) = (sku.held.to_string(), sku.confirmed.to_string(), sale::part(sku.kind, sku.sale.as_deref()));
+        let (held, confirmed, part) = (sku.held.to_string(), sku.confirmed.to_string(), super::part(sku.kind, sku.sale.as_deref()));
         [sku.sku.clone(), super::state(sku), sku.mode.to_string(), stock, available, held, confirmed, part]
     };
     let rows: Vec<_> = skus.iter().map(row).collect();

@@ -120,6 +120,16 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
     show(&sku, json)
 }
 
+/// What a table says about the part that a SKU has in sales. Empty for a plain SKU.
+pub(crate) fn part(kind: SkuKind, sale: Option<&str>) -> String {
+    match (kind, sale) {
+        (SkuKind::Sale, Some(sale)) => format!("is a sale in {sale}"),
+        (SkuKind::Sale, None) => "is a sale".to_owned(),
+        (_, Some(sale)) => format!("in {sale}"),
+        (_, None) => String::new(),
+    }
+}
+
 /// Before the opening a stop does not show in the state, although it ends the presales and outlasts the opening.
 pub(crate) fn state(sku: &SkuInfo) -> String {
     if sku.stopped && sku.state != SaleState::Closed { format!("{} and closed", sku.state) } else { sku.state.to_string() }

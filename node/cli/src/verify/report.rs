@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::failure::Failure;
 use crate::output::{self, or_dash};
-use crate::sale;
+use crate::sku;
 
 /// Number of orders by status, including statuses without orders.
 pub type ByStatus = BTreeMap<&'static str, u64>;
@@ -140,7 +140,7 @@ impl SkuReport {
             available,
             or_dash(adjusted),
             or_dash(orders),
-            sale::part(self.kind, self.sale.as_deref()),
+            sku::part(self.kind, self.sale.as_deref()),
         ]
     }
 }
