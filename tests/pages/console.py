@@ -143,6 +143,11 @@ def a_title_is_text_and_a_repeated_adjustment_counts_once(stage: Stage) -> None:
     page.keyboard.type("Found a box\n")
     says(page, "may or may not")
     stage.look(page, "console-stock")
+    not_now = {"type": "urn:holdfast:problem:no-leader", "detail": "No leader."}
+    page.route("**/adjustments", lambda route: route.fulfill(status=503, json=not_now), times=1)
+    with page.expect_response("**/adjustments"):
+        page.keyboard.press("Enter")
+    says(page, "may or may not")
     page.keyboard.press("Enter")
     expect(page.locator("#done")).to_contain_text("is changed")
     assert stage.call("GET", "/v1/skus/Gig%20%2F%20floor%3F")["stock"] == 15

@@ -218,6 +218,13 @@ def a_draw_is_set_up_and_gets_its_number(stage: Stage) -> None:
     give_file(page, "Size;Stock\r\n42;2\r\n43;1\r\n".encode("utf-16"))
     act(page, "Create the sale")
     follow(page, "Line or draw")
+    says(page, "Schedule the sale first")
+    follow(page, "Settings")
+    tick(page, "At a set time")
+    enter(page, {"Opens": "2040-01-02T00:00"})
+    act(page, "Save")
+    says(page, "The settings are saved")
+    follow(page, "Line or draw")
     tick(page, "A draw")
     enter(page, {"Time zone": "UTC", "Which number": f"The lottery {MARKUP}", "How many numbers": "3", "An offer waits, in minutes": "5"})
     enter(page, {"Joining ends": "2040-01-01T00:00"})
@@ -387,6 +394,10 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
     assert len({row["order"] for row in exported(page, ";")}) == 1100
     enter(page, {"Placed before": "2020-01-01T00:00"})
     assert exported(page, ";") == []
+    lost = {"orders": [], "gaps": [{"from": 1, "through": 9, "accepted_at": "2020-01-01T00:00:00.000Z"}]}
+    page.route("**/v1/orders?*", lambda route: route.fulfill(json=lost), times=1)
+    exported(page)
+    says(page, "orders may be missing")
     tick(page, "Stock")
     enter(page, {"SKU of a sale or item": "tour"})
     assert [(row["Stock"], row["Sold"]) for row in exported(page, ";")] == [("", "100"), ("40", "0"), ("60", "60"), ("1000", "1")]

@@ -16,11 +16,11 @@ import { wallTime, zone } from "../ui/zones.js";
 import { ordersOf, skuField, statusField } from "./find.js";
 
 /** @import { OrderList, Place, View } from "../types.js" */
-/** @typedef {{sku: string, status: string, since: string | null, until: string | null}} Filters */
+/** @typedef {{sku: string, status: string, since: string | null, until: string | null, warn: (text: string) => void}} Filters */
 /** The headings, then the rows, a page at a time. @typedef {AsyncGenerator<(string | number | null | undefined)[][]>} Pages */
 
 /** The columns of `holdfast order export`, and the time in the chosen zone. @param {Filters} filters @returns {Pages} */
-async function* orders({ sku, status, since, until }) {
+async function* orders({ sku, status, since, until, warn }) {
   yield [["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment", `created in ${zone()}`]];
   for (let cursor = /** @type {string | null | undefined} */ (""); typeof cursor === "string"; ) {
     const path = withQuery("/v1/orders", { sku, status, cursor, limit: LARGEST_PAGE });
@@ -28,6 +28,7 @@ async function* orders({ sku, status, since, until }) {
     const page = await insist(() => call(path));
     if (page.gaps?.some((gap) => !gap.accepted_at))
       throw new Wrong("This node lacks a part of the history. Try again later, or at another node.");
+    if (page.gaps?.length) warn("A part of the history is lost, so orders may be missing.");
     const all = ordersOf(page);
     const wanted = all.filter(({ created_at }) => (!since || created_at >= since) && (!until || created_at < until));
     yield wanted.flatMap(({ id, status = "unknown", buyer, reference, lines, created_at, expires_at, payment }) => {
@@ -123,7 +124,11 @@ export function exportView() {
     if (value === "places" && !sku.text()) throw sku.wrong("Name the sale that has the line.");
     const [lines, sign] = [/** @type {string[]} */ ([]), separator.text()];
     const name = `${[value, slug(sku.text()), wallTime(now()).slice(0, 10)].filter(Boolean).join("-")}.csv`;
-    for await (const rows of pages({ sku: sku.text(), status: status.text(), ...times })) {
+    let warning = "";
+    const warn = (/** @type {string} */ text) => {
+      warning = ` ${text}`;
+    };
+    for await (const rows of pages({ sku: sku.text(), status: status.text(), ...times, warn })) {
       if (!exporting.element.isConnected) return;
       for (const row of rows) lines.push(csvRow(row, sign));
       if (lines.length > MAX_EXPORT_ROWS + 1)
@@ -131,7 +136,7 @@ export function exportView() {
       say(progress, `${counted(lines.length - 1, "row")} so far…`);
     }
     download(name, lines);
-    say(progress, `${name} has ${counted(lines.length - 1, "row")}.`);
+    say(progress, `${name} has ${counted(lines.length - 1, "row")}.${warning}`);
   }
 
   const exporting = form("Download the CSV file", [card("A file for your spreadsheet", what.element, pair(sku, separator), ofOrders)], () =>

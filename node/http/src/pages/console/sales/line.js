@@ -31,6 +31,7 @@ export async function lineTab(row, sku) {
       .at(-1);
     if (!may("setLine")) return only("This sale has no line. Its units go to the first who order.");
     if (isIncomplete(row)) return only("A line can be set up when the sale has all its items.");
+    if (isDraft(row)) return only("Schedule the sale first, in its settings. The shop page lets nobody join the line of a draft.");
     if (row.goods > MAX_LINE_SKUS) return only(`A sale with a line can have at most ${MAX_LINE_SKUS} items. This one has ${row.goods}.`);
     if (ends && Date.parse(ends) > now())
       return only(`A line can be set up when the presales are over: ${fullMoment(ends)}. Or remove them.`);

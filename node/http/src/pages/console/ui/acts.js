@@ -28,16 +28,20 @@ export function ask(act) {
   const asking = form(act.confirm, [texts, fields], run, back);
   // The user may have closed the dialog meanwhile, or opened another.
   const isShown = () => dialog.open && asking.element.isConnected;
+  let isUncertain = false;
 
   async function run() {
     try {
       announce(await act.run(key));
       if (isShown()) dialog.close();
     } catch (error) {
+      // "Not now" says nothing about an earlier attempt.
+      if (isFailure(error) && isUncertain && error.status >= 429) error.isUnknown = true;
       if (!isShown())
         return announce(`${act.confirm}: ${isFailure(error) && error.isUnknown ? "the outcome is unknown." : explained(error)}`);
       // The next attempt must be the same request.
       if (isFailure(error) && error.isUnknown) {
+        isUncertain = true;
         asking.submit.focus();
         fields.disabled = true;
       }
