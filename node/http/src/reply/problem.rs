@@ -44,7 +44,8 @@ pub(crate) fn of_refusal(
         Refusal::Closed { sku } => about(ProblemType::Closed, sku, &|name| format!("The sale of {name} is closed."))
             .with(|problem| (problem.opens_at, problem.server_time) = (opens_at(sku).map(|at| Time(at.0)), Some(Time(stamp.0)))),
         Refusal::BuyerLimit { sku, limit, bought } => about(ProblemType::BuyerLimit, sku, &|name| {
-            format!("A buyer may have {limit} of {name}, and this one already has {bought}. Ask for fewer.")
+            let advice = if bought < limit { " Ask for fewer." } else { "" };
+            format!("A buyer may have {limit} of {name}, and this one already has {bought}.{advice}")
         })
         .with(|problem| (problem.limit, problem.bought) = (Some(limit.into()), Some(bought.into()))),
         Refusal::Refilling { sku } => {

@@ -47,7 +47,10 @@ fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
     let Some(view) = inventory.view(sku, None).filter(|view| is_out_of_bounds && reply::is_unlimited(view, &inventory)) else {
         return refusal;
     };
-    let detail = format!("The SKU has no limit. To give it one, adjust by the wanted stock minus {}.", view.stock);
+    let detail = format!(
+        "The SKU has no limit. To give it one, run `holdfast sku set --stock`, or adjust by the wanted stock minus {}.",
+        view.stock
+    );
     refusal.with(|problem| (problem.pointer, problem.detail) = (Some("/delta".to_owned()), detail.into()))
 }
 
