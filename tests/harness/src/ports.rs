@@ -1,6 +1,8 @@
 //! Finds free ports.
 
+use std::collections::VecDeque;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, bail};
 
@@ -10,6 +12,11 @@ const RANGE: std::ops::Range<u16> = 18_000..32_000;
 
 /// Random ports to try for each port wanted.
 const TRIES: usize = 200;
+
+/// So many of the last ports are not given again: their node may be down for a while, and its buyers would reach another test's cluster.
+const REMEMBERED: usize = 600;
+
+static GIVEN: Mutex<VecDeque<u16>> = Mutex::new(VecDeque::new());
 
 /// `count` different local addresses that were free a moment ago.
 pub fn free(count: usize) -> Result<Vec<SocketAddr>> {
@@ -23,10 +30,7 @@ fn bound(count: usize) -> Result<Vec<TcpListener>> {
         if kept.len() == count {
             break;
         }
-        let port = rand::random_range(RANGE);
-        if let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
-            kept.push(listener);
-        }
+        kept.extend(claim(&[rand::random_range(RANGE)]).into_iter().flatten());
     }
     if kept.len() < count {
         bail!("no {count} free ports in {RANGE:?}");
@@ -43,11 +47,22 @@ fn bound_base(nodes: u16) -> Result<(u16, Vec<TcpListener>)> {
     for _ in 0..TRIES {
         let base = rand::random_range(RANGE) / 100 * 100;
         let wanted = (1..=nodes).flat_map(|n| (0..3).map(move |part| base + 10 * n + part));
-        if let Ok(kept) = wanted.map(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, port))).collect() {
+        if let Some(kept) = claim(&wanted.collect::<Vec<_>>()) {
             return Ok((base, kept));
         }
     }
     bail!("no free base port in {RANGE:?}")
+}
+
+/// Binds all of these ports, or none.
+fn claim(ports: &[u16]) -> Option<Vec<TcpListener>> {
+    let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
+    let bind = |port: &u16| if given.contains(port) { None } else { TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).ok() };
+    let kept = ports.iter().map(bind).collect::<Option<_>>()?;
+    given.extend(ports);
+    let forgotten = given.len().saturating_sub(REMEMBERED);
+    given.drain(..forgotten);
+    Some(kept)
 }
 
 #[cfg(test)]
@@ -65,6 +80,11 @@ mod tests {
     fn free_ports_differ_and_can_be_bound() {
         let found = ports(&bound(9).unwrap());
         assert!(found.len() == 9 && found.iter().all(|port| RANGE.contains(port)), "{found:?}");
+    }
+
+    #[test]
+    fn the_port_of_a_node_that_is_down_is_not_given_again() {
+        assert!(claim(&[free(1).unwrap()[0].port()]).is_none());
     }
 
     #[test]
