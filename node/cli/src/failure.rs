@@ -10,7 +10,7 @@ use thiserror::Error;
 
 use crate::endpoints::{KEY_VARIABLE, credential};
 use crate::output::counted;
-use crate::sale::advice;
+use crate::sale_advice;
 
 /// The api listener answers the calls of operators with `not-found`.
 const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
@@ -102,7 +102,7 @@ impl Failure {
                 } else if problem.kind() == Some(ProblemType::NotFound) {
                     format!(" {CHECK_ADMIN}")
                 } else {
-                    advice::of(problem).map(|advice| format!(" {advice}")).unwrap_or_default()
+                    sale_advice::of(problem).map(|advice| format!(" {advice}")).unwrap_or_default()
                 };
                 format!("refused, {name}: {}{way_out}", problem.detail)
             }

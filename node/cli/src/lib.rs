@@ -28,6 +28,7 @@ pub mod output;
 mod presale;
 pub mod progress;
 mod sale;
+mod sale_advice;
 mod screen;
 pub mod sku;
 mod spreadsheet;

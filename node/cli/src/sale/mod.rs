@@ -1,6 +1,5 @@
 //! `holdfast sale`: gives many SKUs one limit, one capacity and one opening.
 
-pub(crate) mod advice;
 mod goods;
 mod show;
 

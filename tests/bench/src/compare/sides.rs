@@ -94,14 +94,14 @@ pub async fn keys(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
 /// Orders of twelve sizes in a sale with a capacity and a limit ÷ those of a plain SKU with the same limit, on all three nodes.
 pub async fn sales(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let sides = [Holdfast::start(turn, &asked.holdfast).await?, Holdfast::start(turn, &asked.holdfast).await?];
-    let (size, limit) = (|buyer: u32| format!("size-{:02}", buyer % 12), 1_000);
+    let (goods, limit) = (|buyer: u32| format!("size-{:02}", buyer % 12), 1_000);
     create_sku_with(sides[0].admin(), &json!({ "sku": "sale", "kind": "sale", "stock": STOCK, "per_buyer_limit": limit })).await?;
     for number in 0..12 {
-        create_sku_with(sides[0].admin(), &json!({ "sku": size(number), "sale": "sale", "stock": STOCK })).await?;
+        create_sku_with(sides[0].admin(), &json!({ "sku": goods(number), "sale": "sale", "stock": STOCK })).await?;
     }
     create_sku_with(sides[1].admin(), &json!({ "sku": "plain-1", "stock": STOCK, "per_buyer_limit": limit })).await?;
     granted(sides[1].admin(), "plain-1", Holdfast::NODES.into()).await?;
-    let requests = [prepare(|buyer| Some(order_of(&size(buyer), buyer, "")))?, prepare(|buyer| Some(order_of("plain-1", buyer, "")))?];
+    let requests = [prepare(|buyer| Some(order_of(&goods(buyer), buyer, "")))?, prepare(|buyer| Some(order_of("plain-1", buyer, "")))?];
     let side = async |side: usize| send(&sides[side].subject(System::Spread)?, &requests[side], SALE_CONNECTIONS, asked.seconds).await;
     let (pairs, what) = (warm(asked, side).await?, "in a sale ÷ of a plain SKU");
     let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.85)));

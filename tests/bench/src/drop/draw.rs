@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::{Plan, SALE, Stage, crowd, name_of, wishes};
 
-const SERVED_WITHIN: Duration = Duration::from_secs(600);
+const SERVED_WITHIN: Duration = Duration::from_mins(10);
 
 /// Prints the figures. Fails if a promise is broken.
 pub async fn by_draw(turn: &Turn, program: &str, plan: Plan, joining: Duration) -> Result<()> {

@@ -79,7 +79,7 @@ impl Stage {
 
     /// Waits for the opening, and kills the leader.
     async fn open(&mut self) -> Result<()> {
-        tokio::time::sleep_until((self.opening - Duration::from_secs(1)).into()).await;
+        tokio::time::sleep(self.opening.saturating_duration_since(Instant::now() + Duration::from_secs(1))).await;
         let leader = self.cluster.leader().await?;
         ensure!(Instant::now() < self.opening, "the opening came too soon");
         tokio::time::sleep_until(self.opening.into()).await;
