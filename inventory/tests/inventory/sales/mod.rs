@@ -144,7 +144,7 @@ fn a_wrong_choice_is_refused_by_name() {
     let [tour, other] = [(); 2].map(|()| world.add_sale(0, None).unwrap());
     let [own, strange] = [tour, other].map(|sale| world.add_goods(1, sale).unwrap());
     let plain = world.create("plain", 0, SettingsPatch::default());
-    [tour, plain].into_iter().for_each(|sku| assert!(world.set_line(sku, ARRIVAL).is_ok()));
+    assert_eq!([tour, plain].map(|sku| world.set_line(sku, ARRIVAL)), [Ok(tour), Ok(plain)]);
     for (sku, choices, refusal) in [
         (tour, &[][..], Refusal::NoChoice { sku: tour }),
         (tour, &[own, strange], Refusal::NotAChoice { sku: strange, sale: tour }),

@@ -7,11 +7,12 @@ impl Model {
         let plain = match command.clone() {
             OperatorCommand::SetPolicy(set) => return CommandOutcome::Policy(self.set_policy(&set)),
             OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
-            OperatorCommand::CreateSkuWith { .. } => return CommandOutcome::Done,
             OperatorCommand::PatchSkuWith { patch, options } => return CommandOutcome::Sku(self.arrange(index, &patch, &options)),
             OperatorCommand::Member(command) if self.level >= Level::ACCESS => Command::Member(command),
             OperatorCommand::Member(_) => return CommandOutcome::Member(Err(MemberRefusal::Level)),
-            OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => return CommandOutcome::Done,
+            OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) | OperatorCommand::CreateSkuWith { .. } => {
+                return CommandOutcome::Done;
+            }
             _ if self.level < Level::ACCESS => return CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)),
             OperatorCommand::CreateSku { create, more } => Command::CreateSkuWith { create, more },
             OperatorCommand::PatchSku { patch, more } => Command::PatchSkuWith { patch, more },

@@ -20,7 +20,9 @@ impl Model {
         for goods in ids().filter(|sku| self.lies_in(*sku, of) && !self.skus[sku.0 as usize].is_sale) {
             let path: Vec<usize> = ids().filter(|sale| self.lies_in(goods, *sale)).map(|sale| sale.0 as usize).collect();
             while path.iter().all(|at| free[*at] > 0) {
-                path.iter().for_each(|at| free[*at] -= 1);
+                for at in &path {
+                    free[*at] -= 1;
+                }
                 sold += 1;
             }
         }
