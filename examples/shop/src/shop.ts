@@ -16,10 +16,10 @@ const checkout = await Checkout.start({ port: PORT + 1, noticeUrl: `${HOME}notic
 async function show(call: Call): Promise<Response> {
   const user = userOf(call);
   const sale = await holdfast.skus.availability(SALE);
-  // The cluster knows what she has, so every tab and device shows the same.
-  const has = user && (await holdfast.holdings(SALE, { token: await signBuyerToken(KEY, { buyer: user.id }) }));
+  // The cluster knows what she has, so every tab and device shows the same. A busy node sheds this call first: then show the sizes.
+  const has = user && (await holdfast.holdings(SALE, { token: await signBuyerToken(KEY, { buyer: user.id }) }).catch(console.error));
   const refunds = user ? checkout.refundsOf(user.id) : [];
-  return front({ sale, price: PRICE, user, order: has?.orders[0], refunds, note: call.field("note") });
+  return front({ sale, price: PRICE, user, order: has ? has.orders[0] : undefined, refunds, note: call.field("note") });
 }
 
 async function hold(call: Call, user: User): Promise<Response> {

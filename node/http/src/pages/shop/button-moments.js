@@ -15,7 +15,7 @@ function presaleText() {
   if (myPresale()) return t("presaleSoldOut");
   if (!first) return "";
   const when = msOf(first.opens_at) > now() ? t("presaleFrom", { time: whenText(msOf(first.opens_at)) }) : t("presaleRuns");
-  return sentences(when, session.state === "out" ? t("presaleSignIn") : session.buyer && t("presaleNotYours"));
+  return sentences(when, session.state === "out" ? t("presaleSignIn") : session.state === "in" && t("presaleNotYours"));
 }
 
 /** @param {Availability} sale @returns {Moment} */

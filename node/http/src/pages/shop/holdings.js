@@ -36,6 +36,8 @@ export async function readHoldings() {
   const { status, kind, body } = await call("GET", `me/${skuPath(page.sku)}`);
   const mayPass = kind !== "not-passed-on" && (status === 0 || status === 429 || status >= 500 || (status === 401 && !holdings.due));
   holdings.due = now() + (mayPass ? HOLDINGS_RETRY_MS : HOLDINGS_LAST_MS * (1 + Math.random() / 2));
+  // An answer from before this step of the line may lack a place that she took on another device.
+  holdings.areKnown &&= stage === holdings.askedAt;
   holdings.askedAt = stage;
   if (status !== 200 || body.buyer !== session.buyer) return;
   /** @type {Order[]} */

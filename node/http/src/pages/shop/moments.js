@@ -67,8 +67,9 @@ function paidMoment(paid) {
 
 function canOrderMore() {
   const { sale } = page;
-  // A line gives a buyer with a live order the same place again.
-  return Boolean(sale?.available && !hasLine() && !isOver(sale) && !sale.stopped && myUnits() < (sale.per_buyer_limit ?? Infinity));
+  // A line gives a winner the same place again, but a buyer of the presale may join it.
+  const hasWay = hasLine() ? holdings.areKnown && myPlace()?.status !== "served" : sale?.available;
+  return Boolean(sale && hasWay && !isOver(sale) && !sale.stopped && myUnits() < (sale.per_buyer_limit ?? Infinity));
 }
 
 /** Puts the button to sleep for a visitor who cannot use it. @param {Moment} open @returns {Moment} */
