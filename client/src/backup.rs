@@ -54,7 +54,7 @@ impl Client {
             };
             endpoints.fail_over(position);
             if !pace.pause(None).await {
-                return Err(give_up(&call, Fate::Settled, answered, detail));
+                return Err(give_up(&call, Fate::Settled, None, answered, detail));
             }
         }
     }

@@ -13,6 +13,7 @@ use crate::cluster_clock::millis;
 use crate::endpoints::{Authority, Listener};
 use crate::fate::{Effect, Fate};
 use crate::pace::Pace;
+use crate::successes::Identity;
 use crate::transport::{Fault, NodeRequest, Reply};
 use crate::verdict::{AnswerContext, Verdict, judge};
 use crate::{Client, ClientError};
@@ -26,6 +27,14 @@ pub(crate) struct Call {
     pub(crate) request: NodeRequest,
     /// How long the node is asked to delay its answer.
     pub(crate) wait: Duration,
+    /// What makes another call a repetition of this one, if that is not the same request.
+    pub(crate) identity: Option<Identity>,
+}
+
+/// What every success of a bounded call has.
+#[derive(serde::Deserialize)]
+struct Indexed {
+    index: u64,
 }
 
 /// One attempt and its result.
@@ -38,13 +47,13 @@ impl Call {
     /// A call that only reads.
     pub(crate) fn read(listener: Listener, target: String) -> Self {
         let request = NodeRequest { method: Method::GET, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, effect: Effect::None, key: None, request, wait: Duration::ZERO }
+        Self { listener, effect: Effect::None, key: None, request, wait: Duration::ZERO, identity: None }
     }
 
     /// A call that changes something.
     pub(crate) fn write(listener: Listener, effect: Effect, target: String) -> Self {
         let request = NodeRequest { method: Method::POST, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, effect, key: None, request, wait: Duration::ZERO }
+        Self { listener, effect, key: None, request, wait: Duration::ZERO, identity: None }
     }
 
     /// The same call with a JSON body.
@@ -72,12 +81,22 @@ impl Client {
     /// return, or if the call is dropped, it includes those of this one.
     pub(crate) async fn reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
         let mut pace = Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait);
+        let (successes, request) = (&self.shared.successes, &call.request);
+        let same_request = || successes.identify((&request.method, &request.target, &call.key, &request.body));
+        let identity = call.identity.or_else(|| (call.effect == Effect::Bounded).then(same_request));
+        let mut succeeded_at = None;
         loop {
             let before = *fate;
             let attempt = self.attempt(call, pace.attempt_deadline() + call.wait, |effect, until| fate.note_sent(effect, until)).await?;
+            succeeded_at = succeeded_at.max(identity.and_then(|identity| successes.index_of(identity)));
             let (wait, problem, detail) = match attempt.answer {
                 Ok(reply) if reply.status.is_success() => {
                     *fate = Fate::Settled;
+                    if let Some(identity) = identity
+                        && let Ok(Indexed { index }) = serde_json::from_slice(&reply.body)
+                    {
+                        successes.note(identity, index);
+                    }
                     return Ok(reply);
                 }
                 Ok(reply) => {
@@ -88,6 +107,7 @@ impl Client {
                         apply_before: attempt.apply_before,
                         stamp: reply.stamp_ms(),
                         retry_after: reply.retry_after(),
+                        succeeded_at,
                     };
                     match judge(&problem, context, fate) {
                         Verdict::Refused => return Err(ClientError::Refused(Box::new(problem))),
@@ -103,7 +123,7 @@ impl Client {
             };
             tracing::debug!(target = call.request.target, detail, "retrying");
             if !pace.pause(wait).await {
-                return Err(give_up(call, *fate, problem, detail));
+                return Err(give_up(call, *fate, succeeded_at, problem, detail));
             }
         }
     }
@@ -178,9 +198,9 @@ impl Client {
     }
 }
 
-/// The error of a call that ran out of time or retries.
-pub(crate) fn give_up(call: &Call, fate: Fate, problem: Option<Problem>, detail: String) -> ClientError {
-    if fate.is_settled() {
+/// The error of a call that ran out of time or retries. A request that has succeeded before is never said to have had no effect.
+pub(crate) fn give_up(call: &Call, fate: Fate, succeeded_at: Option<u64>, problem: Option<Problem>, detail: String) -> ClientError {
+    if fate.is_settled() && succeeded_at.is_none() {
         ClientError::Unavailable { problem: problem.map(Box::new), detail }
     } else {
         ClientError::Unknown { key: call.key.clone(), until_ms: fate.until_ms(), detail }

@@ -8,6 +8,7 @@ use http::HeaderValue;
 use crate::cluster_clock::ClusterClock;
 use crate::endpoints::{Endpoints, Listener};
 use crate::pace::RetryBudget;
+use crate::successes::Successes;
 use crate::transport::Transport;
 use crate::{ClientConfig, ClientError, Trust};
 
@@ -25,6 +26,7 @@ pub(crate) struct Shared {
     pub(crate) transport: Transport,
     pub(crate) clock: ClusterClock,
     pub(crate) budget: RetryBudget,
+    pub(crate) successes: Successes,
     api: Endpoints,
     admin: Endpoints,
 }
@@ -41,6 +43,7 @@ impl Client {
         let (api, admin) = (Endpoints::parse(&config.api)?, Endpoints::parse(&config.admin)?);
         let trust = if api.has_tls() || admin.has_tls() { config.trust.clone() } else { Trust::nobody() };
         let shared = Shared {
+            successes: Successes::default(),
             transport: Transport::new(&config, trust.settings()?),
             clock: ClusterClock::default(),
             budget: RetryBudget::new(&config),

@@ -8,6 +8,7 @@ use thiserror::Error;
 
 use crate::cluster_clock::millis;
 use crate::fate::Fate;
+use crate::successes::{Identity, Successes};
 
 /// An idempotency key: a request with the same key happens at most once.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -137,6 +138,11 @@ impl OrderDraft {
     /// Its idempotency key.
     pub fn key(&self) -> &IdempotencyKey {
         &self.key
+    }
+
+    /// Each buyer has keys of their own, and a key is the same in a batch.
+    pub(crate) fn identity(&self, successes: &Successes) -> Identity {
+        successes.identify((&self.buyer, &self.key))
     }
 
     pub(crate) fn body(&self) -> NewOrder<'_> {

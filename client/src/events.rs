@@ -160,7 +160,7 @@ impl EventStream {
                 }
             };
             if !pace.pause(wait).await {
-                return Err(give_up(&call, Fate::Settled, problem, detail));
+                return Err(give_up(&call, Fate::Settled, None, problem, detail));
             }
         }
     }
@@ -172,6 +172,10 @@ impl EventStream {
             return Err(ClientError::Usage { detail: "no address is configured for this feed".into() });
         };
         let error = match timeout_at(deadline, self.client.shared.transport.open(node, &call.request)).await {
+            Ok(Ok(answer)) if answer.status().is_success() && !is_feed(answer.headers()) => {
+                endpoints.fail_over(place);
+                return Err(ClientError::Protocol { detail: format!("{node} answered with another content type than the feed has") });
+            }
             Ok(Ok(answer)) if answer.status().is_success() => match self.cluster_of(node, answer.headers(), deadline).await {
                 Ok(id) => return Ok(Ok((Connection { place, body: answer.into_body(), reader: FeedReader::default() }, id))),
                 Err(error) => error,
@@ -203,6 +207,11 @@ impl EventStream {
             Err(Fault::NotSent(detail) | Fault::NoAnswer(detail)) => Err(OpenError::Fault(detail)),
         }
     }
+}
+
+/// A proxy's page has no events, so it would look like a feed that stays silent for ever.
+fn is_feed(head: &HeaderMap) -> bool {
+    head.get(http::header::CONTENT_TYPE).is_none_or(|kind| kind.as_bytes().starts_with(headers::EVENT_STREAM.as_bytes()))
 }
 
 /// Why a connection could not be opened.

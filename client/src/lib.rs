@@ -89,7 +89,8 @@
 //! # How it works
 //!
 //! Each attempt to place or change an order names the cluster time until which it may be applied (`Apply-Before`). A refusal is final once
-//! its stamp has reached that time for every earlier unanswered attempt; until then the client keeps asking. Retries use exponential
+//! its stamp has reached that time for every earlier unanswered attempt; until then the client keeps asking. It also asks again
+//! if a node that lags refuses what has just succeeded. Retries use exponential
 //! pauses with full jitter, honour `Retry-After`, and are bounded in time for each call and in number for each client.
 //!
 //! *Architecture invariant:* depends on the contract (`holdfast-api`) and on nothing of the server. Reads no wall clock: it learns cluster
@@ -99,7 +100,7 @@
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
 //! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `cluster`, `access`, `events` | the calls |
-//! | `call`, `verdict`, `fate`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
+//! | `call`, `verdict`, `fate`, `successes`, `pace` | one call over many attempts: judge an answer, track open attempts and recent successes, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
 //! | `line`, `draw` | the calls of lines; recomputes a draw |
@@ -133,6 +134,7 @@ mod place_many;
 mod sales;
 mod skus;
 mod sse;
+mod successes;
 mod transport;
 mod trust;
 mod verdict;

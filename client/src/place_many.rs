@@ -9,6 +9,7 @@ use crate::call::{Attempt, Call, give_up, read_body, read_problem};
 use crate::endpoints::Listener;
 use crate::fate::{Effect, Fate};
 use crate::pace::Pace;
+use crate::successes::Successes;
 use crate::transport::{Fault, Reply};
 use crate::verdict::{AnswerContext, Verdict, judge};
 use crate::{Client, ClientError, OrderDraft};
@@ -21,12 +22,15 @@ struct DraftState {
     result: Option<Result<Order, ClientError>>,
     /// The last failure.
     last: (Option<Problem>, String),
+    /// The log index at which another call has just placed it.
+    succeeded_at: Option<u64>,
 }
 
 /// A batch in progress: `drafts` and `states` have the same order.
 struct Batch<'a> {
     drafts: &'a mut [OrderDraft],
     states: Vec<DraftState>,
+    successes: &'a Successes,
     /// Longest pause that the last answer asked for.
     wait: Option<Duration>,
     /// Time in which another attempt may start.
@@ -43,7 +47,7 @@ impl Client {
             return Err(ClientError::Usage { detail });
         }
         let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
-        let mut batch = Batch::new(drafts);
+        let mut batch = Batch::new(drafts, &self.shared.successes);
         loop {
             let call = batch.call()?;
             let attempt = self.attempt(&call, pace.attempt_deadline(), |effect, until| batch.note_sent(effect, until)).await?;
@@ -56,10 +60,10 @@ impl Client {
 }
 
 impl<'a> Batch<'a> {
-    fn new(drafts: &'a mut [OrderDraft]) -> Self {
-        let state = |draft: &OrderDraft| DraftState { before: draft.fate, result: None, last: (None, String::new()) };
+    fn new(drafts: &'a mut [OrderDraft], successes: &'a Successes) -> Self {
+        let state = |draft: &OrderDraft| DraftState { before: draft.fate, result: None, last: (None, String::new()), succeeded_at: None };
         let states = drafts.iter().map(state).collect();
-        Self { drafts, states, wait: None, left: Duration::ZERO }
+        Self { drafts, states, successes, wait: None, left: Duration::ZERO }
     }
 
     fn is_done(&self) -> bool {
@@ -87,6 +91,10 @@ impl<'a> Batch<'a> {
 
     fn take(&mut self, attempt: Attempt, left: Duration) {
         (self.wait, self.left) = (None, left);
+        let successes = self.successes;
+        for (draft, state) in self.open() {
+            state.succeeded_at = state.succeeded_at.max(successes.index_of(draft.identity(successes)));
+        }
         match attempt.answer {
             Ok(reply) if reply.status.is_success() => self.take_results(&reply, attempt.apply_before),
             Ok(reply) => {
@@ -129,19 +137,22 @@ impl<'a> Batch<'a> {
     /// Judges the problem that `next` returns for each open draft; `None` means that the order was accepted.
     fn take_problems(&mut self, reply: &Reply, apply_before: Option<u64>, mut next: impl FnMut(&mut DraftState) -> Option<Problem>) {
         let (stamp, retry_after) = (reply.stamp_ms(), reply.retry_after());
-        let (mut longest, left) = (None, self.left);
+        let (mut longest, left, successes) = (None, self.left, self.successes);
         for (draft, state) in self.open() {
             let Some(problem) = next(state) else {
                 draft.fate = Fate::Settled;
+                if let Some(Ok(order)) = &state.result {
+                    successes.note(draft.identity(successes), order.index);
+                }
                 continue;
             };
-            let stamp = problem.stamp_ms.or(stamp);
-            let context = AnswerContext { before: state.before, effect: Effect::Bounded, apply_before, stamp, retry_after };
+            let (stamp, succeeded_at) = (problem.stamp_ms.or(stamp), state.succeeded_at);
+            let context = AnswerContext { before: state.before, effect: Effect::Bounded, apply_before, stamp, retry_after, succeeded_at };
             match judge(&problem, context, &mut draft.fate) {
                 Verdict::Refused => state.result = Some(Err(ClientError::Refused(Box::new(problem)))),
                 Verdict::Invalid => state.result = Some(Err(ClientError::Protocol { detail: problem.to_string() })),
                 // One buyer who must wait for minutes does not end the retries of the others.
-                Verdict::Retry { wait: Some(wait) } if wait >= left && draft.fate.is_settled() => {
+                Verdict::Retry { wait: Some(wait) } if wait >= left && draft.fate.is_settled() && succeeded_at.is_none() => {
                     state.result = Some(Err(ClientError::Unavailable { detail: problem.to_string(), problem: Some(Box::new(problem)) }));
                 }
                 Verdict::Retry { wait } => {
@@ -159,7 +170,7 @@ impl<'a> Batch<'a> {
             state.result.unwrap_or_else(|| {
                 let (problem, detail) = state.last;
                 let call = Call { key: Some(draft.key.as_str().to_owned()), ..call.clone() };
-                Err(give_up(&call, draft.fate, problem, detail))
+                Err(give_up(&call, draft.fate, state.succeeded_at, problem, detail))
             })
         });
         finished.collect()

@@ -34,6 +34,8 @@ pub(crate) struct AnswerContext {
     pub(crate) stamp: Option<u64>,
     /// The `Retry-After` header.
     pub(crate) retry_after: Option<Duration>,
+    /// The log index at which the same request has just succeeded.
+    pub(crate) succeeded_at: Option<u64>,
 }
 
 /// Judges `problem`. On entry `fate` includes this attempt; removes it if it certainly had no effect.
@@ -55,6 +57,10 @@ pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) 
     if !problem.certainly_no_effect() && context.effect != Effect::None {
         return Verdict::Invalid;
     }
+    if problem.index.zip(context.succeeded_at).is_some_and(|(refused_at, succeeded_at)| refused_at < succeeded_at) {
+        // This node has not applied the success yet.
+        return Verdict::Retry { wait: None };
+    }
     if fate.is_settled_at(context.stamp) {
         *fate = Fate::Settled;
         return Verdict::Refused;
@@ -69,7 +75,7 @@ mod tests {
     use super::*;
 
     fn context(before: Fate, stamp: Option<u64>) -> AnswerContext {
-        AnswerContext { before, effect: Effect::Bounded, apply_before: Some(100), stamp, retry_after: None }
+        AnswerContext { before, effect: Effect::Bounded, apply_before: Some(100), stamp, retry_after: None, succeeded_at: None }
     }
 
     fn sold_out() -> Problem {

@@ -1,0 +1,74 @@
+//! The requests that have just succeeded, each with its log index.
+//!
+//! A node may lag behind the one that answered. It then refuses a repetition, for example with `sold-out`, although the order exists. Its
+//! refusal names a lower index, which is how the client knows to ask again.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, Hash, RandomState};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use tokio::time::Instant;
+
+use crate::limits::{MAX_SUCCESSES, SUCCESS_KEPT};
+
+/// Equal for requests that repeat each other. A collision costs only a retry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Identity(u64);
+
+#[derive(Debug, Default)]
+pub(crate) struct Successes {
+    hasher: RandomState,
+    periods: Mutex<Periods>,
+}
+
+/// The successes since `turned_at`, and those of the period before.
+#[derive(Debug, Default)]
+struct Periods {
+    recent: HashMap<Identity, u64>,
+    older: HashMap<Identity, u64>,
+    turned_at: Option<Instant>,
+}
+
+impl Successes {
+    pub(crate) fn identify(&self, request: impl Hash) -> Identity {
+        Identity(self.hasher.hash_one(request))
+    }
+
+    pub(crate) fn note(&self, request: Identity, index: u64) {
+        self.current().recent.insert(request, index);
+    }
+
+    /// The log index of a recent success.
+    pub(crate) fn index_of(&self, request: Identity) -> Option<u64> {
+        let periods = self.current();
+        periods.recent.get(&request).or(periods.older.get(&request)).copied()
+    }
+
+    fn current(&self) -> MutexGuard<'_, Periods> {
+        let mut periods = self.periods.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
+        let age = now - *periods.turned_at.get_or_insert(now);
+        if age >= SUCCESS_KEPT || periods.recent.len() >= MAX_SUCCESSES {
+            let recent = std::mem::take(&mut periods.recent);
+            periods.older = if age < 2 * SUCCESS_KEPT { recent } else { HashMap::new() };
+            periods.turned_at = Some(now);
+        }
+        periods
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_success_outlasts_one_period_and_not_two() {
+        let successes = Successes::default();
+        let (ours, other) = (successes.identify("a"), successes.identify("b"));
+        successes.note(ours, 7);
+        for kept in [Some(7), None] {
+            successes.periods.lock().unwrap().turned_at = Instant::now().checked_sub(SUCCESS_KEPT);
+            assert_eq!((successes.index_of(ours), successes.index_of(other)), (kept, None));
+        }
+    }
+}
