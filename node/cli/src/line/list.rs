@@ -3,7 +3,7 @@
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery};
+use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery, TicketFate};
 
 use super::show::{choices, status};
 use crate::endpoints::Endpoints;
@@ -122,9 +122,25 @@ impl ExportArgs {
 /// What the shop's mail should tell the buyer.
 fn result(shown: &LinePlace) -> &'static str {
     match shown.place.status {
+        PlaceStatus::Served if shown.fate == Some(TicketFate::Expired) => "expired",
+        PlaceStatus::Served if shown.fate == Some(TicketFate::Returned) => "returned",
         PlaceStatus::Served => "won",
         PlaceStatus::Waiting if !shown.is_final => "waiting",
         PlaceStatus::Waiting | PlaceStatus::OverLimit => "lost",
         PlaceStatus::Left => "left",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_place_that_still_has_its_order_has_won() {
+        const PLACE: &str =
+            r#""id":"p","status":"served","sku":"cap","buyer":"ann","quantity":1,"confirm":false,"ticket":0,"receipt":"","index":1"#;
+        for (fate, said) in [("held", "won"), ("paid", "won"), ("served", "won"), ("expired", "expired"), ("returned", "returned")] {
+            assert_eq!(result(&serde_json::from_str(&format!(r#"{{{PLACE},"fate":"{fate}"}}"#)).unwrap()), said);
+        }
     }
 }

@@ -62,9 +62,22 @@ impl SetArgs {
         line.max_places = self.max_places.or(line.max_places);
         line.any_name = self.any_name;
         let board = client.put_line(&self.sku, &line).await?;
+        if let Some(warning) = late_draw(&self.sku, board.board.opens_at, line.draw_at) {
+            output::warning(&warning);
+        }
         warn_without_limit(&client, &self.sku).await;
         Ok(board)
     }
+}
+
+/// A line serves nobody before its draw, and its time is fixed with the first join. So a mistyped date must show at once.
+fn late_draw(name: &str, opens_at: Option<Time>, draw_at: Option<Time>) -> Option<String> {
+    let (opens_at, draw_at) = opens_at.zip(draw_at).filter(|(opens_at, draw_at)| draw_at > opens_at)?;
+    Some(format!(
+        "warning: the opening of {name} is at {opens_at}, but nobody gets a unit before the draw at {draw_at}. Until somebody has \
+         joined you can move the draw: holdfast line set {} --draw-at TIME",
+        word(name)
+    ))
 }
 
 /// A winner can join again once the key of the order is forgotten. From then on only the sale's limit prevents a second win.
@@ -74,5 +87,17 @@ async fn warn_without_limit(client: &Client, name: &str) {
         output::warning(&format!(
             "warning: {name} has no limit per buyer, so a winner can later join and win again. To prevent that: {way_out}"
         ));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_draw_after_the_opening_is_warned_of() {
+        let warning = |opens_at: Option<u64>, draw_at: Option<u64>| late_draw("a cap", opens_at.map(Time), draw_at.map(Time));
+        assert!(warning(Some(5), Some(6)).unwrap().ends_with("holdfast line set 'a cap' --draw-at TIME"));
+        assert_eq!([warning(Some(5), Some(5)), warning(None, Some(6)), warning(Some(5), None)], [None, None, None]);
     }
 }
