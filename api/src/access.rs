@@ -67,7 +67,7 @@ pub struct KeyInfo {
     pub name: String,
     /// Tells apart the keys that the holder had. Never used again.
     pub number: u64,
-    /// What it allows at most: `operator` for a merchant, because the clients of release 0.2.0 know no other word.
+    /// What it allows at most: `operator` for `merchant` and `backup`, because the clients of release 0.2.0 know no other word.
     pub role: KeyRole,
     /// What it allows. Absent from older nodes.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
@@ -141,7 +141,7 @@ pub struct GivenKeyInfo {
     pub name: String,
     /// Its number.
     pub number: u64,
-    /// What it allows at most: `operator` for a merchant, because the clients of release 0.2.0 know no other word.
+    /// What it allows at most: `operator` for `merchant` and `backup`, because the clients of release 0.2.0 know no other word.
     pub role: KeyRole,
     /// What it allows. Absent from older nodes.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]

@@ -65,6 +65,9 @@ pub struct SkuUnits {
     pub held: u64,
     /// Units in confirmed orders.
     pub confirmed: u64,
+    /// Whether it was retired. It still counts towards its sale, and another SKU may have its name.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub retired: bool,
 }
 
 /// Units that one node may sell by itself.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{HistoryGap, Overview};
+use crate::{HistoryGap, LastErasure, NodeFacts, Overview};
 
 /// Answer to `GET /v1/cluster/health`. The answering node asks every member, and needs no leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -18,6 +18,9 @@ pub struct ClusterHealth {
     /// What an operator should look at in the sales, as sentences: draws that are overdue, or can serve nobody.
     #[serde(default)]
     pub alarms: Vec<String>,
+    /// The latest erasure of a buyer, if there was one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_erasure: Option<LastErasure>,
 }
 
 /// What a member says about itself.
@@ -39,6 +42,9 @@ pub struct MemberHealth {
     /// What else an operator should look at on this member, as sentences.
     #[serde(default)]
     pub alarms: Vec<String>,
+    /// Its set-up and its machine. Absent if it did not answer, or runs an older build.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub facts: Option<NodeFacts>,
 }
 
 /// Answer to `GET /v1/overview`: the fields of an [`Overview`], and the health of the members.

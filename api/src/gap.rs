@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::order::metadata;
+use crate::order::{is_false, metadata};
 use crate::{ChangeEvent, Event, EventId, FeedChange, Line, Metadata, OrderInfo, OrderStatus, Time};
 
 /// Log entries whose events are missing: orders, changes of their status, and acts of operators.
@@ -51,6 +51,9 @@ pub struct UnknownOrder {
     /// The id of the payment that confirmed the order, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
+    /// Whether the buyer was erased. Then `buyer` is empty.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub erased: bool,
 }
 
 /// The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost, or of one later event whose
@@ -117,8 +120,8 @@ impl GapList {
 }
 
 impl From<OrderInfo> for UnknownOrder {
-    fn from(OrderInfo { id, buyer, lines, created_at, reference, metadata, payment, .. }: OrderInfo) -> Self {
-        Self { id, buyer, lines, created_at, reference, metadata, payment }
+    fn from(OrderInfo { id, buyer, lines, created_at, reference, metadata, payment, erased, .. }: OrderInfo) -> Self {
+        Self { id, buyer, lines, created_at, reference, metadata, payment, erased }
     }
 }
 

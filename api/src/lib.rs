@@ -14,7 +14,7 @@
 //! |---|---|
 //! | `paths`, `headers`, `limits` | constants |
 //! | `problem_type`, `problem_kind`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
-//! | `sku`, `adjustment`, `audit`, `availability` | stock |
+//! | `sku`, `adjustment`, `audit`, `availability`, `retirement` | stock |
 //! | `sale` | sales over several SKUs, and presales |
 //! | `order`, `batch`, `order_list`, `order_history`, `event` | orders |
 //! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
@@ -22,6 +22,8 @@
 //! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
 //! | `overview`, `sku_table` | what the console shows |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
+//! | `settings`, `node_facts` | the replicated settings; what each node reports of its set-up |
+//! | `erasure` | erasing a buyer |
 //! | `gap` | gaps in the history of orders |
 //! | `compat` | released types that have a successor |
 //! | `backup` | the query of a backup |
@@ -46,6 +48,7 @@ mod cluster;
 mod cluster_health;
 mod compat;
 mod credential;
+mod erasure;
 mod event;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
@@ -58,6 +61,7 @@ pub mod limits;
 mod line;
 mod line_record;
 mod members;
+mod node_facts;
 mod order;
 mod order_history;
 mod order_limits;
@@ -70,8 +74,10 @@ mod problem;
 mod problem_kind;
 mod problem_reference;
 mod problem_type;
+mod retirement;
 mod role;
 mod sale;
+mod settings;
 mod sku;
 mod sku_table;
 mod time;
@@ -90,6 +96,7 @@ pub use cluster::*;
 pub use cluster_health::*;
 pub use compat::*;
 pub use credential::*;
+pub use erasure::*;
 pub use event::*;
 pub use gap::*;
 pub use health::*;
@@ -97,6 +104,7 @@ pub use idempotency_key::*;
 pub use line::*;
 pub use line_record::*;
 pub use members::*;
+pub use node_facts::*;
 pub use order::*;
 pub use order_history::*;
 pub use order_limits::*;
@@ -108,8 +116,10 @@ pub use problem::*;
 pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
+pub use retirement::*;
 pub use role::*;
 pub use sale::*;
+pub use settings::*;
 pub use sku::*;
 pub use sku_table::*;
 pub use time::*;

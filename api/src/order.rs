@@ -96,7 +96,7 @@ impl ConfirmOrder {
     }
 }
 
-/// Body of `POST /v1/orders/{id}/release` and `/cancel`, which may also have none. With lines it requires an `Idempotency-Key`.
+/// Body of `POST /v1/orders/{id}/release`, which may also have none. With lines it requires an `Idempotency-Key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReturnUnits<'a> {
@@ -104,6 +104,33 @@ pub struct ReturnUnits<'a> {
     #[serde(borrow, default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Vec<CreateLine<'a>>, min_items = 1, max_items = 16)]
     pub lines: Option<Vec<CreateLine<'a>>>,
+}
+
+/// Body of `POST /v1/orders/{id}/cancel`, which may also have none. With lines it requires an `Idempotency-Key`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct CancelOrder<'a> {
+    /// The units to return; the order goes on with the rest. Default: all of them.
+    #[serde(borrow, default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[schema(value_type = Vec<CreateLine<'a>>, min_items = 1, max_items = 16)]
+    pub lines: Option<Vec<CreateLine<'a>>>,
+    /// Also cancel an order that was confirmed before the cluster's `cancel_window_ms`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub any_age: bool,
+}
+
+impl<'a> CancelOrder<'a> {
+    /// A cancel of these units, or of all, however old the order is.
+    pub fn any_age(lines: Option<Vec<CreateLine<'a>>>) -> Self {
+        Self { lines, any_age: true }
+    }
+}
+
+impl<'a> From<ReturnUnits<'a>> for CancelOrder<'a> {
+    fn from(units: ReturnUnits<'a>) -> Self {
+        Self { lines: units.lines, any_age: false }
+    }
 }
 
 /// Reads a field that may be absent but not `null`: that would return the whole order.
@@ -129,7 +156,7 @@ pub struct OrderInfo {
     pub id: String,
     /// The order's status.
     pub status: OrderStatus,
-    /// The shop's identifier of the buyer.
+    /// The shop's identifier of the buyer. Empty if the buyer was erased.
     pub buyer: String,
     /// The lines in the order of the request, with every SKU once, and without units that were returned since.
     pub lines: Vec<Line>,
@@ -153,12 +180,16 @@ pub struct OrderInfo {
     /// The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
+    /// Whether the buyer was erased. The order then has no reference, metadata or payment.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub erased: bool,
 }
 
 impl OrderInfo {
     /// An order without its optional fields.
     pub fn new(id: String, status: OrderStatus, buyer: String, lines: Vec<Line>, created_at: Time, node: u64, index: u64) -> Self {
-        Self { id, status, buyer, lines, created_at, expires_at: None, node, index, reference: None, metadata: None, payment: None }
+        let (expires_at, reference, metadata, payment) = (None, None, None, None);
+        Self { id, status, buyer, lines, created_at, expires_at, node, index, reference, metadata, payment, erased: false }
     }
 }
 
@@ -240,6 +271,7 @@ mod tests {
             reference: None,
             metadata: None,
             payment: None,
+            erased: false,
         };
         let text = concat!(
             r#"{"id":"ord1","status":"held","buyer":"b","lines":[{"sku":"tee-m","quantity":2}],"#,

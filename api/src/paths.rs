@@ -12,6 +12,8 @@ pub const ADJUSTMENTS: &str = "/v1/skus/{sku}/adjustments";
 pub const CLOSE: &str = "/v1/skus/{sku}/close";
 /// Resume the sale of a SKU.
 pub const OPEN: &str = "/v1/skus/{sku}/open";
+/// Retire a SKU whose sale is over.
+pub const RETIRE: &str = "/v1/skus/{sku}/retire";
 /// Audit a SKU: where every unit is.
 pub const AUDIT: &str = "/v1/skus/{sku}/audit";
 /// Read how many units of a SKU are left.
@@ -42,6 +44,8 @@ pub const RELEASE: &str = "/v1/orders/{id}/release";
 pub const CANCEL: &str = "/v1/orders/{id}/cancel";
 /// Extend the hold of an order, once.
 pub const EXTEND: &str = "/v1/orders/{id}/extend";
+/// Erase a buyer.
+pub const ERASURES: &str = "/v1/erasures";
 /// The change feed.
 pub const EVENTS: &str = "/v1/events";
 /// Cluster time.
@@ -64,6 +68,8 @@ pub const CLUSTER: &str = "/v1/cluster";
 pub const HEALTH: &str = "/v1/cluster/health";
 /// Accept the gaps in history that no member can fill.
 pub const GAPS: &str = "/v1/cluster/gaps";
+/// Read and change the replicated settings.
+pub const SETTINGS: &str = "/v1/cluster/settings";
 /// Raise the level of the cluster.
 pub const LEVEL: &str = "/v1/cluster/level";
 /// The members of the cluster, with their changes.

@@ -97,6 +97,9 @@ pub struct LinePlace {
     /// In the line of a sale: the choice that a served place got.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub goods: Option<String>,
+    /// Whether the buyer was erased. Then `buyer` is empty.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub erased: bool,
 }
 
 /// Body of `PATCH /v1/places/{place}`.
@@ -141,7 +144,7 @@ impl LowerPlace {
 
 impl From<Place> for LinePlace {
     fn from(place: Place) -> Self {
-        Self { place, fate: None, by: None, order_id: None, choices: Vec::new(), is_final: false, goods: None }
+        Self { place, fate: None, by: None, order_id: None, choices: Vec::new(), is_final: false, goods: None, erased: false }
     }
 }
 

@@ -49,7 +49,7 @@ pub struct Problem {
     pub available: Option<u64>,
     /// `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that the
     /// order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
-    /// `sale-rule`: most SKUs under the sale.
+    /// `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// `buyer-limit`: units that the buyer already has, held and confirmed together.
@@ -83,11 +83,11 @@ pub struct Problem {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<u64>,
     /// `malformed`, `idempotency-key-required`, `overloaded`: the part of the request that is wrong. A JSON pointer into the body, empty for the whole
-    /// body; or `header/<name>`, `path`, `query` or `query/<name>`.
+    /// body; or `header/<name>`, `path`, `query` or `query/<name>`. `unknown-order`: `/any_age` if the cancel would succeed with that field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
     /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
-    /// `sale-rule`: the rule of sales that the request breaks.
+    /// `sale-rule`: the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
     /// `rate-limited`: work that takes this order past the limit, if the operator allows that.

@@ -19,12 +19,20 @@ pub enum ProblemKind {
     PresaleFull,
     /// The settings break a rule of sales.
     SaleRule,
+    /// The SKU's sale is not over, so it cannot be retired.
+    SkuActive,
+    /// The buyer has a recent order, and cannot be erased yet.
+    BuyerActive,
+    /// The order's buyer was erased, so it can only be cancelled whole.
+    OrderErased,
 }
 
 impl ProblemKind {
     /// Every type, in the order of the reference table.
     pub fn all() -> impl Iterator<Item = Self> + Clone {
-        ProblemType::ALL.into_iter().map(Self::Released).chain([Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule])
+        let later =
+            [Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule, Self::SkuActive, Self::BuyerActive, Self::OrderErased];
+        ProblemType::ALL.into_iter().map(Self::Released).chain(later)
     }
 
     /// The type with this URN; `None` if this build does not know it.
@@ -77,6 +85,9 @@ impl ProblemKind {
             Self::NotAChoice => conflict("urn:holdfast:problem:not-a-choice", "The line does not offer this choice"),
             Self::PresaleFull => conflict("urn:holdfast:problem:presale-full", "The presale has too few units left"),
             Self::SaleRule => conflict("urn:holdfast:problem:sale-rule", "The rules of sales do not allow this"),
+            Self::SkuActive => conflict("urn:holdfast:problem:sku-active", "The sale of the SKU is not over"),
+            Self::BuyerActive => conflict("urn:holdfast:problem:buyer-active", "The buyer has a recent order"),
+            Self::OrderErased => conflict("urn:holdfast:problem:order-erased", "The buyer of the order was erased"),
         }
     }
 }

@@ -15,6 +15,13 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
             "the settings break a rule of sales: `not-a-sale`, `circle`, `sale-moves`, `too-deep`, `too-many-skus`, `no-limit`, `has-line`, `line-runs`, `line-in-sale`, `presale-in-sale`, `presale-without-opening`, `presale-before-line` or `presale-with-line`",
             "`rule`, `sku`, `limit`, `opens_at`, `index`",
         ),
+        ProblemKind::SkuActive => {
+            ("the SKU to retire is `not-closed`, has `holds`, or is a sale that still `has-skus`", "`rule`, `sku`, `index`")
+        }
+        ProblemKind::BuyerActive => {
+            ("the buyer to erase has an order that is held, or whose idempotency key is still remembered", "`index`")
+        }
+        ProblemKind::OrderErased => ("the request returns a part of an order whose buyer was erased: cancel it whole", "`index`"),
     }
 }
 
@@ -55,7 +62,10 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ),
         ProblemType::IdempotencyKeyRequired => ("the call requires an `Idempotency-Key`", "`pointer`"),
         ProblemType::UnknownSku => ("the SKU does not exist", "`sku`, `index`"),
-        ProblemType::UnknownOrder => ("the order does not exist, or it is too old to change", "`index`; of a confirm `refund_required`"),
+        ProblemType::UnknownOrder => (
+            "the order does not exist, or it is too old to cancel without `any_age`",
+            "`index`; of a confirm `refund_required`; of an old order `limit`, `pointer`",
+        ),
         ProblemType::UnknownMember => ("no member ever had this id", ""),
         ProblemType::InLine => ("buyers wait in the line of a SKU of the order: join it instead", "`sku`, `waiting`, `index`"),
         ProblemType::LineFixed => (

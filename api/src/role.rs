@@ -18,6 +18,8 @@ pub enum AccessRole {
     Merchant,
     /// Every call.
     Operator,
+    /// Takes backups, and nothing else. A backup has every order.
+    Backup,
 }
 
 /// What a key allows at most: the roles that every client knows.
@@ -38,7 +40,7 @@ impl AccessRole {
         match self {
             Self::Shop => KeyRole::Shop,
             Self::Viewer => KeyRole::Viewer,
-            Self::Merchant | Self::Operator => KeyRole::Operator,
+            Self::Merchant | Self::Operator | Self::Backup => KeyRole::Operator,
         }
     }
 }
@@ -65,6 +67,7 @@ impl fmt::Display for AccessRole {
             Self::Viewer => "viewer",
             Self::Merchant => "merchant",
             Self::Operator => "operator",
+            Self::Backup => "backup",
         })
     }
 }

@@ -1,0 +1,88 @@
+//! What only a node itself knows of its set-up and its machine. `holdfast status` and `holdfast doctor` judge it.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::{AccessMode, Time};
+
+/// What a member reports of its set-up and its machine.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[non_exhaustive]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
+pub struct NodeFacts {
+    /// The mode that it enforces.
+    pub access: AccessMode,
+    /// When the certificate of its HTTP listeners ends; `null` without TLS.
+    pub certificate_ends_at: Option<Time>,
+    /// Whether its HTTP listeners refuse plain requests.
+    pub tls_only: bool,
+    /// Whether its certificate or key file has changed and cannot be used, so that it would not start again.
+    pub tls_files_unusable: bool,
+    /// Whether it has a cluster secret.
+    pub has_cluster_secret: bool,
+    /// Whether it neither has nor accepts a plain connection with another node.
+    pub peers_encrypted: bool,
+    /// Typical time of a recent sync of its Raft log, in microseconds, if measured.
+    pub sync_us: Option<u64>,
+    /// The round-trip times to the members that it has measured.
+    pub round_trips: Vec<RoundTrip>,
+    /// How far the other members are behind. Only the leader knows that.
+    pub lags: Vec<MemberLag>,
+    /// Its shortest election timeout.
+    pub election_timeout_ms: u64,
+    /// Memory that it may still take, if known.
+    pub memory_free_bytes: Option<u64>,
+    /// Free bytes on the file system of its data directory.
+    pub disk_free_bytes: u64,
+    /// Its disk counts as nearly full below this many free bytes.
+    pub disk_reserve_bytes: u64,
+    /// Orders that count towards `max_orders`.
+    pub remembered_orders: u64,
+    /// The cluster's setting `max_orders`.
+    pub max_orders: u64,
+    /// The newest level that its build knows.
+    pub newest_level: u16,
+    /// Cluster time at which it last sent a whole backup.
+    pub last_backup_at: Option<Time>,
+    /// Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them.
+    pub log_unscrubbed: bool,
+    /// Whether its order log may still have such texts. `holdfast scrub` cleans it.
+    pub orders_unscrubbed: bool,
+    /// The replicated settings that its configuration file sets to another value than the cluster has. The cluster's value counts.
+    pub differing_settings: Vec<String>,
+}
+
+/// The time of a request to another member and its response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct RoundTrip {
+    /// The other member.
+    pub node: u64,
+    /// The time in microseconds.
+    pub us: u64,
+}
+
+/// How far a member is behind the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MemberLag {
+    /// The member.
+    pub node: u64,
+    /// Age of the oldest log entry that it lacks, in milliseconds; 0 if it lacks none.
+    pub ms: u64,
+}
+
+impl RoundTrip {
+    /// The time to this member.
+    pub fn new(node: u64, us: u64) -> Self {
+        Self { node, us }
+    }
+}
+
+impl MemberLag {
+    /// The lag of this member.
+    pub fn new(node: u64, ms: u64) -> Self {
+        Self { node, ms }
+    }
+}
