@@ -19,7 +19,7 @@ impl Client {
         self.access_info().await.map(Access::from)
     }
 
-    /// Like [`access`](Self::access), and knows the role `merchant`.
+    /// Like [`access`](Self::access), and knows the roles `merchant` and `backup`.
     pub async fn access_info(&self) -> Result<AccessInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::ACCESS.to_owned())).await
     }
@@ -29,7 +29,7 @@ impl Client {
         self.patch_access_info(patch).await.map(Access::from)
     }
 
-    /// Like [`patch_access`](Self::patch_access), and knows the role `merchant`.
+    /// Like [`patch_access`](Self::patch_access), and knows the roles `merchant` and `backup`.
     pub async fn patch_access_info(&self, patch: &PatchAccess) -> Result<AccessInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS.to_owned()).with_body(patch)?;
         call.request.method = Method::PATCH;
@@ -41,7 +41,7 @@ impl Client {
         self.create_key_info(&key.clone().into()).await.map(GivenKey::from)
     }
 
-    /// Like [`create_key`](Self::create_key), and knows the role `merchant`.
+    /// Like [`create_key`](Self::create_key), and knows the roles `merchant` and `backup`.
     pub async fn create_key_info(&self, key: &NewKey) -> Result<GivenKeyInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS_KEYS.to_owned()).with_body(key)?).await
     }
@@ -51,7 +51,7 @@ impl Client {
         self.rotate_key_info(name, rotate).await.map(GivenKey::from)
     }
 
-    /// Like [`rotate_key`](Self::rotate_key), and knows the role `merchant`.
+    /// Like [`rotate_key`](Self::rotate_key), and knows the roles `merchant` and `backup`.
     pub async fn rotate_key_info(&self, name: &str, rotate: &RotateKey) -> Result<GivenKeyInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ROTATE_KEY, name)).with_body(rotate)?).await
     }
@@ -61,7 +61,7 @@ impl Client {
         self.revoke_key_info(name).await.map(Access::from)
     }
 
-    /// Like [`revoke_key`](Self::revoke_key), and knows the role `merchant`.
+    /// Like [`revoke_key`](Self::revoke_key), and knows the roles `merchant` and `backup`.
     pub async fn revoke_key_info(&self, name: &str) -> Result<AccessInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ACCESS_KEY, name));
         call.request.method = Method::DELETE;

@@ -1,6 +1,6 @@
 //! The five errors of a call.
 
-use holdfast_api::Problem;
+use holdfast_api::{Problem, ProblemType};
 use thiserror::Error;
 
 /// Why a call failed. The variant says whether the request had an effect.
@@ -54,6 +54,12 @@ impl ClientError {
     /// Whether the payment of a refused confirm must go back to the buyer. After any other error the order may be confirmed.
     pub fn refund_required(&self) -> bool {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(true))
+    }
+
+    /// Whether a cancel was refused only because the order is older than the cluster's cancel window.
+    pub fn is_too_old(&self) -> bool {
+        matches!(self, Self::Refused(problem)
+            if problem.kind() == Some(ProblemType::UnknownOrder) && problem.pointer.as_deref() == Some("/any_age"))
     }
 
     /// Whether the call certainly had no effect and will have none.

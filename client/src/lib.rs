@@ -99,7 +99,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
-//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `cluster`, `access`, `events` | the calls |
+//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
 //! | `call`, `verdict`, `fate`, `successes`, `pace` | one call over many attempts: judge an answer, track open attempts and recent successes, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
@@ -117,6 +117,7 @@ mod cluster_clock;
 mod config;
 mod draft;
 pub mod draw;
+mod endings;
 mod endpoints;
 mod error;
 mod events;
@@ -132,6 +133,7 @@ mod pace;
 mod place;
 mod place_many;
 mod sales;
+mod settings;
 mod skus;
 mod sse;
 mod successes;

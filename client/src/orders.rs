@@ -1,7 +1,7 @@
 //! Orders after they were placed: read, list, confirm, release, cancel, extend.
 
 use holdfast_api::{
-    Availability, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, ReturnUnits, headers, paths,
+    Availability, CancelOrder, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, ReturnUnits, headers, paths,
 };
 
 use crate::call::Call;
@@ -32,8 +32,7 @@ impl Client {
     /// Like [`confirm`](Self::confirm), and names the payment. The order keeps its first payment and refuses any other. Refund a payment if,
     /// and only if, the error says [`refund_required`](ClientError::refund_required).
     pub async fn confirm_payment(&self, id: &str, payment: &str) -> Result<OrderInfo, ClientError> {
-        let call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::CONFIRM, id));
-        self.answer(&call.with_body(&ConfirmOrder::paid_by(payment))?).await
+        self.answer(&step(paths::CONFIRM, id).with_body(&ConfirmOrder::paid_by(payment))?).await
     }
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm`].
@@ -41,9 +40,15 @@ impl Client {
         self.transition(paths::RELEASE, id).await
     }
 
-    /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm`].
+    /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm`]. One that is older than the cluster's cancel window is
+    /// refused as [too old](ClientError::is_too_old), and needs [`cancel_any_age`](Self::cancel_any_age).
     pub async fn cancel(&self, id: &str) -> Result<Order, ClientError> {
         self.transition(paths::CANCEL, id).await
+    }
+
+    /// Like [`cancel`](Self::cancel), however long ago the order was confirmed.
+    pub async fn cancel_any_age(&self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.answer(&step(paths::CANCEL, id).with_body(&CancelOrder::any_age(None))?).await
     }
 
     /// Returns some units of a held order, at most once per `key`: they go back on sale, and the order goes on with the rest. `lines` are
@@ -55,6 +60,12 @@ impl Client {
     /// Returns some units of a confirmed order. See [`Client::release_units`].
     pub async fn cancel_units(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
         self.return_units(paths::CANCEL, id, key, lines).await
+    }
+
+    /// Like [`cancel_units`](Self::cancel_units), however long ago the order was confirmed. An order whose buyer was erased can only be
+    /// cancelled whole.
+    pub async fn cancel_units_any_age(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<OrderInfo, ClientError> {
+        self.answer(&keyed_step(paths::CANCEL, id, key).with_body(&CancelOrder::any_age(Some(create_lines(lines))))?).await
     }
 
     /// Extends a hold, once. See [`Client::confirm`].
@@ -95,16 +106,20 @@ impl Client {
     }
 
     async fn return_units(&self, pattern: &str, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
-        let mut call = Call::write(Listener::Api, Effect::Bounded, paths::fill(pattern, id))
-            .with_body(&ReturnUnits { lines: Some(create_lines(lines)) })?
-            .with_header(headers::IDEMPOTENCY_KEY, key.header());
-        call.key = Some(key.as_str().to_owned());
-        self.answer(&call).await
+        self.answer(&keyed_step(pattern, id, key).with_body(&ReturnUnits { lines: Some(create_lines(lines)) })?).await
     }
 
     async fn transition(&self, pattern: &str, id: &str) -> Result<Order, ClientError> {
-        self.answer(&Call::write(Listener::Api, Effect::Bounded, paths::fill(pattern, id))).await
+        self.answer(&step(pattern, id)).await
     }
+}
+
+fn step(pattern: &str, id: &str) -> Call {
+    Call::write(Listener::Api, Effect::Bounded, paths::fill(pattern, id))
+}
+
+fn keyed_step(pattern: &str, id: &str, key: &IdempotencyKey) -> Call {
+    Call { key: Some(key.as_str().to_owned()), ..step(pattern, id) }.with_header(headers::IDEMPOTENCY_KEY, key.header())
 }
 
 /// `path` with those `values` that are set as its query.

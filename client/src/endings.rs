@@ -1,0 +1,28 @@
+//! The two changes that are final, and so have a dry run: retiring a SKU and erasing a buyer.
+
+use holdfast_api::{EraseBuyer, Erasure, RetireSku, Retirement, paths};
+
+use crate::call::Call;
+use crate::endpoints::Listener;
+use crate::fate::Effect;
+use crate::{Client, ClientError};
+
+impl Client {
+    /// Retires a closed SKU without holds, or a sale whose SKUs are retired. Its name becomes free, and its orders can still be cancelled.
+    /// If an attempt got no answer, a later `unknown-sku` may refer to that very attempt, and this call returns [`ClientError::Unknown`].
+    pub async fn retire_sku(&self, sku: &str, retire: &RetireSku) -> Result<Retirement, ClientError> {
+        self.answer(&Call::write(Listener::Admin, effect(retire.dry_run), paths::fill(paths::RETIRE, sku)).with_body(retire)?).await
+    }
+
+    /// Removes a buyer's name, references, payments and metadata from all orders and places. The units stay sold. After
+    /// [`ClientError::Unknown`] call again: it erases the rest. The answer counts only what the last attempt erased. A node searches every
+    /// line first: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 20 s or more.
+    pub async fn erase_buyer(&self, erase: &EraseBuyer) -> Result<Erasure, ClientError> {
+        self.answer(&Call::write(Listener::Admin, effect(erase.dry_run), paths::ERASURES.to_owned()).with_body(erase)?).await
+    }
+}
+
+/// A dry run whose answer is lost has no unknown outcome.
+fn effect(is_dry_run: bool) -> Effect {
+    if is_dry_run { Effect::None } else { Effect::Unbounded }
+}
