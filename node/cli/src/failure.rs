@@ -8,9 +8,9 @@ use holdfast_client::api::{Problem, ProblemType};
 use holdfast_node_process::exit::Exit;
 use thiserror::Error;
 
+use crate::advice;
 use crate::endpoints::{KEY_VARIABLE, credential};
 use crate::output::counted;
-use crate::sale_advice;
 
 /// The api listener answers the calls of operators with `not-found`.
 const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
@@ -65,6 +65,14 @@ impl Failure {
         }
     }
 
+    /// Like [`of_newer_call`](Self::of_newer_call). `way_out` says how to settle an unknown outcome.
+    pub(crate) fn of_newer_change(mut error: ClientError, way_out: &str) -> Self {
+        if let ClientError::Unknown { detail, .. } = &mut error {
+            *detail = format!("{}. {way_out}", detail.trim_end_matches('.'));
+        }
+        Self::of_newer_call(error)
+    }
+
     /// The exit code of this process.
     pub fn exit(&self) -> Exit {
         match self {
@@ -102,7 +110,7 @@ impl Failure {
                 } else if problem.kind() == Some(ProblemType::NotFound) {
                     format!(" {CHECK_ADMIN}")
                 } else {
-                    sale_advice::of(problem).map(|advice| format!(" {advice}")).unwrap_or_default()
+                    advice::of(problem).map(|advice| format!(" {advice}")).unwrap_or_default()
                 };
                 format!("refused, {name}: {}{way_out}", problem.detail)
             }

@@ -7,9 +7,11 @@
 //! are in `holdfast-node`, which uses the public modules here.
 
 mod access;
+mod advice;
 mod audit;
 pub mod bench;
 mod buy;
+mod buyer;
 pub mod ca;
 mod deploy;
 pub mod endpoints;
@@ -28,8 +30,8 @@ pub mod output;
 mod presale;
 pub mod progress;
 mod sale;
-mod sale_advice;
 mod screen;
+mod settings;
 pub mod sku;
 mod spreadsheet;
 mod status;
@@ -77,9 +79,11 @@ commands! {
     Buy(buy::BuyArgs),
     Line(line::LineArgs),
     Order(order::OrderArgs),
+    Buyer(buyer::BuyerArgs),
     Status(status::StatusArgs),
     Member(member::MemberArgs),
     Leader(leader::LeaderArgs),
+    Settings(settings::SettingsArgs),
     Level(level::LevelArgs),
     Access(access::AccessArgs),
     Key(key::KeyArgs),

@@ -80,6 +80,11 @@ pub fn counted(number: u64, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
+/// A buyer's name, which is empty once the buyer is erased. No name has a space, so none reads like an erased one.
+pub(crate) fn buyer(name: &str) -> String {
+    if name.is_empty() { "(buyer erased)" } else { name }.to_owned()
+}
+
 /// The value, or `-` if there is none.
 pub(crate) fn or_dash(value: Option<impl ToString>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())

@@ -81,7 +81,7 @@ impl ListArgs {
             [
                 place.ticket.to_string(),
                 or_dash(place.rank),
-                place.buyer.clone(),
+                output::buyer(&place.buyer),
                 place.quantity.to_string(),
                 place.id.clone(),
                 status(shown),
@@ -122,6 +122,7 @@ impl ExportArgs {
 /// What the shop's mail should tell the buyer.
 fn result(shown: &LinePlace) -> &'static str {
     match shown.place.status {
+        _ if shown.erased => "erased",
         PlaceStatus::Served if shown.fate == Some(TicketFate::Expired) => "expired",
         PlaceStatus::Served if shown.fate == Some(TicketFate::Returned) => "returned",
         PlaceStatus::Served => "won",

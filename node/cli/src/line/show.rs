@@ -94,7 +94,7 @@ pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
     let mut fields = vec![
         ("place", place.id.clone()),
         ("status", place.status.to_string()),
-        ("buyer", place.buyer.clone()),
+        ("buyer", output::buyer(&place.buyer)),
         ("wants", format!("{}:{}", word(&place.sku), place.quantity)),
     ];
     fields.extend((!shown.choices.is_empty()).then(|| ("choices", choices(shown))));

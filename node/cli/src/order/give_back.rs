@@ -1,7 +1,7 @@
 //! `holdfast order release` and `cancel`: return an order, or some of its units.
 
 use clap::Args;
-use holdfast_client::api::Order;
+use holdfast_client::api::{Order, OrderInfo};
 use holdfast_client::{Client, ClientError, IdempotencyKey};
 
 use super::cancel_all::AllOrders;
@@ -25,6 +25,9 @@ pub(super) struct CancelArgs {
     pub(super) id: Option<String>,
     #[command(flatten)]
     pub(super) part: Part,
+    /// Also cancel an order that is older than the cluster's cancel window. With --sku that is always done.
+    #[arg(long)]
+    pub(super) any_age: bool,
     #[command(flatten)]
     pub(super) all: AllOrders,
     #[command(flatten)]
@@ -61,6 +64,13 @@ impl Part {
         match self.units() {
             None => client.cancel(id).await,
             Some((key, lines)) => client.cancel_units(id, &key, &lines).await,
+        }
+    }
+
+    pub(super) async fn cancel_any_age(&self, client: &Client, id: &str) -> Result<OrderInfo, ClientError> {
+        match self.units() {
+            None => client.cancel_any_age(id).await,
+            Some((key, lines)) => client.cancel_units_any_age(id, &key, &lines).await,
         }
     }
 

@@ -75,11 +75,11 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
         return output::json(list);
     }
     let row = |order: &OrderInfo| {
-        let (id, status, buyer) = (order.id.clone(), order.status.to_string(), order.buyer.clone());
+        let (id, status, buyer) = (order.id.clone(), order.status.to_string(), output::buyer(&order.buyer));
         [id, status, buyer, lines(&order.lines), order.created_at.to_string()]
     };
     let unknown = |order: &UnknownOrder| {
-        [order.id.clone(), UNKNOWN.to_owned(), order.buyer.clone(), lines(&order.lines), order.created_at.to_string()]
+        [order.id.clone(), UNKNOWN.to_owned(), output::buyer(&order.buyer), lines(&order.lines), order.created_at.to_string()]
     };
     let rows: Vec<_> = list.orders.iter().map(row).chain(list.unknown.iter().map(unknown)).collect();
     output::table(["ORDER", "STATUS", "BUYER", "LINES", "CREATED"], &rows)?;

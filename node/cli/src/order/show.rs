@@ -11,7 +11,7 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
     let mut fields = vec![
         ("order", order.id.clone()),
         ("status", order.status.to_string()),
-        ("buyer", order.buyer.clone()),
+        ("buyer", output::buyer(&order.buyer)),
         ("lines", lines(&order.lines)),
         ("created", order.created_at.to_string()),
         ("expires", output::or_dash(order.expires_at)),

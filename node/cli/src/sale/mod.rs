@@ -11,7 +11,7 @@ use self::goods::GoodsArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
-use crate::sku::{self, Change, Rules};
+use crate::sku::{self, Change, RetireArgs, Rules};
 use crate::values::{OrNone, read_limit, read_stock, read_time};
 
 /// Sell many SKUs as one: sizes or ticket kinds with one limit per buyer, one capacity and one opening.
@@ -38,6 +38,9 @@ enum SaleCommand {
     /// Change the capacity or the settings of a sale. Those that you leave out stay as they are.
     #[command(override_usage = "holdfast sale set [OPTIONS] <SALE>")]
     Set(SetArgs),
+    /// Retire a sale that is over with everything in it, for good: the names become free, and the orders stay. It must be closed and have no
+    /// holds. Shows what it would do until you add --apply.
+    Retire(RetireArgs),
 }
 
 #[derive(Debug, Args)]
@@ -97,6 +100,7 @@ impl SaleArgs {
             SaleCommand::Add(args) | SaleCommand::TakeOut(args) => &args.endpoints,
             SaleCommand::Show(args) => &args.endpoints,
             SaleCommand::List(endpoints) => endpoints,
+            SaleCommand::Retire(args) => &args.endpoints,
             SaleCommand::Set(args) => &args.endpoints,
         }
     }
@@ -110,6 +114,9 @@ pub(crate) async fn run(args: SaleArgs) -> Result<(), Failure> {
         SaleCommand::TakeOut(args) => return args.take_out(&client).await,
         SaleCommand::Show(args) => return show::one(&client, &args.sale, json).await,
         SaleCommand::List(_) => return show::all(&client, json).await,
+        SaleCommand::Retire(args) => {
+            return args.run_for_sale(&client, find(&client, &args.name).await?, under(&client, &args.name).await?).await;
+        }
         SaleCommand::Set(args) => Change::from(args.rules).send(&client, &find(&client, &args.sale).await?.sku).await?,
     };
     if json { output::json(&sale) } else { output::fields(&show::fields(&sale, None)) }

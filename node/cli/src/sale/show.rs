@@ -28,12 +28,16 @@ pub(super) async fn one(client: &Client, name: &str, json: bool) -> Result<(), F
         return output::json(&Shown { sale, availability, skus: Some(skus) });
     }
     let mut blocks = vec![output::field_lines(&fields(&sale, Some(&availability)))];
+    // Retired goods are in no list, and still count towards the sale.
+    let listed: u64 = skus.iter().filter(|sku| sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();
+    let has_retired = listed < sale.confirmed && client.audit_info(name).await?.skus.iter().any(|sku| sku.retired);
     blocks.push(if skus.is_empty() {
         vec![format!("The sale is empty. To fill it: holdfast sku create SKU --sale {}", word(name))]
     } else {
         let rows: Vec<_> = skus.iter().map(|sku| sku_row(sku, &availability)).collect();
         output::table_lines(["SKU", "SALE", "STATE", "STOCK", "AVAILABLE", "HELD", "CONFIRMED", "PER BUYER"], &rows)
     });
+    blocks.extend(has_retired.then(|| vec![format!("Its numbers include retired SKUs: see `holdfast sku audit {}`.", word(name))]));
     blocks.extend((!sale.presales.is_empty()).then(|| presale::table(&[(&sale, Some(&availability))])));
     output::lines(&blocks.join(&String::new()))
 }

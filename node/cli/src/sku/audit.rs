@@ -68,6 +68,8 @@ fn show(audit: &AuditInfo) -> Result<(), Failure> {
         let goods: Vec<_> = audit.skus.iter().filter(|sku| sku.kind == SkuKind::Goods).collect();
         let (held, confirmed) = (goods.iter().map(|sku| sku.held).sum::<u64>(), goods.iter().map(|sku| sku.confirmed).sum::<u64>());
         fields.push(("under it", format!("{} with {held} held and {confirmed} confirmed", output::counted(goods.len() as u64, "SKU"))));
+        let retired = goods.iter().filter(|sku| sku.retired).map(|sku| format!("{}:{}", output::word(&sku.sku), sku.confirmed));
+        fields.extend(Some(retired.collect::<Vec<_>>().join(" ")).filter(|sold| !sold.is_empty()).map(|sold| ("retired", sold)));
     }
     fields.extend([
         ("conserved", if conserved(audit) { "yes" } else { "NO" }.to_owned()),

@@ -1,4 +1,4 @@
-//! `holdfast sku`: creates, shows, changes and removes SKUs.
+//! `holdfast sku`: creates, shows, changes, removes and retires SKUs.
 
 mod adjust;
 mod audit;
@@ -7,6 +7,7 @@ mod import;
 mod list;
 mod open;
 mod remove;
+mod retire;
 mod set;
 mod stock;
 
@@ -22,13 +23,14 @@ use self::import::ImportArgs;
 pub use self::import::fuzz;
 pub(crate) use self::list::{all, matching, path};
 use self::remove::RemoveSkuArgs;
+pub(crate) use self::retire::RetireArgs;
 use self::set::SetArgs;
 pub(crate) use self::set::{Change, Rules, patch, patch_by};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units};
 
-/// Create, show, change and remove SKUs.
+/// Create, show, change, remove and retire SKUs.
 #[derive(Debug, Args)]
 pub(crate) struct SkuArgs {
     #[command(subcommand)]
@@ -55,8 +57,11 @@ enum SkuCommand {
     /// Resume the sale of a SKU. Its opening hours still apply.
     Open(OneSku),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
-    /// it, or buyers wait in its line. A sale must be empty.
+    /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
+    /// Retire a SKU whose sale is over, for good: its name becomes free, and its orders stay. It must be closed and have no holds. Shows what
+    /// it would do until you add --apply.
+    Retire(RetireArgs),
     /// Show where every unit of a SKU is and check that they add up. Without a name: of all SKUs.
     Audit(AuditArgs),
 }
@@ -89,6 +94,7 @@ impl SkuCommand {
             Self::List(args) => &args.endpoints,
             Self::Show(args) | Self::Close(args) | Self::Open(args) => &args.endpoints,
             Self::Remove(args) => &args.endpoints,
+            Self::Retire(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
             Self::Adjust(args) => &args.endpoints,
             Self::Audit(args) => &args.endpoints,
@@ -113,6 +119,7 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
         SkuCommand::Remove(args) => return args.run(&client).await,
+        SkuCommand::Retire(args) => return args.run(&client).await,
         SkuCommand::Import(args) => return args.run(&client).await,
         SkuCommand::List(_) => return list::show(&all(&client).await?, json),
         SkuCommand::Audit(args) => return args.run(&client).await,

@@ -2,15 +2,21 @@
 //!
 //! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
 //! two people at once.
+//!
+//! It cancels orders of any age. But it sends `any_age` only after an order has needed it, because the first use raises the cluster's level.
 
 mod report;
 #[cfg(test)]
 mod tests;
 
+use std::cell::Cell;
+
 use clap::Args;
 use futures_util::{StreamExt as _, future, stream};
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{LateConfirm, Line, OrderQuery, OrderStatus, ProblemType, SkuInfo, SkuKind, SkuPatch};
+use holdfast_client::api::{
+    LateConfirm, Line, Order, OrderQuery, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuPatch,
+};
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use tokio_util::sync::CancellationToken;
@@ -28,8 +34,8 @@ const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
 // All orders of a SKU, in place of one order.
 #[derive(Debug, Args)]
 pub(super) struct AllOrders {
-    /// In place of an id: close the sale of this SKU, and return its units from all confirmed and held orders. Shows what it would do until
-    /// you add --apply. Also --sale: the same for all SKUs of this sale.
+    /// In place of an id: close the sale of this SKU, and return its units from all confirmed and held orders, however old. Shows what it
+    /// would do until you add --apply. Also --sale: the same for all SKUs of this sale.
     #[arg(long, alias = "sale", conflicts_with = "key")]
     sku: Option<String>,
     /// With --sku: make the changes.
@@ -49,7 +55,7 @@ impl AllOrders {
             // First, or the returned units would be sold again.
             end_sale(client, &sku.sku, &goods).await?;
         }
-        let job = Job { client, sku: &sku.sku, goods: &goods, whole_orders: self.whole_orders };
+        let job = Job { client, sku: &sku.sku, goods: &goods, whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
         let mut report = job.plan().await.map_err(|failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure })?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         report.is_applied = self.apply;
@@ -79,6 +85,8 @@ struct Job<'a> {
     /// The SKU itself, or the goods of the sale.
     goods: &'a [SkuInfo],
     whole_orders: bool,
+    /// Orders come newest first, so most of the rest are old too.
+    met_old_order: Cell<bool>,
 }
 
 impl Job<'_> {
@@ -120,6 +128,10 @@ impl Job<'_> {
         // The buyer of a held basket may be paying for all of it. Only a refused confirm makes the shop refund.
         let is_whole = self.whole_orders || status == OrderStatus::Held;
         (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| is_whole || is_ours(line));
+        if entry.buyer.is_empty() && !entry.keeps.is_empty() {
+            (entry.action, entry.note) =
+                (Action::Refused, "its buyer is erased, so it can only be cancelled whole: add --whole-orders".into());
+        }
         true
     }
 
@@ -151,9 +163,14 @@ impl Job<'_> {
 
     /// A list may come from a node that is behind, or lack the orders of a gap in history. An audit counts them all.
     async fn check_nothing_is_left(&self) -> Result<(), Failure> {
-        let audit = self.client.audit(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
+        let audit = self.client.audit_info(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
+        let retired: u64 = audit.skus.iter().filter(|sku| sku.retired && sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();
         match audit.held + audit.confirmed {
             0 => Ok(()),
+            left if left == retired => Err(Failure::Failed(format!(
+                "orders still have {} of retired SKUs: find them with `holdfast order export`, and cancel each by its id",
+                counted(left, "unit")
+            ))),
             left => Err(Failure::Failed(format!("orders that were not listed still have {}. {GO_ON}", counted(left, "unit")))),
         }
     }
@@ -166,7 +183,7 @@ impl Job<'_> {
             let part = Part::of(units.collect());
             let (outcome, done) = match entry.action {
                 Action::Release => (part.release(self.client, &entry.order).await, Action::Released),
-                Action::Cancel => (part.cancel(self.client, &entry.order).await, Action::Cancelled),
+                Action::Cancel => (self.cancel(&part, &entry.order).await, Action::Cancelled),
                 _ => return Ok(()),
             };
             let problem = match outcome {
@@ -174,7 +191,7 @@ impl Job<'_> {
                     (entry.action, entry.note) = (if order.status == OrderStatus::Expired { Action::Gone } else { done }, String::new());
                     return Ok(());
                 }
-                Err(ClientError::Refused(problem)) if concerns_one_order(problem.kind()) => problem,
+                Err(ClientError::Refused(problem)) if concerns_one_order(&problem) => problem,
                 Err(error) => {
                     if matches!(error, ClientError::Unknown { .. }) {
                         entry.note = "the outcome is unknown: see `holdfast order show`".into();
@@ -184,11 +201,11 @@ impl Job<'_> {
             };
             entry.note = problem.detail.to_string();
             if problem.kind() == Some(ProblemType::UnknownOrder) {
-                entry.note = "it was confirmed longer ago than the cluster's orders.cancel_window".into();
+                entry.note = "it is older than the cancel window, and the node's build cannot cancel it: upgrade every node".into();
                 break;
             }
             let order = self.client.order_info(&entry.order).await?;
-            entry.payment = order.payment;
+            (entry.buyer, entry.payment) = (order.buyer, order.payment);
             if !self.decide(entry, order.status, &order.lines) {
                 (entry.action, entry.note) = (Action::Gone, format!("its units were returned meanwhile; it is {}", order.status));
                 return Ok(());
@@ -197,9 +214,23 @@ impl Job<'_> {
         entry.action = Action::Refused;
         Ok(())
     }
+
+    async fn cancel(&self, part: &Part, id: &str) -> Result<Order, ClientError> {
+        if !self.met_old_order.get() {
+            match part.cancel(self.client, id).await {
+                Err(error) if error.is_too_old() => self.met_old_order.set(true),
+                outcome => return outcome,
+            }
+        }
+        part.cancel_any_age(self.client, id).await.map(Order::from)
+    }
 }
 
 /// Other refusals, such as that of a key, would be the same for every order.
-fn concerns_one_order(kind: Option<ProblemType>) -> bool {
-    matches!(kind, Some(ProblemType::UnknownOrder | ProblemType::OrderState | ProblemType::HoldExpired | ProblemType::MoreThanLeft))
+fn concerns_one_order(problem: &Problem) -> bool {
+    use ProblemType::{HoldExpired, MoreThanLeft, OrderState, UnknownOrder};
+    matches!(
+        problem.any_kind(),
+        Some(ProblemKind::Released(UnknownOrder | OrderState | HoldExpired | MoreThanLeft) | ProblemKind::OrderErased)
+    )
 }

@@ -25,7 +25,8 @@ pub(super) struct Report {
 pub(super) struct Entry {
     pub(super) order: String,
     pub(super) action: Action,
-    buyer: String,
+    /// Empty if the buyer was erased.
+    pub(super) buyer: String,
     reference: Option<String>,
     /// What the shop has to refund.
     pub(super) payment: Option<String>,
@@ -71,7 +72,16 @@ impl Entry {
     fn row(&self) -> [String; 8] {
         let (action, reference) = (<&str>::from(self.action).to_owned(), or_dash(self.reference.as_ref()));
         let [returns, keeps] = [&self.returns, &self.keeps].map(|part| or_dash((!part.is_empty()).then(|| lines(part))));
-        [self.order.clone(), action, self.buyer.clone(), reference, or_dash(self.payment.as_ref()), returns, keeps, self.note.clone()]
+        [
+            self.order.clone(),
+            action,
+            output::buyer(&self.buyer),
+            reference,
+            or_dash(self.payment.as_ref()),
+            returns,
+            keeps,
+            self.note.clone(),
+        ]
     }
 }
 
@@ -101,7 +111,9 @@ impl Report {
             goods.iter().any(|sku| sku.late_confirm != LateConfirm::Refuse).then(|| "--apply turns late confirms off.".to_owned()),
         ];
         let (cancel, release) = (counted(self.count(Action::Cancel), "order"), self.count(Action::Release));
-        let last = format!("{cancel} to cancel, {release} to release. Nothing was changed: repeat with --apply.");
+        let refused = Some(self.count(Action::Refused)).filter(|refused| *refused > 0);
+        let refused = refused.map(|refused| format!(", {refused} refused")).unwrap_or_default();
+        let last = format!("{cancel} to cancel, {release} to release{refused}. Nothing was changed: repeat with --apply.");
         remarks.into_iter().flatten().chain([last]).collect()
     }
 }

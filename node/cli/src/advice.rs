@@ -1,6 +1,6 @@
-//! The command that helps after a refusal that concerns a sale. A node explains the rule, but in the words of the HTTP API.
+//! The command that helps after a refusal. A node explains the rule, but in the words of the HTTP API.
 
-use holdfast_client::api::{Problem, ProblemKind};
+use holdfast_client::api::{Problem, ProblemKind, ProblemType};
 
 use crate::output::word;
 
@@ -18,6 +18,13 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
             format!("Set a later opening with `holdfast sku set {sku} --opens-at TIME`, or use `holdfast presale remove`.")
         }
         (ProblemKind::SaleRule, Some("presale-before-line")) => format!("`holdfast presale list {sku}` shows when they end."),
+        (ProblemKind::SkuActive, Some("not-closed")) => format!("`holdfast sku close {sku}` closes it."),
+        (ProblemKind::SkuActive, Some("holds")) => format!("`holdfast order list --sku {sku} --status held` lists them."),
+        (ProblemKind::SkuActive, Some("has-skus")) => format!("`holdfast sale retire {sku}` retires it with everything in it."),
+        (ProblemKind::BuyerActive, _) => "`holdfast order list --buyer NAME` shows the newest order first.".to_owned(),
+        (ProblemKind::OrderErased, _) => "Leave out the units.".to_owned(),
+        (ProblemKind::Released(ProblemType::UnknownOrder), Some("/any_age")) => "On the command line, add --any-age.".to_owned(),
+        (ProblemKind::Released(ProblemType::Capacity), _) => "`holdfast settings show` has the capacities that can be raised.".to_owned(),
         (ProblemKind::Released(_), Some("/choices")) => "Give --choice once for each.".to_owned(),
         _ => return None,
     })

@@ -1,0 +1,127 @@
+//! `holdfast sku retire` and `sale retire`: end a finished SKU for good, or a sale with everything in it.
+//!
+//! Each SKU is retired by a call of its own. So all get a dry run first, and an obstacle that shows there changes nothing. The command keeps
+//! no state: what is left to do is what the sale still has.
+
+use clap::Args;
+use holdfast_client::api::{Problem, ProblemType, RetireSku, Retirement, SkuInfo, SkuKind};
+use holdfast_client::{Client, ClientError};
+
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::{self, counted, units, word};
+use crate::progress::Progress;
+
+#[derive(Debug, Args)]
+pub(crate) struct RetireArgs {
+    /// Its name.
+    pub(crate) name: String,
+    /// Retire it. This cannot be undone.
+    #[arg(long)]
+    apply: bool,
+    #[command(flatten)]
+    pub(crate) endpoints: Endpoints,
+}
+
+impl RetireArgs {
+    /// Retires one SKU.
+    pub(super) async fn run(&self, client: &Client) -> Result<(), Failure> {
+        let request = if self.apply { RetireSku::default() } else { RetireSku::dry_run() };
+        let retired = client.retire_sku(&self.name, &request).await.map_err(|error| failure(&self.name, error))?;
+        if self.endpoints.json { output::json(&retired) } else { self.show(&[retired], true) }
+    }
+
+    /// Retires a sale after the SKUs `under` it, which are in order of creation.
+    pub(crate) async fn run_for_sale(&self, client: &Client, sale: SkuInfo, mut under: Vec<SkuInfo>) -> Result<(), Failure> {
+        // A sale never moves, so it is younger than the sales above it. Goods may be older.
+        under.reverse();
+        under.sort_by_key(|sku| sku.kind == SkuKind::Sale);
+        let waiting = running_line(client, &sale).await?;
+        under.push(sale);
+        let plan = plan(client, &under, waiting.is_some()).await?;
+        if self.apply && waiting.is_some() {
+            client.end_line(&self.name).await?;
+        }
+        let (mut retired, outcome) = if self.apply { carry_out(client, &under).await } else { (plan, Ok(())) };
+        if let Some(sale) = retired.last_mut().filter(|_| outcome.is_ok()) {
+            sale.waiting = waiting.unwrap_or(0);
+        }
+        if self.endpoints.json { output::json(&retired) } else { self.show(&retired, outcome.is_ok()) }.and(outcome)
+    }
+
+    fn show(&self, retired: &[Retirement], is_complete: bool) -> Result<(), Failure> {
+        let row = |sku: &Retirement| {
+            let part = super::part(sku.kind, sku.sale.as_deref());
+            [sku.sku.clone(), sku.confirmed.to_string(), units(sku.available, sku.unlimited), sku.waiting.to_string(), part]
+        };
+        let rows: Vec<_> = retired.iter().map(row).collect();
+        output::lines(&output::trimmed_table_lines(["SKU", "SOLD", "UNSOLD", "WAITING", "SALE"], &rows))?;
+        let skus = counted(retired.len() as u64, "SKU");
+        if self.apply {
+            let rest = if is_complete { " Sold orders can still be cancelled by their ids." } else { "" };
+            return output::line(&format!("{skus} retired.{rest}"));
+        }
+        output::lines(&[
+            "--apply frees each name for good. Unsold units are gone, and so is a line with the record of its draw.".to_owned(),
+            format!("Orders are then no longer found by SKU. To keep a list: holdfast order export --sku {}", word(&self.name)),
+            format!("{skus} to retire. Nothing was changed: repeat with --apply."),
+        ])
+    }
+}
+
+/// The number of places that wait in the line of a sale, if it has one that runs.
+async fn running_line(client: &Client, sale: &SkuInfo) -> Result<Option<u32>, Failure> {
+    if sale.sale.is_some() {
+        return Ok(None);
+    }
+    match client.line_board(&sale.sku).await {
+        Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => Ok(None),
+        board => Ok(Some(board?.board).filter(|board| !board.ended).map(|board| board.waiting)),
+    }
+}
+
+/// The dry run of each SKU. The cluster checks last what this command removes by itself: the sale's line, and the SKUs under a sale.
+async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<Retirement>, Failure> {
+    let (progress, mut plan) = (Progress::of_items("checking", Some(skus.len() as u64)), Vec::new());
+    let will_pass = |rule: &str| rule == "has-skus" || (has_line && rule == "line-runs");
+    // From the top: closing the sale is one command for all its SKUs.
+    for sku in skus.iter().rev() {
+        plan.push(match client.retire_sku(&sku.sku, &RetireSku::dry_run()).await {
+            Err(error) if error.problem().and_then(|problem| problem.rule.as_deref()).is_some_and(will_pass) => foreseen(sku),
+            other => other.map_err(Failure::of_newer_call)?,
+        });
+        progress.add(1);
+    }
+    plan.reverse();
+    Ok(plan)
+}
+
+/// What the dry run will answer when its turn comes.
+fn foreseen(sku: &SkuInfo) -> Retirement {
+    let mut retired = Retirement::default();
+    (retired.sku, retired.kind, retired.sale, retired.index) = (sku.sku.clone(), sku.kind, sku.sale.clone(), sku.index);
+    (retired.stock, retired.unlimited, retired.available, retired.confirmed) = (sku.stock, sku.unlimited, sku.available, sku.confirmed);
+    retired
+}
+
+/// Returns what it has retired, also if it breaks off.
+async fn carry_out(client: &Client, skus: &[SkuInfo]) -> (Vec<Retirement>, Result<(), Failure>) {
+    let (progress, mut retired) = (Progress::of_items("retiring", Some(skus.len() as u64)), Vec::new());
+    for sku in skus {
+        match client.retire_sku(&sku.sku, &RetireSku::default()).await {
+            Ok(one) => retired.push(one),
+            Err(error) if retired.is_empty() => return (retired, Err(failure(&sku.sku, error))),
+            Err(error) => {
+                let cause = Failure::from(error).detail();
+                let said = format!("{}: {}. Repeat the command to retire the rest", sku.sku, cause.trim_end_matches('.'));
+                return (retired, Err(Failure::Failed(said)));
+            }
+        }
+        progress.add(1);
+    }
+    (retired, Ok(()))
+}
+
+fn failure(sku: &str, error: ClientError) -> Failure {
+    Failure::of_newer_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku)))
+}
