@@ -48,8 +48,13 @@ impl Level {
     /// The [policy](crate::Policy) may have keys of merchants, which an older build would refuse. `apply` decides as before.
     pub const MERCHANTS: Self = Self(8);
 
+    /// A confirmed order can be cancelled [at any age](crate::OrderOption::Forgotten). Operators [change parameters](crate::ParamsPatch),
+    /// retire SKUs and [erase buyers](crate::Erasure). The policy may have keys for backups alone, and the state notes the newest backup.
+    /// Nodes with a cluster secret refuse plain connections of their peers.
+    pub const YEARS: Self = Self(9);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::MERCHANTS;
+    pub const NEWEST: Self = Self::YEARS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

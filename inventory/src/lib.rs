@@ -24,6 +24,7 @@
 //! | `access` | the policy of who may ask what; the acts of operators |
 //! | `sale` | SKUs above others: implied lines, presales, bounds |
 //! | `line` | the line of a SKU: its terms, places and board; the draw |
+//! | `upkeep` | changes of parameters and their bounds; erasures and what history shows after them |
 //! | `state` | the replicated state, with one file for each command |
 //! | `view` | small copies of the state for the Desk |
 //! | `desk` | the node-local protocol: admits orders, sends them in batches, asks for refills |
@@ -65,6 +66,7 @@ mod state;
 pub mod steward;
 mod time;
 mod token;
+mod upkeep;
 mod view;
 mod with;
 
@@ -89,5 +91,6 @@ pub use sale::*;
 pub use state::*;
 pub use time::*;
 pub use token::*;
+pub use upkeep::*;
 pub use view::*;
 pub use with::With;

@@ -26,7 +26,7 @@ pub type Lines = SmallVec<[Line; 2]>;
 pub struct Order {
     /// Its position in the log, which identifies it.
     pub at: OrderRef,
-    /// The buyer's name.
+    /// The buyer's name; empty if the buyer was erased.
     pub buyer: Box<str>,
     /// SKUs and units.
     pub lines: Lines,
@@ -38,6 +38,13 @@ pub struct Order {
     pub key: KeyHash,
     /// The same buyer's previous order. So a buyer's orders can be listed without an index.
     pub previous: Option<OrderRef>,
+}
+
+impl Order {
+    /// Whether [`mask`](crate::mask) has removed its buyer.
+    pub fn is_erased(&self) -> bool {
+        self.buyer.is_empty()
+    }
 }
 
 /// The written form of [`Order`].

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Attempt, Event, Incarnation, LogIndex, MemberDone, MemberRefusal, NodeId, OrderRef, PlaceRef, PolicyRefusal, PolicySet, Refusal, Seq,
-    SessionId, SkuId, SkuRefusal, Stamp, Status, Version,
+    SessionId, SkuId, SkuRefusal, Stamp, Status, UpkeepDone, UpkeepRefusal, Version,
 };
 
 /// The result of one applied entry.
@@ -53,6 +53,8 @@ pub enum CommandOutcome {
     Member(Result<MemberDone, MemberRefusal>),
     /// Outcome of a change of the policy.
     Policy(Result<PolicySet, PolicyRefusal>),
+    /// Outcome of a change of the parameters, an erasure, or the note of a backup.
+    Upkeep(Result<UpkeepDone, UpkeepRefusal>),
 }
 
 /// Outcome of [`OpenSession`](crate::OpenSession).

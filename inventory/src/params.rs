@@ -1,5 +1,5 @@
-//! The replicated parameters: the numbers by which `apply` decides and that an operator may choose. The bootstrap sets them, and nothing
-//! changes them later. The other numbers by which it decides are constants, most of them in `state/limits.rs`.
+//! The replicated parameters: the numbers by which `apply` decides and that an operator may choose. The bootstrap sets them, and a
+//! [`ParamsPatch`](crate::ParamsPatch) changes some. The other numbers by which it decides are constants, most of them in `state/limits.rs`.
 //!
 //! They are written as `ParamsV1`: in the bootstrap command, in snapshots and in the digest.
 
@@ -15,7 +15,7 @@ pub struct Params {
     pub idempotency_ttl: Millis,
     /// Least time that a key is remembered after its order ended.
     pub idempotency_after_end: Millis,
-    /// How long a confirmed order can be cancelled.
+    /// How long a confirmed order is remembered, and can be cancelled without [`OrderOption::Forgotten`](crate::OrderOption::Forgotten).
     pub cancel_window: Millis,
     /// How long units per buyer are remembered after their SKU closed.
     pub buyer_retention: Millis,

@@ -122,6 +122,22 @@ pub enum Planted {
     RestockWakesNobody,
     /// A place is called final although a held unit could serve it.
     FinalDespiteHolds,
+    /// A forgotten order is cancelled as it was read, although it may have been cancelled since.
+    IgnoreSlot,
+    /// The cancel of a remembered order does not write its slot.
+    SlotOnlyIfForgotten,
+    /// The cancel of a forgotten order leaves no event.
+    CancelWithoutEvent,
+    /// `max_hold_ttl` can fall.
+    LowerLongestHold,
+    /// Returned units do not reach the record of a retired SKU.
+    ReturnSkipsRetired,
+    /// Only the acceptance of an erased order is masked.
+    MaskOnlyAccepted,
+    /// An erasure begins with the newest orders.
+    EraseNewestFirst,
+    /// An erased place gets another receipt.
+    LoseReceipt,
 }
 
 /// Defines `plant` and `is` for the enum `Planted` of the calling module.
@@ -224,7 +240,7 @@ mod switch {
 
     impl Planted {
         /// All of them. The simulated protocol finds each.
-        pub const ALL: [Planted; 58] = [
+        pub const ALL: [Planted; 66] = [
             Planted::AcknowledgeBeforeCommit,
             Planted::SkipSessionCheck,
             Planted::ExpireByWallClock,
@@ -283,6 +299,14 @@ mod switch {
             Planted::ServeLastChoice,
             Planted::RestockWakesNobody,
             Planted::FinalDespiteHolds,
+            Planted::IgnoreSlot,
+            Planted::SlotOnlyIfForgotten,
+            Planted::CancelWithoutEvent,
+            Planted::LowerLongestHold,
+            Planted::ReturnSkipsRetired,
+            Planted::MaskOnlyAccepted,
+            Planted::EraseNewestFirst,
+            Planted::LoseReceipt,
         ];
     }
 

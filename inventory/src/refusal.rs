@@ -83,7 +83,8 @@ pub enum Refusal {
         /// Its longest hold. Zero: it holds no units at all.
         most: Millis,
     },
-    /// A part of the order was returned after the request's [`Content`](crate::Content) had been read. Read the order again and repeat.
+    /// A part of the order was returned after the request's [`Content`](crate::Content) had been read. Of a forgotten order it says only that
+    /// units may have been returned since. Read the order again and repeat.
     OrderChanged,
     /// The order has fewer units left than the request returns.
     MoreThanLeft {
@@ -166,6 +167,8 @@ pub enum Refusal {
         /// When it opens for everybody.
         opens_at: Stamp,
     },
+    /// The order's buyer was erased, so it can only be cancelled whole: the key of a partial return depends on the name.
+    Erased,
 }
 
 impl Refusal {
@@ -194,7 +197,8 @@ impl Refusal {
             Refusal::OrderChanged => 13,
             Refusal::OrderState { .. } | Refusal::PlaceServed { .. } | Refusal::PlaceOver { .. } | Refusal::OtherPayment => 14,
             Refusal::HoldExpired { .. } => 15,
-            Refusal::MoreThanLeft { .. } => 16,
+            Refusal::Erased => 16,
+            Refusal::MoreThanLeft { .. } => 17,
         }
     }
 }
@@ -284,4 +288,13 @@ pub enum SkuRefusal {
     /// The command would break a rule of sales.
     #[error(transparent)]
     Sale(#[from] SaleRefusal),
+    /// The SKU cannot be retired: neither it nor a sale above it is stopped or past its closing time.
+    #[error("it is not closed")]
+    NotClosed,
+    /// The SKU cannot be retired: orders hold units of it.
+    #[error("orders hold {held} units of it")]
+    HasHolds {
+        /// Units of held orders.
+        held: u64,
+    },
 }

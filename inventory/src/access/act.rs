@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::PolicyRefusal;
-use crate::{CommandOutcome, MemberRefusal, SkuRefusal};
+use crate::{CommandOutcome, MemberRefusal, SkuRefusal, UpkeepRefusal};
 
 /// Longest name of an author, in bytes.
 pub const MAX_WHO_BYTES: usize = 64;
@@ -109,6 +109,9 @@ pub enum ActRefusal {
     /// A change of the policy.
     #[error(transparent)]
     Policy(PolicyRefusal),
+    /// A change of the parameters, an erasure, or the note of a backup.
+    #[error(transparent)]
+    Upkeep(UpkeepRefusal),
 }
 
 impl ActResult {
@@ -118,6 +121,8 @@ impl ActResult {
             CommandOutcome::Sku(Err(refusal)) => Self::Refused(ActRefusal::Sku(*refusal)),
             CommandOutcome::Member(Err(refusal)) => Self::Refused(ActRefusal::Member(*refusal)),
             CommandOutcome::Policy(Err(refusal)) => Self::Refused(ActRefusal::Policy(*refusal)),
+            CommandOutcome::Upkeep(Err(refusal)) => Self::Refused(ActRefusal::Upkeep(*refusal)),
+            CommandOutcome::Upkeep(Ok(done)) if !done.changed => Self::Unchanged,
             CommandOutcome::Sku(Ok(done)) if done.replayed => Self::Unchanged,
             CommandOutcome::Member(Ok(done)) if !done.changed => Self::Unchanged,
             _ if is_so => Self::Unchanged,

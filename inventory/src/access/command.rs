@@ -4,9 +4,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::words::{of_member, of_terms, settings};
+use super::words::{of_member, of_params, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
-use crate::{AdjustStock, Command, CreateSku, Gap, Level, LineCommand, MemberCommand, MoreSettings, PatchSku, SkuId, SkuOptions, Version};
+use crate::{
+    AdjustStock, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreSettings, ParamsPatch, PatchSku, SkuId,
+    SkuOptions, Version,
+};
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
 ///
@@ -70,6 +73,22 @@ pub enum OperatorCommand {
         /// The further changes.
         options: SkuOptions,
     },
+    /// Change parameters.
+    SetParams(ParamsPatch),
+    /// End a closed SKU without holds for good. Its name is free again, and its orders can still be cancelled.
+    RetireSku {
+        /// The SKU.
+        sku: SkuId,
+        /// The version that the caller has seen, if it matters.
+        if_version: Option<Version>,
+    },
+    /// Erase the buyer of orders and places.
+    Erase(Erasure),
+    /// Record that a whole backup was sent.
+    NoteBackup {
+        /// The last entry that the backup has.
+        index: LogIndex,
+    },
 }
 
 impl OperatorCommand {
@@ -89,6 +108,7 @@ impl OperatorCommand {
             Self::Line(command) => command.level(),
             Self::AcceptGaps(_) => Level::REPAIRS,
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
+            Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::YEARS,
         }
     }
 
@@ -123,6 +143,12 @@ impl OperatorCommand {
                 let gaps: Vec<String> = gaps.iter().map(|gap| format!("index {} to {}", gap.from.0, gap.through.0)).collect();
                 Deed::new("history accept", "", &gaps.join(", "))
             }
+            Self::SetParams(patch) => Deed::new("settings set", "", &of_params(patch)),
+            Self::RetireSku { sku, .. } => Deed::new("sku retire", &name(*sku), ""),
+            Self::Erase(Erasure { orders, places }) => {
+                Deed::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
+            }
+            Self::NoteBackup { index } => Deed::new("backup", "", &format!("index={}", index.0)),
         }
     }
 }

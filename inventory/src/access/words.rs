@@ -1,7 +1,8 @@
 //! The details of an act in history. All replicas must write the same words: changing one needs a new level.
 
 use crate::{
-    LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, Presale, RecordChange, SettingsPatch, SkuId, SkuOption, SkuOptions, Stamp,
+    LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, ParamsPatch, Presale, RecordChange, SettingsPatch, SkuId, SkuOption, SkuOptions,
+    Stamp,
 };
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
@@ -19,6 +20,20 @@ pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
         RecordChange::Weight(weight) => ("member weight", weight.to_string()),
         RecordChange::Addresses(addresses) => ("member move", addresses.peer.to_string()),
     }
+}
+
+/// The parameters that a command names, as the API calls them.
+pub(super) fn of_params(patch: &ParamsPatch) -> String {
+    let ParamsPatch { max_orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl } = *patch;
+    let named = [
+        ("max_orders", max_orders),
+        ("max_orders_per_buyer", max_orders_per_buyer.map(u64::from)),
+        ("max_skus", max_skus.map(u64::from)),
+        ("cancel_window_ms", cancel_window.map(|time| time.0)),
+        ("default_hold_ttl_ms", default_hold_ttl.map(|time| time.0)),
+        ("max_hold_ttl_ms", max_hold_ttl.map(|time| time.0)),
+    ];
+    named.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value?))).collect::<Vec<_>>().join(", ")
 }
 
 /// The terms of a line, as the API calls them.

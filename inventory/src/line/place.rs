@@ -25,7 +25,7 @@ pub struct Receipt(pub [u8; 16]);
 pub struct Place {
     /// Its identity.
     pub at: PlaceRef,
-    /// The buyer's name.
+    /// The buyer's name; empty if the buyer was erased.
     pub buyer: Box<str>,
     /// Units that it asks for.
     pub quantity: u32,

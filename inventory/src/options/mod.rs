@@ -120,7 +120,9 @@ mod tests {
     fn the_rank_of_an_option_is_its_written_number() {
         let texts = [OrderOption::Reference, OrderOption::Metadata, OrderOption::Payment].map(|option| option("x".into()));
         let of_sales = [OrderOption::Presale("x".into()), OrderOption::Choices(crate::Choices::new())];
-        for option in [OrderOption::HoldTtl(Millis(1)), OrderOption::By(Author::Buyer)].into_iter().chain(texts).chain(of_sales) {
+        let forgotten = OrderOption::Forgotten { read_at: crate::LogIndex(1), status: crate::Status::Confirmed };
+        for option in [OrderOption::HoldTtl(Millis(1)), OrderOption::By(Author::Buyer), forgotten].into_iter().chain(texts).chain(of_sales)
+        {
             assert_eq!(codec::encode(&option)[0], option.rank());
         }
         for option in [SkuOption::MaxHoldTtl(None), SkuOption::IsSale, SkuOption::InSale(None), SkuOption::Presales(Vec::new())] {

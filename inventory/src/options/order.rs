@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
-use crate::{Choices, Level, MAX_CHOICES, MAX_WHO_BYTES, Millis, Request, SkuId, Who, is_presale_name};
+use crate::{Choices, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, Request, SkuId, Status, Who, is_presale_name};
 
 /// Longest [`OrderOption::Reference`], in characters.
 pub const MAX_REFERENCE_CHARS: usize = 200;
@@ -34,6 +34,13 @@ pub enum OrderOption {
     Presale(Arc<str>),
     /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
     Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
+    /// A cancel, whole or in part, that works at any age. If the state has forgotten the order, it believes the step's content and `status`.
+    Forgotten {
+        /// An index that the node had applied, and that its order log had reached without a gap after the order, *before* it read the order.
+        read_at: LogIndex,
+        /// The status that it read.
+        status: Status,
+    },
 }
 
 /// The options of a request or an event.
@@ -60,6 +67,7 @@ impl Optional for OrderOption {
             Self::By(_) => 4,
             Self::Presale(_) => 5,
             Self::Choices(_) => 6,
+            Self::Forgotten { .. } => 7,
         }
     }
 
@@ -68,6 +76,7 @@ impl Optional for OrderOption {
             Self::HoldTtl(_) | Self::Reference(_) | Self::Metadata(_) => Level::SHOPS,
             Self::Payment(_) | Self::By(_) => Level::SAFEGUARDS,
             Self::Presale(_) | Self::Choices(_) => Level::SALES,
+            Self::Forgotten { .. } => Level::YEARS,
         }
     }
 
@@ -81,7 +90,7 @@ impl Optional for OrderOption {
             Self::Choices(goods) => {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
-            Self::HoldTtl(_) | Self::By(_) => true,
+            Self::HoldTtl(_) | Self::By(_) | Self::Forgotten { .. } => true,
         }
     }
 }
@@ -91,7 +100,7 @@ impl OrderOption {
     pub fn is_kept(&self) -> bool {
         match self {
             Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) => true,
-            Self::HoldTtl(_) | Self::By(_) | Self::Presale(_) | Self::Choices(_) => false,
+            Self::HoldTtl(_) | Self::By(_) | Self::Presale(_) | Self::Choices(_) | Self::Forgotten { .. } => false,
         }
     }
 
@@ -101,6 +110,7 @@ impl OrderOption {
             Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) => matches!(request, Request::Order(_)),
             Self::Choices(_) => matches!(request, Request::Join(_)),
             Self::Payment(_) => matches!(request, Request::Confirm(_)),
+            Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
             Self::By(_) => true,
         }
     }
@@ -147,6 +157,11 @@ impl OrderOptions {
     /// See [`OrderOption::Choices`]. Empty without that option.
     pub fn choices(&self) -> &[SkuId] {
         self.iter().find_map(|option| if let OrderOption::Choices(goods) = option { Some(&**goods) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::Forgotten`].
+    pub fn forgotten(&self) -> Option<(LogIndex, Status)> {
+        self.iter().find_map(|option| if let OrderOption::Forgotten { read_at, status } = *option { Some((read_at, status)) } else { None })
     }
 
     /// Whether `request` may have these options.

@@ -74,14 +74,9 @@ impl Inventory {
         CommandOutcome::Done
     }
 
-    /// Changes a SKU and marks it as touched by this entry. The only way to change a SKU after its creation.
+    /// Changes a SKU and marks it as touched by this entry. The only way to change a SKU after its creation, until it is retired.
     pub(super) fn touch<R>(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut Sku) -> R) -> Option<R> {
-        let sku = self.skus.get_mut(id)?;
-        if sku.changed_at != cx.index {
-            sku.changed_at = cx.index;
-            cx.touched.push(Touched { sku: id, available_before: Some(sku.available()) });
-        }
-        Some(change(sku))
+        self.skus.get_mut(id).map(|sku| change(cx.touch(sku)))
     }
 
     fn conclude(&mut self, mut cx: EntryContext, outcome: CommandOutcome) -> Applied {
@@ -94,13 +89,16 @@ impl Inventory {
         for Touched { sku: id, available_before } in &touched {
             let Some(sku) = self.skus.record(*id) else { continue };
             assert!(sku.is_conserved(), "conservation of SKU {id} is broken at {}: {sku:?}", cx.index);
-            let is_planted = [Planted::ReturnSkipsSale, Planted::MoveSoldGoods, Planted::ReturnImpliedLine].into_iter().any(planted::is);
+            let is_planted = [Planted::ReturnSkipsSale, Planted::MoveSoldGoods, Planted::ReturnImpliedLine, Planted::ReturnSkipsRetired]
+                .into_iter()
+                .any(planted::is);
             assert!(
                 self.adds_up(sku) || is_planted,
                 "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}",
                 cx.index
             );
             match (*available_before, sku.available()) {
+                _ if sku.retired => {}
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),
                 (Some(0), 1..) if self.level >= Level::SAFEGUARDS => {
                     let state = self.offer(*id).unwrap_or_else(|| sku.view(None)).sale_state(cx.clock);

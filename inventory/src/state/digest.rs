@@ -44,6 +44,9 @@ impl Inventory {
         if matches!(outcome, CommandOutcome::Policy(_)) {
             hash.u64(self.policy.version).bytes(&self.policy.bytes);
         }
+        if matches!(outcome, CommandOutcome::Upkeep(_)) {
+            hash.bytes(&codec::encode(&(self.params(), self.latest))).u128(self.erased.pages().sum());
+        }
         self.digest = hash.wide();
         if cx.index.0.is_multiple_of(self.params().state_hash_every.max(1)) {
             self.digest = self.state_hash();
@@ -75,6 +78,9 @@ impl Inventory {
         if !self.gaps.is_empty() {
             hash.bytes(&codec::encode(&*self.gaps));
         }
+        if self.level >= Level::YEARS {
+            hash.bytes(&codec::encode(&(&self.slots, self.latest)));
+        }
         hash.wide()
     }
 }
@@ -102,6 +108,7 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
         CommandOutcome::Sku(result) => hash.u64(5).bytes(&codec::encode(result)),
         CommandOutcome::Member(result) => hash.u64(6).bytes(&codec::encode(result)),
         CommandOutcome::Policy(result) => hash.u64(7).bytes(&codec::encode(result)),
+        CommandOutcome::Upkeep(result) => hash.u64(8).bytes(&codec::encode(result)),
     };
 }
 

@@ -1,5 +1,6 @@
 //! The events of an entry, and the SKUs that it touches.
 
+use super::Sku;
 use crate::planted::{self, Planted};
 use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, SkuId, Stamp};
 
@@ -23,6 +24,16 @@ pub(super) struct Touched {
 impl EntryContext {
     pub(super) fn new(index: LogIndex, clock: Stamp) -> Self {
         Self { index, clock, events: Vec::new(), touched: Vec::new() }
+    }
+
+    /// Marks a SKU as touched, before it changes.
+    #[inline]
+    pub(super) fn touch<'a>(&mut self, sku: &'a mut Sku) -> &'a mut Sku {
+        if sku.changed_at != self.index {
+            sku.changed_at = self.index;
+            self.touched.push(Touched { sku: sku.id, available_before: Some(sku.available()) });
+        }
+        sku
     }
 
     /// Position of the next event.

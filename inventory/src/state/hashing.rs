@@ -43,6 +43,7 @@ pub(super) enum Domain {
     Receipt = 15,
     Payment = 16,
     PartShare = 17,
+    Slot = 18,
 }
 
 /// Size of the buffer. Few hashes have more bytes.

@@ -20,6 +20,8 @@ pub(super) const MAX_ADJUSTMENTS: u32 = 1_000_000;
 pub(super) const MAX_PARTS: usize = 1_000_000;
 /// Most partial returns that one buyer may make with a token while their keys are remembered.
 pub const MAX_PARTS_OF_BUYER: u32 = 32;
+/// Slots that tell when a forgotten order was last cancelled. With fewer, more concurrent cancels would have to be repeated.
+pub(super) const CANCEL_SLOTS: u64 = 4_096;
 /// Most requests that one entry judges, whatever the parameters allow: each may take three of an entry's 65,536 event positions.
 pub(super) const MAX_JUDGED: usize = 16_384;
 /// Most records of a kind that one entry sweeps, whatever the parameters allow: each may take one event position.

@@ -49,6 +49,7 @@ pub use limits::MAX_PARTS_OF_BUYER;
 pub use read::{Gauges, OrderNow};
 pub use snapshot::reader::{SnapshotError, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
+pub use tables::erased::ErasedOrders;
 pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 
@@ -56,15 +57,17 @@ use crate::{AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogInde
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
 use sales::Sales;
+use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
 use tables::gradual_map::GradualMap;
 use tables::pages::{Packed, Pages};
 use tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
 use tables::session::Sessions;
 use tables::sku_table::SkuTable;
+use tables::slots::Slots;
 use tables::timeline::Timeline;
 
-/// What the bootstrap set.
+/// What the bootstrap set, with the later changes of its parameters.
 #[derive(Clone, Debug)]
 struct Founding {
     params: Params,
@@ -115,6 +118,10 @@ pub struct Inventory {
     gaps: Arc<AcceptedGaps>,
     /// Empty below [`Level::SALES`].
     sales: Sales,
+    /// Empty below [`Level::YEARS`], like the next two.
+    slots: Slots,
+    erased: ErasedOrders,
+    latest: Latest,
 }
 
 impl Default for Inventory {
@@ -162,6 +169,9 @@ impl Inventory {
             lines: LineTable::default(),
             gaps: Arc::default(),
             sales: Sales::default(),
+            slots: Slots::default(),
+            erased: ErasedOrders::default(),
+            latest: Latest::default(),
         }
     }
 }

@@ -132,7 +132,7 @@ impl Inventory {
         self.skus.iter()
     }
 
-    /// A SKU by number, removed or not: history names both.
+    /// A SKU by number, also a removed or retired one: history names both.
     pub fn sku_or_removed(&self, id: SkuId) -> Option<&Sku> {
         self.skus.record(id)
     }
@@ -198,9 +198,10 @@ impl Inventory {
     }
 
     /// Whether `order` has the content that the state knows of it. It has not if a part was returned since, for example because the order
-    /// log it comes from is still behind. None if the state has forgotten the order.
+    /// log it comes from is still behind. None if the state has forgotten the order, or is about to: a peer's masked page can arrive
+    /// before the erasure is applied here.
     pub fn is_current(&self, order: &Order) -> Option<bool> {
-        let record = self.orders.get(Packed::try_new(order.at)?)?;
+        let record = self.orders.get(Packed::try_new(order.at)?).filter(|_| !order.is_erased())?;
         Some(order_fingerprint(self.secret(), order) == record.content)
     }
 

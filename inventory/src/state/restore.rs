@@ -32,6 +32,9 @@ impl Inventory {
         self.adjustment_deadlines.set_back(by);
         self.part_deadlines.set_back(by);
         self.timeline.set_back(by);
+        for entry in [&mut self.latest.erasure, &mut self.latest.backup].into_iter().flatten() {
+            entry.stamp = entry.stamp.before(by);
+        }
         for id in (0..self.skus.numbers()).map(SkuId) {
             if let Some(sku) = self.skus.get_mut(id) {
                 sku.stopped = sku.stopped.map(|stopped| stopped.before(by));

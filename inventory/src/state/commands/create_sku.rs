@@ -64,6 +64,7 @@ impl Inventory {
             slices: SmallVec::new(),
             changed_at: index,
             removed: false,
+            retired: false,
             waiting: None,
             sliced: 0,
         })

@@ -8,20 +8,26 @@ pub(super) mod batch;
 pub(super) mod bootstrap;
 pub(super) mod close_session;
 pub(super) mod create_sku;
+pub(super) mod erase;
 pub(super) mod grant;
 pub(super) mod member;
+pub(super) mod note_backup;
 pub(super) mod open_session;
 pub(super) mod patch_sku;
 pub(super) mod raise_level;
 pub(super) mod remove_sku;
+pub(super) mod retire_sku;
 pub(super) mod set_members;
 pub(super) mod set_mode;
+pub(super) mod set_params;
 pub(super) mod set_policy;
 pub(super) mod set_sale;
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Act, ActResult, CommandOutcome, EventKind, Level, MemberRefusal, OperatorCommand, PolicyRefusal, SkuId, SkuRefusal, Who};
+use crate::{
+    Act, ActResult, CommandOutcome, EventKind, Level, MemberRefusal, OperatorCommand, PolicyRefusal, SkuId, SkuRefusal, UpkeepRefusal, Who,
+};
 
 impl Inventory {
     /// Carries out a command that came in one of its older forms, which exists from `level` on.
@@ -61,6 +67,10 @@ impl Inventory {
             OperatorCommand::SetPolicy(set) => CommandOutcome::Policy(self.set_policy(set)),
             OperatorCommand::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
             OperatorCommand::AcceptGaps(lost) => self.accept_gaps(cx, lost),
+            OperatorCommand::SetParams(patch) => CommandOutcome::Upkeep(self.set_params(patch)),
+            OperatorCommand::RetireSku { sku, if_version } => CommandOutcome::Sku(self.retire_sku(cx, *sku, *if_version)),
+            OperatorCommand::Erase(erasure) => CommandOutcome::Upkeep(self.erase(cx, erasure)),
+            OperatorCommand::NoteBackup { index } => CommandOutcome::Upkeep(self.note_backup(cx, *index)),
         }
     }
 
@@ -90,9 +100,13 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::AdjustStock(_)
         | OperatorCommand::SetSale { .. }
         | OperatorCommand::Line(_)
+        | OperatorCommand::RetireSku { .. }
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(of_sku)),
         OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => CommandOutcome::Done,
         OperatorCommand::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
         OperatorCommand::SetPolicy(_) => CommandOutcome::Policy(Err(PolicyRefusal::Level)),
+        OperatorCommand::SetParams(_) | OperatorCommand::Erase(_) | OperatorCommand::NoteBackup { .. } => {
+            CommandOutcome::Upkeep(Err(UpkeepRefusal::Level))
+        }
     }
 }

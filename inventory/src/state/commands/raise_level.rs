@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::state::Inventory;
+use crate::state::tables::slots::Slots;
 use crate::{CommandOutcome, FirstMember, Level, MemberRecords};
 
 impl Inventory {
@@ -10,6 +11,9 @@ impl Inventory {
     pub(in crate::state) fn raise_level(&mut self, to: Level) -> CommandOutcome {
         let most = if self.member_records.is_empty() { Level::SHOPS } else { to };
         self.level = self.level.max(to.min(most));
+        if self.level >= Level::YEARS && !self.slots.are_kept() {
+            self.slots = Slots::after(self.last_index);
+        }
         CommandOutcome::Done
     }
 

@@ -21,18 +21,9 @@ impl Inventory {
     ) -> Result<SkuDone, SkuRefusal> {
         let sku = self.judge_removal(id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
-        let (stock, slices): (u64, Vec<SessionId>) = (sku.stock, sku.slices.iter().map(|slice| slice.session).collect());
+        let stock = sku.stock;
         // Carry out.
-        self.note_in_sale(id, sku.sale(), false);
-        self.touch(cx, id, |sku| {
-            sku.clear();
-            sku.waiting = None;
-        });
-        self.lines.remove(id);
-        for session in slices {
-            self.sessions.note_slice(session, id, false);
-        }
-        self.skus.remove(id);
+        self.take_off(cx, id, Sku::clear);
         if stock > 0 {
             let delta = 0_i64.saturating_sub_unsigned(stock);
             cx.record(EventKind::Adjusted { sku: id, delta, stock: 0, reason: REASON.into(), reference: None });
@@ -40,11 +31,33 @@ impl Inventory {
         Ok(done)
     }
 
-    fn judge_removal(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+    /// Takes a SKU out of its sale, drops its line and frees its name. `last_change` must empty its slices.
+    pub(super) fn take_off(&mut self, cx: &mut EntryContext, id: SkuId, last_change: impl FnOnce(&mut Sku)) {
+        let Some(sku) = self.skus.get(id) else { return };
+        let slices: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
+        self.note_in_sale(id, sku.sale(), false);
+        self.touch(cx, id, |sku| {
+            last_change(sku);
+            sku.waiting = None;
+        });
+        self.lines.remove(id);
+        for session in slices {
+            self.sessions.note_slice(session, id, false);
+        }
+        self.skus.remove(id);
+    }
+
+    /// A SKU, if it has the version that the caller has seen.
+    pub(super) fn sku_of_version(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
         if if_version.is_some_and(|version| version != sku.version) {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
+        Ok(sku)
+    }
+
+    fn judge_removal(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+        let sku = self.sku_of_version(id, if_version)?;
         if sku.held + sku.confirmed > 0 {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }

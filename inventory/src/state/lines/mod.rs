@@ -12,6 +12,7 @@
 //! |---|---|
 //! | `operate`, `guards` | the commands of operators; what a line demands of its SKU |
 //! | `join`, `change` | joining; leaving, removing and lowering a place |
+//! | `erase` | places that lose their buyer |
 //! | `serve` | what every entry does for the lines |
 //! | `read`, `written` | read access; lines in snapshots |
 //! | `line` | one line: its draw, front and pace |
@@ -23,6 +24,7 @@ mod aside;
 mod by_ticket;
 mod change;
 mod choices;
+mod erase;
 mod guards;
 mod join;
 mod line;

@@ -38,6 +38,13 @@ impl Names {
         }
     }
 
+    /// Forgets a buyer, whose latest ticket this is.
+    pub(super) fn remove(&mut self, tag: u32, ticket: Ticket) {
+        let at = self.shard_of(tag);
+        self.shards[at].remove(Tagged { tag, number: ticket.0 });
+        self.len -= 1;
+    }
+
     /// Frees the memory of about this many names. Nothing may be looked up afterwards.
     pub(super) fn free(&mut self, names: usize) {
         self.shards.truncate(self.shards.len().saturating_sub(names.div_ceil(SHARD_RECORDS)));

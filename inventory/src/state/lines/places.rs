@@ -1,6 +1,7 @@
 //! The places of one line, by ticket. A place takes its buyer's name, two bytes to find it, and one byte for everything else.
 //! In the line of a sale its choices take four more.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -163,6 +164,40 @@ impl Places {
         u32::from(self.earlier.get(ticket)) + 1
     }
 
+    /// How many tickets a buyer has had. None if they are too many to count without a search.
+    pub(super) fn count_of(&self, buyer: &str) -> Option<usize> {
+        let Some(latest) = self.find(buyer) else { return Some(0) };
+        self.earlier.get(latest).checked_add(1).map(usize::from)
+    }
+
+    /// All tickets of a buyer. Reads the names from the latest back to the first of them.
+    pub(super) fn tickets_of(&self, buyer: &str) -> BTreeSet<Ticket> {
+        let back = self.find(buyer).into_iter().flat_map(|latest| (0..=latest.0).rev().map(Ticket));
+        let own = back.filter(|ticket| self.get(*ticket).is_some_and(|(name, _)| name == buyer));
+        own.take(self.count_of(buyer).unwrap_or(usize::MAX)).collect()
+    }
+
+    /// Gives a place a name that no other has. The caller must rename all tickets of its buyer.
+    pub(super) fn rename(&mut self, ticket: Ticket, name: &str) {
+        let Some((buyer, claim)) = self.get(ticket) else { return };
+        let sum = self.sum.wrapping_sub(self.hash(ticket, buyer, claim)).wrapping_add(self.hash(ticket, name, claim));
+        let tag = self.tag(buyer);
+        if self.find_tagged(tag, buyer) == Some(ticket) {
+            self.names.remove(tag, ticket);
+        }
+        self.sum = sum;
+        self.names.insert(self.tag(name), ticket, None);
+        if self.earlier.get(ticket) > 0 {
+            self.earlier.set(ticket, 0);
+        }
+        let (page, at) = (ticket.0 as usize / PAGE_PLACES, ticket.0 as usize % PAGE_PLACES);
+        let mut renamed = Page::default();
+        for (other, (buyer, claim)) in (0..PAGE_PLACES).map_while(|other| self.pages[page].get(other)).enumerate() {
+            renamed.push(if other == at { name } else { buyer }, claim);
+        }
+        self.pages[page] = Arc::new(renamed);
+    }
+
     /// Gives the next ticket to a buyer, whose name has at most [`MAX_BUYER_BYTES`].
     pub(super) fn push(&mut self, buyer: &str, claim: Claim) {
         let (ticket, tag) = (Ticket(self.len), self.tag(buyer));
@@ -249,7 +284,6 @@ impl Places {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
     use std::iter::repeat;
 
     use super::*;

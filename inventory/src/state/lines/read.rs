@@ -1,5 +1,6 @@
 //! Read access to lines. None of it shuffles, so each call is short enough for a lock on the state.
 
+use super::erase::kept_receipt;
 use super::line::{Head, WaitingLine};
 use super::places::Claim;
 use crate::state::{Hashes, Inventory, Sku};
@@ -60,7 +61,7 @@ impl Inventory {
         let mut goods = picks.numbers().map(|number| line.choice(number).map_or(at.sku, |choice| choice.sku));
         Some(Place {
             at,
-            buyer: buyer.into(),
+            buyer: if kept_receipt(buyer).is_some() { Box::default() } else { buyer.into() },
             quantity: quantity.into(),
             choices: line.goods(picks),
             goods: picks.got().and_then(|number| line.choice(number)).map(|choice| choice.sku),
@@ -68,7 +69,7 @@ impl Inventory {
             status,
             is_final: status.is_waiting() && goods.all(|goods| self.prospect(goods) < quantity.into()),
             mark: line.record.mark(at.ticket),
-            receipt: Hashes::new(*self.secret()).receipt(at, buyer),
+            receipt: self.receipt(at, buyer),
             order: self.order_of_place(at),
         })
     }
@@ -98,7 +99,7 @@ impl Inventory {
     /// The receipts of a line by ticket, up to its last one.
     pub fn receipts(&self, sku: SkuId, from: Ticket) -> impl Iterator<Item = Receipt> {
         let places = (from.0..u32::MAX).map(move |ticket| PlaceRef { sku, ticket: Ticket(ticket) });
-        places.map_while(|at| Some(Hashes::new(*self.secret()).receipt(at, self.claim(at)?.0)))
+        places.map_while(|at| Some(self.receipt(at, self.claim(at)?.0)))
     }
 
     /// The order of a line; none until it is drawn.
@@ -110,7 +111,11 @@ impl Inventory {
         self.lines.get(at.sku)?.places.get(at.ticket)
     }
 
-    pub(super) fn order_of_place(&self, at: PlaceRef) -> Option<OrderRef> {
+    fn receipt(&self, at: PlaceRef, name: &str) -> Receipt {
+        kept_receipt(name).unwrap_or_else(|| Hashes::new(*self.secret()).receipt(at, name))
+    }
+
+    pub(in crate::state) fn order_of_place(&self, at: PlaceRef) -> Option<OrderRef> {
         self.order_of_key(Hashes::new(*self.secret()).place_key(at))
     }
 }

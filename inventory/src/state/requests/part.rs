@@ -2,7 +2,7 @@
 //! it ends as if it had been returned whole.
 //!
 //! From here on the order's record has the fingerprint of the remaining lines. A command with older lines is refused as
-//! [`Refusal::OrderChanged`], so no unit is returned twice.
+//! [`Refusal::OrderChanged`], so no unit is returned twice. An order without a record has [its slot](super::forgotten) for that.
 //!
 //! The key of a partial return is remembered for `idempotency_ttl`, apart from the keys of orders. A repeated return has no further effect.
 //! A bounded number of these keys is remembered at a time; more returns are refused, so none is ever made twice.
@@ -19,7 +19,7 @@ use crate::state::limits::{MAX_PARTS, MAX_PARTS_OF_BUYER};
 use crate::state::tables::records::{PartEntry, Phase};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
-use crate::{Author, Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, Outcome, Part, Refusal, Status};
+use crate::{Author, Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, OrderOptions, Outcome, Part, Refusal, Status};
 
 /// The planned changes.
 struct Plan<'a> {
@@ -35,8 +35,14 @@ struct Plan<'a> {
 
 impl Inventory {
     /// Returns a part of an order that is held or confirmed, as `phase` says.
-    pub(in crate::state) fn return_part(&mut self, cx: &mut EntryContext, part: &Part<'_>, phase: Phase, by: &Author) -> Outcome {
-        let plan = match self.judge_part(cx, part, phase, by) {
+    pub(in crate::state) fn return_part(
+        &mut self,
+        cx: &mut EntryContext,
+        part: &Part<'_>,
+        phase: Phase,
+        options: &OrderOptions,
+    ) -> Outcome {
+        let plan = match self.judge_part(cx, part, phase, options) {
             Ok(plan) => plan,
             Err(outcome) => return outcome,
         };
@@ -56,11 +62,17 @@ impl Inventory {
                 Status::Cancelled
             }
         };
-        self.record_return(cx, by, phase, part.step.order, &part.lines);
+        self.record_return(cx, options.author(), phase, part.step.order, &part.lines);
         transitioned(part.step.order, status, true)
     }
 
-    fn judge_part<'a>(&mut self, cx: &mut EntryContext, part: &'a Part<'_>, phase: Phase, by: &Author) -> Result<Plan<'a>, Outcome> {
+    fn judge_part<'a>(
+        &mut self,
+        cx: &mut EntryContext,
+        part: &'a Part<'_>,
+        phase: Phase,
+        options: &OrderOptions,
+    ) -> Result<Plan<'a>, Outcome> {
         let Some(content) = &part.step.content else { return Err(Outcome::Refused(Refusal::UnknownOrder)) };
         let hashes = Hashes::new(*self.secret());
         let key = hashes.part_key(&part.caller, &content.buyer, &part.key);
@@ -69,8 +81,9 @@ impl Inventory {
             let same = known.fingerprint == fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
-        let (found, left) = self.judge_rest(cx, part, content, phase).map_err(Outcome::Refused)?;
-        let share = (*by == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
+        let (found, left) = self.judge_rest(cx, part, content, phase, options).map_err(Outcome::Refused)?;
+        let share =
+            (*options.author() == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
         Ok(Plan { key, share, fingerprint, found, content, left })
     }
 
@@ -90,6 +103,7 @@ impl Inventory {
         part: &Part<'_>,
         content: &Content<'_>,
         phase: Phase,
+        options: &OrderOptions,
     ) -> Result<(Found, Lines), Refusal> {
         if cx.clock >= part.step.apply_before {
             return Err(Refusal::TooLate);
@@ -98,16 +112,23 @@ impl Inventory {
             return Err(Refusal::Capacity { of_buyer: false });
         }
         self.judge_shape(&part.lines)?;
-        let found = self.find_for_step(cx, &part.step)?;
+        let found = self.find_for_return(cx, &part.step, options)?;
         if found.record.phase != phase {
             return Err(wrong_state(&found));
         }
-        if phase == Phase::Confirmed && cx.clock >= found.record.since + self.params().cancel_window {
+        if phase == Phase::Confirmed && self.is_too_old(cx, &found, options) {
             return Err(Refusal::UnknownOrder);
+        }
+        if self.erased.contains(part.step.order) {
+            return Err(Refusal::Erased);
         }
         // The written lines only: a return that names the sale would lower the buyer's count and keep the goods.
         let lines = if planted::is(Planted::ReturnImpliedLine) { self.with_implied(&content.lines) } else { content.lines[..].into() };
-        Ok((found, rest(&lines, &part.lines)?))
+        let left = rest(&lines, &part.lines)?;
+        if phase == Phase::Confirmed {
+            self.judge_confirmed(&part.lines)?;
+        }
+        Ok((found, left))
     }
 
     /// Returns the units, and lets the order go on with the rest. Its status stays.
@@ -117,7 +138,7 @@ impl Inventory {
             Some(held) => (held.status(), Taken::Held),
             None => (Status::Confirmed, Taken::Confirmed),
         };
-        self.put_back(cx, &content.buyer, &part.lines, from);
+        self.put_back(cx, found.at, &content.buyer, &part.lines, from);
         let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() });
         self.orders.update(found.at, |record| record.content = fingerprint);
         let order = found.held.map(|held| Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }));

@@ -89,7 +89,7 @@ impl Inventory {
                 self.touch(cx, line.sku, |sku| sku.confirm(line.units.into()));
             }
         } else {
-            self.put_back(cx, &order.buyer, &order.lines, Taken::Held);
+            self.put_back(cx, at, &order.buyer, &order.lines, Taken::Held);
         }
         self.set_phase(cx, at, phase, Ended::from(&*order));
         self.push_key_deadline(at, order.key);
@@ -118,11 +118,21 @@ impl Inventory {
         self.note_phase_of_offer(at.order(), order.lines, phase);
     }
 
-    /// Returns the units of written lines to the pools on their paths, and subtracts them from the buyer's counts.
-    pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, buyer: &str, written: &[Line], from: Taken) {
+    /// Returns the units of written lines to the pools on their paths, and subtracts them from the buyer's counts. Every unit that an
+    /// order gives back passes here.
+    pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, at: Packed, buyer: &str, written: &[Line], from: Taken) {
+        if from == Taken::Confirmed {
+            self.note_cancel(cx, at);
+        }
         let lines = if planted::is(Planted::ReturnSkipsSale) { written.into() } else { self.with_implied(written) };
         for line in lines.iter() {
-            self.touch(cx, line.sku, |sku| sku.put_back(line.units.into(), from));
+            let Some(sku) = self.skus.kept_mut(line.sku).filter(|sku| !(sku.retired && planted::is(Planted::ReturnSkipsRetired))) else {
+                continue;
+            };
+            cx.touch(sku).put_back(line.units.into(), from);
+            if let Some(sale) = sku.retired.then(|| sku.sale()).flatten() {
+                self.note_return_of_retired(sale, line.units.into());
+            }
         }
         let hash = self.buyer_hash(buyer);
         self.buyers.update(hash, |buyer| {

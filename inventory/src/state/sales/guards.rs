@@ -21,7 +21,7 @@ impl Inventory {
         Ok(self.judge_presales(before, after)?)
     }
 
-    /// Judges the removal of a SKU.
+    /// Judges the removal or the retirement of a SKU.
     pub(in crate::state) fn judge_removal_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         match self.count_under(sku.id) {
             0 if sku.sale().is_some() && self.has_running_line(self.top(sku.id)) => Err(SaleRefusal::LineRuns),

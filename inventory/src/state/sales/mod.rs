@@ -2,7 +2,7 @@
 //!
 //! Promises:
 //!
-//! * A sale's held and confirmed units are the sums of those directly under it. That is asserted after each entry that touches it.
+//! * A sale's held and confirmed units are the sums of those directly under it, also of the retired ones. That is asserted after each entry that touches it.
 //! * An entry that touches a SKU touches the sales above it. So the digest, lines and readers need watch only the top sale.
 //!
 //! | file | holds |
@@ -16,7 +16,7 @@ mod offer;
 pub(super) mod presales;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::entry::EntryContext;
@@ -24,9 +24,16 @@ use super::{Inventory, Sku};
 use crate::planted::{self, Planted};
 use crate::{Line, MAX_PATH, Mode, Path, SkuId};
 
-/// For each sale that is not empty, the SKUs under it at any depth, ascending. Follows from the SKUs' settings and is not written.
+/// Follows from the SKUs and is not written.
 #[derive(Clone, Default)]
-pub(super) struct Sales(Arc<BTreeMap<SkuId, Arc<Vec<SkuId>>>>);
+pub(super) struct Sales {
+    /// For each sale that is not empty, the SKUs under it at any depth, ascending. Without the retired ones, whose number has no bound.
+    under: Arc<BTreeMap<SkuId, Arc<Vec<SkuId>>>>,
+    /// For each sale with retired SKUs directly under it, their confirmed units.
+    retired: Arc<BTreeMap<SkuId, u64>>,
+    /// Each sale with each retired SKU under it, at any depth.
+    retired_under: Arc<BTreeSet<(SkuId, SkuId)>>,
+}
 
 impl Inventory {
     /// A SKU, then the sales above it. Empty if there is no such SKU.
@@ -39,10 +46,18 @@ impl Inventory {
         self.under(sale).map(|sku| sku.id).collect()
     }
 
-    /// The written lines of an order, then one line for each sale above them.
+    /// The retired goods and sales under a sale, at any depth, ascending.
+    pub fn retired_under(&self, sale: SkuId) -> Vec<SkuId> {
+        self.sales.retired_under.range((sale, SkuId(0))..=(sale, SkuId(u32::MAX))).map(|(_, sku)| *sku).collect()
+    }
+
+    /// The written lines of an order, then one line for each sale above them. A retired SKU still lies in its sale.
     #[inline]
     pub fn with_implied<'a>(&self, lines: &'a [Line]) -> Cow<'a, [Line]> {
-        if self.sales.0.is_empty() { Cow::Borrowed(lines) } else { crate::sale::with_implied(lines, |sku| self.skus.get(sku)?.sale()) }
+        if self.sales.under.is_empty() && self.sales.retired.is_empty() {
+            return Cow::Borrowed(lines);
+        }
+        crate::sale::with_implied(lines, |sku| self.skus.kept(sku)?.sale())
     }
 
     /// The records of [`path`](Self::path).
@@ -57,7 +72,7 @@ impl Inventory {
 
     /// The records of [`skus_under`](Self::skus_under).
     pub(super) fn under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {
-        self.sales.0.get(&sale).into_iter().flat_map(|under| under.iter()).filter_map(|sku| self.skus.get(*sku))
+        self.sales.under.get(&sale).into_iter().flat_map(|under| under.iter()).filter_map(|sku| self.skus.get(*sku))
     }
 
     /// What can be ordered of a SKU: the goods under a sale, or else the SKU itself.
@@ -68,7 +83,7 @@ impl Inventory {
     /// Notes that a SKU lies in `sale` from now on, or that it no longer does.
     pub(super) fn note_in_sale(&mut self, sku: SkuId, sale: Option<SkuId>, is_in: bool) {
         for sale in sale.map(|sale| self.path(sale)).unwrap_or_default() {
-            let sales = Arc::make_mut(&mut self.sales.0);
+            let sales = Arc::make_mut(&mut self.sales.under);
             let under = Arc::make_mut(sales.entry(sale).or_default());
             match under.binary_search(&sku) {
                 Err(at) if is_in => under.insert(at, sku),
@@ -79,6 +94,20 @@ impl Inventory {
                 sales.remove(&sale);
             }
         }
+    }
+
+    /// Notes a retired SKU in the sales above it.
+    pub(super) fn note_retired(&mut self, id: SkuId) {
+        let Some((sale, confirmed)) = self.skus.record(id).and_then(|sku| Some((sku.sale()?, sku.confirmed))) else { return };
+        let units = Arc::make_mut(&mut self.sales.retired).entry(sale).or_default();
+        *units = units.saturating_add(confirmed);
+        let above = std::iter::successors(Some(sale), |sale| self.skus.record(*sale)?.sale());
+        Arc::make_mut(&mut self.sales.retired_under).extend(above.map(|sale| (sale, id)));
+    }
+
+    /// Notes that a retired SKU in `sale` has got confirmed units back.
+    pub(super) fn note_return_of_retired(&mut self, sale: SkuId, returned: u64) {
+        Arc::make_mut(&mut self.sales.retired).entry(sale).and_modify(|units| *units = units.saturating_sub(returned));
     }
 
     /// Touches the sales above each SKU that the entry has touched.
@@ -95,8 +124,9 @@ impl Inventory {
 
     /// Whether a sale's held and confirmed units are those of the SKUs directly under it. True of goods.
     pub(super) fn adds_up(&self, sale: &Sku) -> bool {
-        let sum = |units: fn(&Sku) -> u64| self.directly_under(sale.id).try_fold(0_u64, |sum, sku| sum.checked_add(units(sku)));
-        !sale.is_sale() || (sum(|sku| sku.held), sum(|sku| sku.confirmed)) == (Some(sale.held), Some(sale.confirmed))
+        let sum = |first: u64, units: fn(&Sku) -> u64| self.directly_under(sale.id).try_fold(first, |sum, sku| sum.checked_add(units(sku)));
+        let retired = || self.sales.retired.get(&sale.id).copied().unwrap_or(0);
+        !sale.is_sale() || (sum(0, |sku| sku.held), sum(retired(), |sku| sku.confirmed)) == (Some(sale.held), Some(sale.confirmed))
     }
 
     /// Finds the sales of a state that was read from a snapshot. False if they break a rule on which `apply` relies.
@@ -108,11 +138,16 @@ impl Inventory {
             let has_sale = sku.sale().is_none_or(|sale| skus.get(sale).is_some_and(Sku::is_sale));
             is_short && has_sale && sku.settings.options.level() <= self.level && (sku.mode == Mode::Pooled || !sku.stays_pooled())
         };
-        if !skus.iter().all(is_sound) {
+        let is_sound_retired = |sku: &Sku| {
+            let is_short = std::iter::successors(Some(sku), |sku| skus.record(sku.sale()?)).nth(MAX_PATH).is_none();
+            is_short && sku.sale().is_none_or(|sale| skus.record(sale).is_some_and(Sku::is_sale))
+        };
+        if !skus.iter().all(is_sound) || !self.retired_skus().all(is_sound_retired) {
             return false;
         }
+        skus.records().filter(|sku| sku.retired).for_each(|sku| self.note_retired(sku.id));
         skus.iter().for_each(|sku| self.note_in_sale(sku.id, sku.sale(), true));
-        skus.iter().all(|sku| self.adds_up(sku))
+        skus.records().all(|sku| self.adds_up(sku))
     }
 
     fn directly_under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {

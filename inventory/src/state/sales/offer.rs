@@ -5,6 +5,7 @@ use crate::{SkuId, SkuView};
 
 impl Inventory {
     /// The view of a SKU as far as the sales above it and the SKUs under it allow. For any other SKU it is the ordinary view.
+    /// A SKU under it that is stopped or past its closing time counts as empty. One that is still to open counts in full.
     ///
     /// `held` has the units that could come back to it, so a sell-out is final exactly if that is zero. `stock` is `max_stock` exactly if
     /// nothing limits it. `waiting` is that of the top sale's line.
@@ -32,11 +33,12 @@ impl Inventory {
         self.upwards(sku.id).map(units).fold(self.within_goods(sku, units), u64::min)
     }
 
-    /// A sale has the lesser of its own units and the sum of those under it.
+    /// A sale has the lesser of its own units and the sum of those under it that are not closed.
     fn within_goods(&self, sku: &Sku, units: fn(&Sku) -> u64) -> u64 {
         if !sku.is_sale() {
             return units(sku);
         }
-        self.directly_under(sku.id).map(|sku| self.within_goods(sku, units)).fold(0, u64::saturating_add).min(units(sku))
+        let open = self.directly_under(sku.id).filter(|sku| sku.closed_since(self.clock).is_none());
+        open.map(|sku| self.within_goods(sku, units)).fold(0, u64::saturating_add).min(units(sku))
     }
 }

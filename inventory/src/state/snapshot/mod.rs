@@ -9,5 +9,5 @@
 pub(super) mod bytes;
 pub(super) mod part;
 pub(super) mod reader;
-mod singles;
+pub(super) mod singles;
 pub(super) mod writer;

@@ -1,7 +1,7 @@
 //! The parts of a snapshot, each behind its length.
 //!
 //! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders, holds and payments; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are
+//! of orders, holds, payments and erased orders; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are
 //! written as they are in memory, records in their order: that order is state, because it decides the bytes of later snapshots. So
 //! nothing is sorted or looked up.
 //!
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::bytes::{self, SnapshotBytes, read_all};
-use super::singles::{Head, Raised, Shards, Sums};
+use super::singles::{Head, Latest, Raised, Shards, Sums};
 use crate::codec::{self, CodecError};
 use crate::plain::{Onto, Rest};
 use crate::state::Sku;
@@ -21,7 +21,8 @@ use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::lines::written::LinePart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
-use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreSettings, Policy, SkuOptions};
+use crate::state::tables::slots::Slots;
+use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreSettings, Policy, SkuId, SkuOptions};
 
 /// First bytes of every snapshot.
 pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
@@ -50,6 +51,8 @@ const POLICY: u8 = 16;
 const LINE: u8 = 17;
 const GAPS: u8 = 18;
 const SKUS_WITH_OPTIONS: u8 = 19;
+const YEARS: u8 = 20;
+const RETIRED: u8 = 21;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -60,6 +63,7 @@ const ADJUSTMENTS_DUE: u8 = 134;
 const RETURN_KEYS: u8 = 135;
 const RETURN_KEYS_DUE: u8 = 136;
 const PAYMENTS: u8 = 137;
+const ERASED: u8 = 138;
 
 /// A part as it is read.
 #[derive(Debug, PartialEq, Eq)]
@@ -87,6 +91,9 @@ pub(in crate::state) enum Part {
     Gaps(AcceptedGaps),
     SkusWithOptions(Vec<Sku>),
     Payments(Packed, Vec<(Packed, Fingerprint)>),
+    Years(Slots, Latest),
+    Retired(Vec<SkuId>),
+    Erased(Packed, Vec<(Packed, ())>),
 }
 
 /// Appends parts, each behind its length.
@@ -117,6 +124,10 @@ impl PartsOnto<'_> {
         self.by_serde(GAPS, gaps);
     }
 
+    pub(in crate::state) fn years(&mut self, slots: &Slots, latest: Latest) {
+        self.by_serde(YEARS, &(slots, latest));
+    }
+
     pub(in crate::state) fn line(&mut self, part: &LinePart) {
         self.by_serde(LINE, part);
     }
@@ -132,10 +143,18 @@ impl PartsOnto<'_> {
         self.by_serde(SKUS_WITH_MORE, &skus);
     }
 
-    /// SKUs with all their options.
+    /// SKUs with all their options, and then the numbers of the retired ones, if there are any.
     pub(in crate::state) fn skus_with_options(&mut self, skus: &[Sku]) {
         let skus: Vec<(&Sku, &SkuOptions, bool)> = skus.iter().map(|sku| (sku, &sku.settings.options, sku.removed)).collect();
         self.by_serde(SKUS_WITH_OPTIONS, &skus);
+        let retired: Vec<SkuId> = skus.iter().filter(|(sku, ..)| sku.retired).map(|(sku, ..)| sku.id).collect();
+        if !retired.is_empty() {
+            self.by_serde(RETIRED, &retired);
+        }
+    }
+
+    pub(in crate::state) fn erased(&mut self, first: Packed, orders: &[(Packed, ())]) {
+        self.page(ERASED, first.0, orders);
     }
 
     pub(in crate::state) fn payments(&mut self, first: Packed, records: &[(Packed, Fingerprint)]) {
@@ -261,6 +280,8 @@ impl Part {
             MEMBER_RECORDS => Self::MemberRecords(codec::decode(rest)?),
             GAPS => Self::Gaps(codec::decode(rest)?),
             POLICY => Self::Policy(codec::decode(rest)?),
+            YEARS => codec::decode(rest).map(|(slots, latest)| Self::Years(slots, latest))?,
+            RETIRED => Self::Retired(codec::decode(rest)?),
             LINE => Self::Line(codec::decode(rest)?),
             SKUS_WITH_MORE => Self::SkusWithMore(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_more).collect()),
             SKUS_WITH_OPTIONS => Self::SkusWithOptions(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_options).collect()),
@@ -276,6 +297,7 @@ impl Part {
             ADJUSTMENTS => Self::Adjustments(read_counted(rest, |rest| rest.wide().map(KeyHash))?),
             ORDERS => Self::Orders(Packed::read(rest)?, read_all(rest)?),
             PAYMENTS => Self::Payments(Packed::read(rest)?, read_all(rest)?),
+            ERASED => Self::Erased(Packed::read(rest)?, read_all(rest)?),
             HELD => Self::Held(Packed(rest.number()?), read_counted(rest, |rest| rest.number().map(Packed))?),
             HOLDS_DUE => Self::HoldsDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             KEYS_DUE => Self::KeysDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
@@ -309,7 +331,6 @@ fn read_counted<K, T: SnapshotBytes>(rest: &mut Rest<'_>, read_key: fn(&mut Rest
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::SkuId;
     use crate::codec::MAX_DECODED_BYTES;
     use crate::state::tables::records::Bought;
 

@@ -13,7 +13,7 @@ use crate::planted::{self, Planted};
 use crate::state::tables::gradual_map::GradualMap;
 use crate::state::tables::sku_table::SkuTable;
 use crate::state::tables::timeline::Timeline;
-use crate::state::{Founding, Inventory};
+use crate::state::{Founding, Inventory, Sku};
 use crate::{Level, SkuId};
 
 /// Why a snapshot was not read.
@@ -92,7 +92,11 @@ impl SnapshotReader {
         if state.level >= Level::MEMBERS && state.member_records.is_empty() {
             return Err(SnapshotError::Damaged("the member records are missing"));
         }
-        if !state.skus.records().all(|sku| sku.is_conserved() && !(sku.removed && sku.stock > 0)) {
+        if state.level >= Level::YEARS && !state.slots.are_kept() {
+            return Err(SnapshotError::Damaged("the slots of cancels are missing"));
+        }
+        let may_have_units = |sku: &Sku| !sku.removed || sku.stock == 0 || sku.retired && sku.held == 0 && sku.slices.is_empty();
+        if !state.skus.records().all(|sku| sku.is_conserved() && may_have_units(sku)) {
             return Err(SnapshotError::Damaged("the units of a SKU do not add up"));
         }
         if !state.note_sales() {
@@ -191,7 +195,13 @@ impl Inventory {
                 self.gaps = Arc::new(gaps);
                 true
             }
-            Part::Head(_) | Part::End(_) | Part::Shards(_) | Part::MemberRecords(_) | Part::Policy(_) | Part::Gaps(_) => false,
+            Part::Years(slots, latest) if self.level >= Level::YEARS && !self.slots.are_kept() => {
+                (self.slots, self.latest) = (slots, latest);
+                true
+            }
+            Part::Head(_) | Part::Years(..) | Part::End(_) | Part::Shards(_) | Part::MemberRecords(_) | Part::Policy(_) | Part::Gaps(_) => {
+                false
+            }
             Part::Raised(Raised { level, timeline, return_keys: _ }) => {
                 let timeline = Timeline::from_marks(timeline).filter(|_| self.level == Level::RELEASED && level > Level::RELEASED);
                 self.level = level;
@@ -214,6 +224,9 @@ impl Inventory {
             Part::AdjustmentsDue(bucket, entries) => self.adjustment_deadlines.push_chunk(bucket, entries),
             Part::SkusWithMore(_) | Part::ReturnKeys(_) | Part::ReturnKeysDue(..) if self.level < Level::SHOPS => false,
             Part::SkusWithOptions(_) | Part::Payments(..) if self.level < Level::SAFEGUARDS => false,
+            Part::Retired(_) | Part::Erased(..) if self.level < Level::YEARS => false,
+            Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),
+            Part::Erased(first, orders) => self.erased.pages_mut().push_page(first, orders),
             Part::Payments(first, records) => self.payments.push_page(first, records),
             Part::SkusWithMore(skus) | Part::SkusWithOptions(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
             Part::ReturnKeys(records) => self.parts.push_page(records),

@@ -1,9 +1,9 @@
-//! The parts of which a snapshot has one, and which exist only there.
+//! The parts of which a snapshot has one.
 
 use serde::{Deserialize, Serialize};
 
 use crate::state::Session;
-use crate::{Epoch, Level, LogIndex, NodeId, Params, Secret, Stamp};
+use crate::{EntryAt, Epoch, Level, LogIndex, NodeId, Params, Secret, Stamp};
 
 /// Numbers of shards of the maps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +26,13 @@ pub(in crate::state) struct Raised {
 pub(in crate::state) struct ReturnKeys {
     pub(in crate::state) shards: usize,
     pub(in crate::state) sum: u128,
+}
+
+/// The last erasure and the newest backup. Written and hashed as it is: never add a field.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Latest {
+    pub(in crate::state) erasure: Option<EntryAt>,
+    pub(in crate::state) backup: Option<EntryAt>,
 }
 
 /// Everything of which a state has one. Exists only in snapshots: a new field needs a new kind of part.
@@ -52,6 +59,7 @@ pub(in crate::state) struct Sums {
     /// Includes the lines, so that a state without one ends as it always did.
     pub(in crate::state) buyers: u128,
     pub(in crate::state) adjustments: u128,
+    /// Includes the payments and the erased orders.
     pub(in crate::state) orders: u128,
     pub(in crate::state) held: u128,
     pub(in crate::state) deadlines: u64,

@@ -20,6 +20,7 @@ enum Place {
     MemberRecords,
     Policy,
     Gaps,
+    Years,
     Skus(usize),
     Keys(usize),
     Buyers(usize),
@@ -27,6 +28,7 @@ enum Place {
     Orders(Packed),
     Held(Packed),
     Payments(Packed),
+    Erased(Packed),
     HoldsDue(u64, usize),
     KeysDue(u64, usize),
     OrdersDue(u64, usize),
@@ -82,6 +84,7 @@ impl Inventory {
         places.extend((self.level >= Level::MEMBERS).then_some(Place::MemberRecords));
         places.extend((self.policy.version > 0).then_some(Place::Policy));
         places.extend((!self.gaps.is_empty()).then_some(Place::Gaps));
+        places.extend((self.level >= Level::YEARS).then_some(Place::Years));
         places.extend((0..self.skus.chunks()).map(Place::Skus));
         places.extend((0..self.keys.pages()).map(Place::Keys));
         places.extend((0..self.buyers.pages()).map(Place::Buyers));
@@ -89,6 +92,7 @@ impl Inventory {
         places.extend(self.orders.page_keys().map(Place::Orders));
         places.extend(self.held.page_keys().map(Place::Held));
         places.extend(self.payments.page_keys().map(Place::Payments));
+        places.extend(self.erased.pages().page_keys().map(Place::Erased));
         places.extend(chunks_of(&self.hold_deadlines).map(|(bucket, at)| Place::HoldsDue(bucket, at)));
         places.extend(chunks_of(&self.key_deadlines).map(|(bucket, at)| Place::KeysDue(bucket, at)));
         places.extend(chunks_of(&self.order_deadlines).map(|(bucket, at)| Place::OrdersDue(bucket, at)));
@@ -111,6 +115,7 @@ impl Inventory {
             Place::MemberRecords => parts.member_records(&self.member_records),
             Place::Policy => parts.policy(&self.policy),
             Place::Gaps => parts.gaps(&self.gaps),
+            Place::Years => parts.years(&self.slots, self.latest),
             Place::Skus(at) if self.level >= Level::SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
             Place::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),
             Place::Skus(at) => parts.skus(all(self.skus.chunk(at))),
@@ -121,6 +126,7 @@ impl Inventory {
             Place::Orders(first) => parts.orders(first, all(self.orders.page(first))),
             Place::Held(first) => parts.held(first, all(self.held.page(first))),
             Place::Payments(first) => parts.payments(first, all(self.payments.page(first))),
+            Place::Erased(first) => parts.erased(first, all(self.erased.pages().page(first))),
             Place::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.hold_deadlines.chunk(bucket, at))),
             Place::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.key_deadlines.chunk(bucket, at))),
             Place::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.order_deadlines.chunk(bucket, at))),
@@ -148,9 +154,9 @@ impl Inventory {
         }
     }
 
-    /// Includes the payments, so that a state without any has the sum that it always had.
+    /// Includes the payments and the erased orders, so that a state without any has the sum that it always had.
     pub(in crate::state) fn orders_sum(&self) -> u128 {
-        self.orders.sum().wrapping_add(self.payments.sum())
+        self.orders.sum().wrapping_add(self.payments.sum()).wrapping_add(self.erased.pages().sum())
     }
 
     pub(in crate::state) fn sums(&self) -> Sums {

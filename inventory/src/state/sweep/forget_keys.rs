@@ -1,5 +1,5 @@
 //! Forgets keys by the clock of the log, so at the same entry on every node. A released, expired or cancelled order is forgotten with its
-//! key; a confirmed one when it can't be cancelled any more.
+//! key; a confirmed one at the end of `cancel_window`.
 
 use crate::KeyHash;
 use crate::planted::{self, Planted};
@@ -31,7 +31,7 @@ impl Inventory {
         self.buyers.update(entry.buyer, |buyer| buyer.keys = buyer.keys.saturating_sub(1));
     }
 
-    /// Forgets the order of a forgotten key, or keeps it until it can't be cancelled any more.
+    /// Forgets the order of a forgotten key, or keeps it until the end of `cancel_window`.
     fn leave_order(&mut self, cx: &EntryContext, at: Packed, record: Option<OrderRecord>) {
         let Some(record) = record else { return };
         let until = record.since + self.params().cancel_window;

@@ -1,4 +1,4 @@
-//! Forgets confirmed orders that outlived their keys, once they can't be cancelled any more.
+//! Forgets confirmed orders that outlived their keys, at the end of `cancel_window`.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -8,10 +8,15 @@ impl Inventory {
     pub(in crate::state) fn forget_orders(&mut self, cx: &EntryContext, most: u32) {
         for _ in 0..most {
             let Some(at) = self.order_deadlines.pop_due(cx.clock) else { return };
-            if self.orders.get(at).is_some_and(|record| !record.keyed) {
-                self.forget_order(at);
-                self.keyless -= 1;
-            }
+            self.forget_keyless(at);
+        }
+    }
+
+    /// Forgets an order, if it is remembered without its key.
+    pub(in crate::state) fn forget_keyless(&mut self, at: Packed) {
+        if self.orders.get(at).is_some_and(|record| !record.keyed) {
+            self.forget_order(at);
+            self.keyless -= 1;
         }
     }
 

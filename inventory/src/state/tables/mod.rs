@@ -6,11 +6,13 @@
 //! | `records` | keys, orders, holds, buyers, adjustments: each with its bytes and its hash |
 //! | `sku_table` | all SKUs |
 //! | `gradual_map`, `shard`, `dense` | a hash map that grows one shard at a time |
+//! | `slots`, `erased` | when orders were last cancelled; the erased orders |
 //! | `timeline` | which log entries are how old |
 //! | `pages`, `deadlines` | records in order of acceptance; deadlines in buckets |
 
 pub(super) mod deadlines;
 pub(super) mod dense;
+pub(super) mod erased;
 pub(super) mod gradual_map;
 pub(super) mod pages;
 pub(super) mod records;
@@ -18,4 +20,5 @@ pub(super) mod session;
 pub(super) mod shard;
 pub(super) mod sku;
 pub(super) mod sku_table;
+pub(super) mod slots;
 pub(super) mod timeline;

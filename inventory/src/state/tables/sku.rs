@@ -50,15 +50,18 @@ pub struct Sku {
     pub slices: SmallVec<[Slice; 4]>,
     /// Last entry that changed the SKU.
     pub changed_at: LogIndex,
-    /// Whether it was removed. Then it has no units, and only history still asks for its number and name.
+    /// Whether it was removed or retired. Then only history still asks for its number and name.
     pub removed: bool,
+    /// Whether it was retired. Then it keeps its units, and its orders can still be cancelled. Any other removed SKU has no units.
+    pub retired: bool,
     /// Places that wait in its line; none if it never had one. Kept here, so that an order need not look for a line.
     pub waiting: Option<u32>,
     /// Σ slice, kept so that no order has to add them up.
     pub(in crate::state) sliced: u64,
 }
 
-/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have `removed` behind it.
+/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have `removed` behind it. The retired ones
+/// are listed in a part of their own.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {
@@ -77,6 +80,8 @@ struct SkuV1 {
     changed_at: LogIndex,
     #[serde(skip)]
     removed: bool,
+    #[serde(skip)]
+    retired: bool,
     #[serde(skip)]
     waiting: Option<u32>,
     sliced: u64,
@@ -101,10 +106,12 @@ impl StateHash for Sku {
             slices,
             changed_at: _,
             removed,
+            retired,
             waiting: _,
             sliced,
         } = self;
-        let flags = u64::from(*mode == Mode::Pooled) | u64::from(stopped.is_some()) << 1 | u64::from(*removed) << 2;
+        let flags =
+            u64::from(*mode == Mode::Pooled) | u64::from(stopped.is_some()) << 1 | u64::from(*removed) << 2 | u64::from(*retired) << 3;
         hash.u64(u64::from(id.0) << 32 | flags).u64(version.0).u64(*stock).u64(*pool).u64(*sliced).u64(*held).u64(*confirmed);
         for Slice { session, units } in slices {
             hash.u64(session.0).u64(*units);

@@ -25,6 +25,7 @@ impl StateHash for SkuId {
 }
 
 /// A table of all SKUs. Only [`record`](Self::record), [`records`](Self::records) and [`numbers`](Self::numbers) count removed ones.
+/// [`kept`](Self::kept) finds the retired among them.
 #[derive(Clone)]
 pub(in crate::state) struct SkuTable {
     chunks: Vec<Arc<Vec<Sku>>>,
@@ -51,8 +52,21 @@ impl SkuTable {
     }
 
     pub(in crate::state) fn get_mut(&mut self, id: SkuId) -> Option<&mut Sku> {
-        let at = id.0 as usize;
-        Arc::make_mut(self.chunks.get_mut(at / SKU_CHUNK)?).get_mut(at % SKU_CHUNK).filter(|sku| !sku.removed)
+        self.record_mut(id).filter(|sku| !sku.removed)
+    }
+
+    /// A SKU that may have units: one that is not removed, or is retired.
+    pub(in crate::state) fn kept(&self, id: SkuId) -> Option<&Sku> {
+        self.record(id).filter(|sku| !sku.removed || sku.retired)
+    }
+
+    pub(in crate::state) fn kept_mut(&mut self, id: SkuId) -> Option<&mut Sku> {
+        self.record_mut(id).filter(|sku| !sku.removed || sku.retired)
+    }
+
+    /// Marks a removed SKU of a snapshot as retired; false if there is no such SKU.
+    pub(in crate::state) fn mark_retired(&mut self, id: SkuId) -> bool {
+        self.record_mut(id).filter(|sku| sku.removed && !sku.retired).map(|sku| sku.retired = true).is_some()
     }
 
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = &Sku> {
@@ -105,6 +119,11 @@ impl SkuTable {
 
     pub(in crate::state) fn chunks(&self) -> usize {
         self.chunks.len()
+    }
+
+    fn record_mut(&mut self, id: SkuId) -> Option<&mut Sku> {
+        let at = id.0 as usize;
+        Arc::make_mut(self.chunks.get_mut(at / SKU_CHUNK)?).get_mut(at % SKU_CHUNK)
     }
 
     fn name_hash(&self, name: &str) -> NameHash {

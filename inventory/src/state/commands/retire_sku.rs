@@ -1,0 +1,46 @@
+//! `RetireSku`: ends a closed SKU without holds for good, although orders have units of it. Its name is free for a new SKU, and its line
+//! goes with it. A sale is retired only after the SKUs under it.
+//!
+//! The SKU counts as removed, so nothing finds it. But its record keeps its numbers and its sale, and its orders can still be cancelled.
+//! Their units go to its pool, where nobody can buy them, and to the sales above it as usual.
+
+use crate::state::entry::EntryContext;
+use crate::state::{Inventory, Sku};
+use crate::{Mode, SkuDone, SkuId, SkuRefusal, Version};
+
+impl Inventory {
+    /// The SKU, if it could be retired now.
+    pub fn judge_retirement(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+        let sku = self.sku_of_version(id, if_version)?;
+        if self.upwards(id).all(|sku| sku.closed_since(self.clock).is_none()) {
+            return Err(SkuRefusal::NotClosed);
+        }
+        if sku.held > 0 {
+            return Err(SkuRefusal::HasHolds { held: sku.held });
+        }
+        self.judge_removal_by_sales(sku)?;
+        Ok(sku)
+    }
+
+    /// The retired SKUs, by number.
+    pub fn retired_skus(&self) -> impl Iterator<Item = &Sku> {
+        self.skus.records().filter(|sku| sku.retired)
+    }
+
+    pub(in crate::state) fn retire_sku(
+        &mut self,
+        cx: &mut EntryContext,
+        id: SkuId,
+        if_version: Option<Version>,
+    ) -> Result<SkuDone, SkuRefusal> {
+        let sku = self.judge_retirement(id, if_version)?;
+        let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
+        // Carry out.
+        self.take_off(cx, id, |sku| {
+            sku.pool_all();
+            (sku.mode, sku.retired) = (Mode::Pooled, true);
+        });
+        self.note_retired(id);
+        Ok(done)
+    }
+}

@@ -1,0 +1,64 @@
+//! Erases places. The name of each becomes a blank followed by its receipt, so that a draw can still be verified. No buyer's name has a
+//! blank.
+//!
+//! A buyer's tickets in one line are erased together. Their number and the latest of them are not written but follow from the names, so a
+//! replica that reads a snapshot would count the rest differently.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::places::Claim;
+use crate::planted::{self, Planted};
+use crate::state::entry::EntryContext;
+use crate::state::{Hashes, Inventory};
+use crate::{Fate, Party, PlaceRef, PlaceStatus, Receipt, SkuId, Ticket};
+
+/// Hexadecimal digits of a receipt.
+const DIGITS: usize = 2 * size_of::<Receipt>();
+
+/// The receipt that an erased place has in place of a name.
+pub(super) fn kept_receipt(name: &str) -> Option<Receipt> {
+    let digits = name.strip_prefix(' ').filter(|digits| digits.len() == DIGITS)?;
+    u128::from_str_radix(digits, 16).ok().map(|receipt| Receipt(receipt.to_le_bytes()))
+}
+
+impl Inventory {
+    /// All tickets of a buyer in all lines, ascending. It searches each line in which the buyer has several, so call it on a clone.
+    pub fn tickets_of(&self, buyer: &str) -> Vec<PlaceRef> {
+        let lines = self.lines.by_sku.iter();
+        lines.flat_map(|(&sku, line)| line.places.tickets_of(buyer).into_iter().map(move |ticket| PlaceRef { sku, ticket })).collect()
+    }
+
+    /// The listed places that still have a name, and the other tickets of their buyers in the same lines. It searches a line only if the
+    /// list may lack one.
+    pub(in crate::state) fn places_to_erase(&self, listed: &[PlaceRef]) -> Vec<PlaceRef> {
+        let mut by_buyer = BTreeMap::<(SkuId, &str), BTreeSet<Ticket>>::new();
+        for place in listed {
+            if let Some((buyer, _)) = self.claim(*place).filter(|(name, _)| kept_receipt(name).is_none()) {
+                by_buyer.entry((place.sku, buyer)).or_default().insert(place.ticket);
+            }
+        }
+        let mut all = Vec::new();
+        for ((sku, buyer), tickets) in by_buyer {
+            let Some(line) = self.lines.get(sku) else { continue };
+            let tickets = if line.places.count_of(buyer) == Some(tickets.len()) { tickets } else { line.places.tickets_of(buyer) };
+            all.extend(tickets.into_iter().map(|ticket| PlaceRef { sku, ticket }));
+        }
+        all
+    }
+
+    /// A waiting place is removed too: the losers of a draw wait for ever.
+    pub(in crate::state) fn erase_place(&mut self, cx: &mut EntryContext, place: PlaceRef) {
+        let Some((buyer, claim)) = self.claim(place) else { return };
+        let receipt = Hashes::new(*self.secret()).receipt(place, if planted::is(Planted::LoseReceipt) { "" } else { buyer });
+        let waits = claim.status.is_waiting();
+        self.change_line(cx, place.sku, |line| {
+            line.places.rename(place.ticket, &format!(" {:0DIGITS$x}", u128::from_le_bytes(receipt.0)));
+            if waits {
+                line.places.set(place.ticket, Claim { status: PlaceStatus::Gone, ..claim });
+            }
+        });
+        if waits {
+            self.change_mark(place, |mark| mark.with(Some(Fate::Removed), Some(Party::Operator)));
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! Cancels at any age. The state has no record of an order that it has forgotten, so it believes the status and the content that a node has
+//! read in its order log. It only makes sure that they are still true.
+//!
+//! A confirmed order changes only when it gives units back, and each time it does, its slot gets the index of that entry. So the order is
+//! as it was read unless its slot is above `read_at`. Ordinary cancels write the slot too: an order may be read, then cancelled by its
+//! record, and then forgotten before the first cancel is applied.
+
+use super::transition::Found;
+use crate::planted::{self, Planted};
+use crate::state::entry::EntryContext;
+use crate::state::tables::pages::Packed;
+use crate::state::tables::records::{OrderRecord, Phase};
+use crate::state::tables::slots::slot;
+use crate::state::{Inventory, hashing};
+use crate::{Line, LogIndex, OrderOptions, OrderRef, Refusal, Status, Transition};
+
+impl Inventory {
+    /// The order has given no units back after this entry. An order log that has reached it has the last status and the last lines of an
+    /// order that the state has forgotten. Zero below [`Level::YEARS`](crate::Level::YEARS), where such an order never changes.
+    pub fn last_cancel_in_slot(&self, order: OrderRef) -> LogIndex {
+        self.slots.last(self.secret(), order)
+    }
+
+    /// The number of the order's slot. For tests that let cancels collide.
+    #[doc(hidden)]
+    pub fn slot_of(&self, order: OrderRef) -> u64 {
+        slot(self.secret(), order)
+    }
+
+    /// Finds the order of a return. A forgotten one gets the record that it would have by the request.
+    pub(in crate::state) fn find_for_return(
+        &mut self,
+        cx: &mut EntryContext,
+        step: &Transition<'_>,
+        options: &OrderOptions,
+    ) -> Result<Found, Refusal> {
+        match (self.find_for_step(cx, step), options.forgotten()) {
+            (Err(Refusal::UnknownOrder), Some((read_at, status))) => self.recall(cx, step, read_at, status),
+            (found, _) => found,
+        }
+    }
+
+    /// Whether a confirmed order is too old for a cancel with these options.
+    pub(in crate::state) fn is_too_old(&self, cx: &EntryContext, found: &Found, options: &OrderOptions) -> bool {
+        options.forgotten().is_none() && cx.clock >= found.record.since + self.params().cancel_window
+    }
+
+    /// Whether the SKUs count at least these units as confirmed. They always do, unless a node has sent a false content. That must not stop
+    /// the cluster, neither in its own entry nor in a later cancel of the order whose units it took.
+    pub(in crate::state) fn judge_confirmed(&self, lines: &[Line]) -> Result<(), Refusal> {
+        lines.iter().try_for_each(|&Line { sku, units }| {
+            let confirmed = self.skus.record(sku).map_or(0, |sku| sku.confirmed);
+            u32::try_from(confirmed).ok().filter(|left| *left < units).map_or(Ok(()), |left| Err(Refusal::MoreThanLeft { sku, left }))
+        })
+    }
+
+    /// Notes that a confirmed order gives units back in this entry.
+    pub(in crate::state) fn note_cancel(&mut self, cx: &EntryContext, at: Packed) {
+        if !(planted::is(Planted::SlotOnlyIfForgotten) && self.orders.get(at).is_some()) {
+            self.slots.note(&self.founding.secret, at.order(), cx.index);
+        }
+    }
+
+    fn recall(&self, cx: &EntryContext, step: &Transition<'_>, read_at: LogIndex, status: Status) -> Result<Found, Refusal> {
+        let at = Packed::try_new(step.order).filter(|_| (step.order.index..cx.index).contains(&read_at));
+        let is_goods = |line: &Line| self.skus.record(line.sku).is_some_and(|sku| !sku.is_sale());
+        let content =
+            step.content.as_ref().filter(|content| self.judge_shape(&content.lines).is_ok() && content.lines.iter().all(is_goods));
+        let (at, content) = at.zip(content).ok_or(Refusal::UnknownOrder)?;
+        if self.last_cancel_in_slot(step.order) > read_at && !planted::is(Planted::IgnoreSlot) {
+            return Err(Refusal::OrderChanged);
+        }
+        let phase = match status {
+            // A held order is never forgotten, so it has ended since.
+            Status::Held { .. } => return Err(Refusal::OrderChanged),
+            Status::Confirmed => Phase::Confirmed,
+            Status::Released => Phase::Released,
+            Status::Expired => Phase::Expired,
+            Status::Cancelled => Phase::Cancelled,
+        };
+        let content = hashing::content_fingerprint(self.secret(), content);
+        Ok(Found { at, record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false }, held: None })
+    }
+}

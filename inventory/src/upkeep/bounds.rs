@@ -1,0 +1,134 @@
+//! The values that parameters may have. A node checks its configuration by them, and `apply` a change.
+//!
+//! So the bounds of the parameters that can change are replicated rules: change one only together with a level.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::Params;
+
+/// A parameter that is out of bounds. It prints as the end of a sentence that begins with its name. Written as it is: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ParamFlaw {
+    param: Param,
+    value: u64,
+    bound: Bound,
+}
+
+/// The parameters that have a bound, or are one. Written as it is: append variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Param {
+    MaxHoldTtl,
+    DefaultHoldTtl,
+    MaxOrders,
+    MaxOrdersPerBuyer,
+    MaxSkus,
+    IdempotencyTtl,
+    MaxLineUnits,
+    MaxLines,
+    MaxBatchRequests,
+    MaxEntryBytes,
+    SweepPerEntry,
+    StateHashEvery,
+    PooledBelowPerNode,
+    SlicedAbovePerNode,
+    MaxStock,
+}
+
+/// Written as it is: append variants, never fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Bound {
+    Least(u64),
+    Most(u64),
+    NotAbove(Param, u64),
+    Above(Param, u64),
+}
+
+impl Params {
+    /// Checks all values, each alone and in combination.
+    pub fn check(&self) -> Result<(), ParamFlaw> {
+        self.check_changeable()?;
+        Param::IdempotencyTtl.obeys(self.idempotency_ttl.0, Bound::Least(60_000))?;
+        Param::MaxLineUnits.is_up_to(self.max_line_units.into(), 1_000)?;
+        Param::MaxLines.is_up_to(self.max_lines.into(), 16)?;
+        Param::MaxBatchRequests.is_up_to(self.max_batch_requests.into(), 8_192)?;
+        Param::MaxEntryBytes.obeys(self.max_entry_bytes.into(), Bound::Least(64 << 10))?;
+        Param::MaxEntryBytes.obeys(self.max_entry_bytes.into(), Bound::Most(4 << 20))?;
+        Param::SweepPerEntry.obeys(self.sweep_per_entry.into(), Bound::Least(1))?;
+        Param::StateHashEvery.obeys(self.state_hash_every, Bound::Least(1))?;
+        Param::SlicedAbovePerNode.obeys(self.sliced_above_per_node, Bound::Above(Param::PooledBelowPerNode, self.pooled_below_per_node))?;
+        Param::MaxStock.is_up_to(self.max_stock, 1_000_000_000_000)
+    }
+
+    /// Checks the values that can change. A flaw of another one must not refuse a change: nobody could fix it.
+    pub(super) fn check_changeable(&self) -> Result<(), ParamFlaw> {
+        Param::MaxHoldTtl.obeys(self.max_hold_ttl.0, Bound::Least(1))?;
+        Param::DefaultHoldTtl.obeys(self.default_hold_ttl.0, Bound::NotAbove(Param::MaxHoldTtl, self.max_hold_ttl.0))?;
+        Param::MaxOrders.obeys(self.max_orders, Bound::Least(1))?;
+        Param::MaxOrdersPerBuyer.obeys(self.max_orders_per_buyer.into(), Bound::Least(1))?;
+        Param::MaxOrdersPerBuyer.obeys(self.max_orders_per_buyer.into(), Bound::NotAbove(Param::MaxOrders, self.max_orders))?;
+        Param::MaxSkus.obeys(self.max_skus.into(), Bound::Least(1))
+    }
+}
+
+impl ParamFlaw {
+    /// The parameter's key in a node's configuration, such as `orders.max_orders`.
+    pub fn key(&self) -> &'static str {
+        self.param.key()
+    }
+
+    /// Its key without the section, such as `max_orders`.
+    pub fn name(&self) -> &'static str {
+        self.key().split_once('.').map_or(self.key(), |(_, name)| name)
+    }
+}
+
+impl fmt::Display for ParamFlaw {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.bound {
+            Bound::Least(least) => write!(f, "must be {least} or more"),
+            Bound::Most(most) => write!(f, "must be {most} or less"),
+            Bound::NotAbove(other, bound) => write!(f, "must be at most {} ({bound})", other.key()),
+            Bound::Above(other, bound) => write!(f, "must be greater than {} ({bound})", other.key()),
+        }?;
+        write!(f, "; it is {}", self.value)
+    }
+}
+
+impl Param {
+    fn obeys(self, value: u64, bound: Bound) -> Result<(), ParamFlaw> {
+        let holds = match bound {
+            Bound::Least(least) => value >= least,
+            Bound::Most(most) | Bound::NotAbove(_, most) => value <= most,
+            Bound::Above(_, other) => value > other,
+        };
+        if holds { Ok(()) } else { Err(ParamFlaw { param: self, value, bound }) }
+    }
+
+    /// From 1 to `most`.
+    fn is_up_to(self, value: u64, most: u64) -> Result<(), ParamFlaw> {
+        self.obeys(value, Bound::Least(1))?;
+        self.obeys(value, Bound::Most(most))
+    }
+
+    fn key(self) -> &'static str {
+        match self {
+            Self::MaxHoldTtl => "orders.max_hold_ttl_ms",
+            Self::DefaultHoldTtl => "orders.default_hold_ttl_ms",
+            Self::MaxOrders => "orders.max_orders",
+            Self::MaxOrdersPerBuyer => "orders.max_orders_per_buyer",
+            Self::MaxSkus => "stock.max_skus",
+            Self::IdempotencyTtl => "orders.idempotency_ttl_ms",
+            Self::MaxLineUnits => "orders.max_line_units",
+            Self::MaxLines => "orders.max_lines",
+            Self::MaxBatchRequests => "orders.max_batch_requests",
+            Self::MaxEntryBytes => "orders.max_entry_bytes",
+            Self::SweepPerEntry => "orders.sweep_per_entry",
+            Self::StateHashEvery => "orders.state_hash_every",
+            Self::PooledBelowPerNode => "stock.pooled_below_per_node",
+            Self::SlicedAbovePerNode => "stock.sliced_above_per_node",
+            Self::MaxStock => "stock.max_stock",
+        }
+    }
+}

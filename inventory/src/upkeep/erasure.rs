@@ -1,0 +1,41 @@
+//! The command that erases a buyer. It lists orders and places, so neither the log nor its act has the name.
+
+use serde::{Deserialize, Serialize};
+
+use super::MAX_ERASED_AT_ONCE;
+use crate::planted::{self, Planted};
+use crate::{OrderRef, PlaceRef};
+
+/// Orders and places that lose their buyer. Written as it is: never add a field.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Erasure {
+    /// The orders.
+    pub orders: Vec<OrderRef>,
+    /// The places. The other tickets that their buyers have in the same lines go with them.
+    pub places: Vec<PlaceRef>,
+}
+
+impl Erasure {
+    /// Cuts it into commands, which must be applied in this order.
+    ///
+    /// Places come first, so that none is served meanwhile. Orders come oldest first: a buyer's orders are found from the newest, and an
+    /// erased one ends the search. So a repetition finds what a broken-off erasure has left.
+    pub fn pieces(mut self) -> Vec<Self> {
+        self.places.sort_unstable();
+        self.orders.sort_unstable();
+        if planted::is(Planted::EraseNewestFirst) {
+            self.orders.reverse();
+        }
+        let (mut places, mut orders) = (self.places.into_iter(), self.orders.into_iter());
+        let next = || {
+            let places: Vec<_> = places.by_ref().take(MAX_ERASED_AT_ONCE).collect();
+            let orders = orders.by_ref().take(MAX_ERASED_AT_ONCE - places.len()).collect();
+            Some(Self { orders, places }).filter(|piece| piece.size() > 0)
+        };
+        std::iter::from_fn(next).collect()
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        self.orders.len() + self.places.len()
+    }
+}

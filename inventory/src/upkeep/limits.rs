@@ -1,0 +1,7 @@
+//! Bounds of erasures. `apply` decides by them: change one only together with a level.
+
+/// Most orders and places, together, that one command names.
+pub const MAX_ERASED_AT_ONCE: usize = 1_024;
+
+/// Most erased orders of a cluster. Each takes eight bytes of a snapshot, and up to twice as many of memory.
+pub const MAX_ERASED_ORDERS: usize = 10_000_000;

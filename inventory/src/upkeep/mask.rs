@@ -1,0 +1,68 @@
+//! What history shows of an erased order: the sale stays, and the person goes.
+//!
+//! No match here has a catch-all, and no pattern skips a field. So a new event, option or field does not compile until it says whether it
+//! is personal. Events keep their kinds and positions, and with them ids and cursors stay.
+
+use std::sync::Arc;
+
+use crate::planted::{self, Planted};
+use crate::{BuyerHash, ErasedOrders, EventKind, KeyHash, Order, OrderOption};
+
+/// Removes from an event what it says of the buyers of erased orders. True if that changed it.
+pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
+    if erased.is_empty() {
+        return false;
+    }
+    match kind {
+        EventKind::Accepted { order, status: _ } => mask_order(order, erased),
+        _ if planted::is(Planted::MaskOnlyAccepted) => false,
+        EventKind::Changed { content, order: _, status: _ } | EventKind::Reduced { content, order: _, returned: _, left: _, status: _ } => {
+            content.as_mut().is_some_and(|order| needs_mask(order, erased) && mask_order(Arc::make_mut(order), erased))
+        }
+        EventKind::BuyerForgotten { buyer, latest } => erased.contains(*latest) && std::mem::replace(buyer, BuyerHash(0)) != BuyerHash(0),
+        EventKind::Noted { order, reference, metadata } => erased.contains(*order) && (reference.take(), metadata.take()) != (None, None),
+        EventKind::Served { order, buyer, place: _ } => erased.contains(*order) && !std::mem::take(buyer).is_empty(),
+        EventKind::Annotated { order, options } | EventKind::Amended { order, options, status: _ } => {
+            let changes = erased.contains(*order) && options.iter().any(is_personal);
+            if changes {
+                *options = options.only(|option| !is_personal(option));
+            }
+            changes
+        }
+        EventKind::Adjusted { sku: _, delta: _, stock: _, reason: _, reference: _ }
+        | EventKind::SoldOut { sku: _ }
+        | EventKind::BackInStock { sku: _ }
+        | EventKind::Acted(_)
+        | EventKind::Drawn { sku: _, count: _, seed: _ }
+        | EventKind::Restocked { sku: _, state: _ } => false,
+    }
+}
+
+/// Removes the buyer and the key from an erased order, and from any order the link to an erased one. True if that changed it.
+pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
+    if !needs_mask(order, erased) {
+        return false;
+    }
+    let Order { at, buyer, key, previous, lines: _, created: _, node: _ } = order;
+    if erased.contains(*at) {
+        (*buyer, *key) = (Box::default(), KeyHash(0));
+    }
+    previous.take_if(|previous| erased.contains(*previous));
+    true
+}
+
+fn needs_mask(order: &Order, erased: &ErasedOrders) -> bool {
+    (erased.contains(order.at) && (!order.is_erased() || order.key != KeyHash(0)))
+        || order.previous.is_some_and(|previous| erased.contains(previous))
+}
+
+fn is_personal(option: &OrderOption) -> bool {
+    match option {
+        OrderOption::Reference(_) | OrderOption::Metadata(_) | OrderOption::Payment(_) => true,
+        OrderOption::HoldTtl(_)
+        | OrderOption::By(_)
+        | OrderOption::Presale(_)
+        | OrderOption::Choices(_)
+        | OrderOption::Forgotten { read_at: _, status: _ } => false,
+    }
+}

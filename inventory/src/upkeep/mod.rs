@@ -1,0 +1,77 @@
+//! The upkeep of a cluster that lives for years: parameters that change, buyers who are erased, backups that are noted.
+//!
+//! All of this exists from [`Level::YEARS`](crate::Level::YEARS) on. The rules are in `state/commands`.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `patch` | a change of the parameters |
+//! | `bounds` | the values that parameters may have |
+//! | `erasure` | the command that erases a buyer |
+//! | `mask` | what history shows of an erased order |
+//! | `limits` | the bounds of erasures |
+
+mod bounds;
+mod erasure;
+mod limits;
+mod mask;
+mod patch;
+
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+pub use bounds::*;
+pub use erasure::*;
+pub use limits::*;
+pub use mask::*;
+pub use patch::*;
+
+use crate::{LogIndex, Millis, OrderRef, Stamp};
+
+/// Outcome of a command of upkeep that was not refused. Written as it is: never add a field.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UpkeepDone {
+    /// False if all was so before.
+    pub changed: bool,
+    /// Orders that it erased, without those that were erased before.
+    pub orders: u32,
+    /// Places that it erased, without those that were erased before.
+    pub places: u32,
+}
+
+/// Why a command of upkeep was refused. It had no effect. Written as it is: append variants, never fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
+pub enum UpkeepRefusal {
+    /// The cluster's level does not have the command.
+    #[error("this cluster cannot do that until its level is raised")]
+    Level,
+    /// A parameter would be out of bounds.
+    #[error("{} {}", .0.name(), .0)]
+    Param(ParamFlaw),
+    /// The longest hold would fall. SKUs and lines rely on it, and a snapshot with a line above it cannot be read.
+    #[error("max_hold_ttl_ms can only rise; it is {} now", .now.0)]
+    HoldLowered {
+        /// Its current value.
+        now: Millis,
+    },
+    /// An order still has its key, so a retry or a late confirm may still come.
+    #[error("the buyer has an order whose idempotency key is still remembered")]
+    BuyerActive {
+        /// The order.
+        order: OrderRef,
+    },
+    /// More than [`MAX_ERASED_ORDERS`] would be erased.
+    #[error("a cluster can erase at most {MAX_ERASED_ORDERS} orders")]
+    TooManyErased,
+    /// The command is too long, or names an entry that is still to come.
+    #[error("the command is too long, or names an entry that does not exist yet")]
+    OutOfBounds,
+}
+
+/// An index and a stamp. Written as it is: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EntryAt {
+    /// The index.
+    pub index: LogIndex,
+    /// The cluster time.
+    pub stamp: Stamp,
+}
