@@ -1,6 +1,6 @@
 //! Parses answers for the history.
 
-use holdfast_api::{Availability, Order, Problem, ProblemType, Sku};
+use holdfast_api::{Availability, Order, OrderInfo, Problem, ProblemType, Sku};
 
 use super::call::{Asked, Content, Heard};
 use super::names::Names;
@@ -53,7 +53,10 @@ impl Answer<'_> {
         let content = Some(Content::of(&order));
         let heard =
             Heard::Order { id: names.number(&order.id), index: order.index, status: order.status, replayed: self.replayed, content };
-        Some(Read { order: Some(order.id), ..Read::of(heard) })
+        let keeps_text = |info: &OrderInfo| !info.erased || info.reference.is_some() || info.metadata.is_some() || info.payment.is_some();
+        let erased = order.buyer.is_empty().then(|| self.json::<OrderInfo>()).flatten();
+        let oddity = erased.filter(keeps_text).map(|info| format!("an order without a buyer is not wholly erased: {info:?}"));
+        Some(Read { order: Some(order.id), oddity, heard })
     }
 
     fn problem(&self, names: &mut Names) -> Option<Read> {
@@ -95,6 +98,9 @@ mod tests {
         assert!(full.heard.is_final_no() && full.heard.problem() == Some(holdfast_api::ProblemKind::PresaleFull));
         assert!(read(503, sold_out).oddity.is_some(), "another status than its type's");
         assert!(read(500, r#"{"type":"urn:holdfast:problem:internal","status":500}"#).oddity.is_some());
+        let erased = r#""id":"a","status":"confirmed","buyer":"","lines":[],"created_at":"2026-01-01T00:00:00.000Z","node":1,"index":7"#;
+        let is_odd = |more: &str| read(200, &format!("{{{erased}{more}}}")).oddity.is_some();
+        assert_eq!([r#","erased":true"#, "", r#","erased":true,"payment":"card-7""#].map(is_odd), [false, true, true]);
         let parsed = read(201, r#"{"id":"a"}"#);
         assert_eq!((parsed.heard, parsed.oddity.is_some()), (Heard::Nothing, true));
     }

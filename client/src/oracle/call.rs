@@ -1,6 +1,7 @@
 //! One call as its client saw it.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::num::NonZeroU64;
 
 use holdfast_api::{Order, OrderStatus, ProblemKind, ProblemType};
 
@@ -75,20 +76,36 @@ pub enum Step {
     Extend,
 }
 
-/// A hash of what no status changes in an order: buyer, lines, creation time and node. Only a partial return changes the lines.
+/// A hash of what no status changes in an order: buyer, lines, creation time and node. Only a partial return changes the lines,
+/// and only an erasure the buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Content(u64);
+pub struct Content {
+    /// `None`: erased.
+    buyer: Option<NonZeroU64>,
+    rest: u64,
+}
 
 impl Content {
     /// The hash of an order in an answer.
     pub fn of(order: &Order) -> Self {
         let mut hasher = DefaultHasher::new();
         order.buyer.hash(&mut hasher);
+        let buyer = NonZeroU64::new(hasher.finish() | 1).filter(|_| !order.buyer.is_empty());
+        let mut hasher = DefaultHasher::new();
         for line in &order.lines {
             (&line.sku, line.quantity).hash(&mut hasher);
         }
         (order.created_at.0, order.node).hash(&mut hasher);
-        Self(hasher.finish())
+        Self { buyer, rest: hasher.finish() }
+    }
+
+    /// Whether both are the same, unless an erasure took the buyer from one of them.
+    pub fn matches(self, other: Self) -> bool {
+        self.rest == other.rest && (self.buyer == other.buyer || self.is_erased() || other.is_erased())
+    }
+
+    pub(super) fn is_erased(self) -> bool {
+        self.buyer.is_none()
     }
 }
 

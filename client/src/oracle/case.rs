@@ -6,6 +6,7 @@ use super::known::KnownIndexes;
 use super::ledger::{Ledger, LedgerOrder};
 use super::names::Name;
 use super::replay::{Replay, describe};
+use super::retirements::Retirements;
 use super::sales::Sales;
 use super::terms::Terms;
 
@@ -18,6 +19,7 @@ pub(super) struct Case<'a> {
     pub(super) replay: &'a Replay,
     pub(super) known: &'a KnownIndexes,
     pub(super) hold_terms: &'a HoldTerms,
+    pub(super) retired: &'a Retirements,
 }
 
 impl Case<'_> {
@@ -27,6 +29,12 @@ impl Case<'_> {
 
     pub(super) fn terms_of(&self, sku: Name) -> Option<&Terms> {
         self.terms.iter().find(|terms| terms.sku == sku)
+    }
+
+    /// The highest stamp that `index` can have: that of the ledger's next entry from there.
+    pub(super) fn latest_ms(&self, index: u64) -> u64 {
+        let entries = self.ledger.entries();
+        entries.get(entries.partition_point(|entry| entry.place.0 < index)).map_or(u64::MAX, |entry| entry.at_ms)
     }
 
     pub(super) fn describe(&self, number: u32) -> String {

@@ -1,7 +1,10 @@
 //! All calls of a run.
 
+use std::collections::BTreeMap;
+
 use holdfast_api::ProblemKind;
 
+use super::acts::{Act, Deed};
 use super::body::{Body, BodyId, Line};
 use super::call::{Asked, Call, Heard};
 use super::names::{Name, Names};
@@ -13,6 +16,11 @@ pub struct History {
     pub names: Names,
     bodies: Vec<Body>,
     calls: Vec<Call>,
+    /// The positions of the calls with `any_age`, ascending.
+    any_age: Vec<usize>,
+    acts: Vec<Act>,
+    /// The first value of each setting that is judged.
+    pub(super) founded: BTreeMap<&'static str, u64>,
 }
 
 impl History {
@@ -39,6 +47,32 @@ impl History {
         self.calls.push(call);
     }
 
+    /// Adds a finished cancel of a whole order with `any_age`.
+    pub fn record_any_age(&mut self, call: Call) {
+        self.any_age.push(self.calls.len());
+        self.record(call);
+    }
+
+    /// Whether the call at this position has `any_age`.
+    pub(super) fn has_any_age(&self, position: usize) -> bool {
+        self.any_age.binary_search(&position).is_ok()
+    }
+
+    /// Adds a finished act.
+    pub fn note(&mut self, act: Act) {
+        self.acts.push(act);
+    }
+
+    /// All acts, in the order in which they were noted.
+    pub fn acts(&self) -> &[Act] {
+        &self.acts
+    }
+
+    /// States the value that a setting has before the first call. Without `cancel_window_ms` no order counts as too old for a cancel.
+    pub fn found_with(&mut self, setting: &'static str, value: u64) {
+        self.founded.insert(setting, value);
+    }
+
     /// All calls, in the order in which they were recorded.
     pub fn calls(&self) -> &[Call] {
         &self.calls
@@ -56,6 +90,21 @@ impl History {
     pub fn tell(&self, call: &Call) -> String {
         let (from, to) = (call.began_us as f64 / 1e6, call.ended_us as f64 / 1e6);
         format!("[{from:.6}–{to:.6} s, node {}] {} → {}", call.node, self.asked_text(call.asked), self.heard_text(call.heard))
+    }
+
+    /// An act in one readable line.
+    pub fn tell_act(&self, act: &Act) -> String {
+        let text = |name: &Name| self.names.text(*name);
+        let deed = match &act.deed {
+            Deed::CancelPart { order, key, lines } => {
+                format!("cancel {} of {} with key {}", self.lines_text(lines), text(order), text(key))
+            }
+            Deed::Set { setting, value } => format!("set {setting} to {value}"),
+            Deed::Show { setting, value } => format!("{setting} is {value}"),
+            Deed::Retire { sku } => format!("retire {}", text(sku)),
+            Deed::Erase { buyer } => format!("erase {}", text(buyer)),
+        };
+        format!("[{:.6}–{:.6} s] {deed} → {:?}", act.began_us as f64 / 1e6, act.ended_us as f64 / 1e6, act.outcome)
     }
 
     fn asked_text(&self, asked: Asked) -> String {

@@ -130,6 +130,7 @@ impl Ledger {
             key: None,
             content: Some(Content::of(reported)),
         };
+        self.check_erased(reported, event.index);
         if reported.status != status {
             self.flaws.push(format!(
                 "{} has status {} in an event that makes it {status}, at index {}",
@@ -144,6 +145,17 @@ impl Ledger {
             return Change::Order(number, status);
         }
         Change::Order(self.accept(order), status)
+    }
+
+    /// An erased order has lost all its texts.
+    pub(super) fn check_erased(&mut self, reported: &Order, index: u64) {
+        if reported.buyer.is_empty() && (reported.reference.is_some() || reported.metadata.is_some()) {
+            self.flaws.push(format!("{} is erased, and keeps a text at index {index}", reported.id));
+        }
+    }
+
+    pub(super) fn set_buyer(&mut self, number: u32, buyer: Name) {
+        self.orders[number as usize].buyer = buyer;
     }
 
     /// Adds an order that the next [`enter`](Self::enter) accepts, and returns its number. For callers who know more than the feed shows.

@@ -10,13 +10,22 @@ pub(super) fn is_true(case: &Case<'_>, sku: Name, index: u64, (available, held):
     if !case.sales.has(sku) {
         return (own.available(), own.held) == (available, held);
     }
+    // A sale does not offer the units of closed SKUs, and the history does not tell when they closed.
+    if may_close_under(case, sku) {
+        return available <= room(case, sku, index, Moment::available);
+    }
     // In a sale `held` is what could come back to this SKU.
     (available, available.saturating_add(held)) == (room(case, sku, index, Moment::available), room(case, sku, index, Moment::unconfirmed))
 }
 
+fn may_close_under(case: &Case<'_>, sale: Name) -> bool {
+    let may_close = |sku: &Name| case.terms_of(*sku).is_some_and(|terms| !terms.is_always_open) || may_close_under(case, *sku);
+    case.sales.under(sale).iter().any(may_close)
+}
+
 /// The least `units` on the path of `sku`, and of a sale at most those of all that lies in it.
 pub(super) fn room(case: &Case<'_>, sku: Name, index: u64, units: fn(&Moment) -> u64) -> u64 {
-    let own = |sku| case.replay.moments_at(sku, index).last().map_or(0, units);
+    let own = |sku| case.replay.moments_at(sku, index).last().filter(|_| !case.retired.has(sku, index)).map_or(0, units);
     case.sales.path(sku).map(own).fold(within(case, sku, &own), u64::min)
 }
 

@@ -36,6 +36,7 @@ impl Ledger {
             self.flaws.push(format!("a part of {} is returned at index {index}, and the order was never accepted", reported.id));
             return None;
         };
+        self.check_erased(reported, index);
         let (returned, left) = (lines_of(returned, names), lines_of(&reported.lines, names));
         let known = &self.orders()[order as usize];
         let is_same = (known.buyer, known.at_ms, known.node) == (names.number(&reported.buyer), reported.created_at.0, reported.node);
@@ -60,12 +61,12 @@ impl Ledger {
         let accepted = self.orders().get(number as usize).and_then(|order| order.content);
         let Some((answered, mut content)) = answered.zip(accepted) else { return false };
         for reduction in self.reductions_of(number) {
-            if content == answered && reduction.index >= index {
+            if content.matches(answered) && reduction.index >= index {
                 return false;
             }
             content = reduction.content;
         }
-        content != answered
+        !content.matches(answered)
     }
 }
 

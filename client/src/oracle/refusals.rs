@@ -54,8 +54,8 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
         (ProblemType::NotOpen | ProblemType::Closed, sku, _) => {
             sku.is_some_and(|sku| case.terms_of(sku).is_none_or(|terms| !terms.is_always_open))
         }
-        // SKUs are never removed, and those in the terms existed before the first call.
-        (ProblemType::UnknownSku, Some(sku), _) => !case.replay.moments.contains_key(&sku),
+        // SKUs leave only by a retirement, and those in the terms existed before the first call.
+        (ProblemType::UnknownSku, Some(sku), _) => !case.replay.moments.contains_key(&sku) || case.retired.may_have(sku, call.ended_us),
         _ => return,
     };
     if !is_true {

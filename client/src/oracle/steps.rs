@@ -4,6 +4,7 @@
 use holdfast_api::{OrderStatus, ProblemType};
 
 use super::call::{Asked, Call, Heard, Step};
+use super::cancels;
 use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::names::Name;
@@ -41,7 +42,7 @@ pub(super) fn step_to(status: OrderStatus) -> Option<Step> {
 /// Checks every step and read, and returns the steps that may have been applied.
 pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) -> Causes {
     let mut causes = Vec::new();
-    for call in case.history.calls() {
+    for (position, call) in case.history.calls().iter().enumerate() {
         let order = match call.asked {
             Asked::Step { order, step } => {
                 if matches!(call.heard, Heard::Order { .. }) || call.heard.is_unknown() {
@@ -52,7 +53,10 @@ pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) -> Causes {
             Asked::Read { order } => order,
             Asked::Order { .. } | Asked::Look { .. } | Asked::Adjust { .. } => continue,
         };
-        check_answer(case, order, call, judgement);
+        check_answer(case, order, call, case.history.has_any_age(position), judgement);
+    }
+    for act in case.history.acts() {
+        causes.extend(cancels::ended_by(case, act).map(|order| Cause { order, step: Step::Cancel, began_us: act.began_us }));
     }
     causes.sort_unstable();
     let causes = Causes(causes);
@@ -64,8 +68,9 @@ pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) -> Causes {
     causes
 }
 
-fn check_answer(case: &Case<'_>, order: Name, call: &Call, judgement: &mut Judgement) {
+fn check_answer(case: &Case<'_>, order: Name, call: &Call, has_any_age: bool, judgement: &mut Judgement) {
     let number = case.ledger.number(order);
+    let has_window = !has_any_age && matches!(call.asked, Asked::Step { step: Step::Cancel, .. });
     match (call.heard, number) {
         (Heard::Order { id, .. }, _) if id != order => {
             judgement.violation(Invariant::I5, || format!("answered with a different order: {}", case.history.tell(call)));
@@ -99,7 +104,9 @@ fn check_answer(case: &Case<'_>, order: Name, call: &Call, judgement: &mut Judge
                 )
             });
         }
-        (Heard::Refused { problem: ProblemType::UnknownOrder, .. }, Some(number)) => {
+        (Heard::Refused { problem: ProblemType::UnknownOrder, index, .. }, Some(number))
+            if !(has_window && index.is_some_and(|index| cancels::may_be_too_old(case, number, index, call.ended_us))) =>
+        {
             judgement.violation(Invariant::I6, || {
                 format!("an existing order is called unknown: {}, {}", case.history.tell(call), case.describe(number))
             });
@@ -115,13 +122,9 @@ fn had(case: &Case<'_>, number: u32, index: u64, status: OrderStatus) -> bool {
     case.replay.phases_at(number, index).iter().any(|phase| is_told(phase.status))
 }
 
-/// Whether a hold may have ended by `index`. A hold ends at its deadline; the ledger shows it a little later, when it is swept. The stamp
-/// at an index between two ledger entries is at most that of the next entry.
+/// Whether a hold may have ended by `index`. A hold ends at its deadline; the ledger shows it a little later, when it is swept.
 fn may_be_over(case: &Case<'_>, number: u32, index: u64) -> bool {
-    let entries = case.ledger.entries();
-    let next = entries.partition_point(|entry| entry.place.0 < index);
-    let latest_ms = entries.get(next).map_or(u64::MAX, |entry| entry.at_ms);
-    case.hold_terms.deadline_ms(case.order(number)).is_some_and(|until| until <= latest_ms)
+    case.hold_terms.deadline_ms(case.order(number)).is_some_and(|until| until <= case.latest_ms(index))
 }
 
 /// Whether the ledger has the requested step at or before `index`. The feed does not show extensions.

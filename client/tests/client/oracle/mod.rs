@@ -12,3 +12,4 @@ mod refuses_ledgers;
 mod refuses_refusals;
 mod sales;
 mod world;
+mod years;

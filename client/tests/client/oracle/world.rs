@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use holdfast_client::api::{Audit, Change, Event, Line as ApiLine, Order, OrderStatus, ProblemKind, ProblemType, SliceUnits, Time};
 use holdfast_client::oracle::{
-    Asked, BodyId, Call, Closing, Content, Counters, Heard, History, Invariant, Judgement, Ledger, Line, Name, Sales, SkuCounters, Step,
-    Terms, judge_with_sales,
+    Act, Asked, BodyId, Call, Closing, Content, Counters, Deed, Heard, History, Invariant, Judgement, Ledger, Line, Name, Outcome, Sales,
+    SkuCounters, Step, Terms, judge_with_sales,
 };
 
 /// The default hold in the terms of every SKU. Longer than any history that is not about time.
@@ -169,6 +169,10 @@ impl World {
 
     pub(crate) fn call(&mut self, when: (u64, u64), asked: Asked, heard: Heard) {
         self.history.record(Call { began_us: when.0 * 1_000, ended_us: when.1 * 1_000, node: 1, asked, heard });
+    }
+
+    pub(crate) fn act(&mut self, when: (u64, u64), deed: Deed, outcome: Outcome) {
+        self.history.note(Act::new(when.0 * 1_000, when.1 * 1_000, deed, outcome));
     }
 
     pub(crate) fn got(&mut self, id: &str, index: u64, status: OrderStatus) -> Heard {
