@@ -30,6 +30,7 @@ OPERATIONS = [
     *("readBoard", "readRoll", "joinLine", "setLine", "drawLine", "endLine"),
     *("readPlace", "leaveLine", "lowerPlace", "listPlaces", "removePlace"),
     *("createSku", "readSku", "listSkus", "patchSku", "removeSku", "adjustStock", "closeSku", "openSku"),
+    *("retireSku", "eraseBuyer"),
 ]
 
 BLOCKING = {

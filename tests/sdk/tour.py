@@ -23,6 +23,8 @@ def units(quantity: int) -> list[params.CreateLine]:
 
 
 def stock() -> None:
+    operator.skus.create(sku=SKU, stock=1, closes_at=datetime(2020, 1, 1, tzinfo=UTC))
+    assert (operator.skus.retire(SKU, dry_run=True).applied, operator.skus.retire(SKU).applied) == (False, True)
     made = operator.skus.create(sku=SKU, stock=9, opens_at=datetime(2020, 1, 1, tzinfo=UTC))
     assert operator.skus.update(SKU, made.version, title="Tee", opens_at=None).title == "Tee"
     assert operator.skus.adjust(SKU, delta=1, reason="found").stock == 10
@@ -41,9 +43,11 @@ def life_of_orders() -> None:
     with raises(RefusedError) as caught:
         orders.confirm(order_id, payment="p-2")
     assert caught.exception.refund_required
-    assert orders.cancel_units(order_id, units(1)).lines[0].quantity == 2
+    assert orders.cancel_units(order_id, units(1), any_age=True).lines[0].quantity == 2
     assert shop.skus.availability(SKU, consistency="linearizable").available == 8
-    assert orders.cancel(order_id).status == "cancelled"
+    assert orders.cancel(order_id).status == orders.cancel(order_id, any_age=True).status == "cancelled"
+    assert refusal(lambda: operator.erase_buyer(buyer="py-1")) == "buyer-active"
+    assert operator.erase_buyer(buyer="py-nobody", dry_run=True).orders == 0
 
     placed, refused = orders.create_many({"buyer": f"py-batch-{quantity}", "lines": units(quantity)} for quantity in (1, 11))
     assert isinstance(placed, models.Order) and isinstance(refused, RefusedError) and refused.code == "insufficient-stock"

@@ -16,6 +16,8 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
+await operator.skus.create({ sku, stock: 1, closes_at: new Date(1) });
+assert.deepEqual([(await operator.skus.retire(sku, { dry_run: true })).applied, (await operator.skus.retire(sku)).applied], [false, true]);
 const made = await operator.skus.create({ sku, stock: 9, opens_at: new Date(0) });
 assert.equal((await operator.skus.update(sku, made.version, { title: "Tee", opens_at: null })).title, "Tee");
 assert.equal((await operator.skus.adjust(sku, { delta: 1, reason: "found" })).stock, 10);
@@ -31,9 +33,12 @@ assert.equal((await orders.extend(id)).status, "held");
 assert.deepEqual((await orders.releaseUnits(id, units(1))).lines, units(3));
 assert.equal((await orders.confirm(id, { payment: "p-1" })).payment, "p-1");
 await assert.rejects(orders.confirm(id, { payment: "p-2" }), { code: "order-state", refundRequired: true });
-assert.deepEqual((await orders.cancelUnits(id, units(1))).lines, units(2));
+assert.deepEqual((await orders.cancelUnits(id, units(1), { anyAge: true })).lines, units(2));
 assert.equal((await skus.availability(sku, { consistency: "linearizable" })).available, 8);
 assert.equal((await orders.cancel(id)).status, "cancelled");
+assert.equal((await orders.cancel(id, { anyAge: true })).status, "cancelled");
+await assert.rejects(operator.eraseBuyer({ buyer: "ts-1" }), { code: "buyer-active" });
+assert.equal((await operator.eraseBuyer({ buyer: "ts-nobody", dry_run: true })).orders, 0);
 
 const [placed, refused] = await orders.createMany([1, 11].map((quantity) => ({ buyer: `ts-batch-${quantity}`, lines: units(quantity) })));
 assert.ok(placed && !(placed instanceof HoldfastError));

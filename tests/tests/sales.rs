@@ -19,25 +19,25 @@ const SIZES: [&str; 4] = ["s", "m", "l", "xl"];
 const AT_ONCE: usize = 60;
 
 /// An operator at node 1 of a cluster.
-struct Operator<'a>(&'a Cluster, &'a str);
+pub(crate) struct Operator<'a>(pub(crate) &'a Cluster, pub(crate) &'a str);
 
 impl Operator<'_> {
-    async fn enter(&self, line: &str) -> Result<Said> {
+    pub(crate) async fn enter(&self, line: &str) -> Result<Said> {
         command_line::enter(self.0, 1, self.1, line).await
     }
 
-    async fn run(&self, line: &str) -> Result<Value> {
+    pub(crate) async fn run(&self, line: &str) -> Result<Value> {
         self.enter(&format!("{line} --json")).await?.json().with_context(|| line.to_owned())
     }
 
-    async fn run_all(&self, lines: &[&str]) -> Result<()> {
+    pub(crate) async fn run_all(&self, lines: &[&str]) -> Result<()> {
         for line in lines {
             self.run(line).await?;
         }
         Ok(())
     }
 
-    async fn is_refused(&self, line: &str, reason: &str) -> Result<()> {
+    pub(crate) async fn is_refused(&self, line: &str, reason: &str) -> Result<()> {
         let said = self.enter(line).await?;
         ensure!(said.code != Some(0) && said.stderr.contains(reason), "{line}: not {reason:?}, but {said:?}");
         Ok(())

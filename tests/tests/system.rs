@@ -50,6 +50,7 @@ mod stay_down;
 mod unread_log;
 mod verify_data;
 mod verify_live;
+mod years;
 
 /// Three nodes of the program under test.
 fn options() -> holdfast_tests::options::ClusterOptions {

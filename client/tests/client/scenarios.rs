@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use holdfast_client::api::{Consistency, Credential, EventQuery, JoinLine, OrderQuery, PlaceStatus};
+use holdfast_client::api::{Consistency, Credential, EraseBuyer, EventQuery, JoinLine, OrderQuery, PlaceStatus, RetireSku};
 use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey, OrderDraft};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -82,6 +82,10 @@ async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, Ord
         "cancel" => json!(client.cancel(id).await?),
         "extend" => json!(client.extend(id).await?),
         "cancel_units" => json!(client.cancel_units(id, &key(&call["key"]), &[("tee", 1)]).await?),
+        "cancel_any_age" => json!(client.cancel_any_age(id).await?),
+        "cancel_units_any_age" => json!(client.cancel_units_any_age(id, &key(&call["key"]), &[("tee", 1)]).await?),
+        "retire" => json!(client.retire_sku(sku, &RetireSku::default()).await?),
+        "erase" => json!(client.erase_buyer(&EraseBuyer::new(text(&call["buyer"]))).await?),
         "create_sku" => json!(client.create_sku(&serde_json::from_value(json!({ "sku": sku, "stock": 1 })).unwrap()).await?),
         "availability" => json!(client.availability(sku, Consistency::Linearizable).await?),
         "join" => json!(client.join_line(sku, &JoinLine::new("ann")).await?),

@@ -21,6 +21,12 @@ CALLS: dict[str, Callable[[Client, Any], Any]] = {
     "cancel": lambda client, call: client.orders.cancel(call["id"]),
     "extend": lambda client, call: client.orders.extend(call["id"]),
     "cancel_units": lambda client, call: client.orders.cancel_units(call["id"], ORDER["lines"], idempotency_key=call["key"]),
+    "cancel_any_age": lambda client, call: client.orders.cancel(call["id"], any_age=True),
+    "cancel_units_any_age": lambda client, call: client.orders.cancel_units(
+        call["id"], ORDER["lines"], idempotency_key=call["key"], any_age=True
+    ),
+    "retire": lambda client, call: client.skus.retire(call["sku"]),
+    "erase": lambda client, call: client.erase_buyer(buyer=call["buyer"]),
     "create_sku": lambda client, call: client.skus.create(sku=call["sku"], stock=1),
     "availability": lambda client, call: client.skus.availability(call["sku"], consistency="linearizable"),
     "join": lambda client, call: client.lines.join(call["sku"], buyer="ann"),

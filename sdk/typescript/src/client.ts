@@ -7,7 +7,7 @@ import { Lines, Places } from "./lines.js";
 import { type CallOptions, type HoldfastOptions, only } from "./options.js";
 import { Orders } from "./orders.js";
 import { Skus } from "./skus.js";
-import type { FollowEventsQuery, Holdings, ServerTime } from "./types.js";
+import type { EraseBuyer, Erasure, FollowEventsQuery, Holdings, ServerTime } from "./types.js";
 
 /**
  * Calls the nodes of one cluster. Make one and keep it: it remembers which node serves, and which attempts are still open.
@@ -48,6 +48,14 @@ export class Holdfast {
     // A token that is undefined by mistake must not show what the client's own buyer has.
     const headers = "token" in options ? { authorization: bearer(token) } : undefined;
     return this.#caller.call("readHoldings", { id: sku, headers }, { signal });
+  }
+
+  /**
+   * Removes a buyer's name and texts from all orders and places, for good. The units stay sold. `dry_run` only shows the effect. For
+   * operators, on the admin listener. After an `OutcomeUnknownError`, call again: it erases the rest.
+   */
+  eraseBuyer(body: EraseBuyer, options?: CallOptions): Promise<Erasure> {
+    return this.#caller.call("eraseBuyer", { body }, options);
   }
 
   /** Cluster time. Count down with it, not with the visitor's clock. */

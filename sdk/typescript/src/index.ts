@@ -24,7 +24,7 @@ export {
 export type { Feed, FeedOptions } from "./feed.js";
 export type { Lines, Places, WaitOptions } from "./lines.js";
 export type { CallOptions, HoldfastOptions, KeyedOptions } from "./options.js";
-export type { BatchOrder, Orders, PlacedOrder } from "./orders.js";
+export type { BatchOrder, CancelOptions, Orders, PlacedOrder } from "./orders.js";
 export { solvePuzzle } from "./puzzle.js";
 export type { Skus } from "./skus.js";
 export { type BuyerClaims, signBuyerToken } from "./tokens.js";

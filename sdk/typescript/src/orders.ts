@@ -4,7 +4,7 @@ import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
 import { type HoldfastError, UsageError } from "./errors.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
-import { type CallOptions, type KeyedOptions, visible } from "./options.js";
+import { type CallOptions, type KeyedOptions, only, visible } from "./options.js";
 import { walk } from "./pages.js";
 import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
 import { isObject } from "./transport.js";
@@ -19,6 +19,11 @@ export interface PlacedOrder extends Order {
 export interface BatchOrder extends CreateOrder {
   /** Default: a random one. */
   idempotency_key?: string;
+}
+
+export interface CancelOptions extends CallOptions {
+  /** Also cancel an order that is older than the cluster's cancel window, which is refused with `unknown-order` otherwise. */
+  anyAge?: boolean;
 }
 
 /** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
@@ -83,8 +88,9 @@ export class Orders {
   }
 
   /** Cancels a confirmed order. Its units go back on sale. */
-  cancel(id: string, options?: CallOptions): Promise<Order> {
-    return this.#caller.call("cancelOrder", { id }, options);
+  async cancel(id: string, options: CancelOptions = {}): Promise<Order> {
+    const { anyAge, signal } = only(options, "anyAge", "signal");
+    return this.#caller.call("cancelOrder", { id, body: ageOf(anyAge) }, { signal });
   }
 
   /** Returns some units of a held order, at most once for a key. The order goes on with the rest. */
@@ -93,14 +99,23 @@ export class Orders {
   }
 
   /** Returns some units of a confirmed order, at most once for a key. The order goes on with the rest. */
-  cancelUnits(id: string, lines: CreateLine[], options: KeyedOptions = {}): Promise<Order> {
-    return this.#returnUnits("cancelOrder", id, lines, options);
+  async cancelUnits(id: string, lines: CreateLine[], options: KeyedOptions & CancelOptions = {}): Promise<Order> {
+    const { anyAge, ...rest } = only(options, "anyAge", "idempotencyKey", "signal");
+    return this.#returnUnits("cancelOrder", id, lines, rest, anyAge);
   }
 
-  async #returnUnits(name: "releaseOrder" | "cancelOrder", id: string, lines: CreateLine[], options: KeyedOptions): Promise<Order> {
+  async #returnUnits(name: Returning, id: string, lines: CreateLine[], options: KeyedOptions, anyAge?: boolean): Promise<Order> {
     // Without lines the node would return the whole order.
     if (!Array.isArray(lines) || lines.length === 0) throw new UsageError("Name at least one line to return.");
     const [idempotencyKey, rest] = keyed(options);
-    return this.#caller.call(name, { id, body: { lines }, idempotencyKey }, rest);
+    return this.#caller.call(name, { id, body: { lines, ...ageOf(anyAge) }, idempotencyKey }, rest);
   }
+}
+
+type Returning = "releaseOrder" | "cancelOrder";
+
+/** Older nodes refuse the field, so it is sent only if it is true. */
+function ageOf(anyAge: boolean | undefined): { any_age: true } | undefined {
+  if (anyAge !== undefined && typeof anyAge !== "boolean") throw new UsageError("anyAge must be true or false.");
+  return anyAge ? { any_age: true } : undefined;
 }

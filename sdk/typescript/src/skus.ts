@@ -4,7 +4,18 @@ import type { Caller } from "./caller.js";
 import { type CallOptions, type KeyedOptions, whole } from "./options.js";
 import { walk } from "./pages.js";
 import { keyed } from "./request.js";
-import type { AdjustStock, Availability, CreateSku, ListSkusQuery, PatchSku, ReadAvailabilityQuery, Sku, SkuList } from "./types.js";
+import type {
+  AdjustStock,
+  Availability,
+  CreateSku,
+  ListSkusQuery,
+  PatchSku,
+  ReadAvailabilityQuery,
+  Retirement,
+  RetireSku,
+  Sku,
+  SkuList,
+} from "./types.js";
 
 /**
  * All but `availability` need the admin listener. Their changes have no deadline, so a refusal after an unanswered attempt is an
@@ -62,6 +73,11 @@ export class Skus {
   /** Resumes the sale at once. */
   open(sku: string, options?: CallOptions): Promise<Sku> {
     return this.#caller.call("openSku", { id: sku }, options);
+  }
+
+  /** Retires a closed SKU without holds, for good. Its name becomes free, and its orders stay. `dry_run` only shows the effect. */
+  retire(sku: string, body: RetireSku = {}, options?: CallOptions): Promise<Retirement> {
+    return this.#caller.call("retireSku", { id: sku, body }, options);
   }
 
   /** Removes a SKU of which no order has units. */

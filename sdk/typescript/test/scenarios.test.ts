@@ -41,6 +41,14 @@ async function perform(holdfast: Holdfast, { call, key, keys, id, sku, buyer, pa
       return holdfast.orders[call](id);
     case "cancel_units":
       return holdfast.orders.cancelUnits(id, ORDER.lines, { idempotencyKey: key });
+    case "cancel_any_age":
+      return holdfast.orders.cancel(id, { anyAge: true });
+    case "cancel_units_any_age":
+      return holdfast.orders.cancelUnits(id, ORDER.lines, { idempotencyKey: key, anyAge: true });
+    case "retire":
+      return holdfast.skus.retire(sku);
+    case "erase":
+      return holdfast.eraseBuyer({ buyer });
     case "create_sku":
       return holdfast.skus.create({ sku, stock: 1 });
     case "availability":

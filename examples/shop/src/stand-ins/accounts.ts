@@ -9,7 +9,7 @@ const MAX_NAME_LENGTH = 40;
 const signer = new Signer();
 
 export interface User {
-  /** The `buyer` of her orders. Holdfast keeps that for good, so it is neither her name nor her e-mail address. */
+  /** The `buyer` of her orders. Holdfast keeps that until she is erased, so it is neither her name nor her e-mail address. */
   id: string;
   name: string;
 }

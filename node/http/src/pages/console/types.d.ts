@@ -146,8 +146,12 @@ export interface Order {
   id: string;
   /** Absent if the history that has it is lost. */
   status?: "held" | "confirmed" | "released" | "expired" | "cancelled";
+  /** Empty if `erased`. */
   buyer: string;
+  erased?: boolean;
   lines: Lines;
+  /** The SKUs of its lines that are retired. Another SKU may have such a name now. */
+  retired?: string[];
   created_at: string;
   expires_at?: string | null;
   reference?: string | null;

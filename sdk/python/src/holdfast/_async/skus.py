@@ -59,6 +59,10 @@ class AsyncSkus:
         """Resumes the sale at once."""
         return await self._caller.call(_contract.OPEN_SKU.request(sku))
 
+    async def retire(self, sku: str, **body: Unpack[params.RetireSku]) -> models.Retirement:
+        """Retires a closed SKU without holds, for good. Its name becomes free, and its orders stay. `dry_run` only shows the effect."""
+        return await self._caller.call(_contract.RETIRE_SKU.request(sku, body=body))
+
     async def remove(self, sku: str) -> None:
         """Removes a SKU of which no order has units."""
         await self._caller.call(_contract.REMOVE_SKU.request(sku))

@@ -2,6 +2,8 @@
 //
 // A partial cancellation must not be sent twice under two keys. So the tab notes each request before it leaves, and until a clear answer
 // has come it offers only to repeat that request, also after a reload.
+//
+// A merchant need not know of the cancel window. `any_age` is sent when a refusal asks for it, and not before: its first use raises the level.
 
 import { call, isFailure, may } from "../api.js";
 import { now } from "../cluster/watch.js";
@@ -13,7 +15,7 @@ import { notice } from "../ui/parts.js";
 import { counted } from "../ui/words.js";
 
 /** @import { Act, Lines, Order } from "../types.js" */
-/** @typedef {{step: "cancel" | "release", lines?: Lines, key: string, at: number}} Request */
+/** @typedef {{step: "cancel" | "release", lines?: Lines, key: string, at: number, anyAge?: true}} Request */
 
 /** @param {Order} order */
 const noteOf = (order) => `holdfast cancel ${order.id}`;
@@ -40,9 +42,9 @@ const unitsIn = (lines) =>
 /** @param {Order} order */
 const stepFor = ({ status }) => (status === "held" ? "release" : status === "confirmed" ? "cancel" : undefined);
 
-/** @param {Order} order @param {Request} request */
+/** @param {Order} order @param {Request} request @returns {Promise<string>} */
 async function send(order, request) {
-  const { step, lines, key } = request;
+  const { step, lines, key, anyAge } = request;
   if (isTooOld(request)) throw new Wrong("This dialog has been open for too long. Go back, and read the history of the order.");
   const isRepeat = pending(order) !== null;
   sessionStorage.setItem(noteOf(order), JSON.stringify(request));
@@ -50,9 +52,14 @@ async function send(order, request) {
   try {
     await call(`/v1/orders/${order.id}/${step}`, {
       method: "POST",
-      ...(lines && { body: { lines }, headers: { "Idempotency-Key": key } }),
+      ...((lines || anyAge) && { body: { lines, any_age: anyAge } }),
+      ...(lines && { headers: { "Idempotency-Key": key } }),
     });
   } catch (error) {
+    if (!anyAge && isFailure(error, "unknown-order") && error.problem.pointer === "/any_age") {
+      if (!isRepeat) sessionStorage.removeItem(noteOf(order));
+      return await send(order, { ...request, anyAge: true });
+    }
     // "Not now" says nothing about an earlier attempt. A refusal by the order itself does.
     const isSettled = isFailure(error) && !error.isUnknown && (!isRepeat || [404, 409].includes(error.status));
     if (isSettled) sessionStorage.removeItem(noteOf(order));
@@ -106,12 +113,17 @@ function cancel(order, step, titles) {
   });
   const at = now();
   const money = step === "cancel" ? "Holdfast moves no money: refund the buyer in your shop." : "The buyer can no longer pay for them.";
+  const retired = order.retired?.length ?? 0;
+  const others = retired > 0 ? " except those of retired items," : "";
+  const units = retired === order.lines.length ? "Its items are retired, so nothing goes back on sale," : `The units go back on sale at once,${others}`;
+  const hasParts = order.lines.length > 1 || order.lines[0].quantity > 1;
+  const onlyWhole = hasParts && order.erased ? " Its buyer is erased, so it can only be cancelled whole." : "";
   return {
     question: "Cancel the order?",
-    effect: `The units go back on sale at once, and this cannot be undone. ${money}`,
+    effect: `${units} and this cannot be undone. ${money}${onlyWhole}`,
     confirm: "Cancel these units",
     isGrave: true,
-    fields: order.lines.length > 1 || order.lines[0].quantity > 1 ? [extent.element, parts] : [],
+    fields: hasParts && !order.erased ? [extent.element, parts] : [],
     run: async (key) => {
       const earlier = pending(order);
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");

@@ -10,7 +10,7 @@ import { explained, form, selectField, textField } from "../ui/forms.js";
 import { button, card, heading, link, notice, table } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
-import { STATUSES, linesText, readOrder, statusChip } from "./order.js";
+import { STATUSES, buyerText, linesText, readOrder, statusChip } from "./order.js";
 
 /** @import { Order, OrderList, View } from "../types.js" */
 
@@ -131,7 +131,7 @@ function orderTable(orders) {
       link(address(["orders", order.id]), h("code", {}, order.id)),
       h("p", "soft", h("bdi", {}, order.reference)),
     );
-    const cells = [statusChip(order), order.buyer, linesText(order.lines), moment(order.created_at, true)];
+    const cells = [statusChip(order), buyerText(order), linesText(order.lines, order.retired), moment(order.created_at, true)];
     return h(
       "tr",
       { "data-key": order.id },

@@ -36,8 +36,12 @@ const EVENTS = {
 /** @param {Order} order */
 export const statusChip = ({ status }) => chip(...(STATUSES.get(status ?? "") ?? [status ?? "unknown", "quiet"]));
 
-/** @param {Lines} lines */
-export const linesText = (lines) => lines.map(({ sku, quantity }) => `${number(quantity)} × ${sku}`).join(", ");
+/** @param {Lines} lines @param {string[]} [retired] */
+export const linesText = (lines, retired = []) =>
+  lines.map(({ sku, quantity }) => `${number(quantity)} × ${sku}${retired.includes(sku) ? " (retired)" : ""}`).join(", ");
+
+/** No name has a space, so none reads like an erased one. @param {Order} order */
+export const buyerText = ({ buyer, erased }) => (erased ? "an erased buyer" : buyer);
 
 /** @param {string} id @returns {Promise<Order>} */
 export const readOrder = (id) => call(`/v1/orders/${encodeURIComponent(id)}`);
@@ -46,36 +50,38 @@ export const readOrder = (id) => call(`/v1/orders/${encodeURIComponent(id)}`);
 export async function orderView(id) {
   const element = h("div", "stack live");
   const first = await readOrder(id);
-  const titles = await titlesOf(first.lines);
+  const titles = await titlesOf(first.lines.filter(({ sku }) => !first.retired?.includes(sku)));
   let past = { history: /** @type {History | undefined} */ (undefined), of: "", at: 0 };
 
   async function refresh() {
     const order = await readOrder(id);
-    const state = JSON.stringify([order.status, order.lines, order.payment]);
+    const state = JSON.stringify([order.status, order.lines, order.payment, order.erased]);
     if (may("readOrderHistory") && (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS)) {
       /** @type {History | undefined} */
       const history = await /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)).catch(unless());
       past = { history, of: history ? state : "", at: performance.now() };
     }
     const lines = order.lines.map(({ sku, quantity }) => {
+      const isRetired = order.retired?.includes(sku);
+      if (isRetired) titles.delete(sku);
       const name = titles.has(sku) ? link(saleAddress(sku), h("bdi", {}, titles.get(sku) || sku)) : sku;
       return h(
         "tr",
         { "data-key": sku },
-        h("th", { scope: "row" }, name, titles.get(sku) && h("p", "soft", sku)),
+        h("th", { scope: "row" }, name, titles.get(sku) && h("p", "soft", sku), isRetired && h("p", "soft", "retired")),
         amount("units", quantity),
       );
     });
     const details = facts(
       ["Order id", h("code", {}, order.id)],
-      ["Buyer", link(address(["orders"], { q: order.buyer }), order.buyer)],
+      ["Buyer", order.erased ? "Erased, with reference, payment and notes" : link(address(["orders"], { q: order.buyer }), order.buyer)],
       ["Reference", order.reference && h("bdi", {}, order.reference)],
       ["Payment", order.payment],
       ["Placed", moment(order.created_at, true)],
       ["Held until", order.status === "held" && order.expires_at && moment(order.expires_at, true)],
       ["Shop’s notes", order.metadata && h("code", {}, JSON.stringify(order.metadata))],
     );
-    const title = `Order of ${order.buyer}`;
+    const title = `Order of ${buyerText(order)}`;
     patch(
       element,
       heading(title, {
@@ -93,7 +99,7 @@ export async function orderView(id) {
       ),
     );
   }
-  return { title: `Order of ${first.buyer}`, element, refresh };
+  return { title: `Order of ${buyerText(first)}`, element, refresh };
 }
 
 /** By SKU. One that was removed is absent. @param {Lines} lines */

@@ -185,8 +185,10 @@ function settingsForm(row, sku, board) {
       go();
       return `The ${body.order === "draw" ? "draw" : "line"} is saved.`;
     };
-    if (board) return announce(await save());
-    const effect = "Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.";
+    const isLate = "draw_at" in terms && sku.opens_at && !isDraft(sku) && `${terms.draw_at}` > sku.opens_at;
+    const late = isLate ? " The draw is after the opening, and nobody gets a unit before the draw." : "";
+    if (board) return announce((await save()) + (isFixed ? "" : late));
+    const effect = `Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.${late}`;
     ask({ question: body.order === "draw" ? "Open the draw?" : "Open the line?", effect, confirm: "Let buyers join", run: save });
   }).element;
 }
