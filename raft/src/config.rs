@@ -124,6 +124,8 @@ pub struct SnapshotPolicy {
     pub keep_bytes: u64,
     /// A new member has caught up when it lags by no more entries than this. Must be above `every_entries`.
     pub lag_entries: u64,
+    /// Shortest time between two cleanings of log and snapshots after erasures. Each makes two snapshots.
+    pub clean_every_ms: u64,
 }
 
 impl Default for SnapshotPolicy {
@@ -134,6 +136,7 @@ impl Default for SnapshotPolicy {
             keep_entries: limits::LOG_KEEP_ENTRIES,
             keep_bytes: limits::LOG_KEEP_BYTES,
             lag_entries: 2 * limits::SNAPSHOT_EVERY_ENTRIES,
+            clean_every_ms: limits::CLEAN_EVERY_MS,
         }
     }
 }

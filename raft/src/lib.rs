@@ -25,13 +25,13 @@
 //! | `wire` | frames and messages of peer connections |
 //! | `members` | founding a cluster and joining one, identifying and admitting members |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
-//! | `stores`, `replica` | opening a data directory; the state with the stores behind it |
-//! | `replay` | checks a stopped node's directory |
+//! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
+//! | `replay`, `scrub` | checks a stopped node's directory; removes erased texts from its order log |
 //! | `backup` | backup files, and the directories of a new cluster from one |
 //! | `retention`, `machine` | how much log is kept; applying entries |
 //! | `elections` | when a node starts an election, and why there is no leader |
 //! | `network`, `server` | the client and the server side of peer connections |
-//! | `backfill`, `trim` | fetching missing pages of the order log; keeping the Raft log within its size |
+//! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
 //! | `tenure` | how long this node has led, and when it has to fall silent |
 //! | `node`, `watcher` | the [`RaftNode`] handle; the leader and the first command |
 //! | `changes` | changes of members: the operators' calls, and the steward that carries them out |
@@ -47,6 +47,8 @@ pub mod backup;
 mod blocking;
 mod chance;
 mod changes;
+mod clean;
+mod cleanliness;
 mod config;
 mod elections;
 mod error;
@@ -72,6 +74,7 @@ mod replay;
 mod replica;
 mod retention;
 mod runtime;
+mod scrub;
 mod server;
 #[cfg(feature = "simulation")]
 pub mod simulated;
@@ -92,14 +95,17 @@ mod wire;
 
 pub use blocking::blocking;
 pub use chance::draw_secret;
+pub use cleanliness::{Cleaned, Cleanliness};
 pub use config::*;
 pub use error::*;
+pub use holdfast_storage::ScrubStep;
 pub use machine::APPLY_TIME;
 pub use net::PeerListener;
 pub use node::RaftNode;
 pub use observer::*;
 pub use replay::{History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
 pub use runtime::CONSENSUS_TIME;
+pub use scrub::{ScrubError, Scrubbed, scrub};
 pub use status::*;
 
 /// Log targets with needless lines, and the level at which each is still useful.

@@ -23,6 +23,15 @@ pub const LOG_KEEP_SMALL_BYTES: u64 = 512 << 20;
 /// Interval between two checks of the log's size.
 pub const TRIM_EVERY_MS: u64 = 1_000;
 
+/// Default of the shortest time between two cleanings of log and snapshots after erasures: a day.
+pub const CLEAN_EVERY_MS: u64 = 86_400_000;
+
+/// A cleaning begins when nothing was erased for this long. A buyer with many orders takes several entries.
+pub const CLEAN_QUIET_MS: u64 = 3_000;
+
+/// Longest wait for such a pause.
+pub const CLEAN_QUIET_MOST_MS: u64 = 600_000;
+
 /// Entries that are kept in the log behind a snapshot.
 pub const LOG_KEEP_ENTRIES: u64 = 10_000;
 

@@ -4,6 +4,9 @@
 //! order log, the observer, the proposers. Nothing of it is durable by itself. After a crash the newest snapshot and the log produce the
 //! same again, and the order log skips what it already has.
 //!
+//! The order log gets the erased set under the lock of the state, and before the state of a snapshot. So no reader finds an order erased in the
+//! state and then its texts in the log.
+//!
 //! If an entry cannot be decoded, or an assertion of the state fails on it, the node stops. A node that skipped an entry which others apply
 //! would diverge from them.
 //!
@@ -22,6 +25,7 @@
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 
 use futures_util::{Stream, StreamExt};
@@ -31,6 +35,7 @@ use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 
 use crate::members::Known;
+use crate::planted::{self, Planted};
 use crate::replica::Replica;
 use crate::snapshot::{self, SnapshotBuilder, SnapshotFile};
 use crate::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, log_index, to_state_entry};
@@ -53,6 +58,8 @@ pub(crate) struct Machine {
     level: Level,
     /// The member records that were published last.
     records: Arc<MemberRecords>,
+    /// The number of erased orders that the order log was last given.
+    erased: usize,
     /// Bytes applied since the last yield, counted as [`limits::APPLY_BYTES`] says.
     applied_bytes: usize,
     /// The state of the newest snapshot, which a start reads while it checks the file.
@@ -63,7 +70,7 @@ impl Machine {
     /// Starts with an empty state. `loaded` saves reading the newest snapshot again when consensus installs it.
     pub(crate) fn new(replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
         let (membership, records) = (StoredMembership::default(), Arc::default());
-        Self { replica, last: None, membership, level: Level::RELEASED, records, applied_bytes: 0, loaded }
+        Self { replica, last: None, membership, level: Level::RELEASED, records, erased: 0, applied_bytes: 0, loaded }
     }
 
     /// Raises the alarm, and returns the error for openraft, which stops on it.
@@ -80,10 +87,16 @@ impl Machine {
         let apply = || {
             let mut inventory = self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner);
             let applied = inventory.apply(index, &change);
+            let erased = inventory.erased().len();
+            if erased != self.erased {
+                self.replica.orders.erase(inventory.erased());
+            }
             let is_new = !Arc::ptr_eq(inventory.member_records(), &self.records);
-            (applied, inventory.level(), is_new.then(|| Arc::clone(inventory.member_records())))
+            (applied, inventory.level(), erased, is_new.then(|| Arc::clone(inventory.member_records())))
         };
-        let (applied, level, records) = catch_unwind(AssertUnwindSafe(apply)).map_err(|_| fault(&"an assertion of the state failed"))?;
+        let (applied, level, erased, records) =
+            catch_unwind(AssertUnwindSafe(apply)).map_err(|_| fault(&"an assertion of the state failed"))?;
+        self.erased = erased;
         self.note_level(level);
         if let EntryPayload::Membership(membership) = &entry.payload {
             self.membership = StoredMembership::new(Some(entry.log_id), membership.clone());
@@ -174,6 +187,9 @@ impl Machine {
         let inventory = blocking(move || {
             let inventory = snapshot::settle(&snapshots, file, loaded)?;
             if let Some(index) = index {
+                if !planted::is(Planted::ForgetMaskAtInstall) {
+                    orders.erase_as_of(inventory.erased(), index)?;
+                }
                 orders.jump_to(index)?;
                 if inventory.level() >= Level::REPAIRS {
                     orders.count_skus(index, inventory.sku_numbers());
@@ -182,6 +198,7 @@ impl Machine {
             io::Result::Ok(inventory)
         })
         .await??;
+        self.erased = inventory.erased().len();
         self.note_level(inventory.level());
         let records = Arc::clone(inventory.member_records());
         let old = std::mem::replace(&mut *self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner), inventory);
@@ -240,7 +257,8 @@ impl RaftStateMachine<TypeConfig> for Machine {
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<SnapshotBuilder> {
-        let is_early = !force && retention::is_early(self.replica.log.store(), &self.replica.snapshots, self.replica.policy);
+        let is_needed = force || self.replica.cleaning.wants_snapshot.load(Ordering::Relaxed);
+        let is_early = !is_needed && retention::is_early(self.replica.log.store(), &self.replica.snapshots, self.replica.policy);
         (!is_early).then(|| self.snapshot_builder())
     }
 

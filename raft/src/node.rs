@@ -33,6 +33,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::alarm::Alarm;
+use crate::cleanliness::{Cleaning, Cleanliness};
 use crate::elections::Voters;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Levels, Roll, membership};
@@ -63,6 +64,7 @@ pub(crate) struct Handle {
     pub(crate) consensus: Consensus,
     pub(crate) inventory: Arc<RwLock<Inventory>>,
     pub(crate) orders: OrderLog,
+    pub(crate) cleaning: Arc<Cleaning>,
     pub(crate) calls: Arc<Calls>,
     pub(crate) waiting: Waiting,
     pub(crate) service: Arc<dyn Service>,
@@ -249,6 +251,12 @@ impl RaftNode {
     /// The order log. Its calls block.
     pub fn orders(&self) -> &OrderLog {
         &self.0.orders
+    }
+
+    /// Whether this node's files still have texts that were erased. Does not block.
+    pub fn cleanliness(&self) -> Cleanliness {
+        let last = self.0.inventory.read().unwrap_or_else(PoisonError::into_inner).last_erasure();
+        self.0.cleaning.cleanliness(self.0.orders.scrubbed_index(), last)
     }
 
     /// The current leader, and notice of changes.

@@ -15,6 +15,8 @@ pub enum Planted {
     BelieveAnyDisk,
     /// The log is purged although a learner is catching up from it.
     PurgeUnderLearner,
+    /// The order log does not get the erased set of a snapshot.
+    ForgetMaskAtInstall,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

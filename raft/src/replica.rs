@@ -8,6 +8,7 @@ use tokio::sync::{Notify, watch};
 
 use crate::Observer;
 use crate::alarm::Alarm;
+use crate::cleanliness::Cleaning;
 use crate::config::SnapshotPolicy;
 use crate::log::Log;
 use crate::members::{Levels, Roll};
@@ -25,6 +26,7 @@ pub(crate) struct Replica {
     pub(crate) progress: watch::Sender<LogIndex>,
     /// Notified when this node has made a snapshot.
     pub(crate) snapshot_made: Arc<Notify>,
+    pub(crate) cleaning: Arc<Cleaning>,
     pub(crate) levels: Arc<Levels>,
     pub(crate) roll: Arc<Roll>,
     pub(crate) alarm: Alarm,
@@ -49,6 +51,7 @@ impl Replica {
             observer,
             progress: watch::Sender::new(LogIndex(0)),
             snapshot_made: Arc::default(),
+            cleaning: Arc::default(),
             levels,
             roll,
             alarm,

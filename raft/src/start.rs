@@ -21,6 +21,7 @@ use crate::alarm::Alarm;
 use crate::blocking::blocking;
 use crate::changes::keep::{self, Keeper};
 use crate::changes::{NodeMembers, steward};
+use crate::clean::Cleaner;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
 use crate::members::{ClusterKey, Dialer, Gate, HandshakeError, Known, Purpose, Roll, founding, join};
@@ -97,7 +98,9 @@ async fn start(
     initialize(&config, &identity, &consensus).await?;
 
     let calls = Arc::new(Calls::new(spares.clone()));
-    let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &dialer, transfers, spares);
+    let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &dialer, spares);
+    let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers };
+    tasks.push(AbortOnDropHandle::new(tokio::spawn(trimmer.run(Cleaner::open(data.clone(), replica.clone())))));
     tasks.push(AbortOnDropHandle::new(tokio::spawn(record_level(data.clone(), levels.watch(), replica.alarm.clone()))));
     let configured = config.members.get(&config.node).map(PeerNode::addresses).unwrap_or_default();
     let has_recorded = last_known.is_some();
@@ -113,6 +116,7 @@ async fn start(
         consensus,
         inventory: replica.inventory,
         orders: replica.orders,
+        cleaning: replica.cleaning,
         calls,
         waiting,
         service,
@@ -288,15 +292,12 @@ fn spawn_tasks(
     replica: &Replica,
     calls: &Arc<Calls>,
     dialer: &Dialer,
-    transfers: Transfers,
     spares: Spares,
 ) -> (watch::Receiver<LeaderView>, Vec<AbortOnDropHandle<()>>) {
     let (publish, leader) = watch::channel(LeaderView::default());
-    let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers };
     let tasks = [
         tokio::spawn(watcher::follow(consensus.clone(), config.node.0, publish, replica.alarm.clone())),
         tokio::spawn(backfill::run(replica.orders.clone(), Arc::clone(calls), dialer.clone(), leader.clone(), replica.alarm.clone())),
-        tokio::spawn(trimmer.run()),
         tokio::spawn(spares.keep(consensus.clone(), config.node.0)),
         tokio::spawn(elections::run(consensus.clone(), replica.log.syncs.clone(), Arc::clone(dialer.contacts()), config.timing)),
     ];

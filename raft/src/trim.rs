@@ -8,6 +8,8 @@
 //!   snapshots, because it uses that one if the newest is damaged.
 //! * If the whole log exceeds a size, older entries are purged even if they are needed, as far as the newest snapshot holds them.
 //!
+//! It also makes the snapshots and the purge that `clean` needs after an erasure.
+//!
 //! A new member may receive the log from its first entry on, without a snapshot. What it still lacks is kept too, as long as it makes progress.
 //!
 //! A snapshot is listed only when the order log is durable up to it, so no purged entry is missing there.
@@ -18,6 +20,7 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, timeout};
 
+use crate::clean::{Cleaner, Need};
 use crate::limits;
 use crate::machine::Consensus;
 use crate::network::Transfers;
@@ -66,14 +69,15 @@ impl Learners {
 
 impl Trimmer {
     /// Checks the log after each snapshot, and once in [`limits::TRIM_EVERY_MS`], until consensus ends.
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(self, mut cleaner: Cleaner) {
         // The newest snapshot when another was last triggered, so that each is triggered once.
         let mut triggered_after = None;
         let mut learners = Learners::default();
         loop {
             drop(timeout(Duration::from_millis(limits::TRIM_EVERY_MS), self.replica.snapshot_made.notified()).await);
+            let need = cleaner.advance().await;
             let now = self.progress(&mut learners);
-            let purged = match self.purgeable(&now) {
+            let purged = match self.purgeable(&now, need) {
                 Some(upto) => self.consensus.trigger().purge_log(upto).await,
                 None => Ok(()),
             };
@@ -86,6 +90,8 @@ impl Trimmer {
             let made = if is_due {
                 triggered_after = Some(now.newest);
                 tracing::info!(log_bytes = log.log_bytes(), limit_bytes = kept, "too much of the log is in no snapshot: making one");
+                self.consensus.trigger().snapshot().await
+            } else if need == Some(Need::Snapshot) {
                 self.consensus.trigger().snapshot().await
             } else {
                 Ok(())
@@ -111,12 +117,16 @@ impl Trimmer {
     }
 
     /// The last entry to purge, as the log counts; none if there is nothing to purge.
-    fn purgeable(&self, now: &Progress) -> Option<u64> {
+    fn purgeable(&self, now: &Progress, need: Option<Need>) -> Option<u64> {
         let (log, policy) = (self.replica.log.store(), self.replica.policy);
         let fallback = self.replica.snapshots.fallback().map_or(0, |older| older.index);
         let unneeded = unneeded((fallback, now.newest), now.least, policy);
         let too_large = log.purge_keeping(keep_bytes(now.newest_bytes, now.least.is_some(), policy)).map_or(0, |last| last + 1);
-        let upto = unneeded.max(too_large).min(now.newest).checked_sub(1)?;
+        let erased = match need {
+            Some(Need::Purge(entries)) if now.least.is_none_or(|least| least >= entries) => entries,
+            _ => 0,
+        };
+        let upto = unneeded.max(too_large).max(erased).min(now.newest).checked_sub(1)?;
         log.bounds().purged.is_none_or(|(purged, _)| purged < upto).then_some(upto)
     }
 }

@@ -188,7 +188,7 @@ fn this_build_reads_the_committed_bytes() {
         let Some(key) = name.strip_prefix("orders ").map(unhex) else { continue };
         match key[0] {
             b'E' => {
-                let page = Page::read(&key, &value).unwrap();
+                let page = Page::read_raw(&key, &value).unwrap();
                 let written = [(at.index, events()), (LogIndex(300), events_of_shops()), (LogIndex(301), events_of_operators())];
                 assert!(written.contains(&(page.first.0, page.events)));
             }

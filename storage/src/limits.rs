@@ -95,7 +95,8 @@ pub const LIST_SCAN: usize = 512;
 /// A listing call begins no further region after this many lists of marks; it reads at least one region.
 pub const LIST_SCAN_MARKS: usize = 512;
 
-/// Most pages in which one call searches for overwritten changes of an order's status: those of the largest round of the writer.
+/// Most pages in which one call searches for overwritten changes of an order's status, from each end: the full pages of the largest round of
+/// the writer.
 pub const BIOGRAPHY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
 
 /// Most orders that one listing call returns.
@@ -103,6 +104,9 @@ pub const LIST_MAX: usize = 1_000;
 
 /// Most bytes of a damaged order log that a start copies before it opens the log.
 pub const ASIDE_COPY_BYTES: u64 = 256 << 20;
+
+/// Free bytes that a scrub needs besides the size of the order log.
+pub const SCRUB_SPARE_BYTES: u64 = 64 << 20;
 
 /// Most ranges of missing pages; further ones are merged into wider ranges.
 pub const MISSING_RANGES: usize = 64;

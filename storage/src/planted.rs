@@ -26,6 +26,10 @@ pub enum Planted {
     SnapshotNotSynced,
     /// A snapshot is reported before the directory with its name is synced.
     SnapshotNameNotSynced,
+    /// The Raft log keeps its spare segments, with their old entries, when it is renewed.
+    KeepSpareSegment,
+    /// A scrub replaces the order log with its copy before that is synced.
+    ExchangeBeforeSync,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

@@ -50,6 +50,11 @@ impl Progress {
         self.0.inc(done as u64);
     }
 
+    /// Clears the line before it is dropped, so that another can take its place.
+    pub fn clear(&self) {
+        self.0.finish_and_clear();
+    }
+
     /// Counts the bytes that are read from `source`.
     pub fn into_reader(self, source: impl Read) -> impl Read {
         Reader { source, progress: self }
@@ -69,6 +74,6 @@ impl<R: Read> Read for Reader<R> {
 
 impl Drop for Progress {
     fn drop(&mut self) {
-        self.0.finish_and_clear();
+        self.clear();
     }
 }

@@ -17,7 +17,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
-use crate::{backup, dev, serve, verify};
+use crate::{backup, dev, scrub, serve, verify};
 pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
@@ -37,6 +37,7 @@ enum Command {
     Backup(backup::take::BackupArgs),
     Restore(backup::restore::RestoreArgs),
     Verify(verify::VerifyArgs),
+    Scrub(scrub::ScrubArgs),
     Completions(shell_help::CompletionsArgs),
     Man(shell_help::ManArgs),
 }
@@ -76,6 +77,7 @@ impl Command {
             Self::Backup(args) => args.json(),
             Self::Restore(args) => args.json(),
             Self::Verify(args) => args.json(),
+            Self::Scrub(args) => args.json(),
         }
     }
 
@@ -86,6 +88,7 @@ impl Command {
             Self::Call(command) => command.run().await,
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,
             Self::Restore(args) => backup::restore::run(&args),
+            Self::Scrub(args) => scrub::run(&args, disk),
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),
             Self::Verify(args) => Box::pin(verify::run(args)).await,

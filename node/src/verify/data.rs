@@ -15,7 +15,7 @@ use holdfast_raft::{History, Replay, ReplayError, SkuLedger, replay};
 use holdfast_storage::DataDir;
 
 use super::room::Room;
-use crate::failure::of_node;
+use crate::failure::{of_node, of_replay};
 
 /// Replays a copy of the directory, so that the directory itself is only read. Every log entry passes the assertions of the state machine
 /// and is added to the digest.
@@ -44,7 +44,7 @@ pub(crate) fn on_copy<T>(data: &Path, work: impl FnOnce(&DataDir) -> Result<T, R
             ServeError::Failed(text) => ServeError::Failed(names(text)),
         })
     };
-    let checked = catch_unwind(AssertUnwindSafe(|| work(&DataDir::copy(data, &copy)?).map_err(with_exit_code)));
+    let checked = catch_unwind(AssertUnwindSafe(|| work(&DataDir::copy(data, &copy)?).map_err(of_replay)));
     let damaged = |_| Err(ServeError::Disk(format!("{} is damaged: its database cannot be read", data.display())));
     checked.unwrap_or_else(damaged).map_err(|error| {
         let failure = of_the_original(error);
@@ -69,14 +69,6 @@ fn keep_first_panic(is_of_interest: impl Fn() -> bool + Send + Sync + 'static) -
 fn one_line(panic: &PanicHookInfo<'_>) -> String {
     let text = panic.payload_as_str().unwrap_or("no text").split_whitespace().collect::<Vec<_>>().join(" ");
     panic.location().map_or_else(|| format!("panic: {text}"), |place| format!("panic at {place}: {text}"))
-}
-
-fn with_exit_code(error: ReplayError) -> ServeError {
-    match error {
-        ReplayError::Open(error) => error.into(),
-        ReplayError::Start(error) => error.into(),
-        other => ServeError::Disk(other.to_string()),
-    }
 }
 
 fn report(node: Option<NodeId>, replay: &Replay) -> Report {

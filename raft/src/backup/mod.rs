@@ -4,6 +4,7 @@
 //!
 //! * A backup is made from a copy of the state in memory. It writes nothing on its node, so it also works when the disk is nearly full.
 //! * A file that is cut, changed or followed by other bytes is refused.
+//! * It has no text of an order that was erased up to its index, whether or not the node was scrubbed.
 //! * A restore founds a new cluster. It has another id and other disks, so no node of the old cluster is ever let in.
 //!
 //! | file | holds |

@@ -117,6 +117,7 @@ impl Backup {
     /// Fills each order log up to `through`. The entries of the leap have no events: if they counted as missing, nodes would search for them.
     fn copy_history(&self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
         let install_all = |block: &PageBlock| histories.iter().try_for_each(|orders| install(orders, block));
+        histories.iter().try_for_each(|orders| orders.erase_as_of(self.state.erased(), self.manifest.index))?;
         histories.iter().try_for_each(|orders| orders.jump_to(through))?;
         let mut parts = PartReader::open(file)?;
         loop {

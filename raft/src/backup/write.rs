@@ -2,7 +2,7 @@
 
 use std::io;
 
-use holdfast_inventory::{Inventory, LogIndex, NodeId, SnapshotChunks, codec};
+use holdfast_inventory::{ErasedOrders, Inventory, LogIndex, NodeId, SnapshotChunks, codec};
 use holdfast_storage::{ClusterId, DataDir, OpenError, OrderLog, Place};
 
 use super::file::{Kind, PartWriter};
@@ -16,6 +16,8 @@ use crate::types::log_index;
 pub struct BackupChunks {
     manifest: Manifest,
     orders: OrderLog,
+    /// Those of its state.
+    erased: ErasedOrders,
     parts: PartWriter,
     next: Next,
 }
@@ -36,7 +38,7 @@ impl BackupChunks {
         let gaps = orders.missing().into_iter().filter(|gap| gap.from.0 <= index).collect();
         let manifest =
             Manifest { cluster, node, index, clock: state.clock(), level: state.level(), digest: state.digest(), gaps, log_end: None };
-        Self { manifest, orders, parts: PartWriter::default(), next: Next::Manifest(Box::new(state)) }
+        Self { manifest, orders, erased: state.erased().clone(), parts: PartWriter::default(), next: Next::Manifest(Box::new(state)) }
     }
 
     /// A backup of everything in the log of a stopped node, committed or not. Writes to the directory, so pass a copy. Blocks.
@@ -67,7 +69,7 @@ impl BackupChunks {
                     Some(chunk) => (Some((Kind::State, chunk)), Next::State(chunks)),
                     None => (None, Next::Pages(Place::default())),
                 },
-                Next::Pages(from) => match self.orders.pages(from, self.manifest.index, BACKUP_PAGES_BYTES)? {
+                Next::Pages(from) => match self.orders.pages_masked_by(&self.erased, from, self.manifest.index, BACKUP_PAGES_BYTES)? {
                     Some(block) => (Some((Kind::Pages, codec::encode(&block))), block.next.map_or(Next::End, Next::Pages)),
                     None => (None, self.after_gap(from)?),
                 },

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use holdfast_inventory::{Inventory, LogIndex, Status};
+use holdfast_inventory::{ErasedOrders, Event, EventKind, Inventory, LogIndex, Status, mask};
 use holdfast_storage::{DataDir, OpenError, OrderLog};
 
 use super::ReplayError;
@@ -51,9 +51,11 @@ pub(super) fn certainly_reached(data: &DataDir, purged: LogIndex, snapshot: Opti
     Ok(snapshot.filter(|_| is_alone).map_or(purged, |snapshot| snapshot.max(purged)))
 }
 
-/// Records that the entries between the end of the order log and the newest snapshot are missing, as a start does.
-pub(super) fn jump(orders: &OrderLog, snapshot: Option<LogIndex>) -> io::Result<Option<History>> {
-    let reached = orders.appended_index();
+/// Gives the order log the erased set of the newest snapshot, and records that the entries between its end and that snapshot are missing, as a
+/// start does.
+pub(super) fn jump(orders: &OrderLog, snapshot: Option<&Inventory>) -> io::Result<Option<History>> {
+    snapshot.map_or(Ok(()), |state| orders.erase_as_of(state.erased(), state.last_index()))?;
+    let (reached, snapshot) = (orders.appended_index(), snapshot.map(Inventory::last_index));
     let Some(snapshot) = snapshot.filter(|snapshot| reached < Some(*snapshot)) else { return Ok(None) };
     orders.jump_to(snapshot)?;
     Ok(Some(History::Behind { reached, snapshot }))
@@ -103,11 +105,35 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
         if is_level && inventory.is_current(&stored.order) == Some(false) {
             return Err(ReplayError::OrderLog(format!("{place} has another buyer or other lines in it than in the state")));
         }
-        if is_level && inventory.has_payment(at) != stored.options.payment().is_some() {
+        if is_level && !stored.order.is_erased() && inventory.has_payment(at) != stored.options.payment().is_some() {
             return Err(ReplayError::OrderLog(format!("{place} has a payment either in it or in the state, and not in both")));
         }
     }
     Ok(())
+}
+
+/// Whether the order log has the events that an entry produces. They may be masked: a scrub or a peer may have known erasures that the replay
+/// has not reached.
+pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
+    let is_masked = |kept: &Event, produced: &Event| {
+        let (own, previous) = match &produced.kind {
+            EventKind::Accepted { order, .. } => (order.at, order.previous),
+            EventKind::Changed { order, content, .. } | EventKind::Reduced { order, content, .. } => {
+                (*order, content.as_ref().and_then(|content| content.previous))
+            }
+            EventKind::BuyerForgotten { latest: order, .. } | EventKind::Served { order, .. } => (*order, None),
+            other => match other.options() {
+                Some((order, _)) => (order, None),
+                None => return false,
+            },
+        };
+        [[None, previous], [Some(own), None], [Some(own), previous]].into_iter().any(|erased| {
+            let mut masked = produced.clone();
+            mask(&mut masked.kind, &erased.into_iter().flatten().collect::<ErasedOrders>());
+            masked == *kept
+        })
+    };
+    kept.len() == produced.len() && kept.iter().zip(produced).all(|(kept, produced)| kept == produced || is_masked(kept, produced))
 }
 
 /// Adds up the order log and compares it with the state, if it is complete and not ahead of the state.

@@ -115,7 +115,7 @@ fn check_stores(data: &DataDir, Stores { log, orders, snapshots, loaded }: Store
 fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -> Result<Replay, ReplayError> {
     let (snapshot, purged) = (stored.as_ref().map(Inventory::last_index), last_purged(log));
     let end = applied_end(log, orders)?;
-    let behind = history::jump(orders, snapshot)?;
+    let behind = history::jump(orders, stored.as_ref())?;
     let is_complete = purged == LogIndex(0) && stored.as_ref().is_none_or(|stored| has_first_entry(log, stored));
     let (inventory, passing) = match stored {
         Some(stored) if !is_complete => (stored, None),
@@ -137,21 +137,35 @@ fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -
 pub(crate) fn replay_to_end(data: &DataDir) -> Result<(Inventory, OrderLog, Option<LogId>), ReplayError> {
     let damage = data.suspect_orders()?;
     let stores = Stores::read(data)?.mend(data, damage)?;
-    let snapshot = stores.snapshot();
-    let Stores { log, orders, snapshots, loaded } = stores;
-    refuse_lost_log(&log, snapshot.max(orders.appended_index()))?;
-    refuse_gap(&log, &snapshots, data)?;
-    history::jump(&orders, snapshot)?;
-    let (begin, end) = (snapshot.unwrap_or_default().0, log.bounds().last.map_or(0, |(last, _)| last + 1));
-    let inventory = loaded.map(|loaded| loaded.value).unwrap_or_default();
-    let mut replaying = Replaying { inventory, first: LogIndex(begin + 1), entries: 0, passed_snapshot: false };
-    replaying.follow(&log, &orders, begin..end, None)?;
+    let (log, snapshots) = (stores.log.clone(), stores.snapshots.clone());
+    let (begin, end) = (stores.snapshot().unwrap_or_default().0, log.bounds().last.map_or(0, |(last, _)| last + 1));
+    let (inventory, orders) = replay_after_snapshot(data, stores, end)?;
     let last = if begin < end {
         log.read(end - 1, end, REPLAY_BYTES)?.pop().map(to_entry).transpose()?.map(|entry| entry.log_id)
     } else {
         newest(&snapshots)?.and_then(|newest| newest.meta.last_log_id)
     };
-    Ok((replaying.inventory, orders, last))
+    Ok((inventory, orders, last))
+}
+
+/// Replays the newest good snapshot and the entries after it that the log marks as committed, as a start does. Returns the state and its history.
+pub(crate) fn replay_committed(data: &DataDir, stores: Stores) -> Result<(Inventory, OrderLog), ReplayError> {
+    let end = committed_in(&stores.log)?.map_or(0, |committed| committed + 1);
+    replay_after_snapshot(data, stores, end)
+}
+
+/// `end` is as the log counts.
+fn replay_after_snapshot(data: &DataDir, stores: Stores, end: u64) -> Result<(Inventory, OrderLog), ReplayError> {
+    let snapshot = stores.snapshot();
+    let Stores { log, orders, snapshots, loaded } = stores;
+    refuse_lost_log(&log, snapshot.max(orders.appended_index()))?;
+    refuse_gap(&log, &snapshots, data)?;
+    let stored = loaded.map(|loaded| loaded.value);
+    history::jump(&orders, stored.as_ref())?;
+    let begin = snapshot.unwrap_or_default().0;
+    let mut replaying = Replaying { inventory: stored.unwrap_or_default(), first: LogIndex(begin + 1), entries: 0, passed_snapshot: false };
+    replaying.follow(&log, &orders, begin..end, None)?;
+    Ok((replaying.inventory, orders))
 }
 
 /// The end of the range of entries that were certainly applied, as the log counts.
@@ -231,8 +245,9 @@ impl Replaying {
         let applied = catch_unwind(AssertUnwindSafe(|| self.inventory.apply(index, &change)))
             .map_err(|_| contradiction(index.0, "an assertion of the state failed"))?;
         self.entries += 1;
+        orders.erase(self.inventory.erased());
         let kept = orders.events_of(index).map_err(history::damaged)?;
-        if kept.is_some_and(|kept| kept != applied.events) {
+        if kept.is_some_and(|kept| !history::has_events(&kept, &applied.events)) {
             return Err(ReplayError::OrderLog(format!("its events of index {index} differ from those that the log produces")));
         }
         // Adds the events that a crash lost, as a start does. The order log skips those that it has.

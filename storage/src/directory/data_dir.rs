@@ -1,11 +1,11 @@
-//! A node's data directory: `lock identity starts peers members log.made log/ orders/ snapshots/`, accessible to its user only.
+//! A node's data directory: `lock identity starts peers members cleaning log.made log/ orders/ snapshots/`, accessible to its user only.
 
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use holdfast_inventory::{Incarnation, Level, NodeId, codec};
+use holdfast_inventory::{Incarnation, Level, LogIndex, NodeId, codec};
 
 use super::identity::{IdentityV1, IdentityV2};
 use crate::disk::chance;
@@ -14,6 +14,7 @@ use crate::disk::files::{self, DirBuilder};
 use crate::disk::lock::DirLock;
 use crate::limits::{LOG_FIRST_SEGMENT_BYTES, LOG_SEGMENT_BYTES};
 use crate::log::segment::SegmentBytes;
+use crate::orders::scrub::{self, ScrubStep, ScrubbedOrders};
 use crate::{Disk, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, OwnStarts, Peers, Roster, SnapshotReader, Snapshots, Syncer};
 
 const IDENTITY_KIND: u8 = 1;
@@ -46,7 +47,7 @@ pub struct DataDir {
 }
 
 impl DataDir {
-    /// Opens and locks the directory. Refuses one with files that are not a node's.
+    /// Opens and locks the directory. Refuses one with files that are not a node's. Completes or takes back a scrub that was interrupted.
     pub fn open(path: &Path, mode: OpenMode) -> Result<Self, OpenError> {
         if !files::exists(path) {
             if mode == OpenMode::Existing {
@@ -60,6 +61,7 @@ impl DataDir {
         let dir = Self { path: path.to_owned(), lock, disk: Disk::default() };
         dir.refuse_parts_without_identity()?;
         dir.refuse_member_without_log()?;
+        scrub::finish(path).map_err(OpenError::io(path))?;
         Ok(dir)
     }
 
@@ -166,6 +168,14 @@ impl DataDir {
     /// Opens the order log. Call it once per process. A damaged one is set aside and comes back empty: see [`OrderLog::was_reset`].
     pub fn orders(&self) -> Result<OrderLog, OpenError> {
         OrderLog::open(&self.path.join("orders"), &self.disk, Arc::clone(&self.lock))
+    }
+
+    /// Replaces the order log with a copy that has no text of its [erased](OrderLog::erase) orders, which must be those of the entry `index`,
+    /// and removes what was set aside as damaged. `orders` must be its last handle. `StorageFull` if there is no room for the copy. After an
+    /// error or a power cut, the directory has either the log as it was or the whole copy.
+    pub fn scrub_orders(&self, orders: OrderLog, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<ScrubbedOrders> {
+        // If the copy cannot be removed now, the next opening does it.
+        scrub::scrub(&self.path, &self.disk.syncer, orders, index, progress).inspect_err(|_| drop(scrub::finish(&self.path)))
     }
 
     /// Opens the snapshots and checks the newest whole. Damaged ones are set aside.

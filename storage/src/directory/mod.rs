@@ -5,7 +5,9 @@
 //! | `data_dir`, `copy` | opening a directory; a copy of one for inspection |
 //! | `identity`, `own_starts`, `peers` | the disk's id and cluster; its starts; the latest disk and start of each peer |
 //! | `members` | the members as this node last knew them |
+//! | `cleaning` | how far log and snapshots are free of erased texts |
 
+pub(crate) mod cleaning;
 pub(crate) mod copy;
 pub(crate) mod data_dir;
 pub(crate) mod identity;

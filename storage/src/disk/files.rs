@@ -14,11 +14,11 @@ use crate::platform;
 pub(crate) use crate::platform::end_direct;
 
 #[cfg(not(feature = "simulation"))]
-pub(crate) use std::fs::{DirBuilder, File, OpenOptions, metadata, read, read_dir, remove_file, rename, set_permissions};
+pub(crate) use std::fs::{DirBuilder, File, OpenOptions, metadata, read, read_dir, remove_dir_all, remove_file, rename, set_permissions};
 
 #[cfg(feature = "simulation")]
 pub(crate) use crate::simulated::files::{
-    DirBuilder, File, OpenOptions, exists, is_file, metadata, read, read_dir, remove_file, rename, set_permissions,
+    DirBuilder, File, OpenOptions, exists, is_file, metadata, read, read_dir, remove_dir_all, remove_file, rename, set_permissions,
 };
 
 /// Whether the path exists.

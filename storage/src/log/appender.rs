@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use super::core::LogCore;
 use super::group::{Edit, Group};
+use super::record::Completion;
 use super::recovery::{Position, created_file};
 use super::seen::LogSeen;
 use super::segment::Segment;
@@ -85,6 +86,29 @@ impl<'a> Appender<'a> {
             self.supply.recycle(unused)?;
         }
         self.make_ahead()
+    }
+
+    /// Makes sure that the next segment is a new file, and has it made.
+    pub(crate) fn stop_reuse(&mut self) -> io::Result<()> {
+        self.supply.stop_reuse()?;
+        let number = self.current.as_ref().map_or(0, |current| current.segment.number);
+        self.supply.ask(number + 1, self.core.segment_bytes.first)
+    }
+
+    /// Leaves the current segment, and writes the beginning of the next.
+    pub(crate) fn begin_segment(&mut self) -> io::Result<()> {
+        // Only the last segment of a log may be without a group.
+        if self.current.as_ref().is_none_or(Current::is_fresh) {
+            self.append(Group::default())?;
+        }
+        let number = self.current.as_ref().map_or(0, |current| current.segment.number);
+        self.current = Some(self.next_segment(number, 0)?);
+        self.append(Group::default())
+    }
+
+    /// Calls `done` when the segments that are unused by now are gone.
+    pub(crate) fn reuse(&mut self, done: Completion) -> io::Result<()> {
+        self.supply.reuse(done)
     }
 
     /// Finds room for a group. The group becomes longer if it opens a segment.

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 
 use super::image::LogImage;
-use super::record::{Completion, LogRecord};
+use super::record::{Completion, LogRecord, Renewal};
 use super::recovery::Position;
 use super::seen::LogSeen;
 use super::segment::{Segment, SegmentBytes};
@@ -40,6 +40,10 @@ pub(crate) enum Job {
     },
     /// Writes nothing; completes when all jobs before it are durable.
     Barrier {
+        done: Completion,
+    },
+    Renew {
+        step: Renewal,
         done: Completion,
     },
 }

@@ -26,3 +26,14 @@ pub struct LogBounds {
     /// Last record's index and head; none if no record is left beyond the purged ones.
     pub last: Option<(u64, Bytes)>,
 }
+
+/// The steps by which purged records leave the files of the log. A purge alone leaves them in the current segment, and in files that are reused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Renewal {
+    /// Removes the spare segments, and from now on every purged one. A new file is prepared for the next step, so that no append waits for it.
+    StopReuse,
+    /// Continues in a new file. A purge of all records up to here then removes all older files.
+    BeginSegment,
+    /// Reuses files again. Completes when the segments that were purged before are removed, durably.
+    Reuse,
+}

@@ -10,7 +10,7 @@ use bytes::Bytes;
 
 use super::core::{Job, LogCore, LogFiles, Resume};
 use super::image::read_at;
-use super::record::{Completion, LogBounds, LogRecord};
+use super::record::{Completion, LogBounds, LogRecord, Renewal};
 use super::recovery::{Recovered, recover, sync_recovered};
 use super::segment::SegmentBytes;
 use super::tail::record_bytes;
@@ -139,6 +139,15 @@ impl LogStore {
         let _order = self.handle.order.lock().unwrap_or_else(PoisonError::into_inner);
         match core.poison.check() {
             Ok(()) => self.queue(0, Job::Barrier { done }),
+            Err(error) => done(Err(error)),
+        }
+    }
+
+    /// Takes a step of a renewal, in order with the other jobs, and calls `done` after it. If the log fails meanwhile, `done` may be dropped.
+    pub fn renew(&self, step: Renewal, done: Completion) {
+        let _order = self.handle.order.lock().unwrap_or_else(PoisonError::into_inner);
+        match self.handle.core.poison.check() {
+            Ok(()) => self.queue(0, Job::Renew { step, done }),
             Err(error) => done(Err(error)),
         }
     }

@@ -2,27 +2,36 @@
 //! directory syncs.
 //!
 //! A recycled segment first loses its name. This is done durably and in ascending order, so that no crash leaves a gap. Then its file is
-//! reused for another segment. A bounded number of files is kept for that.
+//! reused for another segment. A bounded number of files is kept for that. Their old entries stay in them, so a
+//! [renewal](super::record::Renewal) suspends the reuse.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
+use super::record::Completion;
 use super::segment::Segment;
 use crate::Syncer;
 use crate::disk::chance;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files;
 use crate::limits::{LOG_SPARE_SEGMENTS, LOG_SUPPLY_REQUESTS};
+use crate::planted::{self, Planted};
 
 const SPARE: &str = "spare";
 const UNFINISHED: &str = "unfinished";
 
 /// A request of the writer.
 pub(crate) enum Request {
-    Make { number: u32, bytes: u64 },
+    Make {
+        number: u32,
+        bytes: u64,
+    },
     Recycle(Vec<Arc<Segment>>),
+    /// With the segment that was made ahead, which may be a reused file.
+    StopReuse(Option<Segment>),
+    Reuse(Completion),
 }
 
 /// Passes a request on. A segment made for it arrives by the other channel.
@@ -65,6 +74,17 @@ impl Supply {
     pub(crate) fn recycle(&mut self, segments: Vec<Arc<Segment>>) -> io::Result<()> {
         (self.serve)(Request::Recycle(segments))
     }
+
+    /// Has the spare files removed, and the segment that was made ahead. No file is reused until [`reuse`](Self::reuse).
+    pub(crate) fn stop_reuse(&mut self) -> io::Result<()> {
+        let ahead = (self.is_asked || self.ready.is_some()).then(|| self.take()).transpose()?;
+        (self.serve)(Request::StopReuse(ahead))
+    }
+
+    /// Calls `done` when all earlier requests are served.
+    pub(crate) fn reuse(&mut self, done: Completion) -> io::Result<()> {
+        (self.serve)(Request::Reuse(done))
+    }
 }
 
 fn ended() -> io::Error {
@@ -105,12 +125,14 @@ pub(crate) struct Maker {
     syncer: Arc<dyn Syncer>,
     /// Files for reuse, listed at the first request.
     spares: Option<Vec<PathBuf>>,
+    /// Most files to keep for reuse.
+    most_spares: usize,
 }
 
 impl Maker {
     /// Segments of `full_bytes` are worth keeping. Reads and writes nothing before the first request.
     pub(crate) fn new(dir: &Path, full_bytes: u64, syncer: Arc<dyn Syncer>) -> Self {
-        Self { dir: dir.to_owned(), full_bytes, syncer, spares: None }
+        Self { dir: dir.to_owned(), full_bytes, syncer, spares: None, most_spares: LOG_SPARE_SEGMENTS }
     }
 
     /// Serves one request. Gives the segment if one was to be made.
@@ -126,16 +148,27 @@ impl Maker {
             }
             Request::Recycle(segments) => {
                 for segment in segments {
-                    recycle(&self.dir, &segment, self.full_bytes, spares)?;
+                    recycle(&self.dir, &segment, self.full_bytes, spares, self.most_spares)?;
                 }
+                Ok(None)
+            }
+            Request::StopReuse(ahead) => {
+                self.most_spares = 0;
+                let spares = if planted::is(Planted::KeepSpareSegment) { Vec::new() } else { std::mem::take(spares) };
+                ahead.map(|segment| segment.path).into_iter().chain(spares).try_for_each(files::remove_file)?;
+                sync_dir(&self.dir).map(|()| None)
+            }
+            Request::Reuse(done) => {
+                self.most_spares = LOG_SPARE_SEGMENTS;
+                done(Ok(()));
                 Ok(None)
             }
         }
     }
 }
 
-fn recycle(dir: &Path, segment: &Segment, full_bytes: u64, spares: &mut Vec<PathBuf>) -> io::Result<()> {
-    if spares.len() < LOG_SPARE_SEGMENTS && segment.file.metadata()?.len() == full_bytes {
+fn recycle(dir: &Path, segment: &Segment, full_bytes: u64, spares: &mut Vec<PathBuf>, most_spares: usize) -> io::Result<()> {
+    if spares.len() < most_spares && segment.file.metadata()?.len() == full_bytes {
         let spare = segment.path.with_extension(SPARE);
         files::rename(&segment.path, &spare)?;
         spares.push(spare);

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use super::appender::Appender;
 use super::core::{Job, LogCore, Resume};
 use super::group::{Edit, Group};
-use super::record::{Completion, LogRecord};
+use super::record::{Completion, LogRecord, Renewal};
 use super::recovery::Position;
 use super::seen::LogSeen;
 use super::supply::{Maker, Supply, supply};
@@ -41,7 +41,7 @@ pub(crate) fn run_until_closed(core: &LogCore, resume: Resume) {
     core.queue.close();
     while let Drained::Items(jobs) = core.queue.drain(LOG_BATCH_BYTES, false) {
         for job in jobs {
-            if let Job::Append { done, .. } | Job::Vote { done, .. } | Job::Barrier { done } = job {
+            if let Job::Append { done, .. } | Job::Vote { done, .. } | Job::Barrier { done } | Job::Renew { done, .. } = job {
                 done(core.poison.check());
             }
         }
@@ -115,7 +115,8 @@ impl<'a> Writer<'a> {
                 self.wait(done, Planted::AcknowledgeBeforeSync);
                 if is_writing { self.add(&records, generation, committed) } else { Ok(()) }
             }
-            Job::Barrier { done } => {
+            Job::Renew { step, done } if is_writing => self.renew(step, done),
+            Job::Barrier { done } | Job::Renew { done, .. } => {
                 self.waiting.push(done);
                 Ok(())
             }
@@ -136,6 +137,20 @@ impl<'a> Writer<'a> {
                 Ok(())
             }
         }
+    }
+
+    /// The jobs before it are written first: a purge among them removes its segments.
+    fn renew(&mut self, step: Renewal, done: Completion) -> io::Result<()> {
+        let flushed = self.flush();
+        let _watched = self.core.watchdog.watch();
+        let taken = match (flushed, step) {
+            (Ok(()), Renewal::StopReuse) => self.appender.stop_reuse(),
+            (Ok(()), Renewal::BeginSegment) => self.appender.begin_segment(),
+            (Ok(()), Renewal::Reuse) => return self.appender.reuse(done),
+            (failed, _) => failed,
+        };
+        self.waiting.push(done);
+        taken
     }
 
     /// Calls `done` after the sync; with the planted bug `hasty` at once.

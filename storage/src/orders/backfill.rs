@@ -3,10 +3,11 @@
 use std::io;
 
 use bytes::Bytes;
-use holdfast_inventory::LogIndex;
+use holdfast_inventory::{ErasedOrders, LogIndex};
 use serde::{Deserialize, Serialize};
 
 use super::core::OrderCore;
+use super::erased::masked_page;
 use super::keys::page_key;
 use super::memtable::Memtable;
 use super::pages::{Page, Puts, derive};
@@ -74,13 +75,13 @@ impl Memtable {
 }
 
 impl OrderCore {
-    pub(crate) fn pages(&self, from: Place, through: LogIndex, max_bytes: usize) -> io::Result<Option<PageBlock>> {
+    pub(crate) fn pages(&self, from: Place, through: LogIndex, max_bytes: usize, erased: &ErasedOrders) -> io::Result<Option<PageBlock>> {
         if self.memtable().appended < Some(through) {
             return Ok(None);
         }
         let mut pages = Vec::new();
         let end = (LogIndex(through.0.saturating_add(1)), 0);
-        let reached = self.walk(from, max_bytes, end, |page, value| pages.push((page.first, Bytes::copy_from_slice(&value))))?;
+        let reached = self.walk(from, max_bytes, end, erased, |page, value| pages.push((page.first, Bytes::copy_from_slice(value))))?;
         Ok(reached.map(|reached| PageBlock { from, next: (reached < end).then_some(reached), through, pages }))
     }
 
@@ -91,16 +92,16 @@ impl OrderCore {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block does not continue a missing range"));
         }
         let mut pages = Vec::with_capacity(block.pages.len());
-        let mut from = block.from;
+        let (mut from, erased) = (block.from, self.erased());
         for (place, value) in &block.pages {
             if *place < from || *place >= end {
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block's pages are not in order"));
             }
-            pages.push((Page::read(&page_key(*place), value)?, value));
+            pages.push(masked_page(&page_key(*place), value, &erased)?);
             from = after(*place);
         }
         for (page, value) in pages {
-            self.install_page(&page, value)?;
+            self.install_page(&page, &value)?;
         }
         self.memtable().found(block.from, end);
         self.filled.notify_one();
@@ -108,11 +109,11 @@ impl OrderCore {
     }
 
     /// Adds an old page. Its statuses are stored beside those of later events: readers take the newest, and a biography needs all.
-    fn install_page(&self, page: &Page, value: &Bytes) -> io::Result<()> {
+    fn install_page(&self, page: &Page, value: &[u8]) -> io::Result<()> {
         let mut puts = Puts::default();
         derive(page.first, page.stamp, &page.events, &mut puts);
         let mut memtable = self.wait_for_room()?;
-        memtable.put((page_key(page.first), value[..].into()));
+        memtable.put((page_key(page.first), value.into()));
         puts.items.into_iter().for_each(|put| memtable.put(put));
         puts.marks.into_iter().for_each(|(page, skus)| memtable.put_marks(page, skus));
         puts.statuses.into_iter().for_each(|(order, status)| memtable.put_status(order, status));

@@ -2,7 +2,8 @@
 //!
 //! Keys lead to its partial returns and its options. Of its changes of status, each round of the writer stores only the last. A change that
 //! was overwritten shows in the next one, which cannot follow from the status before: a held order is never cancelled. It is in the same
-//! round as that one, so a short search backwards finds it. Extensions of a hold leave no such trace, and are no events here, as in the feed.
+//! round as that one, so a short search backwards finds it. A round of fetched pages may span a year; then a search forwards finds it, because a
+//! hold is short. Extensions of a hold leave no such trace, and are no events here, as in the feed.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -114,11 +115,16 @@ impl OrderCore {
 
     /// Adds the changes that must lie between those at `places`. Returns whether it found all.
     fn add_overwritten(&self, order: OrderRef, mut last: (Place, Status), places: &mut BTreeSet<Place>) -> io::Result<bool> {
-        let (mut is_complete, mut pages) = (true, BIOGRAPHY_SCAN);
+        let (mut is_complete, mut backwards, mut forwards) = (true, BIOGRAPHY_SCAN, BIOGRAPHY_SCAN);
         while let Some(&place) = places.range(after(last.0)..).next() {
             let Some((stamp, EventKind::Changed { status, .. })) = self.event(place)? else { return Ok(false) };
             if !follows(last.1, status, stamp) {
-                if let Some(found) = self.change_in(order, (after(last.0), place), &mut pages)? {
+                let between = (after(last.0), place);
+                let found = match self.last_change_in(order, between, &mut backwards)? {
+                    None if backwards == 0 => self.first_change_in(order, between, &mut forwards)?,
+                    found => found,
+                };
+                if let Some(found) = found {
                     places.insert(found);
                     continue;
                 }
@@ -130,20 +136,40 @@ impl OrderCore {
     }
 
     /// The last change of the order's status in `from..to`. Each page that is read lowers `pages`.
-    fn change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
+    fn last_change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
         let mut end = to;
         while *pages > 0 && end > from {
             *pages -= 1;
             let Some((key, value)) = self.last_in(&page_key((from.0, 0)), &page_key(end))? else { break };
-            let page = Page::read(&key, &value)?;
-            let changes = page.events.iter().filter(|event| matches!(event.kind, EventKind::Changed { order: of, .. } if of == order));
-            if let Some(place) = changes.map(|event| (page.first.0, event.position)).rfind(|place| (from..to).contains(place)) {
+            let page = self.page(&key, &value)?;
+            if let Some(place) = changes_of(order, &page).rfind(|place| (from..to).contains(place)) {
                 return Ok(Some(place));
             }
             end = page.first;
         }
         Ok(None)
     }
+
+    /// Like [`last_change_in`](Self::last_change_in), for the first change.
+    fn first_change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
+        let mut begin = (from.0, 0);
+        while *pages > 0 {
+            *pages -= 1;
+            let Some((key, value)) = self.first_in(&page_key(begin), &page_key(to))? else { break };
+            let page = self.page(&key, &value)?;
+            if let Some(place) = changes_of(order, &page).find(|place| (from..to).contains(place)) {
+                return Ok(Some(place));
+            }
+            begin = after(page.first);
+        }
+        Ok(None)
+    }
+}
+
+/// The places at which a page changes the status of an order.
+fn changes_of(order: OrderRef, page: &Page) -> impl DoubleEndedIterator<Item = Place> {
+    let changes = page.events.iter().filter(move |event| matches!(event.kind, EventKind::Changed { order: of, .. } if of == order));
+    changes.map(|event| (page.first.0, event.position))
 }
 
 /// Whether an order can get the status `next` at `stamp` without a change in between.

@@ -7,11 +7,11 @@ use holdfast_inventory::{LogIndex, SkuId};
 use super::core::OrderCore;
 use super::keys::{
     ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, list_begins, mark_lists_from,
-    page_begins, page_key, sku_key, sku_of,
+    page_begins, page_key, place_of, sku_key, sku_of,
 };
 use super::marks;
 use super::pages::{Page, Puts, derive};
-use super::place::Place;
+use super::place::{Place, after};
 use super::statuses;
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
@@ -105,10 +105,23 @@ impl OrderCore {
                 all += 1;
             }
         }
-        if all != known {
+        if all != known && all != known + self.masked_references()? {
             return Err(damaged("a key names a partial return, an option, a reference or an act that does not exist"));
         }
         Ok(())
+    }
+
+    /// The number of keys whose reference is masked in the stored page. After a crash, a page may be written again when its order is erased.
+    fn masked_references(&self) -> io::Result<u64> {
+        let mut masked = 0;
+        for item in self.engine.range(ALL_REFERENCES.0, ALL_REFERENCES.1) {
+            let noted = after(place_of(&item?.0)?);
+            let Some((key, value)) = self.last_in(&page_key((noted.0, 0)), &page_key(after(noted)))? else { continue };
+            let page = Page::read_raw(&key, &value)?;
+            let options = page.number_of(noted).and_then(|at| page.events[at].kind.options());
+            masked += u64::from(options.is_some_and(|(_, options)| options.is_empty()));
+        }
+        Ok(masked)
     }
 
     /// Whether the log claims to have the page with all its marks. Later pages may be written in part after a crash.
@@ -120,7 +133,7 @@ impl OrderCore {
 
 /// The place of a page, and the items that follow from its events.
 fn puts_of_page(key: &[u8], value: &[u8]) -> io::Result<(Place, Puts)> {
-    let (page, mut puts) = (Page::read(key, value)?, Puts::default());
+    let (page, mut puts) = (Page::read_raw(key, value)?, Puts::default());
     derive(page.first, page.stamp, &page.events, &mut puts);
     Ok((page.first, puts))
 }

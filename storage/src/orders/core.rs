@@ -2,14 +2,14 @@
 
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
-use holdfast_inventory::{LogIndex, codec};
+use holdfast_inventory::{ErasedOrders, LogIndex, codec};
 
 use super::aside;
 use super::engine::{Engine, Slice};
-use super::keys::{ALL_STATUSES, MISSING_KEY, Put, SKU_COUNTS_KEY, THROUGH_KEY, is_of_version_1, page_key};
+use super::keys::{ALL_STATUSES, MISSING_KEY, Put, SCRUBBED_KEY, SKU_COUNTS_KEY, THROUGH_KEY, is_of_version_1, page_key};
 use super::memtable::Memtable;
 use super::pages::Page;
 use super::place::{Missing, Place, after};
@@ -27,6 +27,8 @@ pub(crate) struct OrderCore {
     pub(crate) poison: Arc<Poison>,
     pub(crate) watchdog: Watchdog,
     memtable: Mutex<Memtable>,
+    /// The orders whose texts no reader gets.
+    pub(crate) erased: RwLock<ErasedOrders>,
     /// Wakes the writer.
     pub(crate) filled: Bell,
     /// Wakes threads that wait for room or for a sync.
@@ -58,6 +60,7 @@ impl OrderCore {
             poison,
             watchdog,
             memtable: Mutex::new(memtable),
+            erased: RwLock::default(),
             filled: Bell::new(),
             progress: Condvar::new(),
             was_reset,
@@ -136,7 +139,7 @@ impl OrderCore {
     /// The page with the event at `place`, if there is one.
     pub(crate) fn page_of(&self, place: Place) -> io::Result<Option<Page>> {
         let found = self.last_in(&page_key((place.0, 0)), &page_key(after(place)))?;
-        found.map(|(key, value)| Page::read(&key, &value)).transpose()
+        found.map(|(key, value)| self.page(&key, &value)).transpose()
     }
 }
 
@@ -164,6 +167,7 @@ pub(crate) fn recover(engine: &Engine) -> io::Result<Memtable> {
     // Opening has synced the file, so what was read here is durable.
     let mut memtable = Memtable::recovered(through, missing);
     memtable.sku_counts = read_meta(engine, SKU_COUNTS_KEY)?.unwrap_or_default();
+    memtable.scrubbed = read_meta(engine, SCRUBBED_KEY)?.unwrap_or_default();
     Ok(memtable)
 }
 

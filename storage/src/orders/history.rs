@@ -2,10 +2,10 @@
 
 use std::io;
 
-use holdfast_inventory::{Event, LogIndex, Stamp};
+use holdfast_inventory::{ErasedOrders, Event, LogIndex, Stamp};
 
 use super::core::OrderCore;
-use super::engine::Slice;
+use super::erased::masked_page;
 use super::keys::{page_key, place_of};
 use super::memtable::Memtable;
 use super::pages::Page;
@@ -24,7 +24,7 @@ impl Memtable {
 impl OrderCore {
     pub(crate) fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
         let mut events = Vec::new();
-        self.walk(from, max_bytes, END, |page, _| {
+        self.walk(from, max_bytes, END, &self.erased(), |page, _| {
             let index = page.first.0;
             let wanted = page.events.into_iter().filter(|event| (index, event.position) >= from);
             events.extend(wanted.map(|event| (index, page.stamp, event)));
@@ -34,13 +34,20 @@ impl OrderCore {
 
     pub(crate) fn events_of(&self, index: LogIndex) -> io::Result<Option<Vec<Event>>> {
         let (mut events, end) = (Vec::new(), (LogIndex(index.0.saturating_add(1)), 0));
-        let reached = self.walk((index, 0), usize::MAX, end, |page, _| events.extend(page.events))?;
+        let reached = self.walk((index, 0), usize::MAX, end, &self.erased(), |page, _| events.extend(page.events))?;
         Ok(reached.filter(|reached| *reached >= end).map(|_| events))
     }
 
-    /// Visits the pages from `from` on. Stops before a page that exceeds `max_bytes`, begins at `end` or later, or is missing, and gives
+    /// Visits the pages from `from` on, masked by `erased`. Stops before a page that exceeds `max_bytes`, begins at `end` or later, or is missing, and gives
     /// the place where it stopped; none if `from` itself is missing.
-    pub(crate) fn walk(&self, from: Place, max_bytes: usize, end: Place, mut visit: impl FnMut(Page, Slice)) -> io::Result<Option<Place>> {
+    pub(crate) fn walk(
+        &self,
+        from: Place,
+        max_bytes: usize,
+        end: Place,
+        erased: &ErasedOrders,
+        mut visit: impl FnMut(Page, &[u8]),
+    ) -> io::Result<Option<Place>> {
         let Some(gapless_until) = self.memtable().gapless_until(from) else { return Ok(None) };
         let end = end.min(gapless_until);
         let mut lower = match self.page_of(from)? {
@@ -53,9 +60,9 @@ impl OrderCore {
                 return place_of(&key).map(Some);
             }
             bytes += value.len();
-            let page = Page::read(&key, &value)?;
+            let (page, value) = masked_page(&key, &value, erased)?;
             lower = page_key(after(page.first));
-            visit(page, value);
+            visit(page, &value);
         }
         Ok(Some(end))
     }

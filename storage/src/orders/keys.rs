@@ -14,15 +14,16 @@
 //! | `M` `T` | last entry whose pages are all written |
 //! | `M` `G` | missing ranges |
 //! | `M` `S` | numbers of SKUs at their ends |
+//! | `M` `C` | the entry up to which no text of an erased order is in the database |
 //!
 //! A round of the writer writes in the order of keys. A key that leads to a page has a letter behind `E`: else a crash could leave the key
-//! without its page.
+//! without its page. A key with a text of an order, or with a hash of one, must end with the place of that order, and `scrub` must drop it.
 
-use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId};
+use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, codec};
 
 use super::engine::Slice;
 use super::place::Place;
-use crate::disk::frame::damaged;
+use crate::disk::frame::{damaged, seal};
 use crate::limits::STATUS_GROUP;
 
 /// A key and its value, to be written.
@@ -31,12 +32,18 @@ pub(crate) type Put = (Vec<u8>, Slice);
 pub(crate) const THROUGH_KEY: &[u8] = b"MT";
 pub(crate) const MISSING_KEY: &[u8] = b"MG";
 pub(crate) const SKU_COUNTS_KEY: &[u8] = b"MS";
+pub(crate) const SCRUBBED_KEY: &[u8] = b"MC";
 
 const PLACE_BYTES: usize = 10;
 /// Length of a key with one place, such as a page has.
 const PAGE_KEY_BYTES: usize = 1 + PLACE_BYTES;
 /// Length of a key with two places, such as a list of marks has.
 const LIST_KEY_BYTES: usize = 1 + 2 * PLACE_BYTES;
+
+/// The item that says that the database has no text of an order that was erased up to `index`.
+pub(crate) fn scrubbed_item(index: LogIndex) -> Put {
+    (SCRUBBED_KEY.to_vec(), seal(SCRUBBED_KEY, &[&codec::encode(&index)])[..].into())
+}
 
 pub(crate) fn page_key(place: Place) -> Vec<u8> {
     key(b'E', &[], place)
@@ -61,6 +68,12 @@ fn next_group(group: OrderRef) -> OrderRef {
         None => OrderRef { index: LogIndex(group.index.0.saturating_add(1)), position: 0 },
     }
 }
+
+/// Where all items begin and end.
+pub(crate) const ALL_ITEMS: (&[u8], &[u8]) = (b"A", b"z");
+
+/// Where all heads of forgotten buyers' chains begin and end.
+pub(crate) const ALL_BUYERS: (&[u8], &[u8]) = (b"B", b"C");
 
 /// Where all pages begin and end.
 pub(crate) const ALL_PAGES: (&[u8], &[u8]) = (b"E", b"F");

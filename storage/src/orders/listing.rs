@@ -177,7 +177,7 @@ impl OrderCore {
         let (mut marked, mut lists) = ((!query.skus.is_empty()).then(|| MarkedPages::of(self, &query.skus, end)), LIST_SCAN_MARKS);
         for _ in 0..LIST_SCAN {
             let page = match &mut marked {
-                None => self.last_in(&page_key(FIRST), &page_key(end))?.map(|(key, value)| Page::read(&key, &value)).transpose()?,
+                None => self.last_in(&page_key(FIRST), &page_key(end))?.map(|(key, value)| self.page(&key, &value)).transpose()?,
                 Some(marked) => match marked.before(end, &mut lists)? {
                     Marked::Page(place) => Some(self.marked_page(place)?),
                     Marked::NoneFrom(place) => return Ok(ListPage { next: Some(order_at(place)), ..list }),
@@ -202,7 +202,7 @@ impl OrderCore {
     fn marked_page(&self, place: Place) -> io::Result<Page> {
         let key = page_key(place);
         let value = self.get(&key)?.ok_or_else(|| damaged("a page named by a SKU's mark is missing"))?;
-        Page::read(&key, &value)
+        self.page(&key, &value)
     }
 
     /// Walks a buyer's chain from order to order, and continues with the next older chain where the state had forgotten the buyer.

@@ -53,6 +53,8 @@ pub(crate) struct Memtable {
     /// Whether `missing` has changed since the writer took it.
     pub(crate) missing_is_new: bool,
     pub(crate) sku_counts: SkuCounts,
+    /// No text of an order that was erased up to this entry is stored.
+    pub(crate) scrubbed: LogIndex,
     /// Entry up to which a caller waits for a sync.
     pub(crate) sync_wanted: Option<LogIndex>,
     pub(crate) is_closed: bool,

@@ -12,6 +12,7 @@
 //! | `history` | events in order |
 //! | `listing`, `references`, `acts` | lists of orders; the acts of operators |
 //! | `backfill`, `sku_counts` | pages fetched from a peer; which SKUs a missing range cannot have |
+//! | `erased`, `scrub` | masking erased orders; a copy of the database without their texts |
 //! | `check`, `segments`, `aside` | a check of the whole history; one of the engine's file before it is opened; damaged databases |
 //!
 //! The order log is keyed by log position. A page holds events of one entry from a position on, and has at most 4 KiB unless one event is
@@ -27,6 +28,7 @@ pub(crate) mod check;
 pub(crate) mod core;
 #[cfg(not(feature = "simulation"))]
 pub(crate) mod engine;
+pub(crate) mod erased;
 pub(crate) mod history;
 pub(crate) mod keys;
 pub(crate) mod later;
@@ -41,6 +43,7 @@ pub(crate) mod page_writer;
 pub(crate) mod pages;
 pub(crate) mod place;
 pub(crate) mod references;
+pub(crate) mod scrub;
 mod segments;
 pub(crate) mod sku_counts;
 pub(crate) mod status_reader;

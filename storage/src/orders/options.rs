@@ -64,7 +64,7 @@ impl OrderCore {
             return Ok(None);
         }
         let found = if next.0 == page.first.0 { self.first_in(&page_key(next), &page_key(after(next)))? } else { None };
-        let found = found.map(|(key, value)| Page::read(&key, &value)).transpose()?;
+        let found = found.map(|(key, value)| self.page(&key, &value)).transpose()?;
         Ok(Some(found.and_then(|page| page.events.first().map(|event| event.kind.annotation())).unwrap_or_default()))
     }
 }

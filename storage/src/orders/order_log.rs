@@ -8,11 +8,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use holdfast_inventory::{Event, LogIndex, OrderRef, Stamp};
+use holdfast_inventory::{ErasedOrders, Event, LogIndex, OrderRef, Stamp};
 
 use super::acts::StoredAct;
 use super::backfill::PageBlock;
 use super::core::OrderCore;
+use super::erased::masked_events;
 use super::listing::{ListPage, Query};
 use super::order_reader::StoredOrder;
 use super::pages::puts_of;
@@ -49,7 +50,7 @@ impl OrderLog {
         if core.memtable().appended >= Some(index) {
             return Ok(());
         }
-        let puts = puts_of(index, stamp, events);
+        let puts = puts_of(index, stamp, &masked_events(events, &core.erased()));
         let mut memtable = core.memtable();
         let was_clean = !memtable.is_dirty();
         memtable.miss_before(index);
@@ -167,7 +168,19 @@ impl OrderLog {
     /// Pages of the range `from..=through` for a peer that lacks them: up to `max_bytes`, but at least one. None if this node lacks `from`
     /// itself, or has not applied `through` yet; then the peer asks another node.
     pub fn pages(&self, from: Place, through: LogIndex, max_bytes: usize) -> io::Result<Option<PageBlock>> {
-        self.poison_on_error(self.handle.core.pages(from, through, max_bytes))
+        self.pages_masked_by(&self.handle.core.erased(), from, through, max_bytes)
+    }
+
+    /// Like [`pages`](Self::pages), with the erased set of the state at `through`. For a backup, whose history must agree with its state even
+    /// if more is erased while it is made.
+    pub fn pages_masked_by(
+        &self,
+        erased: &ErasedOrders,
+        from: Place,
+        through: LogIndex,
+        max_bytes: usize,
+    ) -> io::Result<Option<PageBlock>> {
+        self.poison_on_error(self.handle.core.pages(from, through, max_bytes, erased))
     }
 
     /// Adds a peer's block of pages at the begin of a [`missing`](Self::missing) range, which shrinks. The block is checked before any of

@@ -26,7 +26,8 @@ pub(crate) struct Page {
 }
 
 impl Page {
-    pub(crate) fn read(key: &[u8], value: &[u8]) -> io::Result<Self> {
+    /// The page as it is stored, with the texts of erased orders. Readers call `OrderCore::page`.
+    pub(crate) fn read_raw(key: &[u8], value: &[u8]) -> io::Result<Self> {
         let first = place_of(key)?;
         let (stamp, mut rest) = unseal(key, value)?.split_first_chunk::<STAMP_BYTES>().ok_or_else(|| damaged("a page is too short"))?;
         let mut events = Vec::new();
@@ -41,6 +42,14 @@ impl Page {
         } else {
             Err(damaged("bytes follow a page's events"))
         }
+    }
+
+    /// The value to store under its key.
+    pub(crate) fn value(&self) -> Vec<u8> {
+        let mut draft = Draft::new(self.first.0, self.stamp);
+        self.events.iter().for_each(|event| draft.push(event));
+        close(&page_key(self.first), &mut draft.value);
+        draft.value
     }
 
     /// Where its list has the event at `place`.
@@ -188,7 +197,7 @@ mod tests {
             let mut read = Vec::new();
             let mut room = 0;
             for (key, value) in &pages.items {
-                let page = Page::read(key, value).unwrap();
+                let page = Page::read_raw(key, value).unwrap();
                 prop_assert_eq!((page.first, page.stamp), ((LogIndex(9), page.events[0].position), Stamp(7)));
                 prop_assert!(room < 4 + codec::encode(&page.events[0]).len(), "it had room on the page before");
                 prop_assert!(value.len() <= FRAME_BYTES + PAGE_BYTES || page.events.len() == 1, "{} bytes", value.len());

@@ -83,7 +83,32 @@ impl Content {
 struct Renamed {
     dir: PathBuf,
     name: PathBuf,
-    now: Option<Entry>,
+    now: Now,
+}
+
+/// What has become of a name.
+enum Now {
+    Names(Option<Entry>),
+    /// It named a directory, which is at another path with all that it holds, or is removed.
+    Moved(Option<PathBuf>),
+}
+
+impl Renamed {
+    fn apply(&self, names: &mut BTreeMap<PathBuf, Entry>) {
+        match &self.now {
+            Now::Names(Some(entry)) => drop(names.insert(self.name.clone(), *entry)),
+            Now::Names(None) => drop(names.remove(&self.name)),
+            Now::Moved(to) => {
+                let (moved, others): (BTreeMap<_, _>, _) =
+                    std::mem::take(names).into_iter().partition(|(path, _)| path.starts_with(&self.name));
+                let at_new_place = |(path, entry): (PathBuf, Entry)| {
+                    Some((to.as_ref()?.iter().chain(path.strip_prefix(&self.name).ok()?).collect::<PathBuf>(), entry))
+                };
+                *names = others;
+                names.extend(moved.into_iter().filter_map(at_new_place));
+            }
+        }
+    }
 }
 
 /// One disk.
@@ -102,6 +127,8 @@ pub(crate) struct MemoryDisk {
     breaks: Option<Broken>,
     /// Set to break at the sync of the next vote.
     breaks_at_vote: Option<Broken>,
+    /// Set to break at a sync of a file or a directory, after so many others.
+    breaks_after: Option<(u32, Broken)>,
     /// Set after it broke at a sync.
     broke: Option<Broken>,
     failing_syncs: u32,
@@ -123,6 +150,7 @@ impl MemoryDisk {
             random: SmallRng::seed_from_u64(seed),
             breaks: None,
             breaks_at_vote: None,
+            breaks_after: None,
             broke: None,
             failing_syncs: 0,
             syncs: 0,
@@ -138,7 +166,7 @@ impl MemoryDisk {
 
     /// Removes planned faults. Gives whether there were any.
     pub(crate) fn clear_faults(&mut self) -> bool {
-        let breaks = self.breaks.take().or(self.breaks_at_vote.take()).is_some();
+        let breaks = self.breaks.take().or(self.breaks_at_vote.take()).or(self.breaks_after.take().map(|(_, how)| how)).is_some();
         std::mem::take(&mut self.failing_syncs) > 0 || breaks
     }
 
@@ -153,7 +181,7 @@ impl MemoryDisk {
         self.kill();
         let kept = self.random.random_range(0..=self.renamed.len());
         for change in self.renamed.drain(..).take(kept) {
-            set(&mut self.stored_names, change.name, change.now);
+            change.apply(&mut self.stored_names);
         }
         self.names.clone_from(&self.stored_names);
         for content in self.files.values_mut() {
@@ -169,6 +197,16 @@ impl MemoryDisk {
 
     pub(crate) fn break_at_next_vote(&mut self, how: Broken) {
         self.breaks_at_vote = Some(how);
+    }
+
+    pub(crate) fn break_after_syncs(&mut self, count: u32, how: Broken) {
+        self.breaks_after = Some((count, how));
+    }
+
+    /// The paths of the files that have these bytes.
+    pub(crate) fn files_with(&self, bytes: &[u8]) -> Vec<PathBuf> {
+        let has_them = |file: u64| self.bytes(file).windows(bytes.len()).any(|window| window == bytes);
+        self.names.iter().filter(|(_, entry)| entry.file().is_some_and(has_them)).map(|(path, _)| path.clone()).collect()
     }
 
     /// Announces that a vote is written next.
@@ -230,8 +268,22 @@ impl MemoryDisk {
 
     pub(crate) fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         let entry = self.entry(from)?;
+        if entry == Entry::Dir {
+            return self.move_dir(from, Some(to));
+        }
         self.name(to, Some(entry));
         self.name(from, None);
+        Ok(())
+    }
+
+    /// Renames or removes a directory, in one change. The names in it are stored first: changes that wait would have its old path.
+    pub(crate) fn move_dir(&mut self, from: &Path, to: Option<&Path>) -> io::Result<()> {
+        self.entry(from)?;
+        if to.is_some_and(|to| self.names.contains_key(to)) {
+            return Err(io::ErrorKind::AlreadyExists.into());
+        }
+        self.store_names(from);
+        self.change(from, Now::Moved(to.map(Path::to_owned)));
         Ok(())
     }
 
@@ -242,9 +294,13 @@ impl MemoryDisk {
     }
 
     fn name(&mut self, path: &Path, now: Option<Entry>) {
-        let dir = path.parent().map(Path::to_owned).unwrap_or_default();
-        set(&mut self.names, path.to_owned(), now);
-        self.renamed.push(Renamed { dir, name: path.to_owned(), now });
+        self.change(path, Now::Names(now));
+    }
+
+    fn change(&mut self, path: &Path, now: Now) {
+        let change = Renamed { dir: path.parent().map(Path::to_owned).unwrap_or_default(), name: path.to_owned(), now };
+        change.apply(&mut self.names);
+        self.renamed.push(change);
     }
 
     /// The paths in a directory, in order.
@@ -266,15 +322,24 @@ impl MemoryDisk {
         content.dirty.clear();
     }
 
-    pub(crate) fn sync_file(&mut self, file: u64) -> io::Result<()> {
-        if let Some(how) = self.breaks.take() {
-            self.broke = Some(how);
-            match how {
-                Broken::Killed => self.kill(),
-                Broken::PowerCut => self.cut_power(),
-            }
-            return Err(io::Error::other("the disk is gone"));
+    /// Counts a sync that begins. Breaks as `due` says, or if the planned number of syncs is over.
+    fn begin_sync(&mut self, due: Option<Broken>) -> io::Result<()> {
+        let counted = self.breaks_after.take_if(|(left, _)| *left == 0).map(|(_, how)| how);
+        if let Some((left, _)) = &mut self.breaks_after {
+            *left -= 1;
         }
+        let Some(how) = due.or(counted) else { return Ok(()) };
+        self.broke = Some(how);
+        match how {
+            Broken::Killed => self.kill(),
+            Broken::PowerCut => self.cut_power(),
+        }
+        Err(io::Error::other("the disk is gone"))
+    }
+
+    pub(crate) fn sync_file(&mut self, file: u64) -> io::Result<()> {
+        let due = self.breaks.take();
+        self.begin_sync(due)?;
         let content = self.files.entry(file).or_default();
         if self.failing_syncs > 0 {
             // A node goes on without a snapshot that it could not write. So the fault lasts until it hits a file that the node needs.
@@ -291,12 +356,18 @@ impl MemoryDisk {
         Ok(())
     }
 
-    pub(crate) fn sync_dir(&mut self, dir: &Path) {
+    pub(crate) fn sync_dir(&mut self, dir: &Path) -> io::Result<()> {
+        self.begin_sync(None)?;
+        self.store_names(dir);
+        Ok(())
+    }
+
+    fn store_names(&mut self, dir: &Path) {
         let (synced, rest) = std::mem::take(&mut self.renamed).into_iter().partition(|change| change.dir == dir);
         self.renamed = rest;
         let synced: Vec<Renamed> = synced;
         for change in synced {
-            set(&mut self.stored_names, change.name, change.now);
+            change.apply(&mut self.stored_names);
         }
     }
 }
@@ -307,12 +378,5 @@ impl Entry {
             Entry::Dir => None,
             Entry::File(file) => Some(file),
         }
-    }
-}
-
-fn set(names: &mut BTreeMap<PathBuf, Entry>, name: PathBuf, now: Option<Entry>) {
-    match now {
-        Some(entry) => drop(names.insert(name, entry)),
-        None => drop(names.remove(&name)),
     }
 }

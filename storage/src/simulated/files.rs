@@ -55,10 +55,7 @@ impl File {
     pub fn sync_data(&self) -> io::Result<()> {
         self.with(|disk, entry| match entry {
             Entry::File(file) => disk.sync_file(file),
-            Entry::Dir => {
-                disk.sync_dir(&self.path);
-                Ok(())
-            }
+            Entry::Dir => disk.sync_dir(&self.path),
         })
     }
 
@@ -298,7 +295,7 @@ pub(crate) fn is_file(path: impl AsRef<Path>) -> bool {
     with_disk(path.as_ref(), |disk| disk.file(path.as_ref())).is_ok()
 }
 
-/// Renames a file.
+/// Renames a file or a directory.
 pub(crate) fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
     with_disk(from.as_ref(), |disk| disk.rename(from.as_ref(), to.as_ref()))
 }
@@ -306,6 +303,11 @@ pub(crate) fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result
 /// Removes a file.
 pub(crate) fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
     with_disk(path.as_ref(), |disk| disk.remove_file(path.as_ref()))
+}
+
+/// Removes a directory with all that it holds.
+pub(crate) fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    with_disk(path.as_ref(), |disk| disk.move_dir(path.as_ref(), None))
 }
 
 /// Does nothing: there is only one user.

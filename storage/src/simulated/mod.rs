@@ -81,6 +81,16 @@ impl SimulatedDisk {
         files::at(&self.root, |disk| disk.break_at_next_sync(how));
     }
 
+    /// Lets `count` syncs of files or directories succeed, and breaks the disk at the next one.
+    pub fn break_after_syncs(&self, count: u32, how: Broken) {
+        files::at(&self.root, |disk| disk.break_after_syncs(count, how));
+    }
+
+    /// The files in which a process would find these bytes, which must not be empty.
+    pub fn files_with(&self, bytes: &[u8]) -> Vec<PathBuf> {
+        files::at(&self.root, |disk| disk.files_with(bytes)).unwrap_or_default()
+    }
+
     /// Breaks the disk at the sync of the next vote.
     pub fn break_at_next_vote(&self, how: Broken) {
         files::at(&self.root, |disk| disk.break_at_next_vote(how));

@@ -152,6 +152,12 @@ impl Snapshots {
         Ok(info)
     }
 
+    /// Makes the removal of the snapshots that are no longer kept durable. Blocks.
+    pub fn sync_removals(&self) -> io::Result<()> {
+        let _naming = self.inner.naming.lock().unwrap_or_else(PoisonError::into_inner);
+        sync_dir(&self.inner.dir)
+    }
+
     /// A new path for an unfinished file.
     pub(crate) fn part_path(&self) -> PathBuf {
         let mut state = self.state();

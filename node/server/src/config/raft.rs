@@ -19,6 +19,8 @@ pub struct RaftSection {
     pub log_keep_entries: u64,
     /// Largest log. Above this size a snapshot is taken and the log before it removed. `cluster.toml` has the exceptions.
     pub log_keep_bytes: u64,
+    /// Shortest time between two cleanings of log and snapshots after erasures. A restart ends the wait.
+    pub clean_every_ms: Millis,
 }
 
 impl Default for RaftSection {
@@ -30,6 +32,7 @@ impl Default for RaftSection {
             snapshot_every_entries: 20_000,
             log_keep_entries: 10_000,
             log_keep_bytes: 4 << 30,
+            clean_every_ms: Millis(holdfast_raft::limits::CLEAN_EVERY_MS),
         }
     }
 }

@@ -1,0 +1,82 @@
+//! Whether this node's files still have texts that were erased.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::{Mutex, PoisonError};
+
+use holdfast_inventory::{EntryAt, LogIndex, Stamp};
+use holdfast_storage::CleaningNote;
+use serde::{Deserialize, Serialize};
+
+/// How far the parts of a data directory are free of erased texts. Sent between nodes as it is: never add a field.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cleanliness {
+    /// The Raft log and the snapshots. The running node cleans them.
+    pub log: Cleaned,
+    /// The order log. A [`scrub`](crate::scrub()) cleans it.
+    pub orders: Cleaned,
+}
+
+/// How far one part is free of erased texts. Sent between nodes as it is: never add a field.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cleaned {
+    /// It has no text that was erased up to this entry.
+    pub through: LogIndex,
+    /// Cluster time of the first later erasure; none if there was none.
+    pub due_since: Option<Stamp>,
+}
+
+/// What the task that cleans shares with the rest of the node.
+#[derive(Default)]
+pub(crate) struct Cleaning {
+    /// As it is on disk.
+    note: Mutex<CleaningNote>,
+    /// Whether a snapshot is needed, however little log it saves.
+    pub(crate) wants_snapshot: AtomicBool,
+}
+
+impl Cleaning {
+    pub(crate) fn note(&self) -> CleaningNote {
+        *self.note.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn set_note(&self, note: CleaningNote) {
+        *self.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
+    }
+
+    /// With an order log that is `scrubbed` up to that entry, after the `last` erasure.
+    pub(crate) fn cleanliness(&self, scrubbed: LogIndex, last: Option<EntryAt>) -> Cleanliness {
+        let note = up_to_date(self.note(), scrubbed, last);
+        let cleaned = |through, due: Option<(LogIndex, Stamp)>| Cleaned { through, due_since: due.map(|(_, stamp)| stamp) };
+        Cleanliness { log: cleaned(note.log, note.log_due), orders: cleaned(scrubbed, note.orders_due) }
+    }
+}
+
+/// The note with the first erasure that each part misses. The state knows only the last one, and by its age a shop that erases every day would
+/// never be overdue.
+pub(crate) fn up_to_date(note: CleaningNote, scrubbed: LogIndex, last: Option<EntryAt>) -> CleaningNote {
+    let last = last.map(|last| (last.index, last.stamp));
+    let due = |noted: Option<(LogIndex, Stamp)>, through| noted.into_iter().chain(last).find(|(index, _)| *index > through);
+    CleaningNote { log: note.log, log_due: due(note.log_due, note.log), orders_due: due(note.orders_due, scrubbed) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_part_is_due_since_the_first_erasure_that_it_misses() {
+        let erasure = |index| Some(EntryAt { index: LogIndex(index), stamp: Stamp(index * 100) });
+        let cleaning = Cleaning::default();
+        let due = |scrubbed, last| {
+            let now = cleaning.cleanliness(LogIndex(scrubbed), last);
+            [now.log, now.orders].map(|part| part.due_since.map(|stamp| stamp.0))
+        };
+        assert_eq!(due(0, None), [None, None]);
+        assert_eq!(due(0, erasure(5)), [Some(500), Some(500)], "before anything is noted");
+        cleaning.set_note(up_to_date(cleaning.note(), LogIndex(0), erasure(5)));
+        assert_eq!(due(0, erasure(9)), [Some(500), Some(500)]);
+        assert_eq!(due(7, erasure(9)), [Some(500), Some(900)]);
+        cleaning.set_note(CleaningNote { log: LogIndex(9), ..cleaning.note() });
+        assert_eq!(due(9, erasure(9)), [None, None]);
+    }
+}

@@ -1,0 +1,121 @@
+//! Hides the texts of erased orders.
+//!
+//! Stored pages never change while a node runs: sled would keep the old bytes anyway. So every page is masked when it is read, and only
+//! `check` sees it as it is stored. What is stored after an erasure is masked before, so that a scrubbed log stays clean.
+//!
+//! The keys of references and of forgotten buyers have hashes of such texts. They lead to a masked order, which no list takes, until a scrub
+//! drops them.
+
+use std::borrow::Cow;
+use std::io;
+use std::sync::PoisonError;
+
+use holdfast_inventory::{ErasedOrders, Event, EventKind, LogIndex, OrderRef, mask};
+
+use super::core::OrderCore;
+use super::keys::{ALL_PAGES, scrubbed_item};
+use super::listing::{BuyerChain, Query};
+use super::order_log::OrderLog;
+use super::pages::Page;
+use super::place::Missing;
+use crate::limits::LIST_MAX;
+
+/// The orders of one buyer.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BuyerOrders {
+    /// Those that are not erased, oldest first.
+    pub orders: Vec<OrderRef>,
+    /// The lost ranges that may have had more, oldest first.
+    pub lost: Vec<Missing>,
+}
+
+impl OrderLog {
+    /// Masks these orders from now on. The set of a cluster only grows, so a smaller one than before is an older one, and changes nothing.
+    /// The log does not store it: pass it again after each opening.
+    pub fn erase(&self, erased: &ErasedOrders) {
+        let mut known = self.core().erased.write().unwrap_or_else(PoisonError::into_inner);
+        if known.len() < erased.len() {
+            *known = erased.clone();
+        }
+    }
+
+    /// Like [`erase`](Self::erase), with the set of a snapshot at `index`. A log that has never stored a page needs no scrub for it. Blocks.
+    pub fn erase_as_of(&self, erased: &ErasedOrders, index: LogIndex) -> io::Result<()> {
+        self.erase(erased);
+        let core = self.core();
+        if !erased.is_empty() && self.poison_on_error(core.first_in(ALL_PAGES.0, ALL_PAGES.1))?.is_none() {
+            let mut memtable = core.memtable();
+            memtable.put(scrubbed_item(index));
+            memtable.scrubbed = index;
+            core.filled.notify_one();
+        }
+        Ok(())
+    }
+
+    /// The files of this log have no text of an order that was erased up to this entry.
+    pub fn scrubbed_index(&self) -> LogIndex {
+        self.core().memtable().scrubbed
+    }
+
+    /// All orders of a buyer. None if history is missing that could have one, unless it is in `lost`. Before a lost range it reads all pages.
+    pub fn orders_of(&self, chain: &BuyerChain, lost: &[Missing]) -> io::Result<Option<BuyerOrders>> {
+        let mut query = Query { buyer: Some(chain.clone()), limit: LIST_MAX, lost: lost.to_vec(), ..Query::default() };
+        let mut found = BuyerOrders::default();
+        loop {
+            let Some(page) = self.list(&query)? else { return Ok(None) };
+            found.orders.extend(page.orders.iter().map(|stored| stored.order.at));
+            // Each page names all lost ranges behind its oldest order.
+            found.lost = page.lost;
+            query.before = page.next;
+            if query.before.is_none() {
+                found.orders.reverse();
+                return Ok(Some(found));
+            }
+        }
+    }
+}
+
+impl OrderCore {
+    pub(crate) fn erased(&self) -> ErasedOrders {
+        self.erased.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Reads a stored page, and masks it.
+    pub(crate) fn page(&self, key: &[u8], value: &[u8]) -> io::Result<Page> {
+        let mut page = Page::read_raw(key, value)?;
+        mask_all(&mut page.events, &self.erased());
+        Ok(page)
+    }
+}
+
+/// The events of an entry as they may be stored.
+pub(crate) fn masked_events<'a>(events: &'a [Event], erased: &ErasedOrders) -> Cow<'a, [Event]> {
+    // Most events accept an order, and applying waits for this: those are judged without a copy.
+    let changes = |event: &Event| match &event.kind {
+        EventKind::Accepted { order, .. } => order.previous.into_iter().chain([order.at]).any(|order| erased.contains(order)),
+        other => mask(&mut other.clone(), erased),
+    };
+    let mut events = Cow::Borrowed(events);
+    if !erased.is_empty() && events.iter().any(changes) {
+        mask_all(events.to_mut(), erased);
+    }
+    events
+}
+
+/// A page that was masked, and its value. Its key stays, and so do the positions of its events.
+pub(crate) fn masked_page<'a>(key: &[u8], value: &'a [u8], erased: &ErasedOrders) -> io::Result<(Page, Cow<'a, [u8]>)> {
+    let mut page = Page::read_raw(key, value)?;
+    let value = if mask_all(&mut page.events, erased) { Cow::Owned(page.value()) } else { Cow::Borrowed(value) };
+    Ok((page, value))
+}
+
+/// Returns whether it changed anything.
+fn mask_all(events: &mut [Event], erased: &ErasedOrders) -> bool {
+    let mut is_changed = false;
+    if !erased.is_empty() {
+        for event in events {
+            is_changed |= mask(&mut event.kind, erased);
+        }
+    }
+    is_changed
+}
