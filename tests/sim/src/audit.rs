@@ -99,7 +99,9 @@ impl Ledger {
 
     fn compare_keys(&mut self, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
         let (clock, gauges) = (applied.stamp, head.gauges());
-        hold!(Bounded, gauges.keys + gauges.keyless_orders <= head.params().max_orders, "{gauges:?}");
+        // A lowered bound evicts nothing.
+        let most = head.params().max_orders.max(self.remembered.last().copied().unwrap_or_default());
+        hold!(Bounded, gauges.keys + gauges.keyless_orders <= most, "{gauges:?}");
         if gauges.keys != self.owners.len() as u64 {
             let owners = std::mem::take(&mut self.owners);
             for (key, order) in owners {

@@ -65,6 +65,9 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
         OperatorCommand::RaiseLevel { to } => Command::RaiseLevel { to },
         OperatorCommand::Member(record) => Command::Member(record),
         OperatorCommand::Line(line) => Command::Line(line),
+        inner @ (OperatorCommand::SetParams(_) | OperatorCommand::RetireSku { .. } | OperatorCommand::Erase(_)) => {
+            Command::Operate(Box::new(inner))
+        }
         _ => command,
     }
 }
@@ -138,6 +141,7 @@ fn refusal_in(outcome: &CommandOutcome) -> Option<ActRefusal> {
         CommandOutcome::Sku(Err(refusal)) => Some(ActRefusal::Sku(*refusal)),
         CommandOutcome::Member(Err(refusal)) => Some(ActRefusal::Member(*refusal)),
         CommandOutcome::Policy(Err(refusal)) => Some(ActRefusal::Policy(*refusal)),
+        CommandOutcome::Upkeep(Err(refusal)) => Some(ActRefusal::Upkeep(*refusal)),
         _ => None,
     }
 }
@@ -153,6 +157,9 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::RemoveSku { .. } => "sku remove",
         OperatorCommand::Member(_) => "member ",
         OperatorCommand::Line(_) => "line ",
+        OperatorCommand::SetParams(_) => "settings set",
+        OperatorCommand::RetireSku { .. } => "sku retire",
+        OperatorCommand::Erase(_) => "buyer erase",
         _ => "sku change",
     }
 }

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use holdfast_inventory::{
-    AdjustStock, Answer, ClusterTime, Command, LateConfirm, Level, Line, Lines, LogIndex, Millis, Moment, OrderRef, PatchSku,
-    SettingsPatch, SkuId, Stamp, codec,
+    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, Line, Lines, LogIndex, Millis, Moment, OrderOption, OrderRef,
+    PatchSku, SettingsPatch, SkuId, Stamp, codec,
 };
 
 use super::World;
@@ -66,6 +66,12 @@ impl World {
             Operation::CreateInSale => self.create_in_sale(),
             Operation::SetPresales => self.set_presales(),
             Operation::WrongCommand => self.wrong_command(),
+            Operation::PassTime => self.pass_time(),
+            Operation::CancelOld => self.cancel_old(),
+            Operation::SetParams => self.set_params(),
+            Operation::Retire => self.retire(),
+            Operation::Erase => self.erase(),
+            Operation::Restore => self.restore(),
         }
     }
 
@@ -85,7 +91,7 @@ impl World {
         let terms = if operation == Operation::OwnTerms {
             self.own_terms()
         } else {
-            Terms { confirm: self.random.chance(300), ..Terms::default() }
+            Terms { confirm: self.random.chance(if self.plan.has_years() { 800 } else { 300 }), ..Terms::default() }
         };
         self.intents.push(Intent { wish: Wish::Order { key, buyer, lines, terms }, tries: 0 });
         let intent = self.intents.len() - 1;
@@ -155,6 +161,10 @@ impl World {
         if !self.nodes[at].is_running(self.now) {
             return None;
         }
+        if self.is_of_any_age(&wish) {
+            self.begin_cancel(at, wish);
+            return None;
+        }
         if !self.reaches(at, wish.level()) {
             self.asks_later(&wish);
             return None;
@@ -165,7 +175,12 @@ impl World {
             Some(order) if order.index > applied => return None,
             order => order.and_then(|order| self.ledger.orders.get(&order)).map(|sold| sold.content_at(applied)),
         };
-        let time = self.time_at(at);
+        Some(self.admit(at, wish, content, None))
+    }
+
+    /// Hands a request to a node's Desk, with the order as the node has read it. Gives the attempt.
+    pub(super) fn admit(&mut self, at: usize, wish: Wish, content: Option<Content<'static>>, read: Option<OrderOption>) -> usize {
+        let (applied, time) = (self.nodes[at].inventory.last_index(), self.time_at(at));
         let ttl = self.plan.desk.request_ttl;
         let asked_for = if self.random.chance(200) { Millis(self.random.between(1, ttl.0)) } else { ttl };
         let life = self.nodes[at].life;
@@ -174,10 +189,11 @@ impl World {
         self.history.attempts[attempt].stamp = self.stamp_now();
         self.history.attempts[attempt].known = self.nodes[at].untold.first().map_or(applied, |untold| LogIndex(untold.index.0 - 1));
         self.history.attempts[attempt].options = self.options_of(attempt, at);
+        self.history.attempts[attempt].options.extend(read);
         let ask = self.history.ask(attempt);
         self.trace.note(self.now, || format!("attempt {attempt} at node {}: {:?}", at + 1, self.history.attempts[attempt].wish));
         self.on_node(at, |desk, records, now| desk.admit(now, time, ask, attempt, records));
-        Some(attempt)
+        attempt
     }
 
     /// What the leader would stamp now, if there is one.
@@ -219,7 +235,7 @@ impl World {
         self.asks_later(&wish);
     }
 
-    fn asks_later(&mut self, wish: &Wish) {
+    pub(super) fn asks_later(&mut self, wish: &Wish) {
         let Some(intent) = self.intents.iter().position(|intent| intent.wish == *wish) else { return };
         self.intents[intent].tries += 1;
         if self.intents[intent].tries < MOST_TRIES && !self.is_healed {
@@ -244,7 +260,7 @@ impl World {
     }
 
     /// Whether a node may propose what needs this level. The first who needs it has the cluster raised, as in the product.
-    fn reaches(&mut self, at: usize, level: Level) -> bool {
+    pub(super) fn reaches(&mut self, at: usize, level: Level) -> bool {
         let is_reached = self.nodes[at].inventory.level() >= level;
         if !is_reached {
             self.tell_leader(at, Message::Propose(codec::encode(&self.raising(level)).into()));

@@ -47,6 +47,7 @@ impl World {
             | Fault::ClockDrift
             | Fault::SlowDisk
             | Fault::CrashInChange
+            | Fault::InCancel
             | Fault::LostInChange => {}
         }
     }
@@ -58,6 +59,7 @@ impl World {
             self.tally.unknown += 1;
             self.tries_again(attempt);
         }
+        self.lose_pages(at);
         self.nodes[at].die();
         let back = self.now.after(Millis(self.random.one([1, 5, 40, 150])));
         self.at(back, Event::Start(at));
@@ -148,7 +150,7 @@ impl World {
     }
 
     /// A node falls behind, and then gets a snapshot.
-    fn fall_behind(&mut self, at: usize) {
+    pub(super) fn fall_behind(&mut self, at: usize) {
         let until = self.now.after(Millis(self.random.one([1, 20, 60, 120])));
         self.nodes[at].applies_late_until = until;
         self.at(until, Event::Jump(at));
@@ -174,6 +176,7 @@ impl World {
         let in_flight = self.nodes[at].desk.in_flight();
         match node::copy(&state) {
             Ok(state) => {
+                self.skip_pages(at, state.last_index());
                 let effects = self.nodes[at].install(state, self.now);
                 self.nodes[at].snapshot = self.nodes[at].inventory.clone();
                 self.carry_out(at, effects);

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    AdjustStock, Applied, BatchResult, Command, CommandOutcome, EventKind, Inventory, KeyHash, Line, LogIndex, NodeId, OrderRef, Outcome,
-    Params, SessionId, SessionOpened, SkuId, Stamp, Status, Transitioned,
+    AdjustStock, Applied, BatchResult, Command, CommandOutcome, EventKind, Inventory, KeyHash, LogIndex, NodeId, OrderRef, Outcome, Params,
+    SessionId, SessionOpened, SkuId, Stamp, Status, Transitioned,
 };
 
 use super::history::{History, Wish};
@@ -16,6 +16,7 @@ use super::sold::{Sold, values_at};
 use super::tally::{Seen, Tally};
 use super::turns::Turns;
 use super::violation::{Checked, hold};
+use super::years::{Years, retiring};
 
 /// Units of one SKU after a part of an entry.
 #[derive(Clone, Copy, Debug)]
@@ -45,6 +46,8 @@ pub(super) struct Makers {
     orders: BTreeMap<OrderRef, usize>,
     /// Partial returns, and what they did.
     pub(super) parts: Vec<(Transitioned, usize)>,
+    /// Erased orders that were cancelled without their buyer's name. The buyer's count stays as it is.
+    nameless: Vec<OrderRef>,
 }
 
 /// The account.
@@ -69,6 +72,7 @@ pub(super) struct Ledger {
     pub(super) remembered: Vec<u64>,
     pub(super) sessions: BTreeMap<SessionId, Track>,
     pub(super) turns: Turns,
+    pub(super) years: Years,
     adjusted: BTreeMap<Box<str>, Stamp>,
     last_order: Option<OrderRef>,
     /// Buyers whose units this entry changed, and what they have now.
@@ -93,6 +97,7 @@ impl Ledger {
             sessions: BTreeMap::new(),
             adjusted: BTreeMap::new(),
             turns: Turns::default(),
+            years: Years::new(head),
             last_order: None,
             recounted: Vec::new(),
         };
@@ -136,7 +141,10 @@ impl Ledger {
         if let Some((_, command)) = command {
             if let CommandOutcome::Sku(result) = applied.outcome {
                 self.note_offers(head);
-                shape::judge(command, result, self, head, tally)?;
+                match retiring::retired_by(command) {
+                    Some(sku) => retiring::judge(sku, result, self, head, tally)?,
+                    None => shape::judge(command, result, self, head, tally)?,
+                }
             }
             self.turns.note(command, applied, (head, self.offers.at(applied.index)), history, tally)?;
             makers.orders.extend(self.turns.makers(applied));
@@ -167,6 +175,7 @@ impl Ledger {
         }
         sums::compare(self.offers.at(applied.index), applied, head)?;
         self.compare(applied, head, history, tally)?;
+        self.note_years(command.map(|(_, command)| command), applied, head, tally)?;
         self.remembered.push(self.remembered(head));
         Ok(())
     }
@@ -240,6 +249,9 @@ impl Ledger {
                 if step.changed && matches!(history.attempts[attempt].wish, Wish::Part { .. }) {
                     makers.parts.push((*step, attempt));
                 }
+                if step.changed && history.attempts[attempt].content.as_ref().is_some_and(|content| content.buyer.is_empty()) {
+                    makers.nameless.push(step.order);
+                }
                 step.changed
             }
             Outcome::Placed { changed, .. } => *changed,
@@ -297,7 +309,7 @@ impl Ledger {
                 };
                 hold!(IdsGrow, self.last_order.is_none_or(|last| last < order.at), "{} after {:?}", order.at, self.last_order);
                 self.last_order = Some(order.at);
-                let sold = Sold::new(order, *status, attempt);
+                let sold = Sold::new(order, *status, attempt, head.slot_of(order.at));
                 super::life::is_as_asked(&sold, *status, &history.attempts[attempt], self.turns.lowered(attempt), history)?;
                 super::life::is_noted(order.at, &history.attempts[attempt], &applied.events)?;
                 if let Some(before) = self.owners.insert(order.key, order.at) {
@@ -317,7 +329,8 @@ impl Ledger {
                 };
                 super::life::is_an_arrow(*order, &sold, *status, applied.stamp, head, tally)?;
                 makers.end_whole(*order, &sold, *status, history, tally)?;
-                self.count(applied, head, (Some(sold.status()), *status), &sold.buyer, sold.lines_now())?;
+                let buyer = if makers.nameless.contains(order) { "" } else { &sold.buyer };
+                self.count(applied, head, (Some(sold.status()), *status), buyer, sold.lines_now())?;
                 if sold.status() == Status::Expired {
                     self.could_return(*order, &sold, applied, tally)?;
                 }
@@ -344,47 +357,5 @@ impl Ledger {
             | EventKind::Drawn { .. }
             | EventKind::Acted(_) => Ok(()),
         }
-    }
-
-    /// Moves units of an order from one status to the next, of the SKUs on its paths and of its buyer.
-    pub(super) fn count(
-        &mut self,
-        applied: &Applied,
-        head: &Inventory,
-        (from, to): (Option<Status>, Status),
-        buyer: &str,
-        lines: &[Line],
-    ) -> Checked {
-        // Holds expire before the command of their entry, which may move their goods.
-        let was_live = from.is_some_and(Status::is_live);
-        let shop = if was_live { self.offers.before(applied.index) } else { self.offers.at(applied.index) };
-        for line in shop.implied(lines) {
-            let units = u64::from(line.units);
-            let numbers = &mut self.numbers[line.sku.0 as usize];
-            let mut now = numbers[numbers.len() - 1];
-            now.index = applied.index;
-            let is_held = |status: Status| matches!(status, Status::Held { .. });
-            if let Some(from) = from.filter(|from| from.is_live()) {
-                let place = if is_held(from) { &mut now.held } else { &mut now.confirmed };
-                *place -= units;
-            }
-            if to.is_live() {
-                let place = if is_held(to) { &mut now.held } else { &mut now.confirmed };
-                *place += units;
-            }
-            numbers.push(now);
-            hold!(NoOversell, now.held + now.confirmed <= now.stock, "{} is sold {} of {}", line.sku, now.held + now.confirmed, now.stock);
-            if was_live != to.is_live() {
-                let bought = self.bought.entry((buyer.to_owned(), line.sku)).or_insert_with(|| vec![(LogIndex(0), 0)]);
-                let before = bought[bought.len() - 1].1;
-                let after = if to.is_live() { before + line.units } else { before - line.units };
-                bought.push((applied.index, after));
-                let limit = head.sku(line.sku).and_then(|sku| sku.settings.per_buyer_limit);
-                let is_within = !to.is_live() || limit.is_none_or(|limit| after <= limit);
-                hold!(BuyerLimit, is_within, "{buyer} has {after} of {}, more than {limit:?}", line.sku);
-                self.recounted.push((buyer.to_owned(), line.sku, after));
-            }
-        }
-        Ok(())
     }
 }

@@ -6,7 +6,7 @@
 //! random nodes (`settle`).
 //!
 //! Left out, and tested elsewhere: Raft itself (openraft's own suite, `raft/tests`), disks (`storage/tests`), the steering of the cluster
-//! clock (`node/server/src/runtime/steering.rs`), HTTP and tasks, reads, lists and the order log, with the history that a new voter needs.
+//! clock (`node/server/src/runtime/steering.rs`), HTTP and tasks, reads and lists, and the history that a new voter needs.
 //!
 //! *Architecture invariant:* of the product it links the core, `holdfast-inventory`, and the oracle of `holdfast-client`, which links
 //! nothing of the server.
@@ -15,7 +15,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `plan`, `random` | the settings of a seed |
+//! | `plan`, `random`, `founding` | the settings of a seed; its first state |
 //! | `world` | the event queue; the effects of each Desk |
 //! | `log`, `consensus` | the relevant part of Raft: terms, elections, commits, dropped entries |
 //! | `bus`, `clock`, `faults` | network, clocks and faults |
@@ -24,8 +24,9 @@
 //! | `losses` | nodes that are lost for good, and the operator who follows the cluster's advice |
 //! | `authors` | commands with an author, keys, and their checks |
 //! | `buyers`, `shops`, `lines`, `history` | requests and answers |
-//! | `ledger`, `offers`, `sold`, `parts`, `audit`, `life`, `verdict`, `invariants`, `settle` | checks |
+//! | `ledger`, `offers`, `sold`, `units`, `parts`, `audit`, `life`, `verdict`, `invariants`, `settle` | checks |
 //! | `sales` | sales and presales, and their checks |
+//! | `years` | cancels at any age, settings, retiring and erasing, and their checks |
 //! | `turns` | checks of the lines |
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
@@ -40,6 +41,7 @@ mod clock;
 mod completion;
 mod consensus;
 mod faults;
+mod founding;
 mod history;
 mod invariants;
 mod leader;
@@ -68,9 +70,11 @@ mod steward;
 mod tally;
 mod trace;
 mod turns;
+mod units;
 mod verdict;
 mod violation;
 mod world;
+mod years;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -78,7 +82,7 @@ use holdfast_client::oracle::Judgement;
 use holdfast_inventory::{Answer, Moment, SkuId};
 
 use plan::Plan;
-pub use plan::{LINES_FROM, SALES_FROM};
+pub use plan::{LINES_FROM, SALES_FROM, YEARS_FROM};
 #[cfg(feature = "planted-bugs")]
 pub use planting::plant;
 use random::Random;

@@ -13,7 +13,7 @@ use super::tally::Operation;
 use super::violation::Invariant;
 
 /// Buyers who only join lines, beside those who also order.
-const MORE_BUYERS: u64 = 12;
+pub(super) const MORE_BUYERS: u64 = 12;
 
 /// Without faults the leader's ticks reach a line that is due within this time.
 const TICKS_WITHIN: Millis = Millis(300);

@@ -12,11 +12,12 @@ use super::World;
 use super::bus::Message;
 use super::clock::Clock;
 use super::consensus::place;
+use super::founding::clock_speed;
 use super::log::Slot;
 use super::losses::MOST_REPLACED;
 use super::node::{Node, Stage};
 use super::tally::{Act, Seen};
-use super::world::{Event, clock_speed};
+use super::world::Event;
 
 /// Most nodes that join in one run.
 pub(super) const MOST_JOINED: usize = 5;
@@ -166,6 +167,7 @@ impl World {
             }
             if self.nodes[at].stage == Stage::Joining && self.gets_log(at) && self.are_linked(leader, at) && self.random.chance(500) {
                 let snapshot = self.nodes[leader].snapshot.clone();
+                self.skip_pages(at, snapshot.last_index());
                 self.nodes[at].receive(snapshot);
                 let soon = Moment(self.now.0 + self.random.between(500, 20_000));
                 self.at(soon, Event::Start(at));

@@ -13,6 +13,7 @@ use super::log::{Log, Slot};
 use super::plan::Plan;
 use super::planting;
 use super::violation::{Invariant, Violation};
+use super::years::OrderLog;
 
 /// What a Desk wants done; whoever waits is an attempt of the history.
 pub(super) type Effects = Vec<Effect<usize>>;
@@ -61,6 +62,7 @@ pub(super) struct Node {
     pub(super) wall_ahead: i64,
     /// The newest snapshot on its disk.
     pub(super) snapshot: Inventory,
+    pub(super) orders: OrderLog,
     pub(super) refills: BTreeMap<SkuId, (u64, u64)>,
     pub(super) will_report: bool,
     pub(super) is_draining: bool,
@@ -97,6 +99,7 @@ impl Node {
             clock,
             wall_ahead: 0,
             snapshot: founded.clone(),
+            orders: OrderLog::default(),
             refills: BTreeMap::new(),
             will_report: false,
             is_draining: false,

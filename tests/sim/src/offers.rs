@@ -1,6 +1,7 @@
 //! The settings of all SKUs at every entry, and what follows from them: paths, implied lines and hours. It calls none of the product's
 //! functions for these.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use holdfast_inventory::{Inventory, Line, LogIndex, MAX_PATH, Presale, SaleState, Settings, SkuId, Stamp};
@@ -52,17 +53,24 @@ impl Offer {
     }
 }
 
-/// The offers of each SKU, from the entry on that changed them. None once it is removed.
+/// The offers of each SKU, from the entry on that changed them. None once it is removed or retired.
 #[derive(Debug, Default)]
-pub(super) struct Offers(Vec<Vec<(LogIndex, Option<Offer>)>>);
+pub(super) struct Offers {
+    all: Vec<Vec<(LogIndex, Option<Offer>)>>,
+    /// The sale in which each SKU lay when it was retired, and the entry that retired it.
+    retired: BTreeMap<SkuId, (LogIndex, Option<SkuId>)>,
+}
 
 impl Offers {
     /// Takes the settings after the last entry of `head`.
     pub(super) fn note(&mut self, head: &Inventory) {
-        self.0.resize_with(head.sku_numbers() as usize, Vec::new);
-        for (id, offers) in (0..).map(SkuId).zip(&mut self.0) {
+        self.all.resize_with(head.sku_numbers() as usize, Vec::new);
+        for (id, offers) in (0..).map(SkuId).zip(&mut self.all) {
             let now = head.sku(id).map(|sku| Offer { settings: Arc::clone(&sku.settings), stopped: sku.stopped.is_some() });
             if offers.last().is_none_or(|(_, last)| *last != now) {
+                if head.sku_or_removed(id).is_some_and(|sku| sku.retired) {
+                    self.retired.insert(id, (head.last_index(), offers.last().and_then(|(_, last)| last.as_ref()?.sale())));
+                }
                 offers.push((head.last_index(), now));
             }
         }
@@ -88,12 +96,12 @@ pub(super) struct Shop<'a> {
 
 impl<'a> Shop<'a> {
     pub(super) fn get(self, sku: SkuId) -> Option<&'a Offer> {
-        self.offers.0.get(sku.0 as usize)?.iter().rev().find(|(at, _)| *at <= self.index)?.1.as_ref()
+        self.offers.all.get(sku.0 as usize)?.iter().rev().find(|(at, _)| *at <= self.index)?.1.as_ref()
     }
 
     /// All numbers that were ever given.
     pub(super) fn ids(self) -> impl Iterator<Item = SkuId> {
-        (0..).map(SkuId).take(self.offers.0.len())
+        (0..).map(SkuId).take(self.offers.all.len())
     }
 
     pub(super) fn all(self) -> impl Iterator<Item = (SkuId, &'a Offer)> {
@@ -104,9 +112,21 @@ impl<'a> Shop<'a> {
         self.get(sku).is_some_and(Offer::is_sale)
     }
 
+    /// The sale that a SKU lies in. A retired one stays there.
+    fn above(self, sku: SkuId) -> Option<SkuId> {
+        let retired = || self.offers.retired.get(&sku).filter(|(at, _)| *at <= self.index)?.1;
+        self.get(sku).map_or_else(retired, Offer::sale)
+    }
+
+    /// The retired goods and sales that lie directly in a sale, or in a sale under it that is not retired.
+    pub(super) fn retired_in(self, sale: SkuId) -> impl Iterator<Item = SkuId> {
+        let is_in = move |sku: &SkuId| self.get(*sku).is_none() && self.above(*sku).is_some_and(|above| self.get(above).is_some());
+        self.offers.retired.keys().copied().filter(is_in).filter(move |sku| self.path(*sku).any(|above| above == sale))
+    }
+
     /// A SKU and the sales above it. A circle ends one step beyond the longest path that is allowed.
     pub(super) fn path(self, sku: SkuId) -> impl Iterator<Item = SkuId> {
-        std::iter::successors(Some(sku), move |sku| self.get(*sku)?.sale()).take(MAX_PATH + 1)
+        std::iter::successors(Some(sku), move |sku| self.above(*sku)).take(MAX_PATH + 1)
     }
 
     /// The last SKU of a path.
@@ -136,7 +156,7 @@ impl<'a> Shop<'a> {
     /// Whether a SKU had the same sale from this index up to `later`, and existed.
     pub(super) fn stays(self, sku: SkuId, later: LogIndex) -> bool {
         let Some(sale) = self.get(sku).map(Offer::sale) else { return false };
-        let mut changes = self.offers.0[sku.0 as usize].iter().filter(|(at, _)| self.index < *at && *at <= later);
+        let mut changes = self.offers.all[sku.0 as usize].iter().filter(|(at, _)| self.index < *at && *at <= later);
         changes.all(|(_, offer)| offer.as_ref().is_some_and(|offer| offer.sale() == sale))
     }
 }

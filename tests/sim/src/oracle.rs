@@ -36,6 +36,7 @@ impl World {
             && !self.plan.uses_lines()
             && self.plan.sales == 0
             && !self.plan.pays()
+            && !self.plan.has_years()
             && !self.plan.drift
             && !bends_time.iter().any(|fault| self.plan.faults.contains(fault))
             && self.ledger.forgotten.is_empty()
@@ -166,7 +167,8 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::NotGoods { .. }
         | Refusal::NotAChoice { .. }
         | Refusal::NoChoice { .. }
-        | Refusal::PresaleFull { .. } => unreachable!("the oracle judges no run with lines or sales"),
+        | Refusal::PresaleFull { .. }
+        | Refusal::Erased => unreachable!("the oracle judges no run with lines, sales or erasures"),
     };
     let sku = about.map(|sku| sku_name(sku, names));
     let available = if let Refusal::InsufficientStock { available, .. } = refusal { Some(available) } else { None };

@@ -104,6 +104,9 @@ pub const LINES_FROM: u64 = 1_000_000_000;
 /// The million seeds from this one on all have sales. Of the others, but for those with lines above, three in eleven have.
 pub const SALES_FROM: u64 = 2_000_000_000;
 
+/// The million seeds from this one on all cancel at any age. Of the others, but for the two ranges above, six in thirteen do.
+pub const YEARS_FROM: u64 = 3_000_000_000;
+
 impl Plan {
     /// The run of a seed. Half of all seeds also use a random half of what `Level::SHOPS` added. A quarter changes members, in a random
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
@@ -142,6 +145,10 @@ impl Plan {
             if plan.entitles && seed % 2 == 1 {
                 plan.leave_all_to_presales();
             }
+        }
+        let is_ordinary = !(super::regressions::is_before_years(seed) || is_from(LINES_FROM) || is_from(SALES_FROM));
+        if is_ordinary && seed % 13 >= 7 || is_from(YEARS_FROM) {
+            plan.draw_years(random);
         }
         plan
     }

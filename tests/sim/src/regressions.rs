@@ -30,3 +30,11 @@ const OLDER: usize = 11;
 pub(super) fn is_older(seed: u64) -> bool {
     SEEDS[..OLDER].iter().any(|(known, _)| *known == seed)
 }
+
+/// So many of the first seeds are older than cancels at any age.
+const BEFORE_YEARS: usize = 17;
+
+/// Whether a seed must draw none of those, to stay the run that it was.
+pub(super) fn is_before_years(seed: u64) -> bool {
+    SEEDS[..BEFORE_YEARS].iter().any(|(known, _)| *known == seed)
+}

@@ -21,6 +21,9 @@ impl World {
         if self.plan.uses_lines() {
             self.finish_lines();
         }
+        if self.plan.has_years() {
+            self.finish_years();
+        }
         if self.plan.changes_members() {
             self.change_a_weight();
         }
@@ -163,7 +166,7 @@ impl World {
 
     /// The bound on remembered orders is reached, which is nobody's fault.
     fn is_full(&self) -> bool {
-        self.ledger.remembered(&self.head) >= self.plan.params.max_orders
+        self.ledger.remembered(&self.head) >= self.head.params().max_orders
     }
 
     /// Everybody hears that nothing is left, at every node. False if units came back meanwhile.
@@ -216,6 +219,11 @@ impl World {
         let units = u32::try_from(units.min(u64::from(self.plan.params.max_line_units))).unwrap_or(u32::MAX);
         let lines = Lines::from_slice(&[Line { sku, units }]);
         let attempt = self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms: Terms::at_once() })?;
+        self.await_answer(attempt)
+    }
+
+    /// None if it is given none in time.
+    pub(super) fn await_answer(&mut self, attempt: usize) -> Option<Answer> {
         let until = self.history.attempts[attempt].deadline.after(self.plan.desk.outcome_grace).after(Millis(50));
         while self.is_open(attempt) && self.now < until && self.violation.is_none() {
             self.run_until(Moment(self.now.0 + 5_000));

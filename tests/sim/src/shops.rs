@@ -19,7 +19,12 @@ impl World {
 
     /// Some units of an order go back. Sometimes two clerks return some at once, and neither knows of the other.
     pub(super) fn return_part(&mut self) {
-        let Some(order) = self.late_order() else { return };
+        if let Some(order) = self.late_order() {
+            self.return_part_of(order);
+        }
+    }
+
+    pub(super) fn return_part_of(&mut self, order: OrderRef) {
         let sold = &self.ledger.orders[&order];
         let (had, is_sold) = (sold.lines_now().clone(), sold.status() == Status::Confirmed);
         let sale = self.shop().path(had[0].sku).nth(1);

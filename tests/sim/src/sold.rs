@@ -22,12 +22,17 @@ pub(super) struct Sold {
     pub(super) since: Stamp,
     /// Until when its key was promised to be kept before the entry of the last status.
     promised_before: Stamp,
+    /// Where the state notes its cancels.
+    pub(super) slot: u64,
+    /// The entry that erased it.
+    pub(super) erased_at: Option<LogIndex>,
 }
 
 impl Sold {
     /// An order that the entry `order.at.index` accepted.
-    pub(super) fn new(order: &Order, status: Status, attempt: usize) -> Self {
+    pub(super) fn new(order: &Order, status: Status, attempt: usize, slot: u64) -> Self {
         Self {
+            slot,
             attempt,
             key: order.key,
             buyer: order.buyer.to_string(),
@@ -38,6 +43,7 @@ impl Sold {
             statuses: vec![(order.at.index, status)],
             since: order.created,
             promised_before: Stamp(u64::MAX),
+            erased_at: None,
         }
     }
 

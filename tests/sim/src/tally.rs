@@ -51,6 +51,12 @@ counted! {
         CreateInSale = "goods to create during a sale",
         SetPresales = "changes of presales",
         WrongCommand = "commands that would break a sale",
+        PassTime = "minutes that pass",
+        CancelOld = "orders to cancel at any age",
+        SetParams = "changes of the cluster's settings",
+        Retire = "SKUs to retire",
+        Erase = "buyers to erase",
+        Restore = "restores beside the run",
     }
 }
 
@@ -93,6 +99,7 @@ counted! {
         SlowApply = "nodes that apply late",
         CrashInChange = "leaders that died while members changed",
         LostInChange = "nodes lost for good while members changed",
+        InCancel = "crashes and snapshots during a cancel at any age",
     }
 }
 
@@ -205,6 +212,32 @@ counted! {
         ChoiceOverLimit = "a place in a sale passed over for a limit",
         LostWithUnitsLeft = "a place told that it lost, with other goods left",
         LoserServed = "a place served that had lost",
+        OldCancelled = "a forgotten order cancelled",
+        OldPartCancelled = "a part of a forgotten order cancelled",
+        OldBasketCancelled = "a forgotten basket cancelled",
+        OldCancelledInSale = "forgotten goods returned to a sale",
+        OldOfferCancelled = "a forgotten order of a line cancelled",
+        OldCancelRepeated = "a cancel of a forgotten order repeated",
+        CancelledAfterWindow = "a remembered order cancelled after its window",
+        CancelOvertaken = "a cancel at any age refused because another was faster",
+        CancelAcrossRaise = "a cancel at any age refused because the level rose after its read",
+        SlotShared = "a cancel at any age refused for another order in its slot",
+        OrderLogBehind = "a cancel that waits for the order log",
+        CancelOverGap = "a cancel refused for a gap in history",
+        CancelledAfterRestore = "a cancel that was read before a restore and applied after it",
+        SettingsChanged = "the cluster's settings changed",
+        SettingsRefused = "a change of the cluster's settings refused",
+        CapacityBelowUse = "the bound on orders lowered below their number",
+        GoodsRetired = "goods retired",
+        SaleRetired = "a sale retired",
+        RetireRefused = "a SKU not retired",
+        CancelledOfRetired = "units returned to a retired SKU",
+        OrderErased = "an order erased",
+        PlaceErased = "a place erased",
+        BuyerActive = "an erasure refused for an order with its key",
+        ErasureResumed = "the rest of a partly erased buyer found",
+        ErasedCancelled = "an erased order cancelled",
+        PartOfErased = "a part of an erased order refused",
     }
 }
 
@@ -223,6 +256,7 @@ impl Seen {
             Refusal::SoldOut { .. } => Self::SoldOutProven,
             Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
             Refusal::OtherPayment => Self::OtherPayment,
+            Refusal::Erased => Self::PartOfErased,
             Refusal::HoldTooLong { .. } => Self::HoldTooLong,
             Refusal::OrderChanged => Self::OrderChanged,
             Refusal::MoreThanLeft { .. } => Self::MoreThanLeft,

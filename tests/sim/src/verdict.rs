@@ -20,6 +20,7 @@ pub(super) struct Court<'a> {
     pub(super) fresh_for: Millis,
     /// What the leader would stamp now, if there is one.
     pub(super) stamp_now: Option<Stamp>,
+    /// The first settings. The ledger has those that change.
     pub(super) params: &'a Params,
 }
 
@@ -123,6 +124,9 @@ impl Court<'_> {
         tally.saw(Seen::of(&refusal, judged));
         self.see_sale(attempt, refusal, (index, judged), tally);
         self.owns_nothing(attempt, refusal, (index, stamp))?;
+        if let Some(checked) = self.judge_any_age(attempt, refusal, index, tally) {
+            return checked;
+        }
         match refusal {
             Refusal::SoldOut { sku, is_final } => {
                 let is_true = |at: &super::ledger::Numbers| at.available() == 0 && is_final == (at.held == 0);
@@ -208,6 +212,7 @@ impl Court<'_> {
             Refusal::HoldTooLong { sku, most } => self.is_held_too_long(attempt, sku, most, index),
             Refusal::OrderChanged => self.had_changed(attempt, index),
             Refusal::MoreThanLeft { sku, left } => self.had_less(attempt, sku, left, index),
+            Refusal::Erased => self.is_part_of_erased(attempt, index),
         }
     }
 
@@ -298,7 +303,7 @@ impl Court<'_> {
         let since = self.ledger.stamp(since_entry).unwrap_or_default();
         let may_change = match status {
             Status::Held { .. } => true,
-            Status::Confirmed => stamp < since + self.params.cancel_window,
+            Status::Confirmed => stamp < since + self.ledger.years.shortest_window(index) && sold.erased_at.is_none_or(|at| at > index),
             _ => false,
         };
         hold!(HonestRefusal, !may_change, "{order} is {status:?} since {since} and told unknown at {stamp}");
@@ -323,10 +328,11 @@ impl Court<'_> {
             return Ok(());
         };
         self.is_fresh(attempt, lines[0].sku, index)?;
+        let params = self.ledger.years.params_at(index);
         let (has, most) = if of_buyer {
-            (Some(self.ledger.keys_of(buyer, index)), u64::from(self.params.max_orders_per_buyer))
+            (Some(self.ledger.keys_of(buyer, index)), u64::from(params.max_orders_per_buyer))
         } else {
-            (self.ledger.remembered_after(index), self.params.max_orders)
+            (self.ledger.remembered_after(index), params.max_orders)
         };
         hold!(
             HonestRefusal,

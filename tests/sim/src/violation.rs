@@ -87,6 +87,14 @@ pub enum Invariant {
     BestChoice,
     /// A place is called final if and only if no returned hold could serve it, and the board tells the truth of each choice.
     LosersKnow,
+    /// The settings are those that operators set, and a change is refused if and only if its result is not allowed.
+    SettingsHold,
+    /// Only a finished SKU is retired. Its name is free, and it is never back in stock.
+    RetiredStays,
+    /// Neither the state nor masked history has a text of an erased order or place, and nothing else is lost.
+    ErasedIsGone,
+    /// After any part of an erasure, a repetition finds the rest of the buyer's orders.
+    ErasureFinishes,
     /// The core did not stop itself by an assertion.
     NoPanic,
 }

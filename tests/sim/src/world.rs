@@ -3,30 +3,31 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Bootstrap, Command, CommandOutcome, Desk, Effect, Entry, Hashes, Inventory, Level, LogIndex, Membership, Moment, NodeId,
-    NodeRecords, Secret,
+    Answer, Command, CommandOutcome, Desk, Effect, Hashes, Inventory, LogIndex, Membership, Moment, NodeId, NodeRecords,
 };
 
 use super::authors::Authors;
 use super::bus::{Bus, Envelope, Message};
 use super::buyers::Intent;
 use super::clock::Clock;
+use super::founding::{clock, found};
 use super::history::History;
 use super::invariants::Before;
 use super::ledger::Ledger;
-use super::log::{Log, Slot};
+use super::log::Log;
 use super::losses::MOST_REPLACED;
-use super::members::{MOST_JOINED, raising};
+use super::members::MOST_JOINED;
 use super::node::{Effects, Node};
 use super::oracle::Record;
 use super::payments::Payments;
-use super::plan::{BEGIN, Plan};
+use super::plan::Plan;
 use super::random::Random;
 use super::roster::Roster;
 use super::tally::{Fault, Seen, Tally};
 use super::trace::Trace;
 use super::verdict::Court;
 use super::violation::{Checked, Invariant, Violation};
+use super::years::Cancel;
 
 /// What happens at a moment.
 #[derive(Clone, Debug)]
@@ -67,6 +68,10 @@ pub(super) enum Event {
     Jump(usize),
     /// A buyer tries an order again.
     Again(usize),
+    /// A node takes the next step of a cancel at any age.
+    Cancel(Box<Cancel>),
+    /// A fault hits such a cancel.
+    Strike(usize),
 }
 
 /// See the top of the file.
@@ -230,6 +235,8 @@ impl World {
             Event::Tend => self.tend(),
             Event::Again(intent) => self.again(intent),
             Event::Jump(at) => self.jump(at),
+            Event::Cancel(cancel) => self.go_on_with(*cancel),
+            Event::Strike(at) => self.strike(at),
         }
     }
 
@@ -368,30 +375,4 @@ impl World {
             }
         }
     }
-}
-
-/// The entries that every node begins with.
-fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory {
-    let mut head = Inventory::new();
-    let bootstrap = Bootstrap { params: plan.params.clone(), secret: Secret([9; 16]) };
-    let raise = (plan.sales > 0).then(|| raising(Level::SALES, members.iter().map(|id| (*id, Node::founders_disk(*id)))));
-    let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
-    let commands = [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(skus);
-    let entries: Vec<_> =
-        [Entry::Members(members.into())].into_iter().chain(commands.map(|command| Entry::Command(BEGIN, command))).collect();
-    for entry in &entries {
-        let index = log.append(Slot::Blank);
-        log.commit_next(Moment(0));
-        head.apply(index, entry);
-    }
-    assert_eq!(head.skus().count(), plan.skus.len(), "a plan has only SKUs that can be created");
-    head
-}
-
-fn clock(plan: &Plan, random: &mut Random) -> Clock {
-    Clock::new(BEGIN, Moment(0), clock_speed(plan, random))
-}
-
-pub(super) fn clock_speed(plan: &Plan, random: &mut Random) -> u64 {
-    if plan.drift { random.between(950, 1_050) } else { 1_000 }
 }

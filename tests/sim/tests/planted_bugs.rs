@@ -4,7 +4,7 @@ use holdfast_client::oracle::Invariant as Judged;
 use holdfast_inventory::planted::Planted;
 use holdfast_sim::{self as sim, Invariant};
 
-/// A bug is found within so many seeds, or as many that all have lines, or sales.
+/// A bug is found within so many seeds, or as many that all have lines, sales, or cancels at any age.
 const SEEDS: u64 = 200;
 
 /// What a bug is named for: any of these tells of it.
@@ -25,7 +25,13 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::AdmitBeyondSlice => &[Invariant::LocalBound],
         Planted::ApplyTooLate => &[Invariant::NoPhantom],
         Planted::IdOfTheEntryBefore => &[Invariant::IdsGrow],
-        Planted::CancelTwice | Planted::TrustOldLines | Planted::ReturnImpliedLine => &[Invariant::OneLife],
+        Planted::CancelTwice
+        | Planted::TrustOldLines
+        | Planted::ReturnImpliedLine
+        | Planted::IgnoreSlot
+        | Planted::SlotOnlyIfForgotten
+        | Planted::CancelWithoutEvent
+        | Planted::ReturnSkipsRetired => &[Invariant::OneLife],
         Planted::AnswerIndexOfSession => &[Invariant::RealTime],
         Planted::ReadDeadlinesLate | Planted::ForgetAside => &[Invariant::SnapshotIsReplay],
         Planted::QueueWithoutBound | Planted::TicketsWithoutShare => &[Invariant::Bounded],
@@ -40,7 +46,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::LowerInPlace => &[Invariant::NoIdleUnit, Invariant::InTurn],
         Planted::KeepReturnedUnit | Planted::RestockWakesNobody => &[Invariant::NoIdleUnit],
         Planted::ServeTwice | Planted::ServeLeftPlace | Planted::ServeEachChoice => &[Invariant::OnePlace],
-        Planted::CountLateJoiners => &[Invariant::FairDraw],
+        Planted::CountLateJoiners | Planted::LoseReceipt => &[Invariant::FairDraw],
         Planted::ForgetActs => &[Invariant::ActsRecorded],
         Planted::OverwritePolicy => &[Invariant::RevokedStays],
         Planted::KeepBothPayments => &[Invariant::OnePayment],
@@ -49,6 +55,9 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::DeskForgetsSale => &[Invariant::QuietWhenSoldOut],
         Planted::ServeLastChoice => &[Invariant::BestChoice],
         Planted::FinalDespiteHolds => &[Invariant::LosersKnow],
+        Planted::LowerLongestHold => &[Invariant::SettingsHold],
+        Planted::MaskOnlyAccepted => &[Invariant::ErasedIsGone],
+        Planted::EraseNewestFirst => &[Invariant::ErasureFinishes],
     }
 }
 
@@ -64,7 +73,7 @@ fn every_planted_bug_is_caught_by_what_it_breaks() {
 /// Looks for the bug seed by seed, on this thread, where it is planted. Prints what caught it.
 fn search(bug: Planted) -> bool {
     sim::plant(Some(bug));
-    for seed in [0, sim::LINES_FROM, sim::SALES_FROM].into_iter().flat_map(|first| first..first + SEEDS) {
+    for seed in [0, sim::LINES_FROM, sim::SALES_FROM, sim::YEARS_FROM].into_iter().flat_map(|first| first..first + SEEDS) {
         if let Some(violation) = sim::run(seed, false).violation.filter(|violation| named_for(bug).contains(&violation.invariant)) {
             println!("{bug:?} → seed {seed} → {violation}");
             return true;

@@ -121,6 +121,7 @@ impl Change<'_> {
     fn may_be_done(&self, done: SkuDone, after: Shop<'_>, tally: &mut Tally) -> Checked {
         let (sku, now) = (done.sku, after.get(done.sku));
         let Some(was) = self.before.get(sku) else {
+            hold!(SettingsHold, after.all().count() <= self.head.params().max_skus as usize, "{sku} is one SKU too many");
             tally.saw(Seen::GoodsCreated);
             return Ok(());
         };

@@ -13,7 +13,7 @@ pub(crate) fn compare(shop: Shop<'_>, applied: &Applied, head: &Inventory) -> Ch
     for sku in head.skus().filter(|sku| is_of_a_sale(shop, sku.id)) {
         hold!(SaleAddsUp, sku.mode == Mode::Pooled, "{sku:?} is of a sale");
         if shop.is_sale(sku.id) {
-            let goods = shop.goods_of(sku.id).filter_map(|goods| head.sku(goods));
+            let goods = shop.goods_of(sku.id).chain(shop.retired_in(sku.id)).filter_map(|goods| head.sku_or_removed(goods));
             let sums = goods.fold((0, 0), |(held, confirmed), goods| (held + goods.held, confirmed + goods.confirmed));
             hold!(SaleAddsUp, (sku.held, sku.confirmed) == sums, "the goods of {sku:?} have {sums:?} held and confirmed");
         }
@@ -33,7 +33,7 @@ pub(crate) fn reach(shop: Shop<'_>, sku: SkuId, head: &Inventory, units: fn(&Sku
 
 fn reach_below(shop: Shop<'_>, sku: SkuId, head: &Inventory, units: fn(&Sku) -> u64) -> u64 {
     let own = head.sku(sku).map_or(0, units);
-    let inside = shop.all().filter(|(_, offer)| offer.sale() == Some(sku));
+    let inside = shop.all().filter(|(_, offer)| offer.sale() == Some(sku) && !offer.is_closed(head.clock()));
     if shop.is_sale(sku) { own.min(inside.map(|(id, _)| reach_below(shop, id, head, units)).sum()) } else { own }
 }
 

@@ -64,7 +64,7 @@ impl Queue {
 
     /// Whether a buyer has had a whole share. The lines of a run have at most a hundred tickets.
     pub(super) fn is_share_used(&self, buyer: &str) -> bool {
-        self.places.iter().filter(|spot| spot.buyer == buyer).count() >= (self.terms.max_places as usize / 2).min(3)
+        self.places.iter().filter(|spot| spot.buyer == buyer && !spot.is_erased).count() >= (self.terms.max_places as usize / 2).min(3)
     }
 
     pub(super) fn note_change(&mut self, ticket: usize, change: PlaceChange, by: Party, changed: bool, tally: &mut Tally) -> Checked {

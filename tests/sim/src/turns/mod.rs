@@ -1,6 +1,7 @@
 //! An independent record of the lines: a plain list of places, in an order that the client's shuffle gives. After every entry it checks who
 //! was served, and who was not.
 
+mod erased;
 mod guards;
 mod losers;
 mod serving;
@@ -10,8 +11,8 @@ use std::collections::BTreeMap;
 use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
     Applied, BatchApplied, BatchResult, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level, LineCommand,
-    LineTerms, LogIndex, Mark, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Ticket, draw_seed,
-    next_roll,
+    LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Ticket,
+    draw_seed, next_roll,
 };
 
 use self::guards::{Times, party};
@@ -70,6 +71,8 @@ struct Spot {
     lowered: Option<u32>,
     /// Removed or passed over: its buyer cannot return to it.
     is_over: bool,
+    /// It is no longer its buyer's.
+    is_erased: bool,
     /// Its order, if the public record follows that.
     offer: Option<OrderRef>,
     mark: Mark,
@@ -120,6 +123,13 @@ impl Turns {
                 hold!(LineGuarded, waiting == 0 || !self.is_guarded, "{sku} is removed while {waiting} wait");
                 self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?;
             }
+            (Command::Operate(command), outcome) => match (&**command, outcome) {
+                (OperatorCommand::RetireSku { sku, .. }, CommandOutcome::Sku(Ok(_))) => {
+                    self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?;
+                }
+                (OperatorCommand::Erase(erasure), CommandOutcome::Upkeep(Ok(_))) => self.note_erased(&erasure.places, head, tally)?,
+                _ => {}
+            },
             (Command::Batch(batch), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
                 for (request, outcome) in batch.requests.iter().zip(&judged.outcomes) {
                     if matches!(request.bare(), Request::Release(_) | Request::Cancel(_) | Request::ReleasePart(_) | Request::CancelPart(_))
@@ -290,7 +300,7 @@ impl Queue {
     }
 
     fn note_join(&mut self, ticket: usize, changed: bool, new: Spot) -> Checked {
-        let latest = self.places.iter().rposition(|spot| spot.buyer == new.buyer);
+        let latest = self.places.iter().rposition(|spot| spot.buyer == new.buyer && !spot.is_erased);
         if ticket == self.places.len() {
             hold!(OnePlace, changed && latest.is_none_or(|latest| !self.places[latest].waits), "{new:?} waits with {latest:?} already");
             hold!(Bounded, ticket < self.terms.max_places as usize, "ticket {ticket} is given under {:?}", self.terms);

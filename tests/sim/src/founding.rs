@@ -1,0 +1,36 @@
+//! The state and the clocks with which a run begins.
+
+use holdfast_inventory::{Bootstrap, Command, Entry, Inventory, Level, Moment, NodeId, Secret};
+
+use super::clock::Clock;
+use super::log::{Log, Slot};
+use super::members::raising;
+use super::node::Node;
+use super::plan::{BEGIN, Plan};
+use super::random::Random;
+
+/// The entries that every node begins with.
+pub(super) fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory {
+    let mut head = Inventory::new();
+    let bootstrap = Bootstrap { params: plan.params.clone(), secret: Secret([9; 16]) };
+    let raise = (plan.sales > 0).then(|| raising(Level::SALES, members.iter().map(|id| (*id, Node::founders_disk(*id)))));
+    let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
+    let commands = [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(skus);
+    let entries: Vec<_> =
+        [Entry::Members(members.into())].into_iter().chain(commands.map(|command| Entry::Command(BEGIN, command))).collect();
+    for entry in &entries {
+        let index = log.append(Slot::Blank);
+        log.commit_next(Moment(0));
+        head.apply(index, entry);
+    }
+    assert_eq!(head.skus().count(), plan.skus.len(), "a plan has only SKUs that can be created");
+    head
+}
+
+pub(super) fn clock(plan: &Plan, random: &mut Random) -> Clock {
+    Clock::new(BEGIN, Moment(0), clock_speed(plan, random))
+}
+
+pub(super) fn clock_speed(plan: &Plan, random: &mut Random) -> u64 {
+    if plan.drift { random.between(950, 1_050) } else { 1_000 }
+}

@@ -1,0 +1,46 @@
+//! Draws the settings and operations of a run that lasts for years.
+
+use holdfast_inventory::Millis;
+
+use crate::plan::{Plan, half_of};
+use crate::random::Random;
+use crate::tally::{Fault, Operation};
+
+/// Values of `cancel_window`. With most of them an order is forgotten with its key.
+pub(super) const WINDOWS: [u64; 5] = [1, 1, 60_000, 200_000, 3_600_000];
+
+/// The first `max_hold_ttl`. No SKU of a run asks for more.
+pub(super) const LONGEST_HOLD: u64 = 10_000;
+
+impl Plan {
+    /// Lets orders grow old, and shops cancel them.
+    pub(crate) fn draw_years(&mut self, random: &mut Random) {
+        // A change of settings is judged with all others, so these are what a configuration may have.
+        let params = &mut self.params;
+        (params.idempotency_ttl, params.idempotency_after_end) = (Millis(60_000), Millis(500));
+        params.cancel_window = Millis(random.one(WINDOWS));
+        params.max_orders = params.max_orders.max(12);
+        params.max_orders_per_buyer = params.max_orders_per_buyer.min(u32::try_from(params.max_orders).unwrap_or(u32::MAX));
+        params.sliced_above_per_node = params.sliced_above_per_node.max(params.pooled_below_per_node + 1);
+        (params.default_hold_ttl, params.max_hold_ttl) = (Millis(1), Millis(LONGEST_HOLD));
+        let stock = random.one([2, 6, 20, 100]);
+        for (create, _) in &mut self.skus {
+            create.stock = create.stock.max(stock);
+        }
+        self.most_units = self.most_units.max(random.one([1, 2, 4]));
+        self.operate_every = self.operate_every.min(Millis(5));
+        self.lasts = self.lasts.min(Millis(300));
+        self.operations.extend([Operation::CancelOld; 3]);
+        self.operations.extend([Operation::PassTime, Operation::Order, Operation::Order]);
+        let rest = [Operation::SetParams, Operation::Retire, Operation::Erase, Operation::Erase, Operation::Restore, Operation::Confirm];
+        self.operations.extend(half_of(random, &rest));
+        if !self.faults.is_empty() {
+            self.faults.push(Fault::SnapshotJump);
+        }
+    }
+
+    /// Whether it uses what [`Level::YEARS`](holdfast_inventory::Level::YEARS) added.
+    pub(crate) fn has_years(&self) -> bool {
+        self.operations.contains(&Operation::CancelOld)
+    }
+}
