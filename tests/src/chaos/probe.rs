@@ -1,4 +1,7 @@
 //! Measures how soon the cluster and each node sell again after a fault.
+//!
+//! Each probe runs in a task of its own. The nemesis shares its task with the routines, which all begin at a fault and may keep that task
+//! busy for seconds. A probe in there would charge this time to the cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,30 +19,63 @@ use crate::nodes::Node;
 /// Sends new orders to one node after another until one is accepted. Returns the time since `healed`, or `None` after
 /// [`READY_WITHIN`].
 pub async fn live_again(crowd: &Arc<Crowd>, number: u64, healed: Instant) -> Option<Duration> {
-    let mut buyer = crowd.buyer(format!("p{number}"), u64::MAX - number);
-    for node in crowd.nodes.all().into_iter().cycle().take_while(|_| healed.elapsed() < READY_WITHIN) {
-        let wish = buyer.wish(None, &[(HOT.sku, 1)], false);
-        if let Attempted::Heard(Heard::Order { .. }, _) = buyer.place_within(node, &wish, PROBE_WITHIN).await {
-            return Some(healed.elapsed());
+    let (mut buyer, nodes) = (crowd.buyer(format!("p{number}"), u64::MAX - number), crowd.nodes.all());
+    apart(async move {
+        for node in nodes.into_iter().cycle() {
+            if healed.elapsed() >= READY_WITHIN {
+                break;
+            }
+            let wish = buyer.wish(None, &[(HOT.sku, 1)], false);
+            if let Attempted::Heard(Heard::Order { .. }, _) = buyer.place_within(node, &wish, PROBE_WITHIN).await {
+                return Some(healed.elapsed());
+            }
+            tokio::time::sleep(PROBE_PAUSE).await;
         }
-        tokio::time::sleep(PROBE_PAUSE).await;
-    }
-    None
+        None
+    })
+    .await
 }
 
 /// Sends new orders of `sku` to a node that reports ready, until it accepts one. The error has its last answer.
 pub async fn serves(crowd: &Arc<Crowd>, number: u64, node: Node, (sku, within): (&str, Duration)) -> Result<(), String> {
     let mut buyer = crowd.buyer(format!("p{number}-{}-{sku}", node.id), u64::MAX / 2 - 256 * number - node.id);
-    let until = Instant::now() + SERVES_WITHIN;
-    loop {
-        let wish = buyer.wish(None, &[(sku, 1)], false);
-        let heard = buyer.place_within(node, &wish, within).await;
-        if let Attempted::Heard(Heard::Order { .. }, _) = heard {
-            return Ok(());
+    let (until, sku) = (Instant::now() + SERVES_WITHIN, sku.to_owned());
+    apart(async move {
+        loop {
+            let wish = buyer.wish(None, &[(sku.as_str(), 1)], false);
+            let heard = buyer.place_within(node, &wish, within).await;
+            if let Attempted::Heard(Heard::Order { .. }, _) = heard {
+                return Ok(());
+            }
+            if Instant::now() >= until {
+                return Err(format!(
+                    "node {} is ready, but accepted no order of {sku} for {SERVES_WITHIN:?}; last answer: {heard:?}",
+                    node.id
+                ));
+            }
+            tokio::time::sleep(PROBE_PAUSE).await;
         }
-        if Instant::now() >= until {
-            return Err(format!("node {} is ready, but accepted no order of {sku} for {SERVES_WITHIN:?}; last answer: {heard:?}", node.id));
-        }
-        tokio::time::sleep(PROBE_PAUSE).await;
+    })
+    .await
+}
+
+/// Runs `probe` whether or not its caller's task is busy.
+async fn apart<T: Send + 'static>(probe: impl Future<Output = T> + Send + 'static) -> T {
+    tokio::spawn(probe).await.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_probe_goes_on_while_a_routine_occupies_the_task_of_its_caller() {
+        let (done, is_done) = std::sync::mpsc::channel();
+        let probe = apart(async move {
+            tokio::time::sleep(PROBE_PAUSE).await;
+            done.send(())
+        });
+        let (probed, routine) = tokio::join!(probe, async { is_done.recv_timeout(READY_WITHIN) });
+        assert_eq!((probed, routine), (Ok(()), Ok(())));
     }
 }
