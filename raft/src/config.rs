@@ -54,8 +54,10 @@ pub struct RaftConfig {
     pub founding_level: Level,
     /// The cluster's name. Its id depends on it, and nodes with another name are refused.
     pub cluster_name: String,
-    /// Authenticates peer connections; the same on all members.
+    /// Authenticates peer connections, which are encrypted unless it is empty. Every other member must accept it.
     pub cluster_secret: String,
+    /// A second secret that this node accepts and never proves with, during a rotation.
+    pub other_secret: Option<String>,
     /// Heartbeat and election timeouts.
     pub timing: Timing,
     /// When snapshots are made, and how much log is kept behind them.

@@ -5,6 +5,7 @@
 //! * When [`RaftNode::propose`] returns an outcome, a quorum has made the entry durable and this node has applied it.
 //! * The [`Observer`] gets every applied entry once, in log order.
 //! * No vote and no append is sent or answered before both nodes have proved cluster, disk, incarnation and secret to each other.
+//! * With a secret, traffic between nodes is encrypted. Only older builds talk plainly, until the level excludes them.
 //!
 //! *Architecture invariant:* only this crate names openraft. openraft's types appear neither in its public names nor, by their serde
 //! layout, on disk or wire: `mirror` defines what is written.
@@ -20,9 +21,9 @@
 //! | `platform` | the socket option that only Linux has |
 //! | `names`, `net`, `blocking`, `chance` | host names, sockets, blocking work, random numbers: the system's, or those of a simulation |
 //! | `config`, `error`, `status`, `observer` | what callers pass, implement and get |
-//! | `alarm`, `sync_times` | the fault or refusal that stops the node; how long syncs take |
+//! | `alarm`, `sync_times`, `entry_ages` | the fault or refusal that stops the node; how long syncs take; how old entries are |
 //! | `runtime`, `types`, `mirror` | openraft's runtime and type parameters; versioned forms for disk and wire |
-//! | `wire` | frames and messages of peer connections |
+//! | `wire` | TLS, frames and messages of peer connections |
 //! | `members` | founding a cluster and joining one, identifying and admitting members |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
@@ -51,6 +52,7 @@ mod clean;
 mod cleanliness;
 mod config;
 mod elections;
+mod entry_ages;
 mod error;
 #[cfg(test)]
 mod format_tests;

@@ -66,6 +66,28 @@ pub const MAX_CALL_BYTES: usize = 8 << 20;
 /// Bytes that a connection buffers before it writes them.
 pub const WRITE_BUFFER_BYTES: usize = 256 << 10;
 
+/// Bytes that a connection with TLS reads at once.
+pub const READ_BUFFER_BYTES: usize = 64 << 10;
+
+/// A connection ends if a TLS record has begun, and neither its end nor [`RECORD_PROGRESS_BYTES`] arrive within this time. TCP repeats a lost
+/// packet twice in less.
+pub const RECORD_STALL_MS: u64 = 1_000;
+
+/// More than the requests that a peer repeats in [`RECORD_STALL_MS`], and less than any usable link carries.
+pub const RECORD_PROGRESS_BYTES: usize = 4 << 10;
+
+/// Entries that are appended within this time have the same age.
+pub const AGE_GRAIN_MS: u64 = 100;
+
+/// The age of an old entry is too low by one part in this many at most.
+pub const AGE_ERROR_PART: u32 = 16;
+
+/// Spans of entries whose age is kept before old ones are merged. After ten years, merging leaves some 700 at most.
+pub const AGE_SPANS: usize = 1_024;
+
+/// The typical time of a sync is the median of this many.
+pub const SYNC_SAMPLES: usize = 15;
+
 /// Frames that a connection buffers before it writes them.
 pub const COALESCED_FRAMES: usize = 64;
 
@@ -93,7 +115,7 @@ pub const RECEIVER_STALL_MS: u64 = 10_000;
 /// Longest wait for a receiver to install a snapshot.
 pub const SNAPSHOT_INSTALL_MS: u64 = 120_000;
 
-/// Time limit for connecting and the hello together. The first hello after a start syncs a file on both nodes.
+/// Time limit for connecting, TLS and the hello together. The first hello after a start syncs a file on both nodes.
 pub const CONNECT_MS: u64 = 5_000;
 
 /// An attempt to connect that takes longer gets a second one beside it.

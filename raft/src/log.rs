@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
 use crate::blocking::blocking;
+use crate::entry_ages::EntryAges;
 use crate::limits;
 use crate::mirror::{BodyV1, LogIdV1, VoteV1, from_disk, to_disk};
 use crate::planted::{self, Planted};
@@ -32,6 +33,7 @@ pub(crate) struct Log {
     /// First index of a log that was never purged: 0 in a cluster, any in openraft's test suite.
     begin: Arc<AtomicU64>,
     pub(crate) syncs: SyncTimes,
+    pub(crate) ages: EntryAges,
 }
 
 /// The head of a record.
@@ -56,7 +58,7 @@ impl Log {
     }
 
     pub(crate) fn new(store: LogStore) -> Self {
-        Self { store, begin: Arc::default(), syncs: SyncTimes::default() }
+        Self { store, begin: Arc::default(), syncs: SyncTimes::default(), ages: EntryAges::default() }
     }
 
     /// First index that is not purged.
@@ -183,6 +185,9 @@ impl RaftLogStorage<TypeConfig> for Log {
         }
         if let Some(first) = records.first().filter(|first| first.index > 0) {
             self.note_begin(first.index);
+        }
+        if let Some(first) = records.first() {
+            self.ages.appended(first.index);
         }
         if planted::is(Planted::CallBackBeforeSync) {
             callback.io_completed(Ok(()));

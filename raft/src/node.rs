@@ -35,6 +35,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::alarm::Alarm;
 use crate::cleanliness::{Cleaning, Cleanliness};
 use crate::elections::Voters;
+use crate::entry_ages::EntryAges;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Levels, Roll, membership};
 use crate::network::{Calls, Waiting};
@@ -42,7 +43,10 @@ use crate::sync_times::SyncTimes;
 use crate::tenure::Tenure;
 use crate::types::{Callback, LogId, Payload, TypeConfig, log_index};
 use crate::wire::CallBody;
-use crate::{CallError, Fatal, LeaderView, PeerNode, ProposeError, RaftRole, RaftStatus, Service, StampSource, Timing, limits};
+use crate::{
+    CallError, Fatal, LeaderView, LinkStatus, PeerNode, PeerTraffic, ProposeError, RaftRole, RaftStatus, Service, StampSource, Timing,
+    limits,
+};
 
 /// A running node. Clones are handles of the same node. It stops when the last handle is dropped; [`shutdown`](Self::shutdown) stops it in
 /// order.
@@ -73,6 +77,7 @@ pub(crate) struct Handle {
     pub(crate) leader: watch::Receiver<LeaderView>,
     pub(crate) timing: Timing,
     pub(crate) syncs: SyncTimes,
+    pub(crate) ages: EntryAges,
     pub(crate) tenure: Arc<Tenure>,
     pub(crate) alarm: Alarm,
     /// Cancelled to stop serving peers.
@@ -302,8 +307,25 @@ impl RaftNode {
             applied: *self.0.progress.borrow(),
             snapshot_index: at(&now.snapshot),
             purged: at(&now.purged),
-            members: membership::status(&now),
+            members: membership::status(&now, &self.0.ages, self.0.tenure.age()),
             last_quorum_ack_ms: now.last_quorum_acked.map(|at| membership::elapsed_ms(&*at)),
+        }
+    }
+
+    /// Whether this node's connections are encrypted, and how fast they and its disk are.
+    pub fn links(&self) -> LinkStatus {
+        let (dialer, leads) = (&self.0.dialer, self.0.leader.borrow().is_self);
+        let (traffic, others) = (dialer.gate.traffic(), dialer.others());
+        let is_older =
+            |node: &u64| traffic == PeerTraffic::Preferred && dialer.known_level(*node).is_some_and(|level| level < Level::YEARS);
+        // Only a leader sends heartbeats, so the measurements of a follower are old.
+        let round_trip = |node: &u64| Some((NodeId(*node), dialer.contacts().last(*node).filter(|_| leads)?.round_trip()?));
+        LinkStatus {
+            traffic,
+            older_peers: others.iter().copied().filter(is_older).map(NodeId).collect(),
+            accepts_other_secret: dialer.gate.accepts_other_secret(),
+            sync: self.0.syncs.typical(),
+            round_trips: others.iter().filter_map(round_trip).collect(),
         }
     }
 

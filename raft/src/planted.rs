@@ -17,6 +17,14 @@ pub enum Planted {
     PurgeUnderLearner,
     /// The order log does not get the erased set of a snapshot.
     ForgetMaskAtInstall,
+    /// Nodes that know TLS talk plainly, also at the level that forbids it.
+    FallBackAtLevel,
+    /// The proofs of the hello hold on any TLS connection.
+    ProofWithoutExporter,
+    /// A node expects its peer's frames to be numbered by its own secret.
+    SequenceByOwnSecret,
+    /// A control connection is used again after a timeout, so that the late response counts for the next request.
+    CountLateResponse,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

@@ -24,7 +24,7 @@ use crate::changes::{NodeMembers, steward};
 use crate::clean::Cleaner;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
-use crate::members::{ClusterKey, Dialer, Gate, HandshakeError, Known, Purpose, Roll, founding, join};
+use crate::members::{ClusterKeys, Dialer, Gate, HandshakeError, Known, Purpose, Roll, founding, join};
 use crate::network::{Calls, Network, Spares, Transfers, Waiting};
 use crate::node::{Handle, RaftNode};
 use crate::replica::Replica;
@@ -32,7 +32,7 @@ use crate::server::{self, Host, Running};
 use crate::stores::Stores;
 use crate::tenure::{self, Tenure};
 use crate::trim::Trimmer;
-use crate::wire::{Admitted, BootstrapInfo};
+use crate::wire::{Admitted, BootstrapInfo, Tls};
 use crate::{Fatal, LeaderView, Observer, PeerNode, RaftConfig, Service, StampSource, StartError, backfill, elections, limits, watcher};
 
 impl RaftNode {
@@ -67,10 +67,8 @@ async fn start(
     let alarm = Alarm::new();
     let (mut identity, mut stores) = Stores::open(&data, config.node).await?;
     stores.alarm_on_fault(&alarm);
-    let key = ClusterKey::new(&config.cluster_name, &config.cluster_secret);
-    let gate = Arc::new(Gate::new(&identity, key, data.peers(&identity)?, alarm.clone()));
-    gate.set_member_records(&roll.now().records);
-    let dialer = Dialer::new(gate, Arc::clone(&roll), config.members.iter().map(|(id, node)| (id.0, node.peer.clone())).collect());
+    let gate = Gate::new(&identity, keys(&config), data.peers(&identity)?, alarm.clone());
+    let dialer = dialer(&config, gate, &roll)?;
     let roster = identity.cluster.as_ref().map(bootstrap::to_wire);
     let own = BootstrapInfo { members: config.members.keys().map(|id| id.0).collect(), roster };
     let host = Arc::new(Host::new(&dialer, Arc::clone(&service), &stores, alarm.clone(), own));
@@ -125,6 +123,7 @@ async fn start(
         leader,
         timing: config.timing,
         syncs: replica.log.syncs,
+        ages: replica.log.ages,
         tenure,
         alarm: replica.alarm,
         stopping: host.stopping.clone(),
@@ -145,6 +144,17 @@ async fn start(
     node.add_task(tokio::spawn(keep::tell_addresses(node.downgrade(), configured, own)));
     node.add_task(tokio::spawn(founding::run(node.downgrade(), node.leader(), config.params, config.founding_level)));
     Ok(node)
+}
+
+fn keys(config: &RaftConfig) -> ClusterKeys {
+    ClusterKeys::new(&config.cluster_name, &config.cluster_secret, config.other_secret.as_deref())
+}
+
+fn dialer(config: &RaftConfig, gate: Gate, roll: &Arc<Roll>) -> Result<Dialer, StartError> {
+    gate.set_member_records(&roll.now().records);
+    let tls = Tls::new().map_err(|error| StartError::Raft(format!("cannot set up TLS between nodes: {error}")))?;
+    let configured = config.members.iter().map(|(id, node)| (id.0, node.peer.clone())).collect();
+    Ok(Dialer::new(Arc::new(gate), tls, Arc::clone(roll), configured))
 }
 
 /// Runs before anything is written, so that a directory given by mistake stays unchanged.

@@ -1,6 +1,7 @@
 //! The status of a node.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use holdfast_inventory::steward::Pending;
 use holdfast_inventory::{Addresses, LogIndex, MemberRecord, Millis, NodeId, Standing};
@@ -45,6 +46,9 @@ pub struct MemberStatus {
     pub matched: Option<LogIndex>,
     /// Leader only: how many entries this member is behind the leader's log.
     pub lag: Option<u64>,
+    /// Leader only: the age of the oldest entry that this member lacks; 0 if it lacks none. For a member that has never answered this leader
+    /// it counts from the election.
+    pub lag_ms: Option<u64>,
     /// Leader only: milliseconds since the last response of this member.
     pub last_heard_ms: Option<u64>,
 }
@@ -72,6 +76,32 @@ pub struct RaftStatus {
     pub members: BTreeMap<NodeId, MemberStatus>,
     /// Leader only: milliseconds since the last response of a quorum.
     pub last_quorum_ack_ms: Option<u64>,
+}
+
+/// Whether a node encrypts its traffic with the other nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PeerTraffic {
+    /// Never, because the cluster has no secret.
+    Plain,
+    /// Unless the peer runs an older build, which the level of the cluster still admits.
+    Preferred,
+    /// Always.
+    Encrypted,
+}
+
+/// A node's connections, and the times that a commit waits for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkStatus {
+    /// Whether they are encrypted.
+    pub traffic: PeerTraffic,
+    /// The members whose builds know no TLS. Empty unless traffic is [`PeerTraffic::Preferred`].
+    pub older_peers: Vec<NodeId>,
+    /// Whether the node accepts a second secret, as during a rotation.
+    pub accepts_other_secret: bool,
+    /// The median of the latest syncs of its log; none before the first.
+    pub sync: Option<Duration>,
+    /// Leader only: the shortest of the latest round trips to each member that answers.
+    pub round_trips: BTreeMap<NodeId, Duration>,
 }
 
 /// The member records of the cluster. Written as it is: never add a field.

@@ -1,5 +1,6 @@
 //! How long this node's log takes to sync, and when the node last took part in an election. The log records both, and timers follow them.
 
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ pub(crate) struct SyncTimes(Arc<Mutex<Times>>);
 
 #[derive(Debug, Default)]
 struct Times {
-    latest_sync: Duration,
+    /// The newest first.
+    latest_syncs: VecDeque<Duration>,
     unsynced_writes: usize,
     /// The last completed write, or the first write after an idle time.
     progress: Option<Instant>,
@@ -41,14 +43,22 @@ impl SyncTimes {
             let (mut times, now) = (syncs.lock(), Instant::now());
             times.unsynced_writes -= 1;
             times.progress = Some(now);
-            times.latest_sync = now.saturating_duration_since(began);
+            times.latest_syncs.truncate(limits::SYNC_SAMPLES - 1);
+            times.latest_syncs.push_front(now.saturating_duration_since(began));
         }
     }
 
     /// Records that this node has saved a vote, or has learned that its leader hands over.
     pub(crate) fn election_goes_on(&self) {
         let mut times = self.lock();
-        times.election = Some(Election { at: Instant::now(), sync: times.latest_sync });
+        times.election = Some(Election { at: Instant::now(), sync: times.latest_syncs.front().copied().unwrap_or_default() });
+    }
+
+    /// The median of the latest syncs; none before the first.
+    pub(crate) fn typical(&self) -> Option<Duration> {
+        let mut latest = Vec::from(self.lock().latest_syncs.clone());
+        latest.sort_unstable();
+        latest.get(latest.len() / 2).copied()
     }
 
     pub(crate) fn election(&self) -> Option<Election> {
@@ -90,5 +100,9 @@ mod tests {
         assert_eq!(syncs.stall(), None);
         syncs.election_goes_on();
         assert_eq!(syncs.election(), Some(Election { at: Instant::now(), sync: most * 3 }));
+        for _ in 0..3 {
+            syncs.write()();
+        }
+        assert_eq!(syncs.typical(), Some(Duration::ZERO), "two slow syncs among five");
     }
 }

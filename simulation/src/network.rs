@@ -76,8 +76,6 @@ struct Connection {
     stream: TcpStream,
     own: String,
     other: String,
-    /// Whether the trace includes a hash of the sent bytes.
-    tells_bytes: bool,
 }
 
 impl AsyncRead for Connection {
@@ -93,8 +91,8 @@ impl AsyncWrite for Connection {
     fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write(context, bytes);
         if let Poll::Ready(Ok(length)) = &written {
-            let hash = if self.tells_bytes { trace::hash_of(&bytes[..*length]) } else { 0 };
-            trace::log(format_args!("{} → {} {length} bytes {hash:x}", self.own, self.other));
+            // Not the bytes themselves: those of TLS differ between two runs of a seed.
+            trace::log(format_args!("{} → {} {length} bytes", self.own, self.other));
         }
         written
     }
@@ -128,7 +126,7 @@ async fn connect(own: String, other: String, port: u16) -> io::Result<Stream> {
     let connected = TcpStream::connect((other.as_str(), port)).await;
     let stream = connected.inspect_err(|error| trace::log(format_args!("{own} dials {other}: {error}")))?;
     passable(&other, &own).await;
-    Ok(Box::new(Connection { stream, own, other, tells_bytes: port == PEER_PORT }))
+    Ok(Box::new(Connection { stream, own, other }))
 }
 
 thread_local! {
@@ -159,7 +157,7 @@ pub(crate) async fn listen(port: u16) -> io::Result<mpsc::Receiver<Stream>> {
     tokio::spawn(async move {
         while let Ok((stream, from)) = listener.accept().await {
             let other = turmoil::reverse_lookup(from.ip()).unwrap_or_default();
-            let connection = Connection { stream, own: own.clone(), other, tells_bytes: port == PEER_PORT };
+            let connection = Connection { stream, own: own.clone(), other };
             let stream: Stream = Box::new(connection);
             if accepted.send(stream).await.is_err() {
                 return;

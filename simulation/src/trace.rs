@@ -59,13 +59,6 @@ pub(crate) fn log(what: fmt::Arguments<'_>) {
     });
 }
 
-/// A short hash of bytes, for use in the trace.
-pub(crate) fn hash_of(bytes: &[u8]) -> u64 {
-    let mut hash = DefaultHasher::new();
-    hash.write(bytes);
-    hash.finish()
-}
-
 /// Ends the trace. Returns its hash, the number of its lines, and its text if it was kept.
 pub(crate) fn end() -> (u64, u64, String) {
     let trace = TRACE.take();

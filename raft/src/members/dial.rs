@@ -1,4 +1,7 @@
-//! Makes outgoing connections: TCP, then the hello.
+//! Makes outgoing connections: TCP, TLS if the cluster has a secret, then the hello.
+//!
+//! TLS comes first at every level, so that a node that has missed a raise of the level still reaches the others. An older build hangs up on
+//! it. Below the level that excludes those, the caller then tries again without.
 //!
 //! A member may have two addresses: that in its record, which it named itself, and that in this node's configuration. Both are tried in
 //! turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder
@@ -17,15 +20,16 @@ use super::contacts::Contacts;
 use super::handshake::{Gate, HandshakeError, Peer, initiate};
 use super::hello::{FIRST_PROTOCOL, PROTOCOL, Purpose, Refusal};
 use super::roll::Roll;
-use crate::limits;
-use crate::net::{Names, tune};
-use crate::wire::{self, Connection, WireError};
+use crate::net::{Names, Stream, tune};
+use crate::wire::{self, Connection, Tls, WireError};
+use crate::{PeerTraffic, limits};
 
 /// Makes connections; cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Dialer {
     pub(crate) gate: Arc<Gate>,
     pub(crate) names: Arc<Names>,
+    pub(crate) tls: Tls,
     contacts: Arc<Contacts>,
     roll: Arc<Roll>,
     configured: Arc<BTreeMap<u64, String>>,
@@ -43,10 +47,11 @@ struct Outage {
 
 impl Dialer {
     /// The configured addresses win over those in the membership of Raft, which are as old as the cluster.
-    pub(crate) fn new(gate: Arc<Gate>, roll: Arc<Roll>, configured: BTreeMap<u64, String>) -> Self {
+    pub(crate) fn new(gate: Arc<Gate>, tls: Tls, roll: Arc<Roll>, configured: BTreeMap<u64, String>) -> Self {
         Self {
             gate,
             names: Arc::default(),
+            tls,
             contacts: Arc::default(),
             roll,
             configured: Arc::new(configured),
@@ -137,25 +142,45 @@ impl Dialer {
     }
 
     async fn connect_at(&self, address: &str, to: u64, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
-        let mut connection = self.open(address, to, purpose).await?;
-        match initiate(&mut connection, &self.gate, (to, purpose), PROTOCOL).await {
-            Ok(peer) => Ok((connection, peer)),
-            // Builds of the first protocol hang up on any other.
-            Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::RELEASED => {
-                let mut connection = self.open(address, to, purpose).await?;
-                let peer = initiate(&mut connection, &self.gate, (to, purpose), FIRST_PROTOCOL).await?;
-                Ok((connection, peer))
-            }
-            Err(error) => Err(error),
+        if self.gate.traffic() == PeerTraffic::Plain {
+            return Box::pin(self.connect_plainly(address, to, purpose)).await;
+        }
+        let failure = match self.tls.connect(self.open(address, to, purpose).await?).await {
+            Ok(connection) => return self.greet(connection, (to, purpose), PROTOCOL).await,
+            Err(error) => HandshakeError::Wire(error.into()),
+        };
+        if self.gate.traffic() == PeerTraffic::Encrypted {
+            return Err(failure);
+        }
+        match Box::pin(self.connect_plainly(address, to, purpose)).await {
+            // The peer knows TLS, so the first connection just broke.
+            Err(HandshakeError::Rejected(Refusal::Plain)) => Err(failure),
+            result => result,
         }
     }
 
-    async fn open(&self, address: &str, to: u64, purpose: Purpose) -> Result<Connection, WireError> {
+    async fn connect_plainly(&self, address: &str, to: u64, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
+        let connection = wire::connection(self.open(address, to, purpose).await?);
+        match self.greet(connection, (to, purpose), PROTOCOL).await {
+            // Builds of the first protocol hang up on any other.
+            Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::RELEASED => {}
+            result => return result,
+        }
+        let connection = wire::connection(self.open(address, to, purpose).await?);
+        self.greet(connection, (to, purpose), FIRST_PROTOCOL).await
+    }
+
+    async fn greet(&self, mut connection: Connection, call: (u64, Purpose), protocol: u16) -> Result<(Connection, Peer), HandshakeError> {
+        let peer = initiate(&mut connection, &self.gate, call, protocol).await?;
+        Ok((connection, peer))
+    }
+
+    async fn open(&self, address: &str, to: u64, purpose: Purpose) -> Result<Stream, WireError> {
         let connecting = async { self.names.connect(to, address).await.map_err(WireError::Io) };
         let stream = wire::within(Duration::from_millis(limits::TCP_CONNECT_MS), connecting).await?;
         let unacknowledged = if purpose == Purpose::Snapshot { limits::SNAPSHOT_STALL_MS } else { limits::UNACKNOWLEDGED_MS };
         tune(&stream, Duration::from_millis(unacknowledged)).map_err(WireError::Io)?;
-        Ok(wire::connection(stream))
+        Ok(stream)
     }
 
     fn outages(&self) -> MutexGuard<'_, BTreeMap<u64, Outage>> {

@@ -5,6 +5,11 @@
 //! its secret and the challenges of both sides. A side checks and records the other only after the other's proof held, and only a proved
 //! verdict stops a refused node. So a stranger can neither spoil the record nor stop a node, and learns no verdict.
 //!
+//! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The proofs cover what each side knows, so nobody
+//! in between can hide that, except by forcing the first protocol at level 0. From [`Level::YEARS`] on only such builds are admitted.
+//!
+//! **Rotation.** A node proves with its own secret and accepts two. So the two sides of a connection may use different secrets.
+//!
 //! **Older copies of a disk.** Each side sends the latest start of the other that it has seen. A disk lists its own starts: if the list
 //! lacks that one, the disk is an older copy, and would vote without the promises that the original made. A count of starts is not enough,
 //! because a copy that was started often enough passes the count of the original. A starting node asks every member that it can reach
@@ -16,23 +21,22 @@
 //! * A copy of a running node's directory that was made after its last start cannot be recognised.
 
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
-use holdfast_inventory::{Incarnation, MemberRecords, NodeId, Stay, codec};
+use holdfast_inventory::{Incarnation, Level, MemberRecords, NodeId, Stay, codec};
 use holdfast_storage::{AdmitError, DiskId, Identity, OwnStarts, Peers, Roster};
 use thiserror::Error;
-use tokio_util::sync::CancellationToken;
 
 use super::hello::{Hello, MAGIC, NodeIdentity, PROTOCOL, Purpose, Refusal, SeenStart, Verdict, Welcome, level_of};
 use super::levels::Levels;
-use super::proof::ClusterKey;
-use crate::Fatal;
+use super::proof::{ClusterKey, ClusterKeys};
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
-use crate::chance;
 use crate::planted::{self, Planted};
 use crate::wire::frame::{Connection, Sequences, WireError, admit, receive, send};
-use crate::wire::link::PeerStarts;
+use crate::wire::link::{Exporter, PeerStarts};
 use crate::wire::sequence::Sequence;
+use crate::{Fatal, PeerTraffic, chance, limits};
 
 /// This node's identity towards its peers, and the rules by which it admits them. Shared by all connections.
 #[derive(Debug)]
@@ -43,7 +47,7 @@ pub(crate) struct Gate {
     start_nonce: u64,
     own_starts: OwnStarts,
     cluster: OnceLock<u128>,
-    key: ClusterKey,
+    keys: ClusterKeys,
     peers: Peers,
     peer_starts: PeerStarts,
     levels: Arc<Levels>,
@@ -76,7 +80,7 @@ pub(crate) enum HandshakeError {
 }
 
 impl Gate {
-    pub(crate) fn new(identity: &Identity, key: ClusterKey, peers: Peers, alarm: Alarm) -> Self {
+    pub(crate) fn new(identity: &Identity, keys: ClusterKeys, peers: Peers, alarm: Alarm) -> Self {
         let cluster = OnceLock::new();
         if let Some(roster) = &identity.cluster {
             cluster.get_or_init(|| roster.cluster.0);
@@ -88,7 +92,7 @@ impl Gate {
             start_nonce: identity.start_nonce,
             own_starts: identity.starts.clone(),
             cluster,
-            key,
+            keys,
             peers,
             peer_starts: PeerStarts::default(),
             levels: Arc::new(Levels::new(identity.level)),
@@ -125,9 +129,27 @@ impl Gate {
         &self.levels
     }
 
-    /// Whether a peer of this protocol can follow what the cluster writes.
-    fn knows_enough(&self, protocol: u16) -> bool {
-        level_of(protocol).is_some_and(|level| level >= self.levels.used())
+    /// Whether this node encrypts its connections.
+    pub(crate) fn traffic(&self) -> PeerTraffic {
+        match (self.keys.is_secret, self.levels.used() >= Level::YEARS) {
+            (false, _) => PeerTraffic::Plain,
+            (true, false) => PeerTraffic::Preferred,
+            (true, true) => PeerTraffic::Encrypted,
+        }
+    }
+
+    pub(crate) fn accepts_other_secret(&self) -> bool {
+        self.keys.other.is_some()
+    }
+
+    /// Refuses a peer of this protocol if it cannot follow what the cluster writes, or knows TLS and does without it.
+    fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
+        let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
+        (self.lacks_tls(connection) && level >= Level::YEARS).then_some(Refusal::Plain)
+    }
+
+    fn lacks_tls(&self, connection: &Connection) -> bool {
+        self.keys.is_secret && connection.get_ref().exporter().is_none() && !planted::is(Planted::FallBackAtLevel)
     }
 
     fn identity(&self) -> NodeIdentity {
@@ -187,30 +209,38 @@ impl Gate {
         blocking(move || gate.check(&peer, purpose)).await.unwrap_or(Some(Refusal::Fault))
     }
 
-    /// Records what an admitted peer knows. The returned token is cancelled when a later start of it says hello. Connections without
-    /// admission are short and need none.
-    fn admitted(&self, peer: &NodeIdentity, protocol: u16, purpose: Purpose) -> Option<CancellationToken> {
+    /// Records what an admitted peer knows, and sets when its connection ends. One without admission is short, and outlasts no start.
+    fn admitted(&self, connection: &mut Connection, peer: &NodeIdentity, protocol: u16, purpose: Purpose) {
         if let Some(level) = level_of(protocol) {
             self.levels.record(peer.node, peer.incarnation, level);
         }
-        purpose.needs_admission().then(|| self.peer_starts.record(peer.node, peer.incarnation))
+        if purpose.needs_admission() {
+            connection.get_mut().end_with(self.peer_starts.record(peer.node, peer.incarnation));
+        }
+        if self.lacks_tls(connection) {
+            connection.get_mut().end_with(self.levels.all_know_tls().clone());
+        }
+        if purpose == Purpose::Snapshot {
+            connection.get_mut().wait_for_records(Duration::from_millis(limits::SNAPSHOT_STALL_MS));
+        }
     }
 
     fn verdict(&self, label: &[u8], transcript: &Transcript, refused: Option<Refusal>) -> Verdict {
-        Verdict { refused, proof: self.key.prove(label, &[&transcript.0, &codec::encode(&refused)]) }
+        Verdict { refused, proof: self.keys.own.prove(label, &[&transcript.0, &codec::encode(&refused)]) }
     }
 
-    /// The frame sequences of the caller and of the called node. Both challenges go in, so no two connections share one.
-    fn sequences(&self, transcript: &Transcript) -> [Sequence; 2] {
-        [b"client frames", b"server frames"].map(|way| Sequence::new(&self.key.prove(way, &[&transcript.0])))
+    /// The frame sequences, each from its sender's key. Both challenges go in, so no two connections share one.
+    fn sequences(&self, [sent, read]: [&[u8]; 2], peer_key: &ClusterKey, transcript: &Transcript) -> Sequences {
+        let peer_key = if planted::is(Planted::SequenceByOwnSecret) { &self.keys.own } else { peer_key };
+        let sequence = |key: &ClusterKey, way: &[u8]| Sequence::new(&key.prove(way, &[&transcript.0]));
+        Sequences { sent: sequence(&self.keys.own, sent), read: sequence(peer_key, read) }
     }
 
-    /// Checks the proof of a verdict, then obeys it: a final refusal stops this node.
-    fn obey(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict, from: u64) -> Result<(), HandshakeError> {
-        if !self.key.verify(label, &[&transcript.0, &codec::encode(&verdict.refused)], &verdict.proof) {
-            return Err(HandshakeError::Secret);
-        }
-        verdict.refused.map_or(Ok(()), |refusal| Err(self.refused(refusal, from)))
+    /// Checks the proof of a verdict, then obeys it: a final refusal stops this node. Returns the key with which the peer proves.
+    fn obey(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict, from: u64) -> Result<&ClusterKey, HandshakeError> {
+        let key = self.keys.maker_of(label, &[&transcript.0, &codec::encode(&verdict.refused)], &verdict.proof);
+        let key = key.ok_or(HandshakeError::Secret)?;
+        verdict.refused.map_or(Ok(key), |refusal| Err(self.refused(refusal, from)))
     }
 
     /// Node `by` refused this one, which stops if the refusal is final.
@@ -222,18 +252,24 @@ impl Gate {
     }
 }
 
-/// Hello and welcome: what both sides sent before the verdicts.
+/// Labels of the two directions.
+const CLIENT_FRAMES: &[u8] = b"client frames";
+const SERVER_FRAMES: &[u8] = b"server frames";
+
+/// What both sides sent before the verdicts, and the TLS connection on which they did.
 struct Transcript(Vec<u8>);
 
 impl Transcript {
-    fn new(hello: &Hello, welcome: &Welcome) -> Self {
-        Self(codec::encode(&(hello, welcome)))
+    fn new(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter>) -> Self {
+        let mut bytes = codec::encode(&(hello, welcome));
+        bytes.extend(exporter.filter(|_| !planted::is(Planted::ProofWithoutExporter)).into_iter().flatten());
+        Self(bytes)
     }
 }
 
-/// The input of a welcome's proof: the hello, and the welcome with zeros in place of the proof.
-fn proved_by_welcome(hello: &Hello, welcome: &Welcome) -> Vec<u8> {
-    Transcript::new(hello, &Welcome { proof: [0; 32], ..welcome.clone() }).0
+/// The input of a welcome's proof: the transcript with zeros in place of that proof.
+fn proved_by_welcome(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter>) -> Vec<u8> {
+    Transcript::new(hello, &Welcome { proof: [0; 32], ..welcome.clone() }, exporter).0
 }
 
 /// The caller's side, with the newest peer protocol that it offers. Afterwards the connection takes full-sized frames.
@@ -243,24 +279,24 @@ pub(crate) async fn initiate(
     (to, purpose): (u64, Purpose),
     protocol: u16,
 ) -> Result<Peer, HandshakeError> {
-    let last_seen = gate.last_seen(to, purpose);
+    let (last_seen, exporter) = (gate.last_seen(to, purpose), connection.get_ref().exporter());
     let hello = Hello { magic: MAGIC, protocol, from: gate.identity(), to, purpose, last_seen, challenge: chance::random() };
     send(connection, &hello).await?;
     let welcome: Welcome = receive(connection).await?;
     if welcome.magic != MAGIC || level_of(welcome.protocol).is_none() || welcome.protocol > protocol {
         return Err(HandshakeError::Rejected(Refusal::Protocol));
     }
-    if !gate.key.verify(b"welcome", &[&proved_by_welcome(&hello, &welcome)], &welcome.proof) {
+    if gate.keys.maker_of(b"welcome", &[&proved_by_welcome(&hello, &welcome, exporter)], &welcome.proof).is_none() {
         return Err(HandshakeError::Secret);
     }
     if !gate.is_own(welcome.last_seen) {
         return Err(gate.refused(Refusal::OlderCopy, to));
     }
-    let transcript = Transcript::new(&hello, &welcome);
+    let transcript = Transcript::new(&hello, &welcome, exporter);
     let refused = if welcome.from.node != to {
         Some(Refusal::WrongNode)
-    } else if !gate.knows_enough(welcome.protocol) {
-        Some(Refusal::Protocol)
+    } else if let Some(refusal) = gate.check_protocol(welcome.protocol, connection) {
+        Some(refusal)
     } else if purpose.needs_admission() && !welcome.ready {
         Some(gate.why_not(&welcome.from))
     } else if !welcome.is_last_seen_own {
@@ -273,9 +309,9 @@ pub(crate) async fn initiate(
         return Err(HandshakeError::Rejected(refusal));
     }
     let verdict: Verdict = receive(connection).await?;
-    gate.obey(b"server", &transcript, &verdict, to)?;
-    let [sent, read] = gate.sequences(&transcript);
-    admit(connection, Sequences { sent, read }, gate.admitted(&welcome.from, welcome.protocol, purpose));
+    let peer_key = gate.obey(b"server", &transcript, &verdict, to)?;
+    admit(connection, gate.sequences([CLIENT_FRAMES, SERVER_FRAMES], peer_key, &transcript));
+    gate.admitted(connection, &welcome.from, welcome.protocol, purpose);
     Ok(Peer { node: to, disk: welcome.from.disk, purpose })
 }
 
@@ -296,15 +332,16 @@ pub(crate) async fn respond(connection: &mut Connection, gate: &Arc<Gate>, ready
         challenge: chance::random(),
         proof: [0; 32],
     };
-    welcome.proof = gate.key.prove(b"welcome", &[&proved_by_welcome(&hello, &welcome)]);
+    let exporter = connection.get_ref().exporter();
+    welcome.proof = gate.keys.own.prove(b"welcome", &[&proved_by_welcome(&hello, &welcome, exporter)]);
     send(connection, &welcome).await?;
-    let transcript = Transcript::new(&hello, &welcome);
+    let transcript = Transcript::new(&hello, &welcome, exporter);
     let verdict: Verdict = receive(connection).await?;
-    gate.obey(b"client", &transcript, &verdict, hello.from.node)?;
+    let peer_key = gate.obey(b"client", &transcript, &verdict, hello.from.node)?;
     let refused = if hello.to != gate.node {
         Some(Refusal::WrongNode)
-    } else if !gate.knows_enough(hello.protocol) {
-        Some(Refusal::Protocol)
+    } else if let Some(refusal) = gate.check_protocol(hello.protocol, connection) {
+        Some(refusal)
     } else if hello.purpose.needs_admission() && !ready {
         Some(Refusal::NotReady)
     } else {
@@ -314,7 +351,7 @@ pub(crate) async fn respond(connection: &mut Connection, gate: &Arc<Gate>, ready
     if let Some(refusal) = refused {
         return Err(HandshakeError::Rejected(refusal));
     }
-    let [read, sent] = gate.sequences(&transcript);
-    admit(connection, Sequences { sent, read }, gate.admitted(&hello.from, hello.protocol, hello.purpose));
+    admit(connection, gate.sequences([SERVER_FRAMES, CLIENT_FRAMES], peer_key, &transcript));
+    gate.admitted(connection, &hello.from, hello.protocol, hello.purpose);
     Ok(Peer { node: hello.from.node, disk: hello.from.disk, purpose: hello.purpose })
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::wire::frame::Message;
 
-/// First bytes of every connection.
+/// First bytes of every hello.
 pub(crate) const MAGIC: [u8; 8] = *b"HOLDFAST";
 
 /// Peer protocol of the builds that know [`Level::RELEASED`] only. They talk to no other.
@@ -138,6 +138,8 @@ pub(crate) enum Refusal {
     Fault,
     /// The member was removed.
     Removed,
+    /// The connection is plain, although both builds know TLS. Older builds never get this.
+    Plain,
 }
 
 impl Refusal {
@@ -163,7 +165,7 @@ impl Refusal {
                 "this node was removed from the cluster, for ever: to use the machine again, join it with an empty directory and a new id"
             }
             Refusal::Protocol => "the cluster uses what this build does not know: start the build that the other nodes run",
-            Refusal::WrongNode | Refusal::WrongCluster | Refusal::NotReady => self.of_peer(),
+            Refusal::WrongNode | Refusal::WrongCluster | Refusal::NotReady | Refusal::Plain => self.of_peer(),
         })
     }
 
@@ -179,6 +181,7 @@ impl Refusal {
             Refusal::NotReady => "it is still starting",
             Refusal::Fault => "this node could not record it on disk",
             Refusal::Removed => "it was removed from the cluster",
+            Refusal::Plain => "the connection is not encrypted, although both nodes can encrypt it",
         }
     }
 }

@@ -1,19 +1,21 @@
 //! The [`Level`] that the cluster uses, and the newest level that each member's build knows.
 //!
 //! A hello names the newest level of its build by its protocol version. The leader raises the level only when every member has said hello
-//! with a build that knows it. From then on this node admits no older build.
+//! with a build that knows it. From then on this node admits no older build. At [`Level::YEARS`] that ends plain traffic.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use holdfast_inventory::Level;
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 /// Shared by all connections of a node.
 #[derive(Debug)]
 pub(crate) struct Levels {
     used: watch::Sender<Level>,
     known: Mutex<BTreeMap<u64, Known>>,
+    all_know_tls: CancellationToken,
 }
 
 /// What the latest start of a member knows.
@@ -26,7 +28,9 @@ struct Known {
 impl Levels {
     /// `used` is the level that the data directory has recorded.
     pub(crate) fn new(used: Level) -> Self {
-        Self { used: watch::Sender::new(used), known: Mutex::default() }
+        let levels = Self { used: watch::Sender::new(used), known: Mutex::default(), all_know_tls: CancellationToken::new() };
+        levels.raise(used);
+        levels
     }
 
     /// The level of the cluster, as far as this node has applied the log.
@@ -45,6 +49,14 @@ impl Levels {
             *used = to.max(*used);
             is_higher
         });
+        if to >= Level::YEARS {
+            self.all_know_tls.cancel();
+        }
+    }
+
+    /// Cancelled once the cluster admits only builds that know TLS.
+    pub(crate) fn all_know_tls(&self) -> &CancellationToken {
+        &self.all_know_tls
     }
 
     /// Records what start `incarnation` of a member knows. A connection may say less than another one of the same start: after a broken hello

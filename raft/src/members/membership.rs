@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{LogIndex, NodeId};
+use holdfast_inventory::{LogIndex, Millis, NodeId};
 use openraft::{Instant, RaftMetrics};
 
 use crate::MemberStatus;
+use crate::entry_ages::EntryAges;
 use crate::types::{TypeConfig, log_index};
 
-/// The members, each with what the leader knows about it.
-pub(crate) fn status(metrics: &RaftMetrics<TypeConfig>) -> BTreeMap<NodeId, MemberStatus> {
+/// The members, each with what the leader knows about it. The leader has led for `tenure`.
+pub(crate) fn status(metrics: &RaftMetrics<TypeConfig>, ages: &EntryAges, tenure: Millis) -> BTreeMap<NodeId, MemberStatus> {
     let membership = metrics.membership_config.membership();
     let voters: Vec<u64> = membership.voter_ids().collect();
     let one = |(id, node): (&u64, &crate::PeerNode)| {
@@ -18,11 +19,19 @@ pub(crate) fn status(metrics: &RaftMetrics<TypeConfig>) -> BTreeMap<NodeId, Memb
         let matched = replication.map(|at| at.as_ref().map_or(LogIndex(0), log_index));
         let last = metrics.last_log_index.map_or(0, |index| index + 1);
         let responded = metrics.heartbeat.as_ref().and_then(|members| members.get(id)).and_then(Option::as_ref);
+        let lag_ms = |matched: LogIndex| match matched.0 {
+            // The member may have anything but this leader's own first entry.
+            0 => tenure.0,
+            // openraft counts from 0, so this is its index of the next entry.
+            next if next < last => u64::try_from(ages.age(next).as_millis()).unwrap_or(u64::MAX),
+            _ => 0,
+        };
         let status = MemberStatus {
             node: node.clone(),
             voter: voters.contains(id),
             matched,
             lag: matched.map(|matched| last.saturating_sub(matched.0)),
+            lag_ms: matched.map(lag_ms),
             last_heard_ms: responded.map(|at| elapsed_ms(&**at)),
         };
         (NodeId(*id), status)

@@ -5,7 +5,7 @@
 //! | `bootstrap` | how the members of a new cluster agree on its roster |
 //! | `founding` | the first entries of a new cluster: its parameters and its level |
 //! | `hello`, `proof`, `handshake` | the messages of the hello; proof of the shared secret; the exchange and its checks |
-//! | `dial`, `contacts` | outgoing connections: TCP, then the hello; the result of the last attempt to reach each peer |
+//! | `dial`, `contacts` | outgoing connections: TCP, TLS, then the hello; the result of the last attempt to reach each peer |
 //! | `join` | how a new node gets its member record |
 //! | `levels` | what the cluster uses, and what each member's build knows |
 //! | `roll` | the members as this node knows them |
@@ -26,8 +26,12 @@ pub(crate) mod join;
 mod level_tests;
 mod levels;
 pub(crate) mod membership;
+#[cfg(test)]
+pub(crate) mod pair;
 mod proof;
 mod roll;
+#[cfg(test)]
+mod tls_tests;
 
 pub(crate) use contacts::{Contact, Contacts};
 pub(crate) use dial::Dialer;
@@ -38,5 +42,5 @@ pub(crate) use hello::{FIRST_PROTOCOL, MAGIC, NodeIdentity, SeenStart};
 pub(crate) use hello::{Hello, Verdict, Welcome};
 pub(crate) use hello::{Purpose, Refusal};
 pub(crate) use levels::Levels;
-pub(crate) use proof::ClusterKey;
+pub(crate) use proof::ClusterKeys;
 pub(crate) use roll::{Known, Roll};

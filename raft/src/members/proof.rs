@@ -1,9 +1,30 @@
 //! Proof that a peer knows the cluster secret: HMAC-SHA-256 over the whole hello, with the challenges of both sides, so that a recorded
-//! proof is worthless. It authenticates the hello, not the frames after it: run peer traffic on a network of its own, or put TLS below it
-//! where others can alter packets.
+//! proof is worthless. With TLS it also covers the exporter value, and so authenticates every frame after the hello.
+//!
+//! Any caller gets a proof, against which it can try guesses at home. So the secret must be random.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
+
+/// The key with which this node proves, and the one that it also accepts during a rotation.
+#[derive(Debug)]
+pub(crate) struct ClusterKeys {
+    pub(crate) own: ClusterKey,
+    pub(crate) other: Option<ClusterKey>,
+    /// False if the cluster has no secret, so that anybody can prove.
+    pub(crate) is_secret: bool,
+}
+
+impl ClusterKeys {
+    pub(crate) fn new(name: &str, secret: &str, other: Option<&str>) -> Self {
+        Self { own: ClusterKey::new(name, secret), other: other.map(|other| ClusterKey::new(name, other)), is_secret: !secret.is_empty() }
+    }
+
+    /// The accepted key that made `proof`.
+    pub(crate) fn maker_of(&self, label: &[u8], parts: &[&[u8]], proof: &[u8; 32]) -> Option<&ClusterKey> {
+        std::iter::once(&self.own).chain(&self.other).find(|key| key.verify(label, parts, proof))
+    }
+}
 
 /// A key made of the cluster's name and secret. Its `Debug` output hides it.
 #[derive(Clone)]

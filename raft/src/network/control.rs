@@ -7,6 +7,7 @@ use tokio::time::Instant;
 use super::spares::Spares;
 use crate::limits;
 use crate::members::{HandshakeError, Purpose};
+use crate::planted::{self, Planted};
 use crate::wire::{self, ControlRequest, ControlResponse, WireError};
 
 /// Sends a request and waits for the response. After a timeout, or if the future is dropped, the connection is closed: a late response
@@ -26,6 +27,9 @@ pub(super) async fn request(spares: &Spares, to: u64, address: &str, request: &C
         }
         Err(error) => {
             spares.discard(to);
+            if planted::is(Planted::CountLateResponse) {
+                spares.put(to, Purpose::Control, connection);
+            }
             let error = error.into();
             spares.dialer.report_failure(to, &error);
             Err(error)
@@ -41,5 +45,64 @@ fn refusal(request: &ControlRequest, response: &ControlResponse) -> Option<&'sta
             Some(if has_more { "has a longer log" } else { "follows another leader or candidate" })
         }
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::raft::AppendEntriesRequest;
+    use tokio::time::{advance, pause, resume};
+
+    use super::*;
+    use crate::members::pair::Pair;
+    use crate::types::{TypeConfig, Vote};
+    use crate::wire::{Appended, Connection};
+
+    async fn heartbeat(spares: &Spares) -> Result<ControlResponse, HandshakeError> {
+        let vote = Vote::new_committed(1, 1);
+        let empty = AppendEntriesRequest::<TypeConfig> { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
+        Box::pin(request(spares, 2, "", &ControlRequest::Append((&empty).into()))).await
+    }
+
+    async fn is_asked(connection: &mut Connection) -> bool {
+        wire::receive::<ControlRequest>(connection).await.is_ok()
+    }
+
+    #[tokio::test]
+    async fn a_late_response_confirms_no_later_heartbeat() {
+        let pair = Pair::new();
+        let (dialer, listener) = pair.dialer().await;
+        let spares = Spares::new(dialer);
+        let silent = async {
+            let mut connection = pair.answer(&listener).await.unwrap();
+            assert!(is_asked(&mut connection).await);
+            pause();
+            advance(Duration::from_millis(limits::CONTROL_RESPONSE_MS + 10)).await;
+            resume();
+            connection
+        };
+        let (first, mut old) = tokio::join!(heartbeat(&spares), Box::pin(silent));
+        assert!(first.is_err());
+
+        // The follower confirmed the first heartbeat, and has stopped since.
+        let follower = async {
+            if is_asked(&mut old).await {
+                return wire::send(&mut old, &ControlResponse::Appended(Appended::Matched(None))).await.unwrap();
+            }
+            let mut new = pair.answer(&listener).await.unwrap();
+            assert!(is_asked(&mut new).await);
+            wire::send(&mut new, &ControlResponse::Stopped).await.unwrap();
+        };
+        let (second, ()) = tokio::join!(heartbeat(&spares), Box::pin(follower));
+        assert!(matches!(second, Ok(ControlResponse::Stopped)), "the late response counted: {second:?}");
+    }
+
+    #[cfg(feature = "planted-bugs")]
+    #[test]
+    #[ignore = "plants a bug in the whole process, and runs alone"]
+    fn a_planted_bug_of_heartbeats_is_caught() {
+        let test = a_late_response_confirms_no_later_heartbeat as fn();
+        let bugs = [(Planted::CountLateResponse, test, "the late response counted")];
+        assert_eq!(holdfast_inventory::planted::not_caught(planted::plant, &bugs), []);
     }
 }

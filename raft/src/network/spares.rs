@@ -1,6 +1,6 @@
 //! Idle connections to peers, ready for use.
 //!
-//! A new connection costs three round trips, and the first one after a start also syncs a file on both nodes. A failover needs three in a
+//! A new connection costs four round trips with TLS, and the first one after a start also syncs a file on both nodes. A failover needs three in a
 //! row: for the votes, for the entries, and for the batches. So each voter keeps a spare of each kind to every other voter. A connection
 //! that has done its work returns here.
 

@@ -21,7 +21,7 @@ use crate::members::{Dialer, Gate, HandshakeError, Peer, Purpose, respond};
 use crate::net::{Listener, Names, Source, Stream, tune};
 use crate::stores::Stores;
 use crate::sync_times::SyncTimes;
-use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, WireError};
+use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, Tls, WireError};
 use crate::{MemberError, Service, Timing, limits};
 
 /// Answers requests about the members, once the node runs.
@@ -44,6 +44,7 @@ pub(crate) struct Running {
 pub(crate) struct Host {
     pub(crate) gate: Arc<Gate>,
     names: Arc<Names>,
+    tls: Tls,
     pub(crate) service: Arc<dyn Service>,
     pub(crate) orders: OrderLog,
     pub(crate) snapshots: Snapshots,
@@ -62,6 +63,7 @@ impl Host {
         Self {
             gate: Arc::clone(&dialer.gate),
             names: Arc::clone(&dialer.names),
+            tls: dialer.tls.clone(),
             service,
             orders: stores.orders.clone(),
             snapshots: stores.snapshots.clone(),
@@ -116,11 +118,13 @@ async fn accept(listener: Listener, host: &Arc<Host>, connections: &mut JoinSet<
 
 async fn serve_connection(stream: Stream, source: Source, host: &Arc<Host>) -> Result<(), HandshakeError> {
     tune(&stream, Duration::from_millis(limits::UNACKNOWLEDGED_MS)).map_err(WireError::Io)?;
-    let mut connection = wire::connection(stream);
-    let is_ready = host.running.get().is_some();
-    let hello = wire::within(Duration::from_millis(limits::CONNECT_MS), respond(&mut connection, &host.gate, is_ready));
-    let Some(peer) = host.stopping.run_until_cancelled(hello).await else { return Ok(()) };
-    let peer = peer?;
+    let hello = wire::within(Duration::from_millis(limits::CONNECT_MS), async {
+        let mut connection = host.tls.accept(stream).await.map_err(WireError::Io)?;
+        let peer = respond(&mut connection, &host.gate, host.running.get().is_some()).await?;
+        Ok::<_, HandshakeError>((connection, peer))
+    });
+    let Some(greeted) = host.stopping.run_until_cancelled(hello).await else { return Ok(()) };
+    let (connection, peer) = greeted?;
     if peer.purpose.needs_admission() {
         host.names.saw(peer.node, source);
     }

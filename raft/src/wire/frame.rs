@@ -14,7 +14,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tokio_util::codec::{Decoder, Encoder, Framed};
-use tokio_util::sync::CancellationToken;
 
 use super::link::Link;
 use super::sequence::Sequence;
@@ -134,16 +133,18 @@ impl From<CodecError> for WireError {
     }
 }
 
-/// Frames on a new connection. Until [`admit`], none may be longer than a hello.
+/// Frames on a new plain connection.
 pub(crate) fn connection(stream: Stream) -> Connection {
-    Framed::new(Link::new(stream), FrameCodec { max_bytes: limits::MAX_HELLO_BYTES, sequences: None })
+    over(Link::new(stream))
 }
 
-/// Allows full-sized frames after the hello, and numbers them. The connection ends when `replaced` is cancelled.
-pub(crate) fn admit(connection: &mut Connection, sequences: Sequences, replaced: Option<CancellationToken>) {
-    if let Some(replaced) = replaced {
-        connection.get_mut().end_with(replaced);
-    }
+/// Frames on a new link. Until [`admit`], none may be longer than a hello.
+pub(super) fn over(link: Link) -> Connection {
+    Framed::new(link, FrameCodec { max_bytes: limits::MAX_HELLO_BYTES, sequences: None })
+}
+
+/// Allows full-sized frames after the hello, and numbers them.
+pub(crate) fn admit(connection: &mut Connection, sequences: Sequences) {
     *connection.codec_mut() = FrameCodec { max_bytes: limits::MAX_FRAME_BYTES, sequences: Some(sequences) };
     connection.set_backpressure_boundary(limits::WRITE_BUFFER_BYTES);
 }

@@ -1,4 +1,4 @@
-//! A socket that closes when its peer has restarted.
+//! A socket, plain or with TLS, that closes when its peer has restarted.
 //!
 //! A machine that loses power closes no connection. A node that waits for a response would wait until the operating system gives up, some
 //! seconds, or for as long as installing a snapshot may take. Meanwhile the peer is back and gets no entries. The hello of a later start
@@ -11,10 +11,13 @@ use std::io;
 use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio_rustls::TlsStream;
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
+use super::records::Records;
 use crate::net::Stream;
 
 /// The latest start of each peer, since this node started.
@@ -55,52 +58,95 @@ impl PeerStarts {
     }
 }
 
+/// A value that both ends of one TLS connection have, and no other connection has.
+pub(crate) type Exporter = [u8; 32];
+
 /// One end of a connection.
 pub(crate) struct Link {
-    stream: Stream,
-    /// None until the hello is complete.
-    replaced: Option<Pin<Box<WaitForCancellationFutureOwned>>>,
+    transport: Transport,
+    /// Each of these ends the connection. Empty until the hello is complete.
+    ends: Vec<Pin<Box<WaitForCancellationFutureOwned>>>,
 }
+
+enum Transport {
+    Plain(Stream),
+    Tls(Box<TlsStream<Records<Stream>>>, Exporter),
+}
+
+trait Socket: AsyncRead + AsyncWrite + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> Socket for T {}
 
 impl Link {
     pub(crate) fn new(stream: Stream) -> Self {
-        Self { stream, replaced: None }
+        Self { transport: Transport::Plain(stream), ends: Vec::new() }
     }
 
-    /// Once `replaced` is cancelled, reads and writes fail as if the peer had reset the connection.
-    pub(crate) fn end_with(&mut self, replaced: CancellationToken) {
-        self.replaced = Some(Box::pin(replaced.cancelled_owned()));
+    pub(super) fn encrypted(stream: TlsStream<Records<Stream>>, exporter: Exporter) -> Self {
+        Self { transport: Transport::Tls(Box::new(stream), exporter), ends: Vec::new() }
     }
 
-    fn poll_replaced(&mut self, cx: &mut Context<'_>) -> bool {
-        self.replaced.as_mut().is_some_and(|replaced| replaced.as_mut().poll(cx).is_ready())
+    /// None if the connection is plain.
+    pub(crate) fn exporter(&self) -> Option<Exporter> {
+        match &self.transport {
+            Transport::Plain(_) => None,
+            Transport::Tls(_, exporter) => Some(*exporter),
+        }
+    }
+
+    /// Once `end` is cancelled, reads and writes fail as if the peer had reset the connection.
+    pub(crate) fn end_with(&mut self, end: CancellationToken) {
+        self.ends.push(Box::pin(end.cancelled_owned()));
+    }
+
+    /// Waits this long for the rest of a TLS record, where a new connection would cost more.
+    pub(crate) fn wait_for_records(&mut self, patience: Duration) {
+        if let Transport::Tls(tls, _) = &mut self.transport {
+            tls.get_mut().0.patience = patience;
+        }
+    }
+
+    /// Polls the socket, and fails instead of waiting if the connection has been ended.
+    fn poll_socket<T>(
+        &mut self,
+        cx: &mut Context<'_>,
+        poll: impl FnOnce(Pin<&mut dyn Socket>, &mut Context<'_>) -> Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        let socket: &mut dyn Socket = match &mut self.transport {
+            Transport::Plain(stream) => stream,
+            Transport::Tls(tls, _) => &mut **tls,
+        };
+        let polled = poll(Pin::new(socket), cx);
+        if polled.is_pending() && self.ends.iter_mut().any(|end| end.as_mut().poll(cx).is_ready()) {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
+        }
+        polled
     }
 }
 
-fn reset<T>() -> Poll<io::Result<T>> {
-    Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()))
+#[allow(clippy::redundant_closure_for_method_calls, reason = "a path to a method of `dyn Socket` has one lifetime, the closure any")]
+impl AsyncWrite for Link {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        self.poll_socket(cx, |socket, cx| socket.poll_write(cx, bytes))
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.poll_socket(cx, |socket, cx| socket.poll_flush(cx))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.poll_socket(cx, |socket, cx| socket.poll_shutdown(cx))
+    }
 }
 
 impl AsyncRead for Link {
     /// Returns the bytes that have arrived before it reports the reset.
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, into: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let read = Pin::new(&mut self.stream).poll_read(cx, into);
-        if read.is_pending() && self.poll_replaced(cx) { reset() } else { read }
-    }
-}
-
-impl AsyncWrite for Link {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut self.stream).poll_write(cx, bytes);
-        if written.is_pending() && self.poll_replaced(cx) { reset() } else { written }
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(cx)
+        match self.poll_socket(cx, |socket, cx| socket.poll_read(cx, into)) {
+            // A dropped connection sends no `close_notify`. It needs none: frames have lengths, and an end never counts as a response.
+            Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => Poll::Ready(Ok(())),
+            read => read,
+        }
     }
 }
 
@@ -134,7 +180,7 @@ mod tests {
         assert_eq!(old.read_u8().await.unwrap_err().kind(), io::ErrorKind::ConnectionReset, "its other end is open and silent");
         answering.write_all(b"a").await.unwrap();
         assert_eq!(new.read_u8().await.unwrap(), b'a');
-        let waiting = tokio::time::timeout(std::time::Duration::from_millis(20), other.read_u8());
+        let waiting = tokio::time::timeout(Duration::from_millis(20), other.read_u8());
         assert!(waiting.await.is_err(), "another peer's connection stays open");
     }
 

@@ -1,9 +1,11 @@
-//! The messages of peer connections, and the frames that carry them. `members` builds the hello on top of it.
+//! The messages of peer connections, the frames that carry them, and TLS below those. `members` builds the hello on top of it.
 
 pub(crate) mod frame;
 pub(crate) mod link;
 mod message;
+mod records;
 pub(crate) mod sequence;
+mod tls;
 
 #[cfg(test)]
 pub(crate) use frame::framed;
@@ -11,3 +13,4 @@ pub(crate) use frame::{Connection, WireError, connection, pack, receive, send, u
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) use frame::{Message, seal};
 pub(crate) use message::*;
+pub(crate) use tls::Tls;

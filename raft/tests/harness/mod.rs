@@ -82,6 +82,7 @@ pub struct Cluster {
     pub dirs: BTreeMap<NodeId, TempDir>,
     pub running: BTreeMap<NodeId, Running>,
     pub secret: String,
+    pub other_secret: Option<String>,
     /// Level 0 unless a test asks for more, so that the level has to rise.
     pub founding_level: Level,
     pub timing: Timing,
@@ -104,6 +105,7 @@ impl Cluster {
             dirs: (1..=size).map(|id| (NodeId(id), tempfile::tempdir().unwrap())).collect(),
             running: BTreeMap::new(),
             secret: "a secret for tests".into(),
+            other_secret: None,
             founding_level: Level::RELEASED,
             timing: CALM,
             snapshots: SnapshotPolicy::default(),
@@ -165,6 +167,7 @@ impl Cluster {
             founding_level: self.founding_level,
             cluster_name: "test".into(),
             cluster_secret: self.secret.clone(),
+            other_secret: self.other_secret.clone(),
             timing: self.timing,
             snapshots: self.snapshots,
         }

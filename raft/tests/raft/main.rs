@@ -8,6 +8,7 @@
 mod harness;
 
 mod identity;
+mod links;
 mod lost_members;
 mod member_storm;
 mod members;

@@ -20,6 +20,12 @@ pub struct ClusterSection {
     /// File that contains the secret, relative to the configuration file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret_file: Option<PathBuf>,
+    /// File with a second secret that the node accepts from its peers, relative to the configuration file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub other_secret_file: Option<PathBuf>,
+    /// The text of that file, once the configuration is loaded. It is no key.
+    #[serde(skip)]
+    pub other_secret: Option<ClusterSecret>,
     /// Listen on this address instead of the host in the member's addresses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bind_host: Option<IpAddr>,
@@ -27,7 +33,7 @@ pub struct ClusterSection {
 
 impl Default for ClusterSection {
     fn default() -> Self {
-        Self { name: "holdfast".into(), secret: None, secret_file: None, bind_host: None }
+        Self { name: "holdfast".into(), secret: None, secret_file: None, other_secret_file: None, other_secret: None, bind_host: None }
     }
 }
 

@@ -19,6 +19,11 @@ impl Config {
         if let Some(secret) = outside_secret(&config, file)? {
             config.cluster.secret = Some(secret);
         }
+        if let Some(named) = &config.cluster.other_secret_file {
+            let unreadable = |error| Flaw::new("cluster.other_secret_file", format!("{} cannot be read: {error}", named.display()));
+            let other = text::read(&beside(file, named)).map_err(|error| unreadable(error).in_file(file))?;
+            config.cluster.other_secret = Some(ClusterSecret::new(other.trim_end()));
+        }
         for named in [&mut config.access.secret_file, &mut config.tls.certificate, &mut config.tls.key].into_iter().flatten() {
             *named = beside(file, named);
         }

@@ -37,6 +37,7 @@ fn the_reference_file_explains_every_key_and_no_other() {
     config.members.truncate(1);
     config.cluster.secret = Some(ClusterSecret::new("at least sixteen bytes"));
     config.cluster.secret_file = Some("cluster.secret".into());
+    config.cluster.other_secret_file = Some("other.secret".into());
     (config.tls.certificate, config.tls.key) = (Some("cert.pem".into()), Some("key.pem".into()));
     config.cluster.bind_host = Some([0, 0, 0, 0].into());
     config.access.secret_file = Some("access.secret".into());
@@ -161,6 +162,30 @@ fn the_secret_may_be_in_a_file_of_its_own_and_has_a_least_length() {
     assert!(message.ends_with("cluster.secret: must be 16 bytes or longer; it has 5"), "{message}");
     fs::remove_file(directory.path().join("cluster.secret")).unwrap();
     assert!(Config::load(&file).unwrap_err().to_string().contains("cluster.secret: cannot be read"));
+}
+
+#[test]
+fn the_other_secret_is_a_second_one_from_a_file() {
+    let other = with("#other_secret_file", "other_secret_file");
+    let load = |text: &str, secret: Option<&str>| {
+        let (directory, file) = write_config(text);
+        if let Some(secret) = secret {
+            fs::write(directory.path().join("other.secret"), secret).unwrap();
+        }
+        Config::load(&file).map(|config| config.cluster.other_secret.unwrap()).map_err(|error| error.to_string())
+    };
+    let both = other.replacen("#secret =", "secret =", 1);
+    assert_eq!(load(&both, Some("0123456789abcdef\n")).unwrap().reveal(), "0123456789abcdef");
+    for (text, secret, reason) in [
+        (&both, None, "other.secret cannot be read"),
+        (&both, Some("\n"), "must be 16 bytes or longer; it has 0"),
+        (&both, Some("at least sixteen bytes"), "has the cluster secret itself"),
+        (&other, Some("0123456789abcdef"), "needs a cluster secret"),
+    ] {
+        let message = load(text, secret).unwrap_err();
+        assert!(message.contains(&format!("cluster.other_secret_file: {reason}")), "{message}");
+    }
+    assert!(parse(&with("#other_secret_file", "other_secret")).is_err(), "the secret itself is no key");
 }
 
 #[test]

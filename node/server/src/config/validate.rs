@@ -46,11 +46,20 @@ fn has_unseen_end(text: &str) -> bool {
     text.starts_with(is_unseen) || text.ends_with(is_unseen)
 }
 
-/// Checks the secret, wherever it came from.
+/// Checks the secrets, wherever they came from.
 pub(super) fn secret(config: &Config) -> Checked {
-    match &config.cluster.secret {
-        Some(secret) if secret.reveal().len() < MIN_SECRET_BYTES => {
-            refuse("cluster.secret", format!("must be {MIN_SECRET_BYTES} bytes or longer; it has {}", secret.reveal().len()))
+    const OTHER: &str = "cluster.other_secret_file";
+    let (own, other) = (config.cluster.secret.as_ref(), config.cluster.other_secret.as_ref());
+    for (key, secret) in [("cluster.secret", own), (OTHER, other)] {
+        if let Some(bytes) = secret.map(|secret| secret.reveal().len()).filter(|bytes| *bytes < MIN_SECRET_BYTES) {
+            return refuse(key, format!("must be {MIN_SECRET_BYTES} bytes or longer; it has {bytes}"));
+        }
+    }
+    match (own, other) {
+        (None, Some(_)) => refuse(OTHER, "needs a cluster secret beside it: set cluster.secret_file, or remove this key"),
+        // The next step of a rotation would lock this node out.
+        (Some(own), Some(other)) if own == other => {
+            refuse(OTHER, "has the cluster secret itself: name the other secret, or remove this key")
         }
         _ => Ok(()),
     }

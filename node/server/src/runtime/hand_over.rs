@@ -96,8 +96,14 @@ mod tests {
     use super::*;
 
     fn status(written: u64, committed: u64) -> RaftStatus {
-        let member =
-            MemberStatus { node: PeerNode::default(), voter: true, matched: Some(LogIndex(written)), lag: None, last_heard_ms: None };
+        let member = MemberStatus {
+            node: PeerNode::default(),
+            voter: true,
+            matched: Some(LogIndex(written)),
+            lag: None,
+            lag_ms: None,
+            last_heard_ms: None,
+        };
         let at = LogIndex(committed);
         RaftStatus {
             state: RaftRole::Leader,

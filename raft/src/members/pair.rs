@@ -1,0 +1,98 @@
+//! Two members of one cluster, for the tests of their connections.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use holdfast_inventory::NodeId;
+use holdfast_storage::{ClusterId, DataDir, OpenMode, Roster};
+use tempfile::TempDir;
+use tokio::net::{TcpListener, TcpStream};
+
+use super::dial::Dialer;
+use super::handshake::{Gate, HandshakeError, Peer, initiate, respond};
+use super::hello::Purpose;
+use super::proof::ClusterKeys;
+use crate::alarm::Alarm;
+use crate::wire::{self, Connection, Tls, WireError};
+
+/// The secret with which a node proves, and the other one that it accepts.
+pub(crate) type Secrets = (&'static str, Option<&'static str>);
+
+/// Nodes 1 and 2, whose disks exist as long as this does.
+pub(crate) struct Pair {
+    pub(crate) gates: [Arc<Gate>; 2],
+    _disks: [TempDir; 2],
+}
+
+impl Pair {
+    pub(crate) fn new() -> Self {
+        Self::with([("a secret of some length", None); 2])
+    }
+
+    pub(crate) fn with(secrets: [Secrets; 2]) -> Self {
+        let disks = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+        let dirs = disks.each_ref().map(|disk| DataDir::open(disk.path(), OpenMode::Create).unwrap());
+        let mut nodes = [1, 2].map(NodeId).into_iter().zip(&dirs).map(|(node, dir)| dir.start(node).unwrap()).collect::<Vec<_>>();
+        let members: BTreeMap<_, _> = nodes.iter().map(|identity| (identity.node, identity.disk)).collect();
+        let roster = Roster { cluster: ClusterId(9), members };
+        let mut gates = nodes.iter_mut().zip(&dirs).zip(secrets).map(|((identity, dir), (own, other))| {
+            dir.set_roster(identity, roster.clone()).unwrap();
+            Arc::new(Gate::new(identity, ClusterKeys::new("test", own, other), dir.peers(identity).unwrap(), Alarm::new()))
+        });
+        Self { gates: [gates.next().unwrap(), gates.next().unwrap()], _disks: disks }
+    }
+
+    /// Node 1 calls node 2 and offers `protocol`.
+    pub(crate) async fn hello(&self, [near, far]: &mut [Connection; 2], protocol: u16) -> [Result<Peer, HandshakeError>; 2] {
+        let [own, other] = &self.gates;
+        // Each side hangs up when its hello fails.
+        let ended = async |connection: &mut Connection, result: Result<Peer, HandshakeError>| {
+            if result.is_err() {
+                drop(futures_util::SinkExt::close(connection).await);
+            }
+            result
+        };
+        let calling = async {
+            let result = initiate(near, own, (2, Purpose::Control), protocol).await;
+            ended(near, result).await
+        };
+        let answering = async {
+            let result = respond(far, other, true).await;
+            ended(far, result).await
+        };
+        tokio::join!(Box::pin(calling), Box::pin(answering)).into()
+    }
+
+    /// The dialer of node 1, and the listener at which it looks for node 2.
+    pub(crate) async fn dialer(&self) -> (Dialer, TcpListener) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let addresses = [(2, listener.local_addr().unwrap().to_string())].into();
+        (Dialer::new(Arc::clone(&self.gates[0]), Tls::new().unwrap(), Arc::default(), addresses), listener)
+    }
+
+    /// Node 2 takes the next connection.
+    pub(crate) async fn answer(&self, listener: &TcpListener) -> Result<Connection, HandshakeError> {
+        let stream = listener.accept().await.unwrap().0;
+        let mut connection = Tls::new().unwrap().accept(stream).await.map_err(WireError::Io)?;
+        respond(&mut connection, &self.gates[1], true).await?;
+        Ok(connection)
+    }
+}
+
+async fn sockets() -> [TcpStream; 2] {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let (near, far) = tokio::join!(TcpStream::connect(listener.local_addr().unwrap()), listener.accept());
+    [near.unwrap(), far.unwrap().0]
+}
+
+/// Both ends of a plain connection, the caller's first.
+pub(crate) async fn plain() -> [Connection; 2] {
+    sockets().await.map(wire::connection)
+}
+
+/// The same with TLS.
+pub(crate) async fn encrypted() -> [Connection; 2] {
+    let ([near, far], tls) = (sockets().await, Tls::new().unwrap());
+    let (near, far) = tokio::join!(tls.connect(near), tls.accept(far));
+    [near.unwrap(), far.unwrap()]
+}

@@ -1,0 +1,150 @@
+//! TLS 1.3 between nodes. It encrypts, and authenticates nobody: the hello does that.
+//!
+//! The called node presents a raw key that it made at its start, and the caller accepts any. Both then put the connection's exporter value
+//! (RFC 9266) into every proof of the hello. A relay that ends TLS has another value towards each side, so no proof holds. So the cluster
+//! secret is the only credential, and no certificate expires.
+//!
+//! There is one cipher suite, one group and one signature scheme, and no resumption. Every message of the handshake then has a fixed length,
+//! and a simulation repeats its schedule although the bytes are random.
+
+use std::io;
+use std::sync::Arc;
+
+use rustls::client::Resumption;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls13_signature_with_raw_key};
+use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
+use rustls::server::AlwaysResolvesServerRawPublicKeys;
+use rustls::sign::CertifiedKey;
+use rustls::{ClientConfig, ConnectionCommon, DigitallySignedStruct, Error, ServerConfig, SignatureScheme, version};
+use tokio::io::AsyncReadExt;
+use tokio_rustls::{TlsAcceptor, TlsConnector};
+
+use super::frame::{Connection, connection, over};
+use super::link::{Exporter, Link};
+use super::records::Records;
+use crate::net::Stream;
+use crate::{chance, limits};
+
+/// The first byte of TLS. A plain connection begins with the length of its hello, which is between 23 and 255 bytes.
+const HANDSHAKE: u8 = 0x16;
+
+/// What precedes the 32 bytes of an Ed25519 key in PKCS #8 (RFC 8410).
+const KEY_HEAD: [u8; 16] = [0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20];
+
+/// Both sides of TLS, with this start's key; cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Tls {
+    connector: TlsConnector,
+    acceptor: TlsAcceptor,
+}
+
+impl std::fmt::Debug for Tls {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Tls").finish_non_exhaustive()
+    }
+}
+
+impl Tls {
+    /// Makes a new key.
+    pub(crate) fn new() -> Result<Self, Error> {
+        let provider = Arc::new(CryptoProvider {
+            cipher_suites: vec![ring::cipher_suite::TLS13_AES_128_GCM_SHA256],
+            kx_groups: vec![ring::kx_group::X25519],
+            ..ring::default_provider()
+        });
+        let seed: [u8; 32] = chance::random();
+        let key = ring::sign::any_eddsa_type(&PrivatePkcs8KeyDer::from([&KEY_HEAD[..], &seed[..]].concat()))?;
+        let public = key.public_key().ok_or_else(|| Error::General("the key has no public part".into()))?.to_vec();
+        let presented = AlwaysResolvesServerRawPublicKeys::new(Arc::new(CertifiedKey::new(vec![public.into()], key)));
+        let mut server = ServerConfig::builder_with_provider(Arc::clone(&provider))
+            .with_protocol_versions(&[&version::TLS13])?
+            .with_no_client_auth()
+            .with_cert_resolver(Arc::new(presented));
+        server.send_tls13_tickets = 0;
+        let verifier = Arc::new(AnyKey(provider.signature_verification_algorithms));
+        let mut client = ClientConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[&version::TLS13])?
+            .dangerous()
+            .with_custom_certificate_verifier(verifier)
+            .with_no_client_auth();
+        client.resumption = Resumption::disabled();
+        client.enable_sni = false;
+        Ok(Self { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
+    }
+
+    /// The caller's handshake. An older build hangs up on it.
+    pub(crate) async fn connect(&self, stream: Stream) -> io::Result<Connection> {
+        let name = ServerName::try_from("holdfast").map_err(io::Error::other)?;
+        // Boxed, because the state of TLS would enlarge every future that dials.
+        let mut tls = Box::pin(self.connector.connect(name, Records::new(stream, &[]))).await.map_err(|error| failed(&error))?;
+        let exporter = prepare(tls.get_mut().1)?;
+        Ok(over(Link::encrypted(tls.into(), exporter)))
+    }
+
+    /// The called node's handshake, if the caller begins one. The hello decides whether a plain caller is admitted.
+    pub(crate) async fn accept(&self, mut stream: Stream) -> io::Result<Connection> {
+        let first = stream.read_u8().await?;
+        if first != HANDSHAKE {
+            let mut plain = connection(stream);
+            plain.read_buffer_mut().extend_from_slice(&[first]);
+            return Ok(plain);
+        }
+        let mut tls = Box::pin(self.acceptor.accept(Records::new(stream, &[first]))).await.map_err(|error| failed(&error))?;
+        let exporter = prepare(tls.get_mut().1)?;
+        Ok(over(Link::encrypted(tls.into(), exporter)))
+    }
+}
+
+/// Lets a full buffer of frames leave in one system call, as it does without TLS. Returns the exporter value.
+fn prepare<Side>(tls: &mut ConnectionCommon<Side>) -> io::Result<Exporter> {
+    tls.set_buffer_limit(Some(limits::WRITE_BUFFER_BYTES));
+    tls.export_keying_material([0; 32], b"EXPORTER-Channel-Binding", None).map_err(io::Error::other)
+}
+
+fn failed(error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("the TLS handshake failed: {error}"))
+}
+
+/// Accepts every key that signs the handshake.
+#[derive(Debug)]
+struct AnyKey(WebPkiSupportedAlgorithms);
+
+impl ServerCertVerifier for AnyKey {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        Err(Error::General("TLS 1.2 is not offered".into()))
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        key: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls13_signature_with_raw_key(message, &SubjectPublicKeyInfoDer::from(key.as_ref()), signature, &self.0)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        vec![SignatureScheme::ED25519]
+    }
+
+    fn requires_raw_public_keys(&self) -> bool {
+        true
+    }
+}
