@@ -18,6 +18,8 @@ pub enum PolicyRefusal {
     OtherSecret,
     #[error("This node has an access secret that was replaced, and such a one is never taken again. Ask a node that has a new one.")]
     ReplacedSecret,
+    #[error("This node always asks for keys. To change the mode, remove `access.required` from every node's configuration and restart it.")]
+    KeysRequired,
     #[error("The name is not valid: {0}.")]
     Name(#[from] BadName),
     #[error("\"root\" is the name of the keys that `holdfast key root` makes. Choose another one.")]
@@ -59,6 +61,7 @@ impl PolicyRefusal {
     pub fn pointer(&self) -> Option<&'static str> {
         match self {
             Self::Name(_) | Self::Reserved => Some("/name"),
+            Self::KeysRequired => Some("/mode"),
             Self::Grace => Some("/grace_ms"),
             Self::Buyer | Self::TooManyBuyers => Some("/refuse_buyers"),
             Self::Rate { at } => Some(at),

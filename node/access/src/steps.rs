@@ -40,6 +40,16 @@ impl PolicyDoc {
         Ok(next)
     }
 
+    /// The policy as a node with `access.required` and the secret `root` enforces it.
+    #[must_use]
+    pub fn with_keys_required(mut self, root: &Root) -> Self {
+        if self.mode() != Mode::Keys {
+            self.mode = Written::Known(Mode::Keys);
+            self.secret_check.get_or_insert_with(|| root.check_value());
+        }
+        self
+    }
+
     /// Makes a key, or gives the holder's key again.
     ///
     /// The document remembers when a secret was given out, so each such request is a change: it appears in the audit log.

@@ -172,7 +172,11 @@ pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerList
     let Some(port) = Serving::new(&runtime) else {
         return Err(ServeError::Failed("the runtime did not accept its Raft node".into()));
     };
-    let gate = Gate::new(port, Arc::clone(&metrics), wiring::http_limits(&options.config), secret);
+    let limits = wiring::http_limits(&options.config);
+    let gate = match secret {
+        Some(secret) if options.config.access.required => Gate::requiring_keys(port, Arc::clone(&metrics), limits, secret),
+        secret => Gate::new(port, Arc::clone(&metrics), limits, secret),
+    };
     gate.trust(&options.config.http.trusted_proxies);
     Ok(Node { runtime, raft, gate, metrics })
 }

@@ -41,6 +41,10 @@ impl Keys {
             .restored(root.as_ref(), rand::random())
             .map_err(|refusal| failed(if refusal == PolicyRefusal::ReplacedSecret { &REPLACED_SECRET } else { &NEEDS_SECRET }))?
             .at_level(state.level());
+        let new = match &root {
+            Some(root) if config.access.required => new.with_keys_required(root),
+            _ => new,
+        };
         let kept = new.describe(0).keys;
         let valid = old.describe(0).keys.into_iter().filter(|key| !key.revoked && key.ends_at.is_none_or(|ends| now.0 < ends.0));
         let (revived, ended) = valid.partition(|key| kept.contains(key));

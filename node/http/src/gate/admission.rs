@@ -42,7 +42,15 @@ pub struct Gate<P> {
 impl<P: Port> Gate<P> {
     /// The gate of the node behind `port`. `root` is its access secret.
     pub fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Option<Root>) -> Arc<Self> {
-        let (app, policy) = (App::new(port, metrics, limits), KnownPolicy::new(root));
+        Self::with_policy(App::new(port, metrics, limits), KnownPolicy::new(root))
+    }
+
+    /// Like [`new`](Self::new), for a node that enforces mode `keys` whatever the cluster's mode is.
+    pub fn requiring_keys(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Root) -> Arc<Self> {
+        Self::with_policy(App::new(port, metrics, limits), KnownPolicy::requiring_keys(root))
+    }
+
+    fn with_policy(app: Arc<App<P>>, policy: KnownPolicy) -> Arc<Self> {
         let (proxies, shares) = (OnceLock::new(), Arc::default());
         let gate = Arc::new(Self { app, policy, proxies, shares, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
         // Weak, because the gate owns the port.

@@ -2,6 +2,9 @@
 //!
 //! The replicated document is read once after each change, by the first request that comes then. So no request is judged by an older policy
 //! than the one that the node has applied.
+//!
+//! A node with `access.required` enforces mode `keys` whatever the document says. That is configuration and not state, because it must hold
+//! where there is no state yet, or an older one: in a new cluster, on a node that joins, and after a restore.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -24,6 +27,8 @@ const UNREADABLE: &str = "this node cannot read the access policy: it needs a ne
 /// The applied policy.
 pub(super) struct KnownPolicy {
     pub(super) root: Option<Root>,
+    /// Whether this node asks for keys in every mode. Only with a `root`.
+    requires_keys: bool,
     /// The version at which mode `open` was found. Always [`NEVER`] on a node with an access secret, which must not believe in `open` without a
     /// proof.
     open_at: AtomicU64,
@@ -44,7 +49,27 @@ impl KnownPolicy {
     pub(super) fn new(root: Option<Root>) -> Self {
         let keyring = Arc::new(Keyring::new(&PolicyDoc::default(), root.as_ref()));
         let open_at = AtomicU64::new(if root.is_some() { NEVER } else { 0 });
-        Self { root, open_at, unlimited_at: AtomicU64::new(0), now: RwLock::new(Known { version: 0, keyring, limits: None, flaw: None }) }
+        let now = RwLock::new(Known { version: 0, keyring, limits: None, flaw: None });
+        Self { root, requires_keys: false, open_at, unlimited_at: AtomicU64::new(0), now }
+    }
+
+    /// For a node that asks for keys in every mode.
+    pub(super) fn requiring_keys(root: Root) -> Self {
+        let now = RwLock::new(Known { version: 0, keyring: Arc::new(Keyring::closed(Some(&root))), limits: None, flaw: None });
+        Self { requires_keys: true, now, ..Self::new(Some(root)) }
+    }
+
+    /// The replicated `document` as this node enforces it.
+    pub(super) fn enforced(&self, document: PolicyDoc) -> PolicyDoc {
+        match &self.root {
+            Some(root) if self.requires_keys => document.with_keys_required(root),
+            _ => document,
+        }
+    }
+
+    /// Whether this node would enforce the mode of `document`.
+    pub(super) fn allows(&self, document: &PolicyDoc) -> bool {
+        !self.requires_keys || document.mode() == Mode::Keys
     }
 
     /// Whether nobody needs a key, and this node need not prove that this is still so.
@@ -93,6 +118,7 @@ impl KnownPolicy {
         let (version, root) = (policy.version, self.root.as_ref());
         let (keyring, limits, flaw) = match PolicyDoc::read(&policy.bytes) {
             Ok(document) => {
+                let document = self.enforced(document);
                 let keyring = Keyring::new(&document, root);
                 let flaw = lacks_secret(&keyring);
                 (keyring, document.limits(), flaw)

@@ -25,7 +25,7 @@ impl<P: Port> Caller<P> {
     /// The policy that this node has applied, without secrets.
     pub(crate) fn access(&self) -> Result<AccessInfo, Reply> {
         let (version, document) = self.document()?;
-        Ok(self.described(version, &document))
+        Ok(self.described(version, &self.gate.policy.enforced(document)))
     }
 
     /// The limits on orders that this node has applied.
@@ -34,6 +34,8 @@ impl<P: Port> Caller<P> {
     }
 
     /// Takes `step` from the newest policy, and again from a newer one if another change was faster. The log of acts calls it `deed`.
+    ///
+    /// A node that requires keys writes mode `keys` with any change. So the cluster also asks for them on a node that lacks the setting.
     pub(crate) async fn change_policy<T>(
         &self,
         deed: Deed,
@@ -43,7 +45,7 @@ impl<P: Port> Caller<P> {
         self.port.linearize().await.map_err(of_unavailable)?;
         for _ in 0..MAX_POLICY_TRIES {
             let (version, mut document) = self.document()?;
-            self.judge_again(&document).map_err(|refusal| {
+            self.judge_again(&self.gate.policy.enforced(document.clone())).map_err(|refusal| {
                 self.metrics.access_refusals.add(refusal.label(), 1);
                 refusal.reply()
             })?;
@@ -51,7 +53,11 @@ impl<P: Port> Caller<P> {
             if version == 0 && self.port.inventory().last_index().0 >= RESTORE_LEAP_ENTRIES {
                 document.skip_numbers(rand::random());
             }
-            let (next, given) = step(&document, self.gate.policy.root.as_ref()).map_err(|refusal| refused(&refusal))?;
+            let enforced = self.gate.policy.enforced(document.clone());
+            let (next, given) = step(&enforced, self.gate.policy.root.as_ref()).map_err(|refusal| refused(&refusal))?;
+            if !self.gate.policy.allows(&next) {
+                return Err(refused(&PolicyRefusal::KeysRequired));
+            }
             let next = next.at_level(self.port.inventory().level());
             if next == document {
                 return Ok(Changed { access: self.described(version, &document), given });

@@ -33,6 +33,7 @@ mod payments;
 mod planted_bugs;
 mod policy_change;
 mod presales;
+mod required_keys;
 mod roles;
 mod sale_line;
 mod sale_settings;

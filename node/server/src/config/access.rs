@@ -11,4 +11,6 @@ pub struct AccessSection {
     /// File with the secret from which all keys are made, relative to the configuration file. The same on all nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret_file: Option<PathBuf>,
+    /// Whether this node asks for keys whatever the cluster's mode is.
+    pub required: bool,
 }

@@ -1,8 +1,8 @@
 //! `cluster.toml`: one file for all nodes of a cluster, read once at the start.
 //!
 //! Every key except the members has a default. An unknown key or a bad value is refused with file, key and reason. Keys of times and
-//! sizes end in their unit. Keys marked "set at bootstrap" become the replicated [`Params`] when the cluster is created; later edits of
-//! the file do not change them, because all replicas must apply the log with equal parameters.
+//! sizes end in their unit. Keys marked "set at bootstrap" or "first value" become the replicated [`Params`] when the cluster is created;
+//! later edits of the file do not change them, because all replicas must apply the log with equal parameters.
 
 mod access;
 mod cluster;

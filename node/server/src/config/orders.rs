@@ -11,21 +11,21 @@ pub struct OrdersSection {
     pub request_ttl_ms: Millis,
     /// Most order requests that may wait on one node. Further ones are answered `overloaded`.
     pub max_waiting: u32,
-    /// Set at bootstrap: hold time for SKUs without one of their own.
+    /// First value: hold time for SKUs without one of their own.
     pub default_hold_ttl_ms: Millis,
-    /// Set at bootstrap: longest hold time that a SKU may have.
+    /// First value: longest hold time that a SKU may have.
     pub max_hold_ttl_ms: Millis,
     /// Set at bootstrap: how long the key of an accepted order is remembered.
     pub idempotency_ttl_ms: Millis,
     /// Set at bootstrap: the key is also remembered for at least this long after the order ended.
     pub idempotency_after_end_ms: Millis,
-    /// Set at bootstrap: how long a confirmed order can be cancelled.
+    /// First value: how long a confirmed order can be cancelled.
     pub cancel_window_ms: Millis,
     /// Set at bootstrap: how long the units of each buyer are remembered after the SKU closed.
     pub buyer_retention_ms: Millis,
-    /// Set at bootstrap: most orders remembered at once.
+    /// First value: most orders remembered at once.
     pub max_orders: u64,
-    /// Set at bootstrap: most orders remembered of one buyer.
+    /// First value: most orders remembered of one buyer.
     pub max_orders_per_buyer: u32,
     /// Set at bootstrap: most units in one line.
     pub max_line_units: u32,

@@ -16,7 +16,8 @@ All nodes of a cluster use the same `cluster.toml`. Only the members are require
 refuses to start with an unknown key or a bad value, and names the file, the key and the reason.
 
 Keys marked \"set at bootstrap\" are copied into the replicated state when the cluster is created. Later changes to them in the file have
-no effect, unless the key's description says so.
+no effect, unless the key's description says so. The same is true of keys marked \"first value\", but those are
+[settings](../operating/settings.md) that you can change while the cluster sells.
 
 ## When to raise the election timeouts
 

@@ -25,7 +25,7 @@ pub struct StockSection {
     pub pooled_below_per_node: u64,
     /// Set at bootstrap: a pooled SKU is sliced again when it has this many units per node.
     pub sliced_above_per_node: u64,
-    /// Set at bootstrap: most SKUs.
+    /// First value: most SKUs.
     pub max_skus: u32,
     /// Set at bootstrap: most stock of one SKU.
     pub max_stock: u64,

@@ -73,6 +73,7 @@ fn every_refusal_names_file_key_and_reason() {
         (with("#certificate =", "certificate ="), "tls.key: must be set together"),
         (with("#key =", "key ="), "tls.certificate: must be set together"),
         (with("\nonly = false", "\nonly = true"), "tls.only: needs tls.certificate"),
+        (with("\nrequired = false", "\nrequired = true"), "access.required: needs access.secret_file"),
         (with("memory_bytes = 268435456", "memory_bytes = 256"), "http.max_request_memory_bytes: must be at least the largest batch"),
         (with("[raft]", "[rafts]"), "rafts: unknown field"),
         (with("heartbeat_ms = 50", "heartbeat_ms = \"fast\""), "raft.heartbeat_ms: invalid type"),

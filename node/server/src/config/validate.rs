@@ -18,6 +18,7 @@ pub(super) fn all(config: &Config) -> Checked {
     stock(config)?;
     http(config)?;
     tls(config)?;
+    access(config)?;
     log(config)
 }
 
@@ -197,6 +198,13 @@ fn tls(config: &Config) -> Checked {
         (None, None) if config.tls.only => refuse("tls.only", "needs tls.certificate and tls.key"),
         _ => Ok(()),
     }
+}
+
+fn access(config: &Config) -> Checked {
+    if config.access.required && config.access.secret_file.is_none() {
+        return refuse("access.required", "needs access.secret_file");
+    }
+    Ok(())
 }
 
 fn log(config: &Config) -> Checked {
