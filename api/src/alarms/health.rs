@@ -1,35 +1,43 @@
 //! The alarms in what the members say about themselves. `holdfast status` and the console show them behind those of `alarms`.
 
+use super::{Alarm, Cause};
 use crate::{ClusterHealth, ClusterStatus, HistoryGap, MemberHealth, Standing};
+
+/// The sentences of [`of_health`].
+pub fn health_alarms(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<String> {
+    of_health(cluster, health).into_iter().map(|alarm| alarm.text).collect()
+}
 
 /// One alarm for each member that is not ready, whatever its reason is, for each gap in history that was not accepted, and those of the
 /// sales.
-pub fn health_alarms(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<String> {
-    let mut alarms: Vec<String> = health.members.iter().flat_map(|member| member_alarms(cluster, health, member)).collect();
+pub fn of_health(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<Alarm> {
+    let mut alarms: Vec<Alarm> = health.members.iter().flat_map(|member| member_alarms(cluster, health, member)).collect();
     if let Some(lost) = unaccepted(health.lost.iter()) {
-        alarms.push(format!(
+        alarms.push(Cause::Other.alarm(format!(
             "no node has the history of orders of {lost}: lists, export and backup that need it fail until `holdfast history accept`"
-        ));
+        )));
     }
-    alarms.extend(health.alarms.iter().cloned());
+    alarms.extend(health.alarms.iter().map(|text| Cause::Other.alarm(text)));
     alarms
 }
 
-fn member_alarms(cluster: &ClusterStatus, health: &ClusterHealth, member: &MemberHealth) -> Vec<String> {
+fn member_alarms(cluster: &ClusterStatus, health: &ClusterHealth, member: &MemberHealth) -> Vec<Alarm> {
     let (id, seen) = (member.id, cluster.members.iter().find(|seen| seen.id == member.id));
-    let mut alarms: Vec<String> = member.alarms.iter().map(|alarm| format!("node {id}: {alarm}")).collect();
+    let mut alarms: Vec<Alarm> = member.alarms.iter().map(|alarm| Cause::Other.alarm(format!("node {id}: {alarm}"))).collect();
     // One that joins or leaves is not expected to sell, and shows as a change of members.
     if seen.is_some_and(|seen| seen.standing != Standing::Member) {
         return alarms;
     }
-    alarms.extend(member.reason.as_ref().map(|reason| format!("node {id} is not ready: {reason}")));
+    alarms.extend(member.reason.as_ref().map(|reason| Cause::Unready(id).alarm(format!("node {id} is not ready: {reason}"))));
     // A member that the leader misses has its alarm already.
     if !member.answered && seen.is_none_or(|seen| seen.alive != Some(false)) {
-        alarms.push(format!("node {id} does not answer node {}: check that it is running and can be reached", health.node));
+        let text = format!("node {id} does not answer node {}: check that it is running and can be reached", health.node);
+        alarms.push(Cause::Down(id).alarm(text));
     }
     let is_lost = |gap: &HistoryGap| health.lost.iter().any(|lost| lost.from <= gap.from && gap.through <= lost.through);
     if let Some(lacked) = unaccepted(member.gaps.iter().filter(|gap| !is_lost(gap))) {
-        alarms.push(format!("node {id} lacks the history of orders of {lacked}: it fetches that from a running node that has it"));
+        let text = format!("node {id} lacks the history of orders of {lacked}: it fetches that from a running node that has it");
+        alarms.push(Cause::Other.alarm(text));
     }
     alarms
 }

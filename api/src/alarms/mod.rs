@@ -4,48 +4,94 @@ mod health;
 pub mod limits;
 pub mod wall_clocks;
 
-pub use health::{health_alarms, in_words};
+pub use health::{health_alarms, in_words, of_health};
 
 use crate::{ClusterStatus, Member, Role, Standing};
 
 use self::limits::{ALARM_FREE_SHARE, ALARM_LAG_ENTRIES};
 use wall_clocks::{WallClock, WallClocks};
 
-/// The alarms in one node's view of the cluster.
+/// What an alarm is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Cause {
+    /// This member does not answer.
+    Down(u64),
+    /// This member answers, but cannot sell.
+    Unready(u64),
+    /// This member is far behind the leader.
+    Behind(u64),
+    /// No leader is known.
+    NoLeader,
+    /// Clocks differ.
+    Clocks,
+    /// A disk is short of room.
+    Disk,
+    /// Anything else. The sentence says what to do.
+    Other,
+}
+
+/// Something that an operator should look at.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Alarm {
+    /// What it is about.
+    pub cause: Cause,
+    /// The sentence.
+    pub text: String,
+}
+
+impl Cause {
+    /// The alarm with this cause and this sentence.
+    pub fn alarm(self, text: impl Into<String>) -> Alarm {
+        Alarm { cause: self, text: text.into() }
+    }
+}
+
+/// The sentences of [`of_cluster`].
 pub fn cluster_alarms(cluster: &ClusterStatus) -> Vec<String> {
-    let mut alarms: Vec<String> = cluster.members.iter().flat_map(member_alarms).collect();
+    of_cluster(cluster).into_iter().map(|alarm| alarm.text).collect()
+}
+
+/// The alarms in one node's view of the cluster.
+pub fn of_cluster(cluster: &ClusterStatus) -> Vec<Alarm> {
+    let mut alarms: Vec<Alarm> = cluster.members.iter().flat_map(member_alarms).collect();
     let clock = |member: &Member| WallClock { node: member.id, votes: member.role == Role::Voter, offset_ms: member.clock_offset_ms };
-    alarms.extend(WallClocks::new(cluster.members.iter().map(clock)).findings().iter().map(ToString::to_string));
+    alarms.extend(WallClocks::new(cluster.members.iter().map(clock)).findings().iter().map(|found| Cause::Clocks.alarm(found.to_string())));
     if cluster.leader.is_none() {
-        alarms.push(format!("node {} knows no leader and cannot sell: check that a majority of the nodes is running", cluster.node));
+        let text = format!("node {} knows no leader and cannot sell: check that a majority of the nodes is running", cluster.node);
+        alarms.push(Cause::NoLeader.alarm(text));
     }
     if cluster.space.orders_stopped {
-        alarms.push("new orders are refused until a majority of the voters is up and has disk space; holds can still be confirmed".into());
+        let text = "new orders are refused until a majority of the voters is up and has disk space; holds can still be confirmed";
+        alarms.push(Cause::Disk.alarm(text));
     }
-    alarms.extend(cluster.space.short.iter().map(|node| format!("the disk of node {node} is nearly full: make room or enlarge it")));
+    let short = |node| Cause::Disk.alarm(format!("the disk of node {node} is nearly full: make room or enlarge it"));
+    alarms.extend(cluster.space.short.iter().map(short));
     let disk = &cluster.disk;
     if !cluster.space.short.contains(&cluster.node) && (disk.free_bytes as f64) < ALARM_FREE_SHARE * (disk.used_bytes as f64) {
-        alarms.push(format!(
+        alarms.push(Cause::Disk.alarm(format!(
             "the disk of node {} is filling up: {} bytes are free, its data has {}",
             cluster.node, disk.free_bytes, disk.used_bytes
-        ));
+        )));
     }
     alarms
 }
 
-fn member_alarms(member: &Member) -> Vec<String> {
-    let mut alarms = Vec::new();
+fn member_alarms(member: &Member) -> Vec<Alarm> {
+    let (id, mut alarms) = (member.id, Vec::new());
     if member.standing == Standing::Leaving {
         // It stops as soon as it is removed.
         return alarms;
     }
     if member.alive == Some(false) {
-        alarms.push(format!("node {} does not respond: check that it is running and that the other nodes can reach it", member.id));
+        let text = format!("node {id} does not respond: check that it is running and that the other nodes can reach it");
+        alarms.push(Cause::Down(id).alarm(text));
     } else if member.session.is_none() && !member.drained && member.standing == Standing::Member {
-        alarms.push(format!("node {} has no session and cannot sell yet", member.id));
+        alarms.push(Cause::Unready(id).alarm(format!("node {id} has no session and cannot sell yet")));
     }
     if let Some(lag) = member.lag.filter(|lag| *lag > ALARM_LAG_ENTRIES) {
-        alarms.push(format!("node {} is {lag} log entries behind the leader", member.id));
+        alarms.push(Cause::Behind(id).alarm(format!("node {id} is {lag} log entries behind the leader")));
     }
     alarms
 }
@@ -98,7 +144,7 @@ mod tests {
 
     #[test]
     fn a_change_of_members_is_no_trouble() {
-        let quiet = |member| assert_eq!(member_alarms(&member), Vec::<String>::new());
+        let quiet = |member| assert_eq!(member_alarms(&member), []);
         quiet(Member { session: None, drained: true, ..member(2) });
         quiet(Member { session: None, alive: None, standing: Standing::Joining, ..member(2) });
         quiet(Member { session: None, alive: Some(false), standing: Standing::Leaving, ..member(2) });

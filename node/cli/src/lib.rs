@@ -13,7 +13,9 @@ pub mod bench;
 mod buy;
 mod buyer;
 pub mod ca;
+mod checks;
 mod deploy;
+mod doctor;
 pub mod endpoints;
 pub mod failure;
 mod history;
@@ -81,6 +83,7 @@ commands! {
     Order(order::OrderArgs),
     Buyer(buyer::BuyerArgs),
     Status(status::StatusArgs),
+    Doctor(doctor::DoctorArgs),
     Member(member::MemberArgs),
     Leader(leader::LeaderArgs),
     Settings(settings::SettingsArgs),

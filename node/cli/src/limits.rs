@@ -50,3 +50,19 @@ pub const CANCEL_ATTEMPTS: u32 = 3;
 pub const HASTY_OFFER_MS: u64 = 10_000;
 /// Most places that `line list` prints. `line export` has no limit.
 pub const MAX_LISTED_PLACES: u32 = 100_000;
+/// `doctor` warns of a certificate that ends within this time. It is longer than that of the alert, so that none fires during the sale.
+pub const DOCTOR_CERTIFICATE_LEFT: Duration = Duration::from_hours(30 * 24);
+/// `doctor` warns if the last backup is older: a day, and time to take the next one.
+pub const DOCTOR_BACKUP_AGE: Duration = Duration::from_hours(26);
+/// `doctor` warns of a voter whose log takes longer to sync. A local SSD takes a few milliseconds.
+pub const DOCTOR_SYNC: Duration = Duration::from_millis(50);
+/// `doctor` warns of a longer round trip from the leader to a voter.
+pub const DOCTOR_ROUND_TRIP: Duration = Duration::from_millis(50);
+/// Memory that `doctor` plans for each order, as `docs/operating/sizing.md` does.
+pub const DOCTOR_ORDER_MEMORY_BYTES: u64 = 170;
+/// Memory that `doctor` plans for the buffers of a node under load.
+pub const DOCTOR_BUFFER_BYTES: u64 = 300_000_000;
+/// Disk space that `doctor` plans for each order: 120 bytes each in history, the Raft log and two snapshots, and 200 in the reserve.
+pub const DOCTOR_ORDER_DISK_BYTES: u64 = 680;
+/// Most SKUs that one finding of `doctor` names.
+pub const DOCTOR_NAMED_SKUS: usize = 5;

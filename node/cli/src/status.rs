@@ -1,12 +1,13 @@
 //! `holdfast status`: shows the state of the cluster.
 
 use clap::Args;
-use holdfast_api::alarms::{cluster_alarms, health_alarms, in_words};
-use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, ProblemType, Standing};
-use holdfast_client::{Client, ClientError};
+use holdfast_api::alarms::in_words;
+use holdfast_client::Client;
+use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
 use holdfast_node_process::stop;
 use serde::Serialize;
 
+use crate::checks::{self, Look, PeerTraffic, Unscrubbed};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::STATUS_WATCH_PAUSE;
@@ -48,6 +49,9 @@ struct Status {
     /// What the members say about themselves; absent if the node runs an older build.
     #[serde(skip_serializing_if = "Option::is_none")]
     health: Option<ClusterHealth>,
+    peer_traffic: PeerTraffic,
+    /// The nodes that were not cleaned since the last erasure.
+    unscrubbed: Vec<Unscrubbed>,
 }
 
 /// Asks one node and prints its view of the cluster.
@@ -85,66 +89,12 @@ async fn watch(clients: &(Client, Client), json: bool) -> Result<(), Failure> {
 }
 
 async fn read((client, for_health): &(Client, Client)) -> Result<Status, Failure> {
-    let cluster = client.cluster().await?;
-    let mut alarms = cluster_alarms(&cluster);
-    let has_leader = cluster.leader.is_some();
-    // At once, because each answer takes a while when the majority is down.
-    let (health, audits, changes, access) = tokio::join!(
-        for_health.health(),
-        sku::audits(client),
-        async { if has_leader { changes(client).await } else { Ok(Vec::new()) } },
-        // A node of an older build does not know the call, and needs no keys.
-        async { if has_leader { client.access_info().await.ok() } else { None } },
-    );
-    let health = match health {
-        Ok(health) => Some(health),
-        // A node of an older build does not know the call.
-        Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => None,
-        Err(error) => {
-            alarms.push(format!("the health of the members could not be read: {}", Failure::from(error).detail()));
-            None
-        }
-    };
-    alarms.extend(health.iter().flat_map(|health| health_alarms(&cluster, health)));
-    // Without a quorum the stock cannot be read. The rest of the status matters most then, so this is an alarm and no error.
-    let audits = match audits {
-        Ok(audits) => match other_cluster(client, &cluster).await {
-            Some(alarm) => {
-                alarms.push(alarm);
-                Vec::new()
-            }
-            None => audits,
-        },
-        Err(failure) => {
-            alarms.push(format!("the stock could not be read: {}", failure.detail()));
-            Vec::new()
-        }
-    };
-    alarms.extend(audits.iter().filter(|audit| !sku::conserved(audit)).map(|audit| format!("the units of {} do not add up", audit.sku)));
-    let changes = changes.unwrap_or_else(|error| {
-        alarms.push(format!("the changes of members could not be read: {}", Failure::from(error).detail()));
-        Vec::new()
-    });
-    alarms.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
+    let look = Look::take(client, for_health).await?;
+    let (peer_traffic, unscrubbed) = (checks::peer_traffic(&look), checks::unscrubbed(&look));
+    let Look { cluster, audits, alarms, changes, access, health, .. } = look;
+    let alarms = alarms.into_iter().map(|alarm| alarm.text).collect();
     let access = access.filter(|access| access.mode != AccessMode::Open);
-    Ok(Status { cluster, audits, alarms, changes, access, health })
-}
-
-/// A node without a leader gives no stock, so the client has moved on to another node. After a restore that one may be of another cluster.
-async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String> {
-    if first.leader.is_some() || first.applied == 0 {
-        return None;
-    }
-    let ClusterStatus { node, cluster_id, .. } = client.cluster().await.ok().filter(|other| other.cluster_id != first.cluster_id)?;
-    Some(format!("node {node} belongs to another cluster, {cluster_id}: after a restore, start every node on its new data directory"))
-}
-
-/// A node of an older build does not know the call, and has no changes.
-async fn changes(client: &Client) -> Result<Vec<MemberChange>, ClientError> {
-    match client.members().await {
-        Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => Ok(Vec::new()),
-        listed => listed.map(|list| list.changes),
-    }
+    Ok(Status { cluster, audits, alarms, changes, access, health, peer_traffic, unscrubbed })
 }
 
 fn access_line(access: &AccessInfo) -> String {
@@ -167,6 +117,9 @@ fn lines(status: &Status) -> Vec<String> {
         ("digest", format!("{} at {}", cluster.digest.value, cluster.digest.index)),
     ];
     fields.extend(status.access.as_ref().map(|access| ("access", access_line(access))));
+    fields.push(("peers", status.peer_traffic.to_string()));
+    let unscrubbed: Vec<String> = status.unscrubbed.iter().map(ToString::to_string).collect();
+    fields.extend((!unscrubbed.is_empty()).then(|| ("unscrubbed", unscrubbed.join(", "))));
     let accepted: Vec<_> = status.health.iter().flat_map(|health| &health.lost).filter(|gap| gap.accepted_at.is_some()).copied().collect();
     fields.extend((!accepted.is_empty()).then(|| ("accepted gaps", in_words(&accepted))));
     let rows: Vec<_> = cluster.members.iter().map(|member| member_row(member, cluster.leader)).collect();

@@ -14,7 +14,7 @@ use crate::output;
 
 /// Show and change who may ask.
 ///
-/// At first everybody who reaches a node may make its calls. To ask for keys: make the access secret and give it to all nodes, make a key for
+/// A cluster of `holdfast init` always asks for keys. In any other, everybody who reaches a node may make its calls at first. To ask for keys: make the access secret and give it to all nodes, make a key for
 /// each shop and operator, look with `observe` who still has none, and then run `keys`.
 #[derive(Debug, Args)]
 pub(crate) struct AccessArgs {

@@ -1,0 +1,134 @@
+//! Reads the cluster as one node sees it, with the alarms: what is wrong now.
+
+use holdfast_api::alarms::{Alarm, Cause, of_cluster, of_health};
+use holdfast_client::api::{
+    AccessInfo, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, NodeFacts, ProblemType, Role, Standing,
+};
+use holdfast_client::{Client, ClientError};
+
+use crate::failure::Failure;
+use crate::sku;
+
+/// What `status` and `doctor` both judge.
+#[derive(Debug)]
+pub(crate) struct Look {
+    pub(crate) cluster: ClusterStatus,
+    /// Empty if the stock cannot be read now; `alarms` then says why.
+    pub(crate) audits: Vec<AuditInfo>,
+    pub(crate) alarms: Vec<Alarm>,
+    /// The changes of members that are not complete.
+    pub(crate) changes: Vec<MemberChange>,
+    /// Absent without a leader, and from release 0.1.0.
+    pub(crate) access: Option<AccessInfo>,
+    /// Absent if the node runs an older build.
+    pub(crate) health: Option<ClusterHealth>,
+    /// Whether the node that was asked for the health runs a build that reports no facts.
+    pub(crate) is_older: bool,
+}
+
+impl Look {
+    /// Only reads. Fails only if no node tells its view of the cluster.
+    pub(crate) async fn take(client: &Client, for_health: &Client) -> Result<Self, Failure> {
+        let cluster = client.cluster().await?;
+        let mut alarms = of_cluster(&cluster);
+        let has_leader = cluster.leader.is_some();
+        // At once, because each answer takes a while when the majority is down.
+        let (health, audits, changes, access) = tokio::join!(
+            for_health.health(),
+            sku::audits(client),
+            async { if has_leader { changes(client).await } else { Ok(Vec::new()) } },
+            // A node of an older build does not know the call, and needs no keys.
+            async { if has_leader { client.access_info().await.ok() } else { None } },
+        );
+        let mut others = Vec::new();
+        let is_older = match &health {
+            Ok(health) => health.members.iter().all(|member| member.facts.is_none()),
+            Err(error) => is_unknown_call(error),
+        };
+        let health = match health {
+            Ok(health) => Some(health),
+            Err(_) if is_older => None,
+            Err(error) => {
+                others.push(format!("the health of the members could not be read: {}", Failure::from(error).detail()));
+                None
+            }
+        };
+        alarms.extend(health.iter().flat_map(|health| of_health(&cluster, health)));
+        // Without a quorum the stock cannot be read. The rest of the status matters most then, so this is an alarm and no error.
+        let audits = match audits {
+            Ok(audits) => match other_cluster(client, &cluster).await {
+                Some(alarm) => {
+                    others.push(alarm);
+                    Vec::new()
+                }
+                None => audits,
+            },
+            Err(failure) => {
+                others.push(format!("the stock could not be read: {}", failure.detail()));
+                Vec::new()
+            }
+        };
+        others
+            .extend(audits.iter().filter(|audit| !sku::conserved(audit)).map(|audit| format!("the units of {} do not add up", audit.sku)));
+        let changes = changes.unwrap_or_else(|error| {
+            others.push(format!("the changes of members could not be read: {}", Failure::from(error).detail()));
+            Vec::new()
+        });
+        others.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
+        alarms.extend(others.into_iter().map(|text| Cause::Other.alarm(text)));
+        Ok(Self { cluster, audits, alarms, changes, access, health, is_older })
+    }
+
+    /// The members that stay.
+    pub(super) fn members(&self) -> impl Iterator<Item = &Member> {
+        self.cluster.members.iter().filter(|member| member.standing != Standing::Leaving)
+    }
+
+    pub(super) fn votes(&self, node: u64) -> bool {
+        self.members().any(|member| member.id == node && member.role == Role::Voter)
+    }
+
+    pub(super) fn is_down(&self, node: u64) -> bool {
+        self.alarms.iter().any(|alarm| alarm.cause == Cause::Down(node))
+    }
+
+    pub(super) fn facts_of(&self, node: u64) -> Option<&NodeFacts> {
+        self.health.as_ref()?.member(node)?.facts.as_ref()
+    }
+
+    /// The members that have reported facts.
+    pub(super) fn facts(&self) -> impl Iterator<Item = (u64, &NodeFacts)> {
+        self.members().filter_map(|member| Some((member.id, self.facts_of(member.id)?)))
+    }
+
+    /// The members of whose facts this is true.
+    pub(super) fn with(&self, is_true: impl Fn(&NodeFacts) -> bool) -> Vec<u64> {
+        self.facts().filter(|(_, facts)| is_true(facts)).map(|(node, _)| node).collect()
+    }
+
+    /// The members that have reported no facts.
+    pub(super) fn unknown(&self) -> Vec<u64> {
+        self.members().map(|member| member.id).filter(|node| self.facts_of(*node).is_none()).collect()
+    }
+}
+
+/// A node without a leader gives no stock, so the client has moved on to another node. After a restore that one may be of another cluster.
+async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String> {
+    if first.leader.is_some() || first.applied == 0 {
+        return None;
+    }
+    let ClusterStatus { node, cluster_id, .. } = client.cluster().await.ok().filter(|other| other.cluster_id != first.cluster_id)?;
+    Some(format!("node {node} belongs to another cluster, {cluster_id}: after a restore, start every node on its new data directory"))
+}
+
+/// A node of an older build does not know the call, and has no changes.
+async fn changes(client: &Client) -> Result<Vec<MemberChange>, ClientError> {
+    match client.members().await {
+        Err(error) if is_unknown_call(&error) => Ok(Vec::new()),
+        listed => listed.map(|list| list.changes),
+    }
+}
+
+fn is_unknown_call(error: &ClientError) -> bool {
+    matches!(error, ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound))
+}

@@ -1,0 +1,153 @@
+//! The checks of `holdfast status` and `holdfast doctor`. Both take one [`Look`], and every check is a pure function of what was read.
+//!
+//! `status` shows what is wrong now: the alarms. `doctor` shows those too, and what would go wrong later, each with its fix. A check that lacks
+//! its data says so: it never passes for want of an answer.
+
+mod look;
+mod nodes;
+mod room;
+mod security;
+#[cfg(test)]
+mod tests;
+mod tokens;
+mod upkeep;
+
+use std::fmt;
+
+use clap::ValueEnum;
+use holdfast_client::api::{SkuInfo, Time};
+use serde::Serialize;
+
+pub(crate) use self::look::Look;
+pub(crate) use self::security::{PeerTraffic, peer_traffic};
+pub(crate) use self::upkeep::{Unscrubbed, unscrubbed};
+
+/// One check of `doctor`. Scripts know these names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Check {
+    Nodes,
+    Voters,
+    Access,
+    Traffic,
+    Certificates,
+    Clocks,
+    Sync,
+    RoundTrips,
+    Cap,
+    Memory,
+    Disk,
+    Level,
+    Settings,
+    Backup,
+    Scrub,
+    Tokens,
+}
+
+/// What a check has found, or could not look at.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Finding {
+    pub(crate) verdict: Verdict,
+    /// What would go wrong.
+    pub(crate) problem: String,
+    pub(crate) fix: String,
+}
+
+/// Later ones are worse.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Verdict {
+    Skipped,
+    Ok,
+    Unchecked,
+    Fault,
+}
+
+/// All that `doctor` judges.
+#[derive(Debug)]
+pub(crate) struct Case {
+    pub(crate) look: Look,
+    /// All SKUs, or why they could not be read.
+    pub(crate) skus: Result<Vec<SkuInfo>, String>,
+    /// The orders that the operator expects.
+    pub(crate) orders: Option<u64>,
+    /// By this machine's clock, as callers judge certificates by theirs.
+    pub(crate) now: Time,
+}
+
+impl Check {
+    pub(crate) fn run(self, case: &Case) -> Vec<Finding> {
+        let look = &case.look;
+        let mut findings = nodes::alarms(look, self);
+        findings.extend(match self {
+            Self::Nodes => Vec::new(),
+            Self::Voters => nodes::voters(look),
+            Self::Access => security::access(look),
+            Self::Traffic => security::traffic(look),
+            Self::Certificates => security::certificates(look, case.now),
+            Self::Clocks => nodes::clocks(look),
+            Self::Sync => nodes::sync(look),
+            Self::RoundTrips => nodes::round_trips(look),
+            Self::Cap => room::for_orders(case, room::cap),
+            Self::Memory => room::for_orders(case, room::memory),
+            Self::Disk => room::for_orders(case, room::disk),
+            Self::Level => upkeep::level(look),
+            Self::Settings => upkeep::settings(look),
+            Self::Backup => upkeep::backup(look, case.now),
+            Self::Scrub => upkeep::scrub(look),
+            Self::Tokens => tokens::unlimited(case),
+        });
+        findings
+    }
+}
+
+impl Case {
+    /// The orders that the checks of room plan for.
+    pub(crate) fn expected_orders(&self) -> Option<u64> {
+        room::expected(self).ok()
+    }
+
+    fn skus(&self) -> Result<&[SkuInfo], Finding> {
+        self.skus.as_deref().map_err(|why| Finding::unchecked(format!("the SKUs could not be read: {why}"), REPEAT_WITH_LEADER))
+    }
+}
+
+const REPEAT_WITH_LEADER: &str = "repeat when `holdfast status` shows a leader";
+
+impl Finding {
+    fn fault(problem: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { verdict: Verdict::Fault, problem: problem.into(), fix: fix.into() }
+    }
+
+    fn unchecked(problem: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { verdict: Verdict::Unchecked, ..Self::fault(problem, fix) }
+    }
+
+    /// A fault of these nodes, if there are any.
+    fn on(nodes: &[u64], problem: &str, fix: &str) -> Option<Self> {
+        (!nodes.is_empty()).then(|| Self::fault(format!("{}: {problem}", named(nodes)), fix))
+    }
+
+    /// For the members that have reported no facts, if there are any.
+    fn unknown(look: &Look) -> Vec<Self> {
+        let (down, older): (Vec<u64>, Vec<u64>) = look.unknown().into_iter().partition(|node| look.is_down(*node));
+        let reasons = [
+            (down, "no answer", "repeat when all nodes run"),
+            (older, "not reported, as by an older build", "upgrade every node to this build: docs/operating/upgrading.md"),
+        ];
+        let reasons = reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty());
+        reasons.map(|(nodes, why, fix)| Self::unchecked(format!("{}: {why}", named(&nodes)), fix)).collect()
+    }
+}
+
+/// `node 1`, or `nodes 1, 2`.
+fn named(nodes: &[u64]) -> String {
+    let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
+    format!("node{} {}", if ids.len() == 1 { "" } else { "s" }, ids.join(", "))
+}
+
+impl fmt::Display for Check {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.to_possible_value().map_or(Ok(()), |value| f.pad(value.get_name()))
+    }
+}

@@ -1,0 +1,106 @@
+//! Whether the nodes run, can spare one of them, and are quick.
+
+use std::time::Duration;
+
+use holdfast_api::alarms::{Alarm, Cause};
+use holdfast_client::api::{Member, Role};
+
+use super::{Check, Finding, Look, REPEAT_WITH_LEADER, named};
+use crate::limits::{DOCTOR_ROUND_TRIP, DOCTOR_SYNC};
+use crate::output::counted;
+
+/// The alarms of `status` that belong to `check`, each with its fix.
+pub(super) fn alarms(look: &Look, check: Check) -> Vec<Finding> {
+    let finding =
+        |alarm: &Alarm| treatment(look, alarm.cause).filter(|(of, _)| *of == check).map(|(_, fix)| Finding::fault(&alarm.text, fix));
+    look.alarms.iter().filter_map(finding).collect()
+}
+
+fn treatment(look: &Look, cause: Cause) -> Option<(Check, String)> {
+    let member = |node| look.members().find(move |member| member.id == node);
+    Some(match cause {
+        Cause::Down(node) => (Check::Nodes, format!("`systemctl start holdfast@{node}` on its machine; see docs/operating/failures.md")),
+        // A standby is not meant to sell.
+        Cause::Unready(node) if member(node).is_some_and(is_standby) => return None,
+        Cause::Unready(node) if member(node).is_some_and(|member| member.drained) => {
+            (Check::Nodes, format!("`holdfast member resume {node}`"))
+        }
+        Cause::Unready(node) | Cause::Behind(node) => (Check::Nodes, format!("if it lasts, `journalctl -u holdfast@{node}` says why")),
+        Cause::NoLeader => (Check::Nodes, "`systemctl start holdfast@ID` for each voter that is down".into()),
+        Cause::Clocks => (Check::Clocks, "`timedatectl set-ntp true` there, or a sale may open and holds may end at a wrong time".into()),
+        Cause::Disk => (Check::Disk, "enlarge the disk, or remove other files: `df -h /var/lib/holdfast` shows its room".into()),
+        _ => (Check::Nodes, "see docs/operating/failures.md, until `holdfast status --check` passes".into()),
+    })
+}
+
+fn is_standby(member: &Member) -> bool {
+    member.drained && member.role == Role::Learner
+}
+
+pub(super) fn voters(look: &Look) -> Vec<Finding> {
+    let (voters, learners): (Vec<&Member>, Vec<&Member>) = look.members().partition(|member| member.role == Role::Voter);
+    let down: Vec<u64> = voters.iter().map(|voter| voter.id).filter(|node| look.is_down(*node)).collect();
+    let (running, majority) = (voters.len() - down.len(), voters.len() / 2 + 1);
+    if running > majority {
+        // Without a leader an older build does not know who runs.
+        let is_known = look.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
+        return (!is_known).then(|| Finding::unchecked("it is not known which voters run", REPEAT_WITH_LEADER)).into_iter().collect();
+    }
+    let fix = match learners.iter().find(|learner| !is_standby(learner) && !look.is_down(learner.id)) {
+        _ if !down.is_empty() => format!("start {}, or replace a lost node: `holdfast serve --join --replace ID`", named(&down)),
+        Some(learner) => format!("`holdfast member promote {}`, until there are three voters", learner.id),
+        None => "`holdfast enroll HOST`, and start that node with `--join --vote`, until there are three voters".into(),
+    };
+    let outcome = if running < majority { "nothing sells" } else { "the sale stops if one more fails" };
+    vec![Finding::fault(format!("{running} of {} up, and {majority} needed: {outcome}", counted(voters.len() as u64, "voter")), fix)]
+}
+
+/// Wrong clocks are alarms. This names those that were not compared.
+pub(super) fn clocks(look: &Look) -> Vec<Finding> {
+    let unmeasured: Vec<u64> = look.members().filter(|member| member.clock_offset_ms.is_none()).map(|member| member.id).collect();
+    not_measured(&unmeasured).into_iter().collect()
+}
+
+/// Only of voters: no order waits for a learner's disk.
+pub(super) fn sync(look: &Look) -> Vec<Finding> {
+    let (mut findings, mut unmeasured) = (Finding::unknown(look), Vec::new());
+    for (node, facts) in look.facts().filter(|(node, _)| look.votes(*node)) {
+        match facts.sync_us.map(Duration::from_micros) {
+            Some(sync) if sync > DOCTOR_SYNC => findings.push(Finding::fault(
+                format!("node {node}: a sync of its log takes {} ms, and every order that needs its vote waits as long", sync.as_millis()),
+                format!("move its data to a local SSD, or replace it: `holdfast serve --join --replace {node}`"),
+            )),
+            Some(_) => {}
+            None => unmeasured.push(node),
+        }
+    }
+    findings.extend(not_measured(&unmeasured));
+    findings
+}
+
+/// Only the leader measures them. Only those to voters count: a standby is meant to be far away.
+pub(super) fn round_trips(look: &Look) -> Vec<Finding> {
+    let Some(leader) = look.cluster.leader else { return vec![Finding::unchecked("only a leader measures them", REPEAT_WITH_LEADER)] };
+    let Some(facts) = look.facts_of(leader) else { return Finding::unknown(look) };
+    let (mut findings, mut unmeasured) = (Vec::new(), Vec::new());
+    for node in look.members().map(|member| member.id).filter(|node| *node != leader && look.votes(*node)) {
+        match facts.round_trips.iter().find(|trip| trip.node == node).map(|trip| Duration::from_micros(trip.us)) {
+            Some(trip) if trip > DOCTOR_ROUND_TRIP => findings.push(Finding::fault(
+                format!(
+                    "node {node}: a round trip from the leader, node {leader}, takes {} ms, and every order that needs its vote waits as long",
+                    trip.as_millis()
+                ),
+                format!("keep the voters in one region: add one there, then `holdfast member demote {node}`"),
+            )),
+            Some(_) => {}
+            None => unmeasured.push(node),
+        }
+    }
+    findings.extend(not_measured(&unmeasured));
+    findings
+}
+
+fn not_measured(nodes: &[u64]) -> Option<Finding> {
+    (!nodes.is_empty())
+        .then(|| Finding::unchecked(format!("{}: not measured", named(nodes)), "repeat when all nodes have run for a minute"))
+}

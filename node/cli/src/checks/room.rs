@@ -1,0 +1,92 @@
+//! Whether the expected orders fit into the cap, the memory and the disks.
+//!
+//! Unless the operator names a number, each unit that is still for sale counts as one order. Holds that end and are placed again make more.
+
+use std::collections::HashMap;
+
+use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
+
+use super::{Case, Finding, Look, named};
+use crate::limits::{DOCTOR_BUFFER_BYTES, DOCTOR_ORDER_DISK_BYTES, DOCTOR_ORDER_MEMORY_BYTES};
+
+const OR_FEWER: &str = "If you expect fewer orders, say so with --orders";
+
+/// The SKUs directly under each sale, and under `None` those in no sale.
+type Under<'a> = HashMap<Option<&'a str>, Vec<&'a SkuInfo>>;
+
+pub(super) fn expected(case: &Case) -> Result<u64, Finding> {
+    if let Some(orders) = case.orders {
+        return Ok(orders);
+    }
+    let mut under = Under::new();
+    for sku in case.skus()?.iter().filter(|sku| sku.state != SaleState::Closed) {
+        under.entry(sku.sale.as_deref()).or_default().push(sku);
+    }
+    let no_limit = || Finding::unchecked("a SKU has no limit on its units, so its orders cannot be estimated", "repeat with `--orders N`");
+    for_sale(&mut under, None).ok_or_else(no_limit)
+}
+
+/// `None` if nothing limits the units. It takes the sale out of `under`, so it ends whatever the list says.
+fn for_sale<'a>(under: &mut Under<'a>, sale: Option<&'a str>) -> Option<u64> {
+    under.remove(&sale).unwrap_or_default().into_iter().try_fold(0_u64, |sum, sku| {
+        let below = if sku.kind == SkuKind::Sale { for_sale(under, Some(&sku.sku)) } else { None };
+        Some(sum.saturating_add([(!sku.unlimited).then_some(sku.available), below].into_iter().flatten().min()?))
+    })
+}
+
+pub(super) fn for_orders(case: &Case, check: fn(&Look, u64) -> Vec<Finding>) -> Vec<Finding> {
+    expected(case).map_or_else(|unchecked| vec![unchecked], |orders| check(&case.look, orders))
+}
+
+/// The numbers are replicated, so one node's are enough.
+pub(super) fn cap(look: &Look, orders: u64) -> Vec<Finding> {
+    let Some((_, facts)) = look.facts().max_by_key(|(_, facts)| facts.remembered_orders) else { return Finding::unknown(look) };
+    let (room, needed) = (facts.max_orders.saturating_sub(facts.remembered_orders), facts.remembered_orders.saturating_add(orders));
+    if room >= orders.max(1) {
+        return Vec::new();
+    }
+    vec![Finding::fault(
+        format!("max_orders leaves room for {room} of {orders} expected orders, and further ones are answered `capacity`"),
+        format!("`holdfast settings set max_orders={}`. {OR_FEWER}", needed.saturating_add(needed / 4).saturating_add(1)),
+    )]
+}
+
+pub(super) fn memory(look: &Look, orders: u64) -> Vec<Finding> {
+    let needed = orders.saturating_mul(DOCTOR_ORDER_MEMORY_BYTES).saturating_add(DOCTOR_BUFFER_BYTES);
+    let mut findings = Finding::unknown(look);
+    for (node, free) in look.facts().filter_map(|(node, facts)| Some((node, facts.memory_free_bytes?))).filter(|(_, free)| *free < needed) {
+        findings.push(Finding::fault(
+            format!("node {node}: {} of memory are free, and {orders} orders need {}, so it would be killed", size(free), size(needed)),
+            format!("add memory, or raise its limit: `systemctl set-property holdfast@{node} MemoryMax=infinity`. {OR_FEWER}"),
+        ));
+    }
+    let silent = look.with(|facts| facts.memory_free_bytes.is_none());
+    if !silent.is_empty() {
+        let fix = format!("check that {} are free there, and repeat with `--skip memory`", size(needed));
+        findings.push(Finding::unchecked(format!("{}: the system does not tell its free memory", named(&silent)), fix));
+    }
+    findings
+}
+
+pub(super) fn disk(look: &Look, orders: u64) -> Vec<Finding> {
+    let needed = orders.saturating_mul(DOCTOR_ORDER_DISK_BYTES);
+    let mut findings = Finding::unknown(look);
+    for (node, facts) in look.facts() {
+        let room = facts.disk_free_bytes.saturating_sub(facts.disk_reserve_bytes);
+        if room < needed {
+            findings.push(Finding::fault(
+                format!(
+                    "node {node}: its disk has {} beyond its reserve, and {orders} orders need {}. Orders stop when a majority is full",
+                    size(room),
+                    size(needed)
+                ),
+                format!("enlarge the disk, or replace the node: `holdfast serve --join --replace {node}`. {OR_FEWER}"),
+            ));
+        }
+    }
+    findings
+}
+
+fn size(bytes: u64) -> String {
+    if bytes < 10_000_000_000 { format!("{} MB", bytes / 1_000_000) } else { format!("{} GB", bytes / 1_000_000_000) }
+}

@@ -1,0 +1,129 @@
+//! Whether callers need keys, and whether all traffic is encrypted and stays so.
+
+use std::fmt;
+use std::time::Duration;
+
+use holdfast_client::api::{AccessMode, Time};
+use holdfast_inventory::Level;
+use serde::Serialize;
+
+use super::{Finding, Look};
+use crate::limits::DOCTOR_CERTIFICATE_LEFT;
+
+/// Whether the nodes talk to each other by TLS.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum PeerTraffic {
+    Encrypted,
+    /// The nodes use TLS, and would still talk plainly to an older build.
+    PlainAllowed,
+    /// A member that runs an older build knows no TLS.
+    PartlyPlain,
+    /// The cluster has no secret, or the answering node runs an older build.
+    Plain,
+    /// The health of the members could not be read.
+    Unknown,
+}
+
+pub(crate) fn peer_traffic(look: &Look) -> PeerTraffic {
+    let is_below = look.cluster.level < Level::YEARS.0;
+    if look.facts().next().is_none() {
+        return if is_below && look.is_older { PeerTraffic::Plain } else { PeerTraffic::Unknown };
+    }
+    if !look.with(|facts| !facts.has_cluster_secret).is_empty() {
+        PeerTraffic::Plain
+    } else if is_below && look.unknown().into_iter().any(|node| !look.is_down(node)) {
+        PeerTraffic::PartlyPlain
+    } else if look.with(|facts| !facts.peers_encrypted).is_empty() {
+        PeerTraffic::Encrypted
+    } else {
+        PeerTraffic::PlainAllowed
+    }
+}
+
+impl fmt::Display for PeerTraffic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Encrypted => "encrypted",
+            Self::PlainAllowed => "encrypted, but plain is accepted until `holdfast level raise`",
+            Self::PartlyPlain => "plain with the nodes that run an older build",
+            Self::Plain => "plain",
+            Self::Unknown => "unknown",
+        })
+    }
+}
+
+pub(super) fn access(look: &Look) -> Vec<Finding> {
+    const FIX: &str = "give the callers keys, then `holdfast access keys`: docs/operating/access.md";
+    const OPEN: &str = "no key is needed, so anybody who connects can order, read buyers' names and change the stock";
+    if look.facts().next().is_some() {
+        let open = Finding::on(&look.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
+        return open.into_iter().chain(Finding::unknown(look)).collect();
+    }
+    // Older builds have one mode for all nodes, and none below that level.
+    match look.access.as_ref().map(|access| access.mode) {
+        Some(AccessMode::Keys) => Vec::new(),
+        None if look.cluster.level >= Level::ACCESS.0 => Finding::unknown(look),
+        _ => vec![Finding::fault(OPEN, FIX)],
+    }
+}
+
+pub(super) fn traffic(look: &Look) -> Vec<Finding> {
+    let findings = [
+        Finding::on(
+            &look.with(|facts| facts.certificate_ends_at.is_none()),
+            "no TLS, so keys and buyers' names can be read on their way from callers",
+            "set `tls.certificate` and `tls.key`, and restart the nodes one by one: docs/operating/tls.md",
+        ),
+        Finding::on(
+            &look.with(|facts| facts.certificate_ends_at.is_some() && !facts.tls_only),
+            "plain HTTP is accepted too, so a caller with http:// gives its key away",
+            "set `tls.only = true`, and restart the nodes one by one",
+        ),
+        between_nodes(look),
+        Finding::on(
+            &look.with(|facts| facts.accepts_other_secret),
+            "a second cluster secret is accepted, so anybody who has that one can pose as a node",
+            "finish the rotation by removing `cluster.other_secret_file`: docs/operating/peer-traffic.md",
+        ),
+    ];
+    findings.into_iter().flatten().chain(Finding::unknown(look)).collect()
+}
+
+fn between_nodes(look: &Look) -> Option<Finding> {
+    const PLAIN: &str = "buyers' names pass between nodes in plain text";
+    Some(match peer_traffic(look) {
+        PeerTraffic::Encrypted | PeerTraffic::Unknown => return None,
+        PeerTraffic::PlainAllowed => {
+            Finding::fault("an attacker on the network can make the nodes talk in plain text", "`holdfast level raise`")
+        }
+        PeerTraffic::Plain if look.facts().next().is_some() => Finding::fault(
+            format!("there is no cluster secret, so {PLAIN}, and anybody can pose as a node"),
+            "`openssl rand -hex 32 > cluster.secret`, name it in `cluster.secret_file` on all nodes, stop all, and start all",
+        ),
+        PeerTraffic::Plain | PeerTraffic::PartlyPlain => {
+            Finding::fault(format!("an older build runs, so {PLAIN}"), "upgrade every node, then `holdfast level raise`")
+        }
+    })
+}
+
+pub(super) fn certificates(look: &Look, now: Time) -> Vec<Finding> {
+    let mut findings = Finding::unknown(look);
+    for (node, end) in look.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at?))) {
+        if Duration::from_millis(end.0.saturating_sub(now.0)) < DOCTOR_CERTIFICATE_LEFT {
+            let what = if end.0 <= now.0 {
+                format!("ended at {end}, so callers refuse it")
+            } else {
+                format!("ends at {end}, and callers then refuse it")
+            };
+            let fix = format!("`holdfast enroll --renew {node}`, or ask the authority that signed it, and copy the file to the node");
+            findings.push(Finding::fault(format!("node {node}: its certificate {what}"), fix));
+        }
+    }
+    findings.extend(Finding::on(
+        &look.with(|facts| facts.tls_files_unusable),
+        "the certificate or key on disk cannot be used, so a restart would fail or callers would refuse the node",
+        "copy both files again; `journalctl -u holdfast@ID` says what is wrong",
+    ));
+    findings
+}

@@ -1,0 +1,181 @@
+//! Each fault alone, planted in the answers of a sound cluster. `tests/deploy/doctor.py` plants them in real nodes.
+
+use holdfast_api::alarms::{of_cluster, of_health};
+use holdfast_client::api::{AccessInfo, AccessMode, ClusterHealth, NodeFacts, Role, RoundTrip, SaleState, SkuKind};
+use holdfast_inventory::Level;
+use serde_json::{from_value, json};
+
+use super::*;
+
+const DAY: u64 = 86_400_000;
+const NOW: u64 = 20_000 * DAY;
+
+fn sku(name: &str, available: u64, sale: Option<&str>) -> SkuInfo {
+    let sku = json!({
+        "sku": name, "stock": available, "available": available, "held": 0, "confirmed": 0, "mode": "pooled", "state": "not_open",
+        "per_buyer_limit": 2, "hold_ttl_ms": 1000, "late_confirm": "refuse", "version": 1, "index": 1, "sale": sale,
+    });
+    from_value(sku).unwrap()
+}
+
+fn sound() -> Case {
+    let member =
+        |id| json!({ "id": id, "role": "voter", "api": "", "admin": "", "peer": "", "alive": true, "session": 1, "clock_offset_ms": 0 });
+    let cluster = json!({
+        "cluster_id": "", "node": 1, "leader": 1, "term": 1, "applied": 1, "committed": 1, "members": ([1, 2, 3].map(member)),
+        "digest": { "index": 1, "value": "" }, "level": Level::NEWEST.0, "disk": { "used_bytes": 0, "free_bytes": 1 },
+    });
+    let mut facts = NodeFacts::default();
+    (facts.access, facts.certificate_ends_at, facts.last_backup_at) = (AccessMode::Keys, Some(Time(NOW + 31 * DAY)), Some(Time(NOW - DAY)));
+    (facts.tls_only, facts.has_cluster_secret, facts.peers_encrypted, facts.newest_level) = (true, true, true, Level::NEWEST.0);
+    (facts.sync_us, facts.round_trips) = (Some(50_000), vec![RoundTrip::new(2, 50_000), RoundTrip::new(3, 300)]);
+    (facts.memory_free_bytes, facts.disk_free_bytes, facts.disk_reserve_bytes) = (Some(470_000_000), 780_000_000, 100_000_000);
+    (facts.remembered_orders, facts.max_orders) = (5, 1_000_005);
+    let members = [1, 2, 3].map(|id| json!({ "id": id, "answered": true, "ready": true, "facts": facts }));
+    let health = json!({ "node": 1, "members": members, "lost": [], "last_erasure": { "index": 1, "at": Time(NOW) } });
+    let (cluster, health) = (from_value(cluster).unwrap(), Some(from_value(health).unwrap()));
+    let look = Look { cluster, audits: Vec::new(), alarms: Vec::new(), changes: Vec::new(), access: None, health, is_older: false };
+    Case { look, skus: Ok(vec![sku("tee", 1_000_000, None)]), orders: None, now: Time(NOW) }
+}
+
+fn health(case: &mut Case) -> &mut ClusterHealth {
+    case.look.health.as_mut().unwrap()
+}
+
+/// The facts of node 2.
+fn facts(case: &mut Case) -> &mut NodeFacts {
+    health(case).members[1].facts.as_mut().unwrap()
+}
+
+fn skus(case: &mut Case) -> &mut Vec<SkuInfo> {
+    case.skus.as_mut().unwrap()
+}
+
+/// The findings with this verdict, as `check: problem fix`.
+fn found(verdict: Verdict, plant: impl Fn(&mut Case)) -> Vec<String> {
+    let mut case = sound();
+    plant(&mut case);
+    case.look.alarms = of_cluster(&case.look.cluster);
+    case.look.alarms.extend(case.look.health.iter().flat_map(|health| of_health(&case.look.cluster, health)));
+    let of_check = |check: &Check| {
+        let findings = check.run(&case).into_iter().filter(|finding| finding.verdict == verdict);
+        findings.map(|finding| format!("{check}: {} {}", finding.problem, finding.fix)).collect::<Vec<_>>()
+    };
+    Check::value_variants().iter().flat_map(of_check).collect()
+}
+
+fn checks(findings: &[String]) -> String {
+    findings.iter().map(|finding| finding.split(':').next().unwrap()).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_cluster_just_within_every_bound_has_no_finding() {
+    assert_eq!([Verdict::Fault, Verdict::Unchecked].map(|verdict| found(verdict, |_| {})).concat(), Vec::<String>::new());
+    assert_eq!(peer_traffic(&sound().look), PeerTraffic::Encrypted);
+}
+
+#[test]
+fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
+    type Plant = fn(&mut Case);
+    let faults: [(&str, Plant); 21] = [
+        ("nodes: node 2 is not ready", |case| health(case).members[1].reason = Some("it rains".into())),
+        ("voters: 2 of 2 voters up", |case| case.look.cluster.members[2].role = Role::Learner),
+        ("access: node 2: no key", |case| facts(case).access = AccessMode::Observe),
+        ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
+        ("traffic: node 2: plain HTTP", |case| facts(case).tls_only = false),
+        ("traffic: there is no cluster secret", |case| facts(case).has_cluster_secret = false),
+        ("traffic: an attacker", |case| facts(case).peers_encrypted = false),
+        ("traffic: node 2: a second cluster secret", |case| facts(case).accepts_other_secret = true),
+        ("certificates: node 2: its certificate ends", |case| facts(case).certificate_ends_at = Some(Time(NOW + 29 * DAY))),
+        ("certificates: node 2: its certificate ended", |case| facts(case).certificate_ends_at = Some(Time(NOW - 1))),
+        ("certificates: node 2: the certificate or key", |case| facts(case).tls_files_unusable = true),
+        ("clocks: the clock of node 2", |case| case.look.cluster.members[1].clock_offset_ms = Some(501)),
+        ("sync: node 2", |case| facts(case).sync_us = Some(50_001)),
+        ("round-trips: node 2", |case| health(case).members[0].facts.as_mut().unwrap().round_trips[0].us += 1),
+        ("cap: max_orders leaves room for 999999 of", |case| facts(case).remembered_orders += 1),
+        ("memory: node 2", |case| facts(case).memory_free_bytes = Some(469_999_999)),
+        ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
+        ("settings: node 2", |case| facts(case).differing_settings = vec!["orders.max_orders".into()]),
+        ("backup: the last backup", |case| case.now.0 += DAY / 8),
+        ("scrub: node 2", |case| facts(case).orders_unscrubbed = true),
+        ("tokens: tee: no hold time", |case| skus(case)[0].hold_ttl_ms = 0),
+    ];
+    for (wanted, plant) in faults {
+        let faults = found(Verdict::Fault, plant);
+        assert!(faults.len() == 1 && faults[0].starts_with(wanted) && faults[0].contains('`'), "wanted {wanted:?}, got {faults:?}");
+    }
+}
+
+#[test]
+fn what_a_silent_node_would_report_is_not_checked() {
+    let silence = |case: &mut Case| {
+        let member = &mut health(case).members[1];
+        (member.answered, member.facts) = (false, None);
+    };
+    let faults = found(Verdict::Fault, silence);
+    assert!(checks(&faults) == "nodes voters" && faults[0].contains("systemctl start holdfast@2"), "{faults:?}");
+    assert_eq!(checks(&found(Verdict::Unchecked, silence)), "access traffic certificates sync memory disk settings scrub");
+}
+
+#[test]
+fn an_older_build_is_judged_by_what_it_tells() {
+    let older = |mode| {
+        move |case: &mut Case| {
+            let mut access = AccessInfo::default();
+            access.mode = mode;
+            (case.look.health, case.look.is_older, case.look.access, case.look.cluster.level) = (None, true, Some(access), 4);
+        }
+    };
+    assert_eq!(checks(&found(Verdict::Fault, older(AccessMode::Open))), "access traffic level");
+    assert_eq!(checks(&found(Verdict::Fault, older(AccessMode::Keys))), "traffic level");
+    let unchecked = checks(&found(Verdict::Unchecked, older(AccessMode::Keys)));
+    assert_eq!(unchecked, "traffic certificates sync round-trips cap memory disk settings backup");
+}
+
+#[test]
+fn a_slow_standby_far_away_is_no_fault() {
+    let faults = found(Verdict::Fault, |case| {
+        let (mut member, mut said) = (case.look.cluster.members[2].clone(), health(case).members[2].clone());
+        (member.id, member.role, member.drained, member.session) = (4, Role::Learner, true, None);
+        (said.id, said.reason) = (4, Some("an operator has drained this node".into()));
+        said.facts.as_mut().unwrap().sync_us = Some(900_000);
+        health(case).members[0].facts.as_mut().unwrap().round_trips.push(RoundTrip::new(4, 200_000));
+        case.look.cluster.members.push(member);
+        health(case).members.push(said);
+    });
+    assert_eq!(faults, Vec::<String>::new());
+}
+
+/// A sale of 100 units with goods of 30 units and goods without a limit, and closed goods. Nothing has a limit for each buyer.
+fn with_sale(case: &mut Case) {
+    let mut all = vec![sku("the gig", 100, None), sku("front", 30, Some("the gig")), sku("back", 9, Some("the gig")), sku("old", 7, None)];
+    (all[0].kind, all[2].unlimited, all[3].state) = (SkuKind::Sale, true, SaleState::Closed);
+    for sku in &mut all {
+        sku.per_buyer_limit = None;
+    }
+    case.skus = Ok(all);
+}
+
+#[test]
+fn the_expected_orders_are_the_units_that_buyers_can_get() {
+    let mut case = sound();
+    with_sale(&mut case);
+    assert_eq!(case.expected_orders(), Some(100));
+    skus(&mut case)[0].unlimited = true;
+    assert_eq!((case.expected_orders(), Check::Cap.run(&case)[0].verdict), (None, Verdict::Unchecked));
+    skus(&mut case)[2].unlimited = false;
+    assert_eq!(case.expected_orders(), Some(39));
+    case.orders = Some(u64::MAX);
+    assert_eq!([Check::Cap, Check::Memory, Check::Disk].map(|check| check.run(&case).len()), [1, 3, 3]);
+}
+
+#[test]
+fn one_limit_on_a_sale_protects_its_goods() {
+    let faults = found(Verdict::Fault, with_sale);
+    assert!(faults.len() == 1 && faults[0].starts_with("tokens: 'the gig': ") && faults[0].contains("sku set 'the gig' --"), "{faults:?}");
+    let limited = found(Verdict::Fault, |case| {
+        with_sale(case);
+        skus(case)[0].per_buyer_limit = Some(4);
+    });
+    assert_eq!(limited, Vec::<String>::new());
+}

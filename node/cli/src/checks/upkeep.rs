@@ -1,0 +1,99 @@
+//! Whether the chores are done: raising the level, equal settings, backups, scrubbing.
+
+use std::fmt;
+use std::time::Duration;
+
+use holdfast_client::api::Time;
+use holdfast_inventory::Level;
+use serde::Serialize;
+
+use super::{Finding, Look};
+use crate::limits::DOCTOR_BACKUP_AGE;
+
+/// A node whose files may still have the texts of an erased buyer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Unscrubbed {
+    node: u64,
+    /// The Raft log and the snapshots.
+    log: bool,
+    /// The order log.
+    orders: bool,
+}
+
+pub(crate) fn unscrubbed(look: &Look) -> Vec<Unscrubbed> {
+    let all = look.facts().map(|(node, facts)| Unscrubbed { node, log: facts.log_unscrubbed, orders: facts.orders_unscrubbed });
+    all.filter(|node| node.log || node.orders).collect()
+}
+
+impl Unscrubbed {
+    fn parts(self) -> &'static str {
+        match (self.log, self.orders) {
+            (true, true) => "Raft log and order log",
+            (true, false) => "Raft log",
+            (false, _) => "order log",
+        }
+    }
+}
+
+impl fmt::Display for Unscrubbed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "node {} ({})", self.node, self.parts())
+    }
+}
+
+pub(super) fn scrub(look: &Look) -> Vec<Finding> {
+    // Below that level nobody can be erased.
+    if look.cluster.level < Level::YEARS.0 || look.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !look.is_older) {
+        return Vec::new();
+    }
+    let finding = |dirty: Unscrubbed| {
+        let node = dirty.node;
+        let fix = if dirty.orders {
+            format!("stop it, run `holdfast scrub --data /var/lib/holdfast/node-{node}` as its user, and start it: one node at a time")
+        } else {
+            format!("it cleans that within a day, or at once after `systemctl restart holdfast@{node}`")
+        };
+        Finding::fault(format!("node {node}: an erased buyer's texts can still be read in its {}", dirty.parts()), fix)
+    };
+    unscrubbed(look).into_iter().map(finding).chain(Finding::unknown(look)).collect()
+}
+
+pub(super) fn level(look: &Look) -> Vec<Finding> {
+    let (level, newest) = (look.cluster.level, look.facts().map(|(_, facts)| facts.newest_level).fold(Level::NEWEST.0, u16::max));
+    if level >= newest {
+        return Vec::new();
+    }
+    let all_know_it = look.unknown().is_empty() && look.with(|facts| facts.newest_level < newest).is_empty();
+    vec![Finding::fault(
+        format!("the cluster is at level {level} of {newest}: the first use of a newer feature fails while a node is down or older"),
+        if all_know_it { "`holdfast level raise`" } else { "start and upgrade every node, then `holdfast level raise`" },
+    )]
+}
+
+pub(super) fn settings(look: &Look) -> Vec<Finding> {
+    let differing = look.facts().filter(|(_, facts)| !facts.differing_settings.is_empty()).map(|(node, facts)| {
+        Finding::fault(
+            format!(
+                "node {node}: its file has values that do not count, as the cluster has others: {}",
+                facts.differing_settings.join(", ")
+            ),
+            "`holdfast settings show` has those that count. Change them with `holdfast settings set`, or correct the file and restart",
+        )
+    });
+    differing.chain(Finding::unknown(look)).collect()
+}
+
+/// The time is replicated, so one node's is enough.
+pub(super) fn backup(look: &Look, now: Time) -> Vec<Finding> {
+    if look.cluster.level < Level::YEARS.0 {
+        let problem = format!("below level {} the cluster does not note its backups", Level::YEARS.0);
+        return vec![Finding::unchecked(problem, "look at your backup files, or `holdfast level raise` and take one")];
+    }
+    let problem = match look.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
+        None => return Finding::unknown(look),
+        Some(None) => "the cluster knows of no backup, so losing its disks would lose every order".to_owned(),
+        Some(Some(at)) if Duration::from_millis(now.0.saturating_sub(at)) <= DOCTOR_BACKUP_AGE => return Vec::new(),
+        Some(Some(at)) => format!("the last backup is of {}, so losing the disks would lose every later order", Time(at)),
+    };
+    vec![Finding::fault(problem, "`holdfast backup --out FILE`, at least daily: docs/operating/backup.md")]
+}

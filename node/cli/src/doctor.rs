@@ -1,0 +1,105 @@
+//! `holdfast doctor`: says what would go wrong in a sale, and how to fix it. It only reads. `checks` judges.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use clap::{Args, ValueEnum as _};
+use holdfast_client::api::Time;
+use holdfast_node_process::terminal;
+use serde::Serialize;
+
+use crate::checks::{Case, Check, Finding, Look, Verdict};
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::{self, counted};
+use crate::sku;
+
+/// Say what would go wrong in a sale, and how to fix it.
+///
+/// It changes nothing, and a viewer's key is enough. The exit code is 1 if a check finds a fault or cannot be made.
+#[derive(Debug, Args)]
+pub(crate) struct DoctorArgs {
+    /// The orders that you expect, with holds that are never paid. Default: one for each unit that is still for sale.
+    #[arg(long, value_name = "N")]
+    orders: Option<u64>,
+    /// Checks to leave out, separated by commas.
+    #[arg(long, value_name = "CHECK", value_delimiter = ',')]
+    skip: Vec<Check>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl DoctorArgs {
+    pub(crate) fn json(&self) -> bool {
+        self.endpoints.json
+    }
+}
+
+/// The output of `doctor --json`.
+#[derive(Debug, Serialize)]
+struct Report {
+    /// The orders that the checks of room planned for; `null` if they could not be estimated.
+    expected_orders: Option<u64>,
+    checks: Vec<Outcome>,
+}
+
+#[derive(Debug, Serialize)]
+struct Outcome {
+    check: Check,
+    /// The worst of its findings.
+    verdict: Verdict,
+    findings: Vec<Finding>,
+}
+
+pub(crate) async fn run(args: DoctorArgs) -> Result<(), Failure> {
+    let client = args.endpoints.health_client()?;
+    let (look, skus) = tokio::join!(Look::take(&client, &client), sku::all(&client));
+    let now = Time(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().saturating_mul(1_000));
+    let case = Case { look: look?, skus: skus.map_err(|failure| failure.detail()), orders: args.orders, now };
+    let report = Report::of(&case, &args.skip);
+    if args.json() { output::json(&report) } else { output::lines(&report.lines()) }?;
+    report.failure().map_or(Ok(()), |text| Err(Failure::Unsound(text)))
+}
+
+impl Report {
+    fn of(case: &Case, skip: &[Check]) -> Self {
+        let outcome = |&check: &Check| {
+            if skip.contains(&check) {
+                return Outcome { check, verdict: Verdict::Skipped, findings: Vec::new() };
+            }
+            let findings = check.run(case);
+            Outcome { check, verdict: findings.iter().map(|finding| finding.verdict).max().unwrap_or(Verdict::Ok), findings }
+        };
+        Self { expected_orders: case.expected_orders(), checks: Check::value_variants().iter().map(outcome).collect() }
+    }
+
+    fn with(&self, verdict: Verdict) -> Vec<String> {
+        self.checks.iter().filter(|outcome| outcome.verdict == verdict).map(|outcome| outcome.check.to_string()).collect()
+    }
+
+    /// Faults first.
+    fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (verdict, word) in [(Verdict::Fault, "FAULT"), (Verdict::Unchecked, "NOT CHECKED")] {
+            for Outcome { check, findings, .. } in &self.checks {
+                for Finding { problem, fix, .. } in findings.iter().filter(|finding| finding.verdict == verdict) {
+                    let [problem, fix] = [problem, fix].map(|text| terminal::one_line(text));
+                    lines.extend([format!("{word} {check}: {problem}"), format!("  fix: {fix}"), String::new()]);
+                }
+            }
+        }
+        let mut fields = Vec::from_iter(self.expected_orders.map(|orders| ("expected orders", orders.to_string())));
+        for (name, checks) in [("skipped", self.with(Verdict::Skipped)), ("ok", self.with(Verdict::Ok))] {
+            fields.extend((!checks.is_empty()).then(|| (name, checks.join(", "))));
+        }
+        lines.extend(output::field_lines(&fields));
+        lines
+    }
+
+    fn failure(&self) -> Option<String> {
+        let parts = [(Verdict::Fault, "found a fault"), (Verdict::Unchecked, "could not be made")].map(|(verdict, what)| {
+            let checks = self.with(verdict);
+            (!checks.is_empty()).then(|| format!("{} {what} ({})", counted(checks.len() as u64, "check"), checks.join(", ")))
+        });
+        parts.into_iter().flatten().reduce(|first, second| format!("{first}, and {second}"))
+    }
+}
