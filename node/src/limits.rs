@@ -1,4 +1,4 @@
-//! Limits of `dev`, `restore` and `verify --data`.
+//! Limits of `init`, `dev`, `restore` and `verify --data`.
 
 use std::time::Duration;
 
@@ -29,3 +29,18 @@ pub(crate) const DEV_STOP_TIMEOUT: Duration = Duration::from_secs(20);
 pub(crate) const DEV_RESTART_PAUSE: Duration = Duration::from_millis(500);
 /// Bytes at the end of a node's log in which `dev` looks for the last line.
 pub(crate) const MAX_SHOWN_LOG_BYTES: usize = 16 << 10;
+
+/// The api port of a host that `init` gets without one. The admin and peer ports follow it.
+pub(crate) const INIT_API_PORT: u16 = 7_110;
+/// Default life of a node's certificate.
+pub(crate) const CERTIFICATE_DAYS: u16 = 365;
+/// Longest life of a node's certificate. Apple's systems refuse a longer one.
+pub(crate) const MAX_CERTIFICATE_DAYS: i64 = 824;
+/// Life of the authority that `init` makes.
+pub(crate) const AUTHORITY_LIFE: Duration = Duration::from_hours(20 * 365 * 24);
+/// A certificate is valid from this long before it was made, for callers whose clocks are behind.
+pub(crate) const CERTIFICATE_BACKDATED: Duration = Duration::from_hours(24);
+/// Most bytes of a host name (RFC 1035).
+pub(crate) const MAX_HOST_BYTES: usize = 253;
+/// Most bytes between two dots of a host name.
+pub(crate) const MAX_LABEL_BYTES: usize = 63;

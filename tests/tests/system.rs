@@ -22,6 +22,7 @@ mod holds;
 mod idempotency;
 mod idle;
 mod idle_follower;
+mod init;
 mod kill_in_sale;
 mod large_calls;
 mod last_units;

@@ -55,6 +55,5 @@ pub use fast_path::{FastPath, NoFastPath, Parsed};
 pub use kinds::Ordinary;
 pub use memory::{MemoryFull, RequestMemory};
 pub use peer::{peer, with_peer};
-#[cfg(any(test, feature = "fuzzing"))]
 pub use tls::validity::of as validity;
 pub use tls::{Tls, TlsError, TlsSection, TlsStatus};

@@ -17,7 +17,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
-use crate::{backup, dev, scrub, serve, verify};
+use crate::{backup, dev, init, scrub, serve, verify};
 pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
@@ -31,6 +31,8 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     Dev(dev::DevArgs),
+    Init(init::InitArgs),
+    Enroll(init::enroll::EnrollArgs),
     Serve(serve::ServeArgs),
     #[command(flatten)]
     Call(Box<holdfast_node_cli::Command>),
@@ -72,7 +74,7 @@ pub fn main_on(disk: Disk) -> ExitCode {
 impl Command {
     fn json(&self) -> bool {
         match self {
-            Self::Dev(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) => false,
+            Self::Dev(_) | Self::Init(_) | Self::Enroll(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) => false,
             Self::Call(command) => command.json(),
             Self::Backup(args) => args.json(),
             Self::Restore(args) => args.json(),
@@ -84,6 +86,8 @@ impl Command {
     async fn run(self, disk: Disk) -> Result<(), Failure> {
         match self {
             Self::Dev(args) => Box::pin(dev::run(args)).await,
+            Self::Init(args) => init::run(&args),
+            Self::Enroll(args) => init::enroll::run(&args),
             Self::Serve(args) => Box::pin(serve::run(args, disk)).await,
             Self::Call(command) => command.run().await,
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,

@@ -1,7 +1,7 @@
 //! Finds the two dates in a certificate (RFC 5280, section 4.1).
 //!
 //! rustls does not show them, and a parser of all X.509 would be a large dependency for two fields. No trust depends on this code: it reads
-//! only the node's own certificate.
+//! only the node's own certificate, and that of the operator's authority.
 
 use std::ops::Range;
 
@@ -13,7 +13,6 @@ const UTC_TIME: u8 = 0x17;
 const GENERALIZED_TIME: u8 = 0x18;
 
 /// From when until when a certificate is valid; `None` if it is damaged.
-#[cfg_attr(not(any(test, feature = "fuzzing")), allow(unreachable_pub, reason = "only the fuzz target calls it from outside"))]
 pub fn of(mut der: &[u8]) -> Option<Range<Time>> {
     let (_, mut certificate) = take(&mut der)?;
     let (_, mut fields) = take(&mut certificate)?;

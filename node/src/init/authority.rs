@@ -1,0 +1,152 @@
+//! The operator's certificate authority.
+//!
+//! Its name is made from its key. So the key alone can sign later certificates, without a parser of X.509, and two authorities in one
+//! `ca.pem` never have the same name.
+
+use std::ops::Range;
+use std::path::Path;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use clap::Args;
+use holdfast_api::Time;
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_process::bounded_file::read_pem;
+use holdfast_node_server::config::Member;
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    SerialNumber, date_time_ymd,
+};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+
+use super::folder::{unreadable, write_public, write_secret};
+use super::host;
+use crate::limits::{AUTHORITY_LIFE, CERTIFICATE_BACKDATED, CERTIFICATE_DAYS, MAX_CERTIFICATE_DAYS};
+
+pub(super) const CERTIFICATE: &str = "ca.pem";
+pub(super) const KEY: &str = "ca.key";
+
+/// The option `--days`.
+#[derive(Clone, Copy, Debug, Args)]
+pub(super) struct Life {
+    /// Days for which a node's certificate is valid: at most 824.
+    #[arg(long, value_name = "N", default_value_t = CERTIFICATE_DAYS, value_parser = clap::value_parser!(u16).range(1..=MAX_CERTIFICATE_DAYS))]
+    days: u16,
+}
+
+impl Life {
+    pub(super) fn end(self, now: SystemTime) -> SystemTime {
+        now + Duration::from_hours(24 * u64::from(self.days))
+    }
+}
+
+/// A node's certificate and key, in PEM.
+pub(super) struct Pair {
+    pub(super) certificate: String,
+    pub(super) key: String,
+    pub(super) ends_at: Time,
+}
+
+/// Signs the certificates of nodes.
+pub(super) struct Authority {
+    issuer: Issuer<'static, KeyPair>,
+    ends_at: SystemTime,
+}
+
+impl Authority {
+    /// Makes a new one, and writes its two files into `folder`.
+    pub(super) fn create(folder: &Path, now: SystemTime) -> Result<Self, Failure> {
+        let (key, ends_at) = (KeyPair::generate().map_err(failed)?, now + AUTHORITY_LIFE);
+        let params = valid(own_params(&key), now..ends_at);
+        write_public(&folder.join(CERTIFICATE), params.self_signed(&key).map_err(failed)?.pem())?;
+        write_secret(&folder.join(KEY), key.serialize_pem())?;
+        Ok(Self { issuer: Issuer::new(params, key), ends_at })
+    }
+
+    /// Reads the one in `folder`. Its `ca.pem` may list other authorities too.
+    pub(super) fn open(folder: &Path) -> Result<Self, Failure> {
+        let (key, file) = (read_key(&folder.join(KEY))?, folder.join(CERTIFICATE));
+        let (pem, name) = (read_pem(&file).map_err(|error| unreadable(&file, &error))?, name_of(&key));
+        let own = CertificateDer::pem_slice_iter(&pem).flatten().find(|der| der.windows(name.len()).any(|part| part == name.as_bytes()));
+        let Some(validity) = own.and_then(|der| holdfast_node_listen::validity(&der)) else {
+            let file = file.display();
+            return Err(Failure::Failed(format!("{file} lacks the authority of {KEY}: both must come from one run of `holdfast init`")));
+        };
+        Ok(Self { issuer: Issuer::new(own_params(&key), key), ends_at: UNIX_EPOCH + Duration::from_millis(validity.end.0) })
+    }
+
+    /// A new key for `member`, with its certificate.
+    pub(super) fn new_pair(&self, member: &Member, further: &[String], end: SystemTime, now: SystemTime) -> Result<Pair, Failure> {
+        self.sign(&KeyPair::generate().map_err(failed)?, member, further, end, now)
+    }
+
+    /// A certificate for the hosts of `member` and the `further` names. It ends with the authority at the latest, as callers refuse it then.
+    pub(super) fn sign(
+        &self,
+        key: &KeyPair,
+        member: &Member,
+        further: &[String],
+        end: SystemTime,
+        now: SystemTime,
+    ) -> Result<Pair, Failure> {
+        let end = end.min(self.ends_at);
+        if end <= now {
+            return Err(Failure::Failed(format!("the authority has ended at {}: check this machine's clock", time(end))));
+        }
+        let mut names: Vec<String> = [&member.api, &member.admin].map(|address| host::of_address(address).to_owned()).into();
+        names.extend_from_slice(further);
+        names.sort_unstable();
+        names.dedup();
+        let mut params = valid(CertificateParams::new(names).map_err(failed)?, now..end);
+        params.distinguished_name = called(format!("Holdfast node {}", member.id));
+        (params.is_ca, params.use_authority_key_identifier_extension) = (IsCa::ExplicitNoCa, true);
+        (params.key_usages, params.extended_key_usages) =
+            (vec![KeyUsagePurpose::DigitalSignature], vec![ExtendedKeyUsagePurpose::ServerAuth]);
+        let certificate = params.signed_by(key, &self.issuer).map_err(failed)?.pem();
+        Ok(Pair { certificate, key: key.serialize_pem(), ends_at: time(end) })
+    }
+}
+
+/// Errors of the parser are not passed on: they may quote the key.
+pub(super) fn read_key(file: &Path) -> Result<KeyPair, Failure> {
+    let pem = read_pem(file).map_err(|error| unreadable(file, &error))?;
+    let key = str::from_utf8(&pem).ok().and_then(|text| KeyPair::from_pem(text).ok());
+    key.ok_or_else(|| Failure::Failed(format!("{} has no private key as `holdfast init` writes it", file.display())))
+}
+
+fn own_params(key: &KeyPair) -> CertificateParams {
+    let mut params = CertificateParams::default();
+    params.distinguished_name = called(name_of(key));
+    (params.is_ca, params.key_usages) = (IsCa::Ca(BasicConstraints::Constrained(0)), vec![KeyUsagePurpose::KeyCertSign]);
+    params
+}
+
+/// Never change it: existing authorities have these names.
+fn name_of(key: &KeyPair) -> String {
+    let digits: Vec<String> = key.public_key_raw().iter().rev().take(8).map(|byte| format!("{byte:02x}")).collect();
+    format!("Holdfast authority {}", digits.concat())
+}
+
+fn called(name: String) -> DistinguishedName {
+    let mut called = DistinguishedName::new();
+    called.push(DnType::CommonName, name);
+    called
+}
+
+fn valid(mut params: CertificateParams, life: Range<SystemTime>) -> CertificateParams {
+    let date = |at: SystemTime| date_time_ymd(1970, 1, 1) + Duration::from_millis(time(at).0);
+    (params.not_before, params.not_after) = (date(life.start) - CERTIFICATE_BACKDATED, date(life.end));
+    // By default it is a hash of the key, which a renewal keeps. Browsers refuse two certificates with one number.
+    params.serial_number = Some(SerialNumber::from_slice(&rand::random::<[u8; 16]>()));
+    params
+}
+
+/// In whole seconds, as a certificate has it.
+fn time(at: SystemTime) -> Time {
+    Time(at.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().saturating_mul(1_000))
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "for `map_err`")]
+fn failed(error: rcgen::Error) -> Failure {
+    Failure::Failed(format!("cannot make a certificate: {error}"))
+}
