@@ -90,11 +90,39 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
-  # A cluster with a lower limit than the default fills up.
+  # The standby, node 4, goes down in a quiet shop at minute 2, and is back at minute 8. Node 2 is a little behind in a large sale.
+  - interval: 30s
+    input_series:
+      - {series: 'holdfast_raft_member_lag_seconds{node="1",exported_node="4"}', values: '0.1x3 0+30x11 0x4'}
+      - {series: 'holdfast_raft_member_lag_seconds{node="1",exported_node="2"}', values: '2x20'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: HoldfastMemberLags, exp_alerts: []}
+      - eval_time: 5m
+        alertname: HoldfastMemberLags
+        exp_alerts:
+          - exp_labels: {severity: ticket, exported_node: "4"}
+            exp_annotations: {summary: "Node 4 is 3m 0s behind the leader.", manual: "docs/operating/alerts.md#holdfastmemberlags"}
+      - {eval_time: 9m, alertname: HoldfastMemberLags, exp_alerts: []}
+  # The order log of node 2 passes 14 days after an erasure, and is then scrubbed.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_unscrubbed_seconds{node="2",part="orders"}', values: '1209480+60x4 0x2'}
+      - {series: 'holdfast_unscrubbed_seconds{node="2",part="log"}', values: '0x7'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: HoldfastNotScrubbed, exp_alerts: []}
+      - eval_time: 3m
+        alertname: HoldfastNotScrubbed
+        exp_alerts:
+          - exp_labels: {severity: ticket, node: "2", part: orders}
+            exp_annotations:
+              summary: "The part `orders` of node 2 may still have texts that were erased 14d 0h 1m 0s ago."
+              manual: "docs/operating/alerts.md#holdfastnotscrubbed"
+      - {eval_time: 6m, alertname: HoldfastNotScrubbed, exp_alerts: []}
+  # A cluster with a lower limit than the default fills up, and the limit is raised at minute 18.
   - interval: 1m
     input_series:
       - {series: 'holdfast_remembered_orders{node="1"}', values: '7000000x9 9000000x10'}
-      - {series: 'holdfast_max_orders{node="1"}', values: '10000000x20'}
+      - {series: 'holdfast_max_orders{node="1"}', values: '10000000x17 20000000x2'}
     alert_rule_test:
       - {eval_time: 9m, alertname: HoldfastCapacityNear, exp_alerts: []}
       - eval_time: 16m
@@ -104,6 +132,7 @@ tests:
             exp_annotations:
               summary: "The cluster remembers 90% of orders.max_orders. At the limit it refuses new orders."
               manual: "docs/operating/alerts.md#holdfastcapacitynear"
+      - {eval_time: 19m, alertname: HoldfastCapacityNear, exp_alerts: []}
   # Two of three voters down, a learner up.
   - interval: 5s
     input_series:

@@ -104,11 +104,11 @@ groups:
 
       - alert: HoldfastMemberLags
         # `exported_node` is the member that lags; `node` is the leader, which reports it.
-        expr: max by (exported_node) (holdfast_raft_member_lag_entries) > 10000
+        expr: max by (exported_node) (holdfast_raft_member_lag_seconds) > 30
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "Node {{ $labels.exported_node }} is {{ $value }} log entries behind the leader."
+          summary: "Node {{ $labels.exported_node }} is {{ $value | humanizeDuration }} behind the leader."
           manual: docs/operating/alerts.md#holdfastmemberlags
 
       - alert: HoldfastSlowCommits
@@ -158,7 +158,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastreclaims
 
       - alert: HoldfastCapacityNear
-        # Release 0.2.0 does not export the limit, so the default stands in.
+        # The limit is a setting, which may change. Release 0.2.0 does not export it, so the default stands in.
         expr: max(holdfast_remembered_orders) / (min(holdfast_max_orders) or vector(50000000)) > 0.8
         for: 5m
         labels: { severity: ticket }
@@ -227,6 +227,13 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} found damaged data at a start."
           manual: docs/operating/alerts.md#holdfastdamagesetaside
+
+      - alert: HoldfastNotScrubbed
+        expr: holdfast_unscrubbed_seconds > 14 * 86400
+        labels: { severity: ticket }
+        annotations:
+          summary: "The part `{{ $labels.part }}` of node {{ $labels.node }} may still have texts that were erased {{ $value | humanizeDuration }} ago."
+          manual: docs/operating/alerts.md#holdfastnotscrubbed
 
       - alert: HoldfastDiskFilling
         expr: holdfast_disk_free_bytes < holdfast_disk_used_bytes / 2

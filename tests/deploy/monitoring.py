@@ -79,7 +79,8 @@ def main() -> None:
         run("promtool", "test", "rules", FILES / "alerts.test.yml")
         print("ok: promtool check config, promtool test rules")
         site.dev()
-        site.ask("sku", "create", "rare", "--stock", 5)
+        site.ask("sale", "create", "show", "--stock", 100)
+        site.ask("sku", "create", "rare", "--stock", 5, "--sale", "show")
         start_prometheus(site)
         for query, labels in queries():
             until(f"a series of {query}", lambda: has_value_in_a_sale(site, query, labels))
