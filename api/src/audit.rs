@@ -38,7 +38,7 @@ pub struct AuditInfo {
     /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
-    /// Of a sale: every SKU under it, in order of creation.
+    /// Of a sale: every SKU under it, in order of creation, and then the retired ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skus: Vec<SkuUnits>,
 }
@@ -85,15 +85,19 @@ impl AuditInfo {
     /// Whether the numbers of this answer add up. Does not trust `conserved`.
     pub fn adds_up(&self) -> bool {
         let own = is_sum(self.stock, [self.pool, self.held, self.confirmed].into_iter().chain(self.slices.iter().map(|slice| slice.units)));
-        let sums_up = |sale: &str, kind: SkuKind, held, confirmed| {
-            let under = || self.skus.iter().filter(|sku| sku.sale == sale);
-            kind.is_goods() || (is_sum(held, under().map(|sku| sku.held)) && is_sum(confirmed, under().map(|sku| sku.confirmed)))
-        };
+        let under = |sale: &str| taken(self.skus.iter().filter(|sku| sku.sale == sale));
+        // A retired sale may share its name with a later one, so sales of one name are added up.
+        let named = |sale: &str| taken(self.skus.iter().filter(|sku| sku.sku == sale && !sku.kind.is_goods()));
         let adds_up = |sku: &SkuUnits| {
-            is_sum(sku.stock, [sku.available, sku.held, sku.confirmed]) && sums_up(&sku.sku, sku.kind, sku.held, sku.confirmed)
+            is_sum(sku.stock, [sku.available, sku.held, sku.confirmed]) && (sku.kind.is_goods() || named(&sku.sku) == under(&sku.sku))
         };
-        own && sums_up(&self.sku, self.kind, self.held, self.confirmed) && self.skus.iter().all(adds_up)
+        own && (self.kind.is_goods() || under(&self.sku) == (self.held.into(), self.confirmed.into())) && self.skus.iter().all(adds_up)
     }
+}
+
+/// The held and the confirmed units of these SKUs.
+fn taken<'a>(skus: impl Iterator<Item = &'a SkuUnits>) -> (u128, u128) {
+    skus.fold((0, 0), |(held, confirmed), sku| (held + u128::from(sku.held), confirmed + u128::from(sku.confirmed)))
 }
 
 fn is_sum(sum: u64, parts: impl IntoIterator<Item = u64>) -> bool {

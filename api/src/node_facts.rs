@@ -23,9 +23,11 @@ pub struct NodeFacts {
     pub has_cluster_secret: bool,
     /// Whether it neither has nor accepts a plain connection with another node.
     pub peers_encrypted: bool,
+    /// Whether it accepts a second cluster secret, as it does during a rotation.
+    pub accepts_other_secret: bool,
     /// Typical time of a recent sync of its Raft log, in microseconds, if measured.
     pub sync_us: Option<u64>,
-    /// The round-trip times to the members that it has measured.
+    /// The round-trip times to the members that answer. Only the leader measures them.
     pub round_trips: Vec<RoundTrip>,
     /// How far the other members are behind. Only the leader knows that.
     pub lags: Vec<MemberLag>,
@@ -43,7 +45,7 @@ pub struct NodeFacts {
     pub max_orders: u64,
     /// The newest level that its build knows.
     pub newest_level: u16,
-    /// Cluster time at which it last sent a whole backup.
+    /// Cluster time at which any node last sent a whole backup. Recorded from level 9 on.
     pub last_backup_at: Option<Time>,
     /// Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them.
     pub log_unscrubbed: bool,

@@ -183,13 +183,30 @@ pub struct OrderInfo {
     /// Whether the buyer was erased. The order then has no reference, metadata or payment.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
+    /// The SKUs of its lines that were retired, so that their names may belong to other SKUs. Only reads and lists have it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub retired: Vec<String>,
 }
 
 impl OrderInfo {
     /// An order without its optional fields.
     pub fn new(id: String, status: OrderStatus, buyer: String, lines: Vec<Line>, created_at: Time, node: u64, index: u64) -> Self {
         let (expires_at, reference, metadata, payment) = (None, None, None, None);
-        Self { id, status, buyer, lines, created_at, expires_at, node, index, reference, metadata, payment, erased: false }
+        Self {
+            id,
+            status,
+            buyer,
+            lines,
+            created_at,
+            expires_at,
+            node,
+            index,
+            reference,
+            metadata,
+            payment,
+            erased: false,
+            retired: Vec::new(),
+        }
     }
 }
 
@@ -272,6 +289,7 @@ mod tests {
             metadata: None,
             payment: None,
             erased: false,
+            retired: Vec::new(),
         };
         let text = concat!(
             r#"{"id":"ord1","status":"held","buyer":"b","lines":[{"sku":"tee-m","quantity":2}],"#,

@@ -10,7 +10,7 @@ use crate::{HistoryGap, OrderInfo, OrderStatus, UnknownOrder, whole};
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct OrderQuery {
-    /// Only orders with a line of this SKU, or of any goods that are now under this sale.
+    /// Only orders with a line of this SKU, or of any goods that are now under this sale or were retired there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: Option<String>,

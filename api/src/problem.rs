@@ -55,7 +55,7 @@ pub struct Problem {
     /// `buyer-limit`: units that the buyer already has, held and confirmed together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bought: Option<u64>,
-    /// `not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`: when it opens for everybody.
+    /// `not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`, `buyer-limit` of a presale: when it opens for everybody.
     /// `sale-rule`: when the last presale ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub opens_at: Option<Time>,
@@ -88,6 +88,7 @@ pub struct Problem {
     pub pointer: Option<String>,
     /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
     /// `sale-rule`: the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired.
+    /// `buyer-limit`: `presale` if the limit is only that of a presale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
     /// `rate-limited`: work that takes this order past the limit, if the operator allows that.

@@ -15,9 +15,10 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
             "the settings break a rule of sales: `not-a-sale`, `circle`, `sale-moves`, `too-deep`, `too-many-skus`, `no-limit`, `has-line`, `line-runs`, `line-in-sale`, `presale-in-sale`, `presale-without-opening`, `presale-before-line` or `presale-with-line`",
             "`rule`, `sku`, `limit`, `opens_at`, `index`",
         ),
-        ProblemKind::SkuActive => {
-            ("the SKU to retire is `not-closed`, has `holds`, or is a sale that still `has-skus`", "`rule`, `sku`, `index`")
-        }
+        ProblemKind::SkuActive => (
+            "the SKU to retire is `not-closed`, has `holds`, is in a sale whose `line-runs`, or is a sale that still `has-skus`",
+            "`rule`, `sku`, `index`",
+        ),
         ProblemKind::BuyerActive => {
             ("the buyer to erase has an order that is held, or whose idempotency key is still remembered", "`index`")
         }
@@ -29,7 +30,10 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
     match kind {
         ProblemType::SoldOut => ("no node has a unit to sell; `final` if no order holds one either", "`sku`, `final`, `index`"),
         ProblemType::InsufficientStock => ("some units are left, but fewer than the order asks for", "`sku`, `available`, `index`"),
-        ProblemType::BuyerLimit => ("the order would exceed the SKU's limit per buyer", "`sku`, `limit`, `bought`, `index`"),
+        ProblemType::BuyerLimit => (
+            "the order would exceed the limit per buyer of the SKU, or with `rule` that of its presale",
+            "`sku`, `limit`, `bought`, `rule`, `opens_at`, `index`",
+        ),
         ProblemType::NotOpen => ("the sale starts later", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::Closed => ("the sale is over, or an operator stopped it", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::HoldExpired => ("the hold expired before the order was confirmed or extended", "`refund_required`, `index`"),

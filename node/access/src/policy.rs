@@ -97,8 +97,11 @@ impl PolicyDoc {
         if level < Level::SAFEGUARDS { Self { replaced_checks: Vec::new(), ..self } } else { self }
     }
 
-    /// The level that the roles and the ids of the refused buyers need. An older build would take a merchant's key for no key.
+    /// The level that the roles and the ids of the refused buyers need. An older build would take a key of a later role for no key.
     pub fn level(&self) -> Level {
+        if self.keys.iter().any(|key| key.role.known() == Some(Role::Backup)) {
+            return Level::YEARS;
+        }
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Merchant)) {
             return Level::MERCHANTS;
         }
@@ -195,6 +198,7 @@ mod tests {
         let policy = PolicyDoc::read(written.as_bytes()).unwrap();
         assert_eq!((policy.keys[0].role.known(), policy.write().unwrap()), (Some(Role::Merchant), written.into_bytes()));
         assert_eq!((policy.level(), PolicyDoc::read(WRITTEN.as_bytes()).unwrap().level()), (Level(8), Level::ACCESS));
+        assert_eq!(PolicyDoc::read(WRITTEN.replace(r#""role":"shop""#, r#""role":"backup""#).as_bytes()).unwrap().level(), Level(9));
     }
 
     #[test]

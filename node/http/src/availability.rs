@@ -4,7 +4,7 @@
 //! Otherwise the node first asks for a freshness proof, and answers `stale` if none comes.
 //!
 //! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
-//! is nothing to buy is always said by a node, because a buyer who reads it gives up.
+//! is nothing at all to buy is always said by a node, because a buyer who reads it gives up.
 
 use axum::response::Response;
 use holdfast_api::ProblemType;
@@ -17,6 +17,7 @@ use http::{HeaderValue, StatusCode};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::gate::endpoints;
+use crate::limits::UNCACHED_BEFORE_OPENING;
 use crate::line::board;
 use crate::port::{Port, Unavailable};
 use crate::reply::{NO_STORE, Reply, json_answer, problem};
@@ -140,8 +141,13 @@ fn has_sold_out(now: &AvailabilityInfo) -> bool {
 
 /// The `Cache-Control` of an answer from the node's own state.
 pub(crate) fn cached_for(now: &AvailabilityInfo) -> &'static str {
-    let has_open_goods = now.kind.is_goods() || now.skus.iter().any(|sku| sku.kind.is_goods() && sku.state == SaleState::Open);
-    if now.state == SaleState::Open && has_open_goods && !has_sold_out(now) { "max-age=1" } else { NO_STORE }
+    let in_presale = now.presales.iter().any(|presale| presale.state == SaleState::Open && presale.available > 0);
+    let sells = |state, sold_out: bool| !sold_out && (state == SaleState::Open || (in_presale && state == SaleState::NotOpen));
+    let has_goods = now.kind.is_goods() || now.skus.iter().any(|sku| sku.kind.is_goods() && sells(sku.state, sku.sold_out));
+    let is_soon = |state, opens_at: Time| state == SaleState::NotOpen && Stamp(opens_at.0) <= Stamp(now.as_of_ms) + UNCACHED_BEFORE_OPENING;
+    let opens_soon =
+        now.opens_at.is_some_and(|at| is_soon(now.state, at)) || now.presales.iter().any(|one| is_soon(one.state, one.opens_at));
+    if sells(now.state, now.sold_out) && has_goods && !opens_soon { "max-age=1" } else { NO_STORE }
 }
 
 fn answer(body: &AvailabilityInfo, cached_for: &'static str) -> Response {

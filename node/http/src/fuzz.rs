@@ -156,12 +156,16 @@ pub fn request_body(body: &[u8]) {
         check::<api::NewKey>,
         check::<api::RotateKey>,
         check::<api::PatchMember>,
+        check::<api::PatchSettings>,
+        check::<api::RetireSku>,
+        check::<api::EraseBuyer>,
     ];
     for check in checks {
         check(body);
     }
     let refusals = [
         json::parse::<api::ReturnUnits<'_>>(body).err(),
+        json::parse::<api::CancelOrder<'_>>(body).err(),
         json::parse::<api::NewPlace>(body).err(),
         json::parse::<api::TransferLeader>(body).err(),
     ];

@@ -53,6 +53,7 @@ mod tests;
 pub mod throttle;
 
 pub use app::HttpLimits;
+pub use cluster::params_by_name;
 pub use cors::Cors;
 pub use fast::FastOrders;
 pub use front::Front;

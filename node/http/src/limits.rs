@@ -50,10 +50,12 @@ pub const POLL_PAUSE_EACH: Duration = Duration::from_micros(100);
 pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
 /// Attempts to change settings whose version changes meanwhile, if the caller allows any version.
 pub const MAX_PATCH_TRIES: u32 = 5;
-/// Attempts to read an order log that is behind a partial return.
-pub const MAX_LOG_READS: u32 = 3;
+/// Attempts to read an order log that is behind a return.
+pub const MAX_LOG_READS: u32 = 4;
 /// Attempts to take a step on an order of which units are returned meanwhile.
 pub const MAX_STEP_TRIES: u32 = 5;
+/// Attempts of a cancel at any age, within its deadline. A cancel of any order in the same slot makes one fail.
+pub const MAX_ANY_AGE_TRIES: u32 = 64;
 /// Bytes of history that an event stream reads in one step.
 pub const EVENT_READ_BYTES: usize = 64 << 10;
 /// Maximum number of concurrent history reads of operators' event streams.
@@ -105,6 +107,10 @@ pub const PREFLIGHT_KEPT: Duration = Duration::from_hours(2);
 pub const MAX_HELD_SHOWN: usize = 20;
 /// Most backups that a node sends at a time.
 pub const MAX_BACKUPS: usize = 1;
+/// The end of a backup waits this long for the cluster to record it.
+pub const BACKUP_NOTED_WITHIN: Duration = Duration::from_secs(1);
+/// An availability is not cached if it says that a sale opens within this time: a cache would keep buyers waiting past the opening.
+pub const UNCACHED_BEFORE_OPENING: Millis = Millis(5_000);
 /// Most tickets that one page of a list of places looks at.
 pub const TICKETS_PER_LOCK: usize = 65_536;
 /// Most draws that alarms name. One more alarm counts the others.

@@ -16,6 +16,8 @@ pub(crate) enum Planted {
     RefusalCountedAsAccepted,
     /// A buyer with a token gets into a presale by naming it in the body.
     PresaleFromBody,
+    /// A cancel at any age vouches for the index at which its read of the order log ended.
+    IndexAfterRead,
 }
 
 holdfast_inventory::planted_switch!(pub(crate), thread, all(test, feature = "planted-bugs"));

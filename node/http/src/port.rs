@@ -8,12 +8,12 @@
 use std::future::Future;
 use std::sync::RwLockReadGuard;
 
-use holdfast_api::NodeCounters;
+use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{
     Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, SessionId, Stamp, Standing, Who,
 };
-use holdfast_raft::{MemberError, RecordList};
+use holdfast_raft::{Cleanliness, MemberError, RecordList};
 use holdfast_storage::{Missing, OrderLog};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -91,6 +91,9 @@ pub trait Port: Send + Sync + 'static {
     /// What each member says about itself, ordered by id. Waits at most `within` for each. Needs no leader.
     fn health(&self, within: std::time::Duration) -> impl Future<Output = Vec<(NodeId, Heard)>> + Send;
 
+    /// The set-up and the machine of each member that answers `within` that time. Needs no leader.
+    fn facts(&self, within: std::time::Duration) -> impl Future<Output = Vec<(NodeId, NodeFacts)>> + Send;
+
     /// The cluster as this node sees it.
     fn cluster(&self) -> impl Future<Output = ClusterView> + Send;
 
@@ -151,6 +154,23 @@ pub struct Condition {
     pub missing: Vec<Missing>,
     /// What else an operator should look at.
     pub alarms: Vec<String>,
+}
+
+/// [`NodeFacts`] between nodes. They are JSON, so that a later build can add fields.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SentFacts(String);
+
+impl SentFacts {
+    /// The facts for another node.
+    pub fn new(facts: &NodeFacts) -> Self {
+        // Serializing the contract's structs into memory does not fail.
+        Self(serde_json::to_string(facts).unwrap_or_default())
+    }
+
+    /// `None` if this build cannot read them.
+    pub fn read(&self) -> Option<NodeFacts> {
+        serde_json::from_str(&self.0).ok()
+    }
 }
 
 /// What an overloaded node may shed.
@@ -215,6 +235,8 @@ pub struct ClusterView {
     pub set_aside: usize,
     /// Whether the members have room for more orders.
     pub space: holdfast_api::Space,
+    /// Whether this node's files may have texts of erased buyers.
+    pub cleanliness: Cleanliness,
 }
 
 /// One member as one node sees it.
@@ -236,6 +258,8 @@ pub struct MemberView {
     pub is_alive: Option<bool>,
     /// Committed entries that it has not applied yet; `None` if unknown.
     pub lag: Option<u64>,
+    /// Age of the oldest entry that it lacks. Only the leader knows it.
+    pub lag_ms: Option<u64>,
     /// Its open session.
     pub session: Option<SessionId>,
     /// Its wall clock minus cluster time; `None` until measured.

@@ -20,6 +20,7 @@ pub mod config;
 mod descriptors;
 pub mod disk_space;
 mod error;
+mod free_memory;
 mod last_resort;
 pub mod limits;
 mod options;

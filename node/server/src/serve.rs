@@ -177,6 +177,7 @@ pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerList
         Some(secret) if options.config.access.required => Gate::requiring_keys(port, Arc::clone(&metrics), limits, secret),
         secret => Gate::new(port, Arc::clone(&metrics), limits, secret),
     };
+    runtime.report_access_of(&gate);
     gate.trust(&options.config.http.trusted_proxies);
     Ok(Node { runtime, raft, gate, metrics })
 }

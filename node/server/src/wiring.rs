@@ -7,7 +7,7 @@ use holdfast_inventory::desk::DeskConfig;
 use holdfast_inventory::reconcile::ReconcileConfig;
 use holdfast_node_access::Root;
 use holdfast_node_http::AdminNames;
-use holdfast_node_http::HttpLimits;
+use holdfast_node_http::{HttpLimits, params_by_name};
 use holdfast_node_listen::{ListenConfig, RequestMemory};
 use holdfast_raft::{PeerListener, PeerNode, RaftConfig, SnapshotPolicy, Timing};
 
@@ -50,7 +50,15 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
         reconcile_every: duration(stock.reconcile_every_ms),
         data: options.data.clone(),
         wall_offset_ms: options.clock_offset_ms,
+        named_params: named_params(config),
+        election_timeout: config.raft.election_timeout_min_ms,
+        tls_only: config.tls.only,
     }
+}
+
+/// The replicated parameters that the file names, with its values.
+pub(crate) fn named_params(config: &Config) -> Vec<(&'static str, u64)> {
+    params_by_name(&config.params()).into_iter().filter(|(key, _)| config.named_keys.iter().any(|named| named == key)).collect()
 }
 
 /// The access secret.

@@ -162,7 +162,7 @@ impl<P: Port> App<P> {
         }))
     }
 
-    /// Bounds of one order. The bootstrap sets them for good.
+    /// Bounds of one order. They are among the settings that never change.
     pub(crate) fn order_bounds(&self) -> OrderBounds {
         self.seal().map_or_else(|_| OrderBounds::default(), |seal| seal.bounds)
     }

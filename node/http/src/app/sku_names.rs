@@ -1,7 +1,7 @@
 //! Names of SKUs: their normal form, and a cache of names and numbers.
 //!
 //! With the cache an order finds its SKU without a lock of the state, which would delay the next apply. A number belongs to its SKU for good.
-//! A name does not: a SKU can be removed, and another one get its name. So only names of SKUs that this node has sold are cached. A SKU that
+//! A name does not: a SKU can be removed or retired, and another one get its name. So only names of SKUs that this node has sold are cached. A SKU that
 //! was created by mistake is never among them, and an order for a name that was cached too long is refused once, with a request to repeat it.
 
 use std::collections::HashMap;

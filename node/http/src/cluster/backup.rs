@@ -2,6 +2,8 @@
 //!
 //! The next chunk is made when the connection takes it, so a slow reader costs no memory for history. A node gives one backup at a time, because
 //! each keeps a copy of the state alive.
+//!
+//! The cluster records a backup without unaccepted gaps when its last byte is sent, so that `doctor` finds a lack of backups at any node.
 
 use std::io;
 use std::sync::Arc;
@@ -10,14 +12,17 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, Stream, TryStreamExt, stream};
 use holdfast_api::{BackupQuery, ProblemType, headers};
+use holdfast_inventory::{Command, Level, LogIndex, OperatorCommand};
 use holdfast_raft::backup::BackupChunks;
 use holdfast_storage::ClusterId;
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE};
 use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::timeout;
 
 use super::CREATE_BACKUP;
 use crate::gate::Caller;
+use crate::limits::BACKUP_NOTED_WITHIN;
 use crate::port::{Port, Unavailable};
 use crate::reply::problem::of_unavailable;
 use crate::reply::{NO_STORE, Reply};
@@ -29,18 +34,32 @@ const HAS_GAPS: &str = "This node lacks a part of the history of orders. Ask ano
 
 /// Answers with the file.
 pub(crate) async fn create<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
-    let outcome = begin(&caller, query).await.map(|(chunks, turn)| {
+    let outcome = begin(&caller, query).await.map(|(chunks, turn, whole)| {
         let refused = caller.clone().until_refused(&CREATE_BACKUP, head.get(AUTHORIZATION).cloned());
         let stopping = caller.port.stopping();
         let broken_off = async move {
             stopping.run_until_cancelled(refused).await.map_or("the node is stopping", |()| "the caller's key is no longer accepted")
         };
-        ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], Body::from_stream(bytes(chunks, turn, broken_off))).into_response()
+        let body = Body::from_stream(bytes(chunks, turn, broken_off, note(caller.clone(), whole)));
+        ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], body).into_response()
     });
     caller.respond(outcome)
 }
 
-async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupQuery>) -> Result<(BackupChunks, OwnedSemaphorePermit), Reply> {
+/// Records the backup of the state at this index. It raises no level, and a failure does not spoil the backup.
+async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
+    let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::YEARS) else { return };
+    let command = Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(caller.author());
+    if !matches!(timeout(BACKUP_NOTED_WITHIN, caller.port.operate(command)).await, Ok(Ok(_))) {
+        tracing::warn!(index = index.0, "a backup was sent, but the cluster may not have recorded it");
+    }
+}
+
+/// Also returns the index of the backup, unless it may lack orders.
+async fn begin<P: Port>(
+    caller: &Caller<P>,
+    query: QueryOf<BackupQuery>,
+) -> Result<(BackupChunks, OwnedSemaphorePermit, Option<LogIndex>), Reply> {
     let (query, port) = (query.get()?, &caller.port);
     if port.stopping().is_cancelled() {
         return Err(of_unavailable(Unavailable::Draining));
@@ -57,27 +76,36 @@ async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupQuery>) -> Resu
     }
     let accepted = state.accepted_gaps().clone();
     let chunks = BackupChunks::new(cluster, port.node(), state, port.orders().clone());
-    if chunks.manifest().gaps.iter().any(|gap| accepted.since(gap.entries()).is_none()) && !query.may_lack_orders {
+    let is_whole = chunks.manifest().gaps.iter().all(|gap| accepted.since(gap.entries()).is_some());
+    if !is_whole && !query.may_lack_orders {
         return Err(Reply::new(ProblemType::Stale, HAS_GAPS));
     }
     let by = caller.author();
     tracing::info!(index = index.0, by = by.as_ref().map(holdfast_inventory::Who::as_str), "giving a backup");
-    Ok((chunks, turn))
+    Ok((chunks, turn, is_whole.then_some(index)))
 }
 
-/// An early end is an error, which breaks the connection. Otherwise `curl` would take half a file for a whole one.
+/// An early end is an error, which breaks the connection. Otherwise `curl` would take half a file for a whole one. `sent` runs behind
+/// the last chunk.
 fn bytes(
     chunks: BackupChunks,
     turn: OwnedSemaphorePermit,
     broken_off: impl Future<Output = &'static str> + Send + 'static,
+    sent: impl Future<Output = ()> + Send + 'static,
 ) -> impl Stream<Item = io::Result<Vec<u8>>> {
-    let bytes = stream::try_unfold((chunks, turn, broken_off.boxed()), |(mut chunks, turn, mut broken_off)| async move {
-        let (chunk, chunks) = tokio::select! {
-            biased;
-            why = &mut broken_off => return Err(io::Error::other(why)),
-            made = holdfast_raft::blocking(move || (chunks.next(), chunks)) => made?,
-        };
-        Ok(chunk.transpose()?.map(|chunk| (chunk, (chunks, turn, broken_off))))
-    });
+    let bytes =
+        stream::try_unfold((chunks, turn, broken_off.boxed(), sent.boxed()), |(mut chunks, turn, mut broken_off, sent)| async move {
+            let (chunk, chunks) = tokio::select! {
+                biased;
+                why = &mut broken_off => return Err(io::Error::other(why)),
+                made = holdfast_raft::blocking(move || (chunks.next(), chunks)) => made?,
+            };
+            let Some(chunk) = chunk.transpose()? else {
+                drop(turn);
+                sent.await;
+                return Ok(None);
+            };
+            Ok(Some((chunk, (chunks, turn, broken_off, sent))))
+        });
     bytes.inspect_err(|error| tracing::warn!(%error, "a backup was broken off"))
 }

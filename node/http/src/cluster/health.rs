@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
-use holdfast_api::{ClusterHealth, MemberHealth};
+use holdfast_api::{ClusterHealth, LastErasure, MemberHealth, Time};
 use holdfast_inventory::{AcceptedGaps, NodeId};
 use http::StatusCode;
 
@@ -19,7 +19,7 @@ pub(crate) async fn health<P: Port>(caller: Caller<P>) -> Response {
 }
 
 pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
-    let heard = app.port.health(HEALTH_TIMEOUT).await;
+    let (heard, facts) = tokio::join!(app.port.health(HEALTH_TIMEOUT), app.port.facts(HEALTH_TIMEOUT));
     let accepted = app.port.inventory().accepted_gaps().clone();
     let lost = lost_by_all(&heard).unwrap_or_default().into_iter().filter(|gap| accepted.since(*gap).is_none());
     let mut health = ClusterHealth::default();
@@ -28,6 +28,10 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
     health.alarms = crate::line::alarms::of_draws(app);
     health.members = heard.into_iter().map(|(node, heard)| member(node, heard, &accepted)).collect();
+    for member in &mut health.members {
+        member.facts = facts.iter().find(|(node, _)| node.0 == member.id).map(|(_, facts)| facts.clone());
+    }
+    health.last_erasure = app.port.inventory().last_erasure().map(|last| LastErasure::new(last.index.0, Time(last.stamp.0)));
     health
 }
 

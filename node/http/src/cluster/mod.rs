@@ -8,19 +8,23 @@ mod members;
 mod overview;
 mod probes;
 mod scrape;
+mod settings;
 mod sku_table;
 mod status;
 mod survey;
 
+pub use settings::params_by_name;
+
 use holdfast_api::{
-    BackupQuery, ClusterHealth, ClusterLevel, ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList, OverviewQuery,
-    OverviewWithHealth, PatchMember, ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader,
+    BackupQuery, ClusterHealth, ClusterLevel, ClusterSettings, ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList,
+    OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings, ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery,
+    TransferLeader,
 };
 
 use crate::gate::endpoints;
 use crate::spec::Guard::{AboutTheNode, Probe};
 use crate::spec::Listener::Both;
-use crate::spec::Permission::{Anyone, Read, ReadSales};
+use crate::spec::Permission::{Anyone, Backup, Read, ReadSales};
 use crate::spec::{Answer, Body, Schema, json, query, takes};
 
 const CHANGE_PROBLEMS: &[P] = &[P::UnknownMember, P::MemberState, P::VotesChanging, P::QuorumAtRisk, P::NoSpareVoter, P::OlderMember];
@@ -46,10 +50,16 @@ endpoints! {
     }
     /// Shows the cluster as this node sees it.
     READ_CLUSTER = "readCluster" GET CLUSTER => status::cluster { may: Read, guard: AboutTheNode, answer: json::<ClusterStatus>() }
-    /// Asks every member whether it is ready, and which history it lacks.
+    /// Asks every member whether it is ready, which history it lacks, and how it is set up.
     READ_HEALTH = "readHealth" GET HEALTH => health::health { may: Read, guard: AboutTheNode, answer: json::<ClusterHealth>() }
     /// Accepts the loss of the history of orders that no member has.
     ACCEPT_GAPS = "acceptGaps" POST GAPS => gaps::accept { answer: json::<GapList>(), problems: &[P::OlderMember] }
+    /// Shows the replicated settings.
+    READ_SETTINGS = "readSettings" GET SETTINGS => settings::read { may: ReadSales, answer: json::<ClusterSettings>(), problems: &[P::NoLeader] }
+    /// Changes replicated settings while the cluster sells.
+    PATCH_SETTINGS = "patchSettings" PATCH SETTINGS => settings::patch {
+        body: takes::<PatchSettings>(), answer: json::<ClusterSettings>(), problems: &[P::OlderMember],
+    }
     /// Raises the cluster to the newest level that the node's build knows.
     RAISE_LEVEL = "raiseLevel" POST LEVEL => level::raise { answer: json::<ClusterLevel>(), problems: &[P::OlderMember] }
     /// Lists the members, and what their changes wait for.
@@ -68,5 +78,5 @@ endpoints! {
         problems: &[P::UnknownMember, P::MemberState, P::NoNextLeader],
     }
     /// Streams a backup file with everything that was acknowledged before the call.
-    CREATE_BACKUP = "createBackup" POST BACKUP => backup::create { query: query::<BackupQuery>(), answer: Answer::Backup }
+    CREATE_BACKUP = "createBackup" POST BACKUP => backup::create { may: Backup, query: query::<BackupQuery>(), answer: Answer::Backup }
 }

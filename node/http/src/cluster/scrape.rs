@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use holdfast_api::alarms::wall_clocks::{WallClock, WallClocks};
-use holdfast_inventory::{Inventory, NodeId, Sku, SkuId, Standing};
+use holdfast_inventory::{Inventory, Millis, NodeId, Sku, SkuId, Stamp, Standing};
 use holdfast_storage::Missing;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use std::collections::BTreeSet;
@@ -25,7 +25,7 @@ pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
 
 fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
     let silent: BTreeSet<NodeId> = view.members.iter().filter(|member| member.is_alive == Some(false)).map(|member| member.node).collect();
-    let (skus, expiry_lag, records, max_orders, gone) = {
+    let (skus, expiry_lag, records, params, gone) = {
         let inventory = caller.port.inventory();
         let session = inventory.session_of(caller.port.node()).filter(|session| session.open).map(|session| session.id);
         let count = inventory.sku_numbers();
@@ -35,8 +35,14 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
         let records = inventory.member_records();
         let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
-        (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().max_orders, gone)
+        (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().clone(), gone)
     };
+    let (erased_orders, last_backup_ms) = {
+        let inventory = caller.port.inventory();
+        (inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0))
+    };
+    let now = caller.port.time().now;
+    let age = |since: Option<Stamp>| Millis(since.map_or(0, |since| now.0.saturating_sub(since.0)));
     let is_leader = view.leader == Some(caller.port.node());
     let (lacks, entries) = (Lacks::of(caller), |ranges: Vec<Missing>| ranges.iter().map(|range| range.entries().entries()).sum());
     let clock = |member: &MemberView| WallClock { node: member.node.0, votes: member.is_voter, offset_ms: member.clock_offset_ms };
@@ -49,7 +55,11 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         expiry_lag,
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,
-        max_orders,
+        params,
+        sku_count: records.skus,
+        erased_orders,
+        unscrubbed: vec![("log", age(view.cleanliness.log.due_since)), ("orders", age(view.cleanliness.orders.due_since))],
+        last_backup_ms,
         places: records.places,
         time_error: caller.port.time().error,
         clock_offsets_ms: clocks.members_ahead_ms(),
@@ -61,6 +71,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         committed: view.committed,
         applied: view.applied,
         lags: view.members.iter().filter_map(|member| Some((member.node, member.lag?))).collect(),
+        lag_times: view.members.iter().filter_map(|member| Some((member.node, Millis(member.lag_ms?)))).collect(),
         members: members(view, gone),
         history_missing: entries(lacks.awaited()),
         history_lost: entries(lacks.lost()),

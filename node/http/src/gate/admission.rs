@@ -65,6 +65,11 @@ impl<P: Port> Gate<P> {
         self.proxies.get_or_init(|| proxies.to_vec());
     }
 
+    /// Whether callers of this node need a key.
+    pub fn enforced_mode(&self) -> Mode {
+        self.policy.keyring(&self.app.port).mode()
+    }
+
     /// Lets a request in, or refuses and counts it.
     pub(crate) fn enter(self: &Arc<Self>, call: &'static Call, headers: &HeaderMap) -> Result<Caller<P>, Reply> {
         match self.admit(call, authorization(headers)) {

@@ -34,6 +34,7 @@ mod policy_change;
 mod refusal;
 mod shares;
 mod signed;
+mod upkeep;
 
 pub use admission::Gate;
 pub(crate) use caller::Caller;

@@ -40,6 +40,7 @@ impl Refusal {
             Identity::Key { role: Role::Shop, .. } => Self::Role(may, "a shop's key"),
             Identity::Key { role: Role::Viewer, .. } => Self::Role(may, "a viewer's key"),
             Identity::Key { role: Role::Merchant, .. } => Self::Role(may, "a merchant's key"),
+            Identity::Key { role: Role::Backup, .. } => Self::Role(may, "a key for backups"),
             Identity::Key { .. } => Self::Role(may, "an operator's key"),
         }
     }

@@ -135,6 +135,7 @@ impl Seen {
             index: self.index.0,
         });
         (shown.choices, shown.goods, shown.is_final) = (self.choices.clone(), self.goods.clone(), place.is_final);
+        shown.erased = place.buyer.is_empty();
         if let Some(record) = record::of(place).filter(|record| record.fate != TicketFate::Waiting) {
             (shown.fate, shown.by) = (Some(record.fate), record.by);
         }

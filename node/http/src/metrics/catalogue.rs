@@ -122,9 +122,23 @@ metrics! {
     REMEMBERED = "holdfast_remembered_keys", Gauge, "",
         "Idempotency keys that the cluster remembers.";
     REMEMBERED_ORDERS = "holdfast_remembered_orders", Gauge, "",
-        "Orders that count towards `orders.max_orders`: each counts while its key is remembered or it can still be cancelled.";
+        "Orders that count towards `orders.max_orders`: each counts while its key is remembered or its cancel window lasts.";
     MAX_ORDERS = "holdfast_max_orders", Gauge, "",
-        "The cluster's `orders.max_orders`, as it was set at bootstrap.";
+        "The cluster's setting `max_orders`.";
+    MAX_ORDERS_PER_BUYER = "holdfast_max_orders_per_buyer", Gauge, "",
+        "The cluster's setting `max_orders_per_buyer`.";
+    SKUS = "holdfast_skus", Gauge, "",
+        "SKUs that count towards `max_skus`: all but removed and retired ones.";
+    MAX_SKUS = "holdfast_max_skus", Gauge, "",
+        "The cluster's setting `max_skus`.";
+    CANCEL_WINDOW = "holdfast_cancel_window_seconds", Gauge, "",
+        "The cluster's setting `cancel_window_ms`.";
+    ERASED_ORDERS = "holdfast_erased_orders", Gauge, "",
+        "Orders whose buyer was erased. A cluster can have ten million.";
+    UNSCRUBBED = "holdfast_unscrubbed_seconds", Gauge, "part",
+        "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the part `log`, and `holdfast scrub` the part `orders`.";
+    LAST_BACKUP = "holdfast_last_backup_timestamp_seconds", Gauge, "",
+        "When a node of the cluster last sent a whole backup, in seconds since 1970. 0 if none is recorded, as below level 9.";
     TIME_ERROR = "holdfast_time_error_seconds", Gauge, "",
         "Largest possible error of this node's estimate of cluster time.";
     CLOCK_OFFSET = "holdfast_clock_offset_seconds", Gauge, "member",
@@ -145,6 +159,8 @@ metrics! {
         "Highest log index that this node has applied.";
     MEMBER_LAG = "holdfast_raft_member_lag_entries", Gauge, "node",
         "Log entries that a member is behind. Exported by the leader only.";
+    MEMBER_LAG_TIME = "holdfast_raft_member_lag_seconds", Gauge, "node",
+        "Age of the oldest log entry that a member lacks, else 0. Exported by the leader only.";
     MEMBER_VOTES = "holdfast_member_votes", Gauge, "member, state",
         "1 if a member votes, else 0. `state` is `joining`, `member`, `drained`, `leaving` or `gone`. Every node exports all members.";
     HISTORY_MISSING = "holdfast_history_missing_entries", Gauge, "",

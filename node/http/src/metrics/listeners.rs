@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use holdfast_node_listen::{ListenConfig, RequestMemory, Tls};
+use holdfast_node_listen::{ListenConfig, RequestMemory, Tls, TlsStatus};
 use metrics::{Counter, Gauge};
 
 use super::catalogue as c;
@@ -35,6 +35,11 @@ impl ListenerMetrics {
     /// Shows the memory and the certificate of `config` from now on. Only the first call has an effect.
     pub fn follow(&self, config: &ListenConfig) {
         self.sources.get_or_init(|| (config.memory.clone(), config.tls.clone()));
+    }
+
+    /// The certificate of the listeners, if they have one.
+    pub fn tls(&self) -> Option<TlsStatus> {
+        self.sources.get()?.1.as_deref().map(Tls::status)
     }
 
     pub(super) fn refresh(&self) {

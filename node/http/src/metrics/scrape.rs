@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use holdfast_inventory::{LogIndex, Millis, NodeId};
+use holdfast_inventory::{LogIndex, Millis, NodeId, Params};
 
 use super::catalogue::{Kind, Metric};
 use super::{catalogue as c, processor};
@@ -31,8 +31,16 @@ pub struct Scrape {
     pub remembered: u64,
     /// See [`c::REMEMBERED_ORDERS`].
     pub remembered_orders: u64,
-    /// See [`c::MAX_ORDERS`].
-    pub max_orders: u64,
+    /// The cluster's settings.
+    pub params: Params,
+    /// See [`c::SKUS`].
+    pub sku_count: u64,
+    /// See [`c::ERASED_ORDERS`].
+    pub erased_orders: usize,
+    /// See [`c::UNSCRUBBED`].
+    pub unscrubbed: Vec<(&'static str, Millis)>,
+    /// See [`c::LAST_BACKUP`].
+    pub last_backup_ms: u64,
     /// See [`c::PLACES`].
     pub places: u64,
     /// See [`c::TIME_ERROR`].
@@ -55,6 +63,8 @@ pub struct Scrape {
     pub applied: LogIndex,
     /// See [`c::MEMBER_LAG`].
     pub lags: Vec<(NodeId, u64)>,
+    /// See [`c::MEMBER_LAG_TIME`].
+    pub lag_times: Vec<(NodeId, Millis)>,
     /// See [`c::MEMBER_VOTES`].
     pub members: Vec<MemberVote>,
     /// See [`c::HISTORY_MISSING`].
@@ -121,7 +131,7 @@ impl Scrape {
         single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
         single(page, &c::REMEMBERED, self.remembered);
         single(page, &c::REMEMBERED_ORDERS, self.remembered_orders);
-        single(page, &c::MAX_ORDERS, self.max_orders);
+        self.render_upkeep(page);
         single(page, &c::TIME_ERROR, seconds(self.time_error));
         head(page, &c::CLOCK_OFFSET);
         for (member, offset_ms) in &self.clock_offsets_ms {
@@ -137,6 +147,10 @@ impl Scrape {
         head(page, &c::MEMBER_LAG);
         for (node, lag) in &self.lags {
             line(page, format_args!("{}{{node=\"{node}\"}} {lag}", c::MEMBER_LAG.name));
+        }
+        head(page, &c::MEMBER_LAG_TIME);
+        for (node, lag) in &self.lag_times {
+            line(page, format_args!("{}{{node=\"{node}\"}} {}", c::MEMBER_LAG_TIME.name, seconds(*lag)));
         }
         head(page, &c::MEMBER_VOTES);
         for MemberVote { node, state, votes } in &self.members {
@@ -154,6 +168,20 @@ impl Scrape {
         for (part, time) in processor::serial() {
             line(page, format_args!("{}{{part=\"{part}\"}} {}", c::SERIAL.name, time.as_secs_f64()));
         }
+    }
+
+    fn render_upkeep(&self, page: &mut String) {
+        single(page, &c::MAX_ORDERS, self.params.max_orders);
+        single(page, &c::MAX_ORDERS_PER_BUYER, self.params.max_orders_per_buyer);
+        single(page, &c::SKUS, self.sku_count);
+        single(page, &c::MAX_SKUS, self.params.max_skus);
+        single(page, &c::CANCEL_WINDOW, seconds(self.params.cancel_window));
+        single(page, &c::ERASED_ORDERS, self.erased_orders);
+        head(page, &c::UNSCRUBBED);
+        for (part, age) in &self.unscrubbed {
+            line(page, format_args!("{}{{part=\"{part}\"}} {}", c::UNSCRUBBED.name, seconds(*age)));
+        }
+        single(page, &c::LAST_BACKUP, self.last_backup_ms / 1_000);
     }
 
     fn render_skus(&self, page: &mut String) {
@@ -243,7 +271,7 @@ mod tests {
         let members = vec![MemberVote { node: NodeId(3), state: "gone", votes: false }];
         let skus = vec![sku, odd];
         let scrape = Scrape { skus, members, lags: vec![(NodeId(2), 5)], expiry_lag: Millis(1_500), disk_free: 9, ..Scrape::default() };
-        metrics.render(&Scrape { clock_offsets_ms: vec![(2, -1_500)], ..scrape })
+        metrics.render(&Scrape { clock_offsets_ms: vec![(2, -1_500)], lag_times: vec![(NodeId(2), Millis(2_500))], ..scrape })
     }
 
     #[test]
@@ -263,6 +291,7 @@ mod tests {
             "holdfast_pool_units{sku=\"tee-m\"} 4",
             r#"holdfast_pool_units{sku="5\" \\ größer"} 4"#,
             "holdfast_raft_member_lag_entries{node=\"2\"} 5",
+            "holdfast_raft_member_lag_seconds{node=\"2\"} 2.5",
             "holdfast_member_votes{member=\"3\",state=\"gone\"} 0",
             "holdfast_expiry_lag_seconds 1.5",
             "holdfast_batch_requests_bucket{le=\"32\"} 1",

@@ -179,6 +179,7 @@ impl Page {
             Ok(seal) => {
                 let (id, buyer) = (seal.token(order), draft.buyer());
                 let view = OrderView {
+                    retired: &[],
                     id: &id,
                     status,
                     buyer,

@@ -15,7 +15,7 @@ use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{ask, find, reply};
+use super::{ask, find, presale, reply};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::planted::{self, Planted};
@@ -171,7 +171,17 @@ impl Accepted {
     pub(crate) fn view<'a, P: Port>(&'a self, app: &App<P>, id: &'a str) -> OrderView<'a> {
         let Content { buyer, lines, purchase, .. } = &self.content;
         let options = &purchase.terms.options;
-        OrderView { id, status: self.status, buyer, lines, created: self.stamp, node: app.port.node(), index: self.index, options }
+        OrderView {
+            id,
+            status: self.status,
+            buyer,
+            lines,
+            created: self.stamp,
+            node: app.port.node(),
+            index: self.index,
+            options,
+            retired: &[],
+        }
     }
 
     fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {
@@ -194,7 +204,8 @@ pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
             return Reply::new(ProblemType::Stale, "A SKU of the order was replaced by a new one a moment ago. Repeat the request.");
         }
         let opens_at = |sku| app.port.inventory().sku(sku)?.settings.opens_at;
-        return problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at);
+        let reply = problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at);
+        return presale::named_as_limit(app, refusal, stamp, reply);
     }
     problem::of_answer(answer).unwrap_or_else(|| {
         tracing::error!(?answer, "the Desk gave an answer that does not fit the request");

@@ -1,4 +1,7 @@
 //! Finds an order: in the replicated state if that still has its content, otherwise in the order log.
+//!
+//! An order that the state has forgotten can still be cancelled. The state then keeps only the index of the last cancel in the order's slot,
+//! so a read of the order log is current if the log had reached that index before it.
 
 use std::sync::Arc;
 
@@ -58,7 +61,7 @@ impl Found {
 
 /// What the replicated state knows of an order.
 struct Known {
-    /// `None` if the state has dropped the order: its status is then final, and the order log has it.
+    /// `None` if the state has dropped the order: the order log then has it.
     status: Option<Status>,
     content: Option<Arc<Order>>,
     index: LogIndex,
@@ -111,16 +114,21 @@ pub(crate) fn awaits_payment(inventory: &Inventory, order: OrderRef, stored: &Or
     stored.payment().is_none() && inventory.has_payment(order) && lacks.lost_in(place, end).is_none()
 }
 
-/// Reads the order log, and again if that was still behind a partial return that the state has applied. The state is asked afterwards, so
-/// that status and lines are of one moment.
-async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, status: Option<Status>) -> Result<Option<Found>, Reply> {
+/// Reads the order log, and again if that was still behind a return that the state has applied. The state is asked afterwards, so that
+/// status and lines are of one moment.
+pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut status: Option<Status>) -> Result<Option<Found>, Reply> {
     for _ in 0..MAX_LOG_READS {
+        let logged = logged(caller);
         let Some(stored) = stored(caller, order, status).await? else { return Ok(None) };
-        let (is_current, known) = {
+        let (is_current, is_cancelled_since, known) = {
             let inventory = caller.port.inventory();
-            (inventory.is_current(&stored.order), known(&inventory, order))
+            (inventory.is_current(&stored.order), inventory.last_cancel_in_slot(order) > logged, known(&inventory, order))
         };
-        if is_current != Some(false) {
+        // The state no longer vouches for the order, so the read must be one that has looked for gaps behind it.
+        if is_current.is_none() && status.take().is_some() {
+            continue;
+        }
+        if is_current.unwrap_or(!is_cancelled_since || planted::is(Planted::IndexAfterRead)) {
             // The state is newer than the order log if it still knows the order.
             let status = known.status.unwrap_or(stored.status.status);
             return Ok(Some(Found::of(stored, status, known.index, known.stamp)));
@@ -130,6 +138,11 @@ async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, status: Option<Sta
         }
     }
     Err(incomplete(caller, order, None))
+}
+
+/// The last entry in the order log. Take it before the missing ranges: a snapshot moves it past a new one.
+pub(super) fn logged<P: Port>(app: &App<P>) -> LogIndex {
+    app.port.orders().appended_index().unwrap_or(LogIndex(0))
 }
 
 fn known(inventory: &Inventory, order: OrderRef) -> Known {

@@ -85,15 +85,15 @@ pub(crate) async fn live_orders<P: Port>(
     let statuses = vec![OrderStatus::Held.word(), OrderStatus::Confirmed.word()];
     let (page, _) =
         current_page(caller, Query { skus: with_goods(caller, sku), statuses, limit, ..Query::default() }, Some(buyer), None).await?;
-    let live = page.orders.iter().filter(|(.., status)| status.is_live());
-    let orders = live.map(|(order, options, status)| reply::to_api(caller, order, options, *status, page.index));
+    let live = page.orders.iter().filter(|row| row.status.is_live());
+    let orders = live.map(|row| reply::to_api(caller, &row.order, &row.options, row.status, row.index));
     Ok((orders.collect::<Result<_, _>>()?, page.next.is_some() || !page.gaps.is_empty()))
 }
 
-/// The SKU and all under it, ascending. Orders never name a sale, so an empty one finds none.
+/// The SKU and all under it, retired or not, ascending. Orders never name a sale, so an empty one finds none.
 fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
-    let mut skus = app.port.inventory().skus_under(sku);
-    skus.push(sku);
+    let inventory = app.port.inventory();
+    let mut skus = [inventory.skus_under(sku), inventory.retired_under(sku), vec![sku]].concat();
     skus.sort_unstable();
     skus
 }
@@ -112,20 +112,33 @@ async fn current_page<P: Port>(
     }
     let reader = Arc::clone(caller);
     let read = Arc::new(move |is_last| {
+        let logged = find::logged(&reader);
         let lacks = Lacks::of(&reader);
         let page = reader.port.orders().list(&Query { lost: lacks.lost(), ..query.clone() })?;
-        Ok(page.and_then(|page| with_current_status(&reader, page, &lacks, wanted, is_last)))
+        Ok(page.and_then(|page| with_current_status(&reader, page, (logged, &lacks), is_last)))
     });
     for attempt in 1..=MAX_LOG_READS {
         let read = Arc::clone(&read);
-        let current =
+        let mut current =
             find::blocking(move || read(attempt == MAX_LOG_READS)).await?.ok_or_else(|| Reply::new(ProblemType::Stale, NEEDS_GAP))?;
         if !current.is_old {
+            read_doubtful(caller, &mut current).await?;
+            current.orders.retain(|row| wanted.is_none_or(|word| word == row.status.word()));
             return Ok((current, stamp));
         }
         caller.port.await_applied(current.index).await;
     }
     Err(find::behind())
+}
+
+/// Reads those orders again, one by one, that a cancel may have changed during the read of the page. While many old orders are cancelled,
+/// nearly every read of a whole page would have one.
+async fn read_doubtful<P: Port>(caller: &Caller<P>, page: &mut CurrentPage) -> Result<(), Reply> {
+    for &place in &page.doubtful {
+        let found = find::in_log(caller, page.orders[place].order.at, None).await?;
+        page.orders[place] = Row::of(&found.ok_or_else(find::behind)?);
+    }
+    Ok(())
 }
 
 /// The order that a key owns, as a list of one. A key that owns none was not used, or is forgotten.
@@ -145,16 +158,16 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, list
         caller.prove_fresh().await?;
         owned = find();
     }
-    let mut page = CurrentPage { index: caller.port.inventory().last_index(), ..CurrentPage::default() };
+    let mut page = CurrentPage::default();
     let mut stamp = caller.port.inventory().clock();
     if let Some(order) = owned {
         let found = find::find_whole(caller, order).await?;
         let is_asked = asked.status.is_none_or(|status| status.word() == found.status.word())
             && filter.takes_lines(found.accepted_lines())
             && asked.reference.as_deref().is_none_or(|reference| found.options().reference() == Some(reference));
-        (page.index, stamp) = (found.index, found.stamp);
+        stamp = found.stamp;
         if is_asked {
-            page.orders.push((Order::clone(&found.order), found.options().clone(), found.status));
+            page.orders.push(Row::of(&found));
         }
     }
     let mut response = answer(caller, asked, &page, listed)?;
@@ -162,12 +175,28 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, list
     Ok(response)
 }
 
+/// An order as it was at `index`.
+struct Row {
+    order: Order,
+    options: OrderOptions,
+    status: Status,
+    index: LogIndex,
+}
+
+impl Row {
+    fn of(found: &find::Found) -> Self {
+        Self { order: Order::clone(&found.order), options: found.options().clone(), status: found.status, index: found.index }
+    }
+}
+
 /// A page of orders with their options and current statuses.
 #[derive(Default)]
 struct CurrentPage {
-    orders: Vec<(Order, OrderOptions, Status)>,
+    orders: Vec<Row>,
+    /// Places in `orders` of forgotten ones whose slot has a cancel that the order log did not have before the read.
+    doubtful: Vec<usize>,
     /// Orders that may have changed in one of `gaps`, with the last status that the order log has.
-    unknown: Vec<(Order, OrderOptions, Status)>,
+    unknown: Vec<Row>,
     gaps: Vec<HistoryGap>,
     next: Option<OrderRef>,
     /// Log index of the statuses.
@@ -178,8 +207,8 @@ struct CurrentPage {
 
 /// Replaces the statuses of the order log with those of the state, which is newer and knows of expired holds first. `None` if the status of
 /// an order may be on a page that can still arrive. If the lines of an order differ from the state's even at the last read, a lost page
-/// had a partial return of it.
-fn with_current_status<P: Port>(app: &App<P>, page: ListPage, lacks: &Lacks, wanted: Option<&str>, is_last: bool) -> Option<CurrentPage> {
+/// had a partial return of it. `logged` and `lacks` are those of the order log before the read.
+fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (LogIndex, &Lacks), is_last: bool) -> Option<CurrentPage> {
     let inventory = app.port.inventory();
     let (awaited, gaps) = (lacks.awaited(), page.lost.iter().map(|range| lacks.name(range)).collect());
     let mut current = CurrentPage { gaps, next: page.next, index: inventory.last_index(), ..CurrentPage::default() };
@@ -190,14 +219,15 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, lacks: &Lacks, wan
         }
         let is_old = inventory.is_current(&stored.order) == Some(false);
         if !find::is_complete(&page.lost, stored.order.at, known.filter(|_| !(is_old && is_last))) {
-            current.unknown.push((stored.order, stored.options, stored.status.status));
+            current.unknown.push(Row { order: stored.order, options: stored.options, status: stored.status.status, index: current.index });
             continue;
         }
         current.is_old |= is_old || find::awaits_payment(&inventory, stored.order.at, &stored.options, lacks);
         let status = known.unwrap_or(stored.status.status);
-        if wanted.is_none_or(|word| word == status.word()) {
-            current.orders.push((stored.order, stored.options, status));
+        if known.is_none() && inventory.last_cancel_in_slot(stored.order.at) > logged {
+            current.doubtful.push(current.orders.len());
         }
+        current.orders.push(Row { order: stored.order, options: stored.options, status, index: current.index });
     }
     Some(current)
 }
@@ -233,17 +263,22 @@ fn answer<P: Port>(app: &App<P>, asked: &OrderQuery, page: &CurrentPage, listed:
     let seal = app.seal()?;
     let mut body = BytesMut::with_capacity(page.orders.len() * OrderView::USUAL_BYTES);
     body.put_slice(b"{\"orders\":[");
-    for (place, (order, options, status)) in page.orders.iter().enumerate() {
+    let retired: Vec<Vec<SkuId>> = {
+        let inventory = app.port.inventory();
+        page.orders.iter().map(|row| reply::retired_skus(&inventory, &row.order)).collect()
+    };
+    for (place, (Row { order, options, status, index }, retired)) in page.orders.iter().zip(&retired).enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });
         let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
         let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
         let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
-        OrderView { options: shorter.as_ref().unwrap_or(options), ..reply::view(&id, order, *status, page.index) }.write(&mut body, &names);
+        OrderView { options: shorter.as_ref().unwrap_or(options), retired, ..reply::view(&id, order, *status, *index) }
+            .write(&mut body, &names);
     }
-    for (place, (order, options, status)) in page.unknown.iter().enumerate() {
+    for (place, Row { order, options, status, index }) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
         let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
-        OrderView { options, ..reply::view(&id, order, *status, page.index) }.write_unknown(&mut body, &names);
+        OrderView { options, ..reply::view(&id, order, *status, *index) }.write_unknown(&mut body, &names);
     }
     body.put_u8(b']');
     if !page.gaps.is_empty() {

@@ -1,10 +1,12 @@
 //! The calls for orders.
 
+mod any_age;
 mod ask;
 pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
 pub(crate) mod create;
+mod erase;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
@@ -28,8 +30,8 @@ pub(crate) use find::{awaits_payment, behind, blocking, find as find_order};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchAnswer, ConfirmOrder, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery, ProblemKind as K, ProblemType as P,
-    ReturnUnits,
+    BatchAnswer, CancelOrder, ConfirmOrder, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery,
+    ProblemKind as K, ProblemType as P, ReturnUnits,
 };
 
 use crate::gate::endpoints;
@@ -74,22 +76,26 @@ endpoints! {
     }
     /// Releases a held order, or some of its units: they go back to stock.
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {
-        listener: Both, may: Permission::Release, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
+        listener: Both, may: Permission::Release, headers: &[Header::KeyOfPart, Header::ApplyBefore],
+        body: Body::Optional(Schema::of::<ReturnUnits<'_>>()),
         answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
     /// Cancels a confirmed order, or some of its units: they go back to stock.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
-        listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore], body: PART,
-        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore],
+        body: Body::Optional(Schema::of::<CancelOrder<'_>>()), answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS,
+        newer_problems: &[K::OrderErased], counter: Some(|metrics| &metrics.transitions),
     }
     /// Extends the hold of an order, once.
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<OrderInfo>(), sends: &[STAMP],
         problems: STEP_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
     }
+    /// Erases a buyer from all orders and lines, for good. The units stay sold.
+    ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {
+        body: takes::<EraseBuyer>(), answer: json::<Erasure>(), problems: &[P::Capacity, P::OlderMember], newer_problems: &[K::BuyerActive],
+    }
 }
-
-const PART: Body = Body::Optional(Schema::of::<ReturnUnits<'_>>());
 
 #[rustfmt::skip]
 const PART_PROBLEMS: &[P] = &[

@@ -3,7 +3,7 @@
 
 use bytes::BufMut;
 use holdfast_api::{OrderInfo, Time, UnknownOrder};
-use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, Stamp, Status};
+use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, SkuId, Stamp, Status};
 
 use crate::app::sku_names::Names;
 use crate::reply::put_number;
@@ -23,6 +23,8 @@ pub(crate) struct OrderView<'a> {
     pub(crate) node: NodeId,
     pub(crate) index: LogIndex,
     pub(crate) options: &'a OrderOptions,
+    /// The retired SKUs of its lines, if the answer names them.
+    pub(crate) retired: &'a [SkuId],
 }
 
 impl OrderView<'_> {
@@ -56,6 +58,15 @@ impl OrderView<'_> {
         out.put_slice(b",\"index\":");
         put_number(out, self.index.0);
         put_options(out, self.options);
+        if self.buyer.is_empty() {
+            out.put_slice(b",\"erased\":true");
+        }
+        for (place, sku) in self.retired.iter().enumerate() {
+            put_text(out, if place == 0 { b",\"retired\":[\"" } else { b",\"" }, names.name(*sku));
+        }
+        if !self.retired.is_empty() {
+            out.put_u8(b']');
+        }
         out.put_u8(b'}');
     }
 
@@ -78,6 +89,8 @@ impl OrderView<'_> {
         }
         order.reference = self.options.reference().map(str::to_owned);
         order.payment = self.options.payment().map(str::to_owned);
+        order.erased = self.buyer.is_empty();
+        order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
         order
     }
 }
@@ -91,7 +104,11 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
                 out.put_slice(b",\"metadata\":");
                 out.put_slice(json.as_bytes());
             }
-            OrderOption::HoldTtl(_) | OrderOption::By(_) | OrderOption::Presale(_) | OrderOption::Choices(_) => {}
+            OrderOption::HoldTtl(_)
+            | OrderOption::By(_)
+            | OrderOption::Presale(_)
+            | OrderOption::Choices(_)
+            | OrderOption::Forgotten { .. } => {}
         }
     }
 }
@@ -117,7 +134,7 @@ fn put_escaped(out: &mut impl BufMut, text: &str) {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_inventory::{Inventory, SkuId};
+    use holdfast_inventory::Inventory;
     use proptest::prelude::*;
     use std::sync::RwLock;
 
@@ -137,7 +154,7 @@ mod tests {
     proptest! {
         #[test]
         fn the_json_equals_that_of_serde(
-            buyer in "[!-~]{1,255}",
+            buyer in "[!-~]{1,255}|",
             status in status(),
             lines in proptest::collection::vec((0_u32..9, 1_u32..=1_000), 1..=16),
             (created, node, index) in any::<(u64, u64, u64)>(),
@@ -153,8 +170,10 @@ mod tests {
             let metadata = has_metadata.then_some(r#"{"a":[1.5,null],"b":"\\n\""}"#);
             let mut options = OrderOptions::of_order(None, reference.as_deref(), metadata);
             options.extend(payment.map(|id| OrderOption::Payment(id.into())));
+            let retired: Vec<SkuId> = lines.iter().map(|line| line.sku).filter(|sku| sku.0 < 2).collect();
             let view = OrderView {
-                options: &options, id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
+                options: &options, retired: &retired,
+                id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
             };
             let mut out = Vec::new();
             view.write(&mut out, &names);

@@ -1,13 +1,13 @@
-//! A part of an order that `release` or `cancel` returns: `{"lines":[…]}` in the body.
+//! The body of `release` and `cancel`: `{"lines":[…]}` returns a part of the order.
 
 use axum::body::Body;
-use holdfast_api::{CreateLine, ProblemType, ReturnUnits};
+use holdfast_api::{CancelOrder, CreateLine, ProblemType, ReturnUnits};
 use holdfast_inventory::{Line, Lines, Order, Part, Request, Transition};
 use http::HeaderMap;
 
 use super::ask::ANONYMOUS;
 use super::find::Found;
-use super::transition::Step;
+use super::transition::{Said, Step};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -20,19 +20,24 @@ pub(crate) struct Returned {
     lines: Vec<CreateLine<'static>>,
 }
 
+/// Reads the body of a step. Without lines the step is for the whole order.
+pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap, content: Body) -> Result<Said, Reply> {
+    let bytes = body::read(content, app.limits.max_body_bytes).await?;
+    if asked::says_nothing(&bytes) {
+        return Ok(Said::default());
+    }
+    body::require_json(headers)?;
+    let said: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReturnUnits<'_>>(&bytes)?.into() };
+    let part = said.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
+    Ok(Said { part, any_age: said.any_age, ..Said::default() })
+}
+
 impl Returned {
-    /// Reads the body of a step. None if it says nothing: the step is for the whole order.
-    pub(super) async fn read<P: Port>(app: &App<P>, headers: &HeaderMap, content: Body) -> Result<Option<Self>, Reply> {
-        let bytes = body::read(content, app.limits.max_body_bytes).await?;
-        if asked::says_nothing(&bytes) {
-            return Ok(None);
-        }
-        body::require_json(headers)?;
-        let ReturnUnits { lines: Some(lines) } = json::parse(&bytes)? else { return Ok(None) };
+    fn new<P: Port>(app: &App<P>, headers: &HeaderMap, lines: Vec<CreateLine<'_>>) -> Result<Self, Reply> {
         let key = body::require_key(headers)?.into_owned();
         order_body::check_form("", &lines, app.order_bounds())?;
         let lines = lines.into_iter().map(|line| CreateLine { sku: line.sku.into_owned().into(), quantity: line.quantity });
-        Ok(Some(Self { key, lines: lines.collect() }))
+        Ok(Self { key, lines: lines.collect() })
     }
 
     /// The units by the numbers of the order's own SKUs. Their names may belong to other SKUs by now.

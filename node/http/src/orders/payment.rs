@@ -39,8 +39,9 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
         }
         (Some(ProblemType::OrderState), Some(OrderStatus::Cancelled)) => match has_confirmed(caller, order, payment).await {
             // A late notice of the payment must not refund it a second time.
-            Ok(true) => (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel."),
-            Ok(false) => (true, "The order was cancelled. Refund the buyer if you took a payment and have not refunded it."),
+            Ok(Some(true)) => (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel."),
+            Ok(None) => (false, "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded."),
+            Ok(Some(false)) => (true, "The order was cancelled. Refund the buyer if you took a payment and have not refunded it."),
             Err(error) => return error,
         },
         _ => return refusal,
@@ -48,12 +49,14 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
     refusal.with(|problem| (problem.refund_required, problem.detail) = (Some(is_required), detail.into()))
 }
 
-async fn has_confirmed<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>) -> Result<bool, Reply> {
-    let Some(payment) = payment else { return Ok(false) };
+/// Whether the payment confirmed the order. None if that was erased.
+async fn has_confirmed<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>) -> Result<Option<bool>, Reply> {
+    let Some(payment) = payment else { return Ok(Some(false)) };
     // The state has it also if its page is lost.
     let remembered = caller.port.inventory().is_paid_by(order, payment);
-    match remembered {
-        Some(is_same) => Ok(is_same),
-        None => Ok(find_whole(caller, order).await?.options().payment() == Some(payment)),
+    if remembered.is_some() {
+        return Ok(remembered);
     }
+    let found = find_whole(caller, order).await?;
+    Ok((!found.order.is_erased()).then(|| found.options().payment() == Some(payment)))
 }

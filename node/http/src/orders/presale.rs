@@ -4,12 +4,26 @@
 
 use std::sync::Arc;
 
-use holdfast_api::{ProblemType, is_presale_name};
-use holdfast_inventory::{Level, OrderOption, OrderOptions};
+use holdfast_api::{ProblemType, Time, is_presale_name};
+use holdfast_inventory::{Level, OrderOption, OrderOptions, Refusal, Stamp};
 
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, sale_problems};
+
+/// `reply`, which also says if the limit per buyer that refused the order is only that of a presale.
+pub(super) fn named_as_limit<P: Port>(app: &App<P>, refusal: Refusal, stamp: Stamp, reply: Reply) -> Reply {
+    let Refusal::BuyerLimit { sku, limit, .. } = refusal else { return reply };
+    let inventory = app.port.inventory();
+    let settings = inventory.sku(sku).map(|sku| &sku.settings).filter(|settings| settings.per_buyer_limit != Some(limit));
+    let of_presale = settings.filter(|settings| settings.options.presales().iter().any(|presale| presale.per_buyer_limit == Some(limit)));
+    let Some(opens_at) = of_presale.and_then(|settings| settings.opens_at).filter(|opening| stamp < *opening) else { return reply };
+    let opens_at = Time(opens_at.0);
+    reply.with(|problem| {
+        problem.detail = format!("{} That is the limit of the presale. The sale opens for everybody at {opens_at}.", problem.detail).into();
+        (problem.rule, problem.opens_at) = (Some("presale".to_owned()), Some(opens_at));
+    })
+}
 
 /// How an order got its option of a presale.
 #[derive(Clone, Copy, Default)]

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use bytes::BytesMut;
 use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
-use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, Stamp, Status};
+use holdfast_inventory::{Inventory, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use http::header::LOCATION;
 use http::{HeaderName, HeaderValue, StatusCode};
 
@@ -21,7 +21,8 @@ const TRUE: HeaderValue = HeaderValue::from_static("true");
 /// 200 with the order and its options.
 pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
     let id = app.seal()?.token(found.order.at);
-    let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(&id, found, found.index)));
+    let retired = retired_skus(&app.port.inventory(), &found.order);
+    let mut response = json_bytes(StatusCode::OK, json(app, &OrderView { retired: &retired, ..view_whole(&id, found, found.index) }));
     response.headers_mut().insert(STAMP, HeaderValue::from(found.stamp.0));
     Ok(response)
 }
@@ -78,12 +79,18 @@ pub(crate) fn view<'a>(id: &'a str, order: &'a Order, status: Status, index: Log
         node: order.node,
         index,
         options: &NO_OPTIONS,
+        retired: &[],
     }
 }
 
 /// An order with its options, as an answer shows them.
 pub(crate) fn view_whole<'a>(id: &'a str, found: &'a Found, index: LogIndex) -> OrderView<'a> {
     OrderView { options: found.options(), ..view(id, &found.order, found.status, index) }
+}
+
+/// The SKUs of the order's lines that were retired.
+pub(super) fn retired_skus(inventory: &Inventory, order: &Order) -> Vec<SkuId> {
+    order.lines.iter().map(|line| line.sku).filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.retired)).collect()
 }
 
 /// The contract's struct of an order.

@@ -14,11 +14,11 @@ use holdfast_inventory::{
 use http::HeaderMap;
 
 use super::find::{self, Found};
-use super::part::{Returned, rest};
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, create, payment, reply};
+use super::part::{self, Returned, rest};
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, reply};
 use crate::app::App;
 use crate::gate::Caller;
-use crate::limits::MAX_STEP_TRIES;
+use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
 use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::body;
@@ -91,7 +91,7 @@ impl Step {
     }
 
     /// What the step does to an order that the state has forgotten, by its last status in the order log: nothing, or the refusal that the
-    /// state would have given before. Nothing can change such an order any more.
+    /// state would have given before. Only a cancel at any age can change such an order.
     fn on_forgotten(self, status: Status) -> Result<(), Refusal> {
         match (self, status) {
             (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),
@@ -107,8 +107,9 @@ impl Step {
 /// What the body of a step says.
 #[derive(Default)]
 pub(crate) struct Said {
-    part: Option<Returned>,
-    options: OrderOptions,
+    pub(super) part: Option<Returned>,
+    pub(super) any_age: bool,
+    pub(super) options: OrderOptions,
 }
 
 /// An order after a step.
@@ -149,8 +150,8 @@ async fn read_and_take<P: Port>(
     step: Step,
 ) -> Result<Stepped, Reply> {
     let said = match step {
-        Step::Confirm => Said { part: None, options: payment::read(caller, headers, content).await? },
-        _ => Said { part: Returned::read(caller, headers, content).await?, options: OrderOptions::NONE },
+        Step::Confirm => Said { options: payment::read(caller, headers, content).await?, ..Said::default() },
+        _ => part::read(caller, step, headers, content).await?,
     };
     let deadline = caller.deadline(body::apply_before(headers))?;
     let order = reply::named(caller, id.text()?)?;
@@ -173,22 +174,31 @@ pub(crate) async fn take<P: Port>(
 
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, said: &Said) -> Result<Stepped, Reply> {
     let part = said.part.as_ref();
-    for _ in 0..MAX_STEP_TRIES {
-        let found = if part.is_some() { find::find_whole(caller, order).await? } else { find::find(caller, order).await? };
+    for _ in 0..if said.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
+        let mut options = said.options.clone();
+        let found = if said.any_age {
+            let (found, option) = Box::pin(any_age::read(caller, order)).await?;
+            options.set(option);
+            found
+        } else if part.is_some() {
+            find::find_whole(caller, order).await?
+        } else {
+            find::find(caller, order).await?
+        };
         let transition = Transition { order, content: Some(content(&found.order)), apply_before: deadline.apply_before };
         let returned = part.map(|part| part.lines_of(caller, &found)).transpose()?;
         let request = match part.zip(returned.clone()) {
             None => step.request(transition),
             Some((part, lines)) => part.request(step, transition, lines),
         };
-        let request = request.with(said.options.clone());
+        let request = request.with(options);
         let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
         let ask = Ask::new(request, &caller.seal()?.hashes);
         caller.reach(ask.request.level()).await?;
         match caller.port.submit(ask).await {
-            // Units were returned after this node had read the order.
+            // Units were returned after this node had read the order. The deadline ends the attempts too.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
-            answer => return settled(caller, found, answer, deadline, step, returned, said.options.clone()).await,
+            answer => return settled(caller, found, answer, deadline, step, returned, said).await,
         }
     }
     Err(find::behind())
@@ -201,8 +211,9 @@ async fn settled<P: Port>(
     deadline: Deadline,
     step: Step,
     returned: Option<Lines>,
-    options: OrderOptions,
+    said: &Said,
 ) -> Result<Stepped, Reply> {
+    let options = said.options.clone();
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
             let returned = returned.filter(|_| done.status.is_live());
@@ -213,7 +224,7 @@ async fn settled<P: Port>(
             let Found { order, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
             return Ok(Stepped { order, status, changed: false, replayed: true, options, index, stamp });
         }
-        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } => {
+        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !said.any_age => {
             // Read again: this node may have been behind when it found the order.
             let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
             let (status, kept) = (found.status, found.options().payment());
@@ -224,6 +235,11 @@ async fn settled<P: Port>(
                     // The state takes no payment any more, so the answer repeats only one that the order has.
                     let options = options.only(|_| kept.is_some());
                     return Ok(Stepped { order: found.order, status, changed: false, replayed: false, options, index, stamp });
+                }
+                Err(Refusal::UnknownOrder) if returned.is_some() && found.order.is_erased() => Refusal::Erased,
+                Err(Refusal::UnknownOrder) if status == Status::Confirmed => {
+                    let window = caller.port.inventory().params().cancel_window;
+                    return Err(any_age::needed(create::refused(caller, &answer), window));
                 }
                 Err(refusal) => refusal,
             };

@@ -1,9 +1,9 @@
 //! Maps the refusals of the state machine and the errors of the port to problems of the contract, so that the mapping can be read and tested
 //! as a table. The gate, the members and the listeners map their own.
 
-use holdfast_api::{OrderStatus, ProblemType, Time};
+use holdfast_api::{OrderStatus, ProblemKind, ProblemType, Time};
 use holdfast_inventory::desk::Answer;
-use holdfast_inventory::{LogIndex, Refusal, SkuId, SkuRefusal, Stamp};
+use holdfast_inventory::{LogIndex, Refusal, SaleRefusal, SkuId, SkuRefusal, Stamp};
 
 use super::Reply;
 use super::{line_problems as line, problem_reply, sale_problems as sale, status_word};
@@ -84,6 +84,9 @@ pub(crate) fn of_refusal(
             format!("An order with {name} may be held for at most {most}. Ask for a shorter hold.")
         })
         .with(|problem| (problem.pointer, problem.limit) = (Some("/hold_ttl_ms".to_owned()), Some(most.0))),
+        Refusal::Erased => {
+            Reply::new(ProblemKind::OrderErased, "The buyer of this order was erased. Cancel it whole, with \"any_age\":true.")
+        }
         Refusal::OrderChanged => Reply::new(ProblemType::Stale, "Units of the order were returned at the same time. Repeat the request."),
         Refusal::MoreThanLeft { sku, left } => {
             about(ProblemType::MoreThanLeft, sku, &|name| format!("The order has {left} of {name} left. Return no more than that."))
@@ -198,11 +201,15 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
         SkuRefusal::DrawAfterClose { draw_at, closes_at } => line::draw_after_close(draw_at, closes_at),
         SkuRefusal::OfferShortened => line::offer_shortened(),
         SkuRefusal::Misspelled { format } => line::misspelled(format),
+        SkuRefusal::NotClosed => active("not-closed", format!("{name} is not closed. Close it, or the sale above it, first.")),
+        SkuRefusal::HasHolds { held } => {
+            active("holds", format!("Orders hold {held} units of {name}. Repeat when these holds have ended."))
+        }
         SkuRefusal::Sale(refusal) => return sale::of_settings(refusal, name, name_of).at(index, stamp),
         SkuRefusal::InUse { held, confirmed } => Reply::new(
             ProblemType::SkuInUse,
             format!(
-                "Orders hold {held} units of {name} and have bought {confirmed}. Until all have come back it cannot be removed, or enter or leave a sale. It can be closed."
+                "Orders hold {held} units of {name} and have bought {confirmed}. Until all have come back it cannot be removed, or enter or leave a sale. It can be closed and retired."
             ),
         ),
         SkuRefusal::AdjustmentRefused { takeable } => Reply::new(
@@ -212,6 +219,22 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
         .with(|problem| problem.takeable = Some(takeable)),
     };
     reply.with(|problem| problem.sku = Some(name.to_owned())).at(index, stamp)
+}
+
+/// Like [`of_sku_refusal`], for a SKU that is to be retired.
+pub(crate) fn of_retirement(refusal: SkuRefusal, name: &str, name_of: impl Fn(SkuId) -> String, index: LogIndex, stamp: Stamp) -> Reply {
+    let reply = match refusal {
+        SkuRefusal::Sale(SaleRefusal::NotEmpty { skus }) => {
+            active("has-skus", format!("The sale {name} has SKUs under it: {skus}. Retire them first."))
+        }
+        SkuRefusal::Sale(SaleRefusal::LineRuns) => active("line-runs", format!("The sale above {name} has a line. End the line first.")),
+        _ => return of_sku_refusal(refusal, name, name_of, index, stamp),
+    };
+    reply.with(|problem| problem.sku = Some(name.to_owned())).at(index, stamp)
+}
+
+fn active(rule: &str, detail: String) -> Reply {
+    Reply::new(ProblemKind::SkuActive, detail).with(|problem| problem.rule = Some(rule.to_owned()))
 }
 
 #[cfg(test)]

@@ -48,7 +48,8 @@ fn to_api(sku: &Sku, inventory: &Inventory) -> AuditInfo {
         digest: format!("{:032x}", inventory.digest()),
     });
     (audit.kind, audit.sale, audit.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&sku.view(None), inventory));
-    audit.skus = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id)).map(|sku| units(sku, inventory)).collect();
+    let under = inventory.skus_under(sku.id).into_iter().chain(inventory.retired_under(sku.id));
+    audit.skus = under.filter_map(|id| inventory.sku_or_removed(id)).map(|sku| units(sku, inventory)).collect();
     audit.conserved &= audit.adds_up();
     audit
 }
@@ -58,6 +59,7 @@ fn units(sku: &Sku, inventory: &Inventory) -> SkuUnits {
     (units.sku, units.kind, units.sale) = (sku.name.as_str().to_owned(), kind(sku), sale_above(sku, inventory).unwrap_or_default());
     (units.stock, units.available, units.held, units.confirmed) = (sku.stock, sku.available(), sku.held, sku.confirmed);
     units.unlimited = is_unlimited(&sku.view(None), inventory);
+    units.retired = sku.retired;
     units
 }
 

@@ -1,6 +1,6 @@
 //! Runs commands on SKUs, and finds SKUs by name.
 
-use holdfast_inventory::{Command, CommandOutcome, Inventory, SkuDone, SkuId};
+use holdfast_inventory::{Command, CommandOutcome, Inventory, LogIndex, SkuDone, SkuId, SkuRefusal, Stamp};
 
 use crate::app::App;
 use crate::gate::Caller;
@@ -10,18 +10,22 @@ use crate::request::text::normal;
 
 /// Runs a command on the SKU called `name`: raises the cluster's level if it needs that, sends it to the leader and waits until this node has applied it.
 pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Command<'static>) -> Result<SkuDone, Reply> {
+    let (index, stamp, done) = send(caller, command).await?;
+    done.map_err(|refusal| problem::of_sku_refusal(refusal, name, |sku| caller.names.of(sku, || caller.port.inventory()), index, stamp))
+}
+
+/// Like [`run`], for a caller that words the refusals itself.
+pub(super) async fn send<P: Port>(
+    caller: &Caller<P>,
+    command: Command<'static>,
+) -> Result<(LogIndex, Stamp, Result<SkuDone, SkuRefusal>), Reply> {
     caller.reach(command.level()).await?;
     let (index, stamp, outcome) = caller.port.operate(command.by(caller.author())).await.map_err(problem::of_unavailable)?;
-    match outcome {
-        CommandOutcome::Sku(Ok(done)) => Ok(done),
-        CommandOutcome::Sku(Err(refusal)) => {
-            Err(problem::of_sku_refusal(refusal, name, |sku| caller.names.of(sku, || caller.port.inventory()), index, stamp))
-        }
-        other => {
-            tracing::error!(outcome = ?other, "the outcome does not fit a SKU command");
-            Err(Reply::internal())
-        }
-    }
+    let CommandOutcome::Sku(done) = outcome else {
+        tracing::error!(?outcome, "the outcome does not fit a SKU command");
+        return Err(Reply::internal());
+    };
+    Ok((index, stamp, done))
 }
 
 /// The number of the SKU in the path.

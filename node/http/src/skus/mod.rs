@@ -11,17 +11,20 @@ mod presales;
 mod read;
 mod remove;
 pub(crate) mod reply;
+mod retire;
 mod sale;
 mod settings;
 
 pub(crate) use command::{known as known_sku, run as run_on_sku};
 pub(crate) use reply::{is_unlimited, kind, name_of, sale_above, sale_state, state_word};
 
-use holdfast_api::{AdjustStock, AuditInfo, NewSku, ProblemKind as K, ProblemType as P, SkuInfo, SkuPage, SkuPatch, SkuQuery};
+use holdfast_api::{
+    AdjustStock, AuditInfo, NewSku, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage, SkuPatch, SkuQuery,
+};
 
 use crate::gate::endpoints;
 use crate::spec::response_headers::{ETAG, LINK, LOCATION, REPLAYED, STAMP};
-use crate::spec::{Header, Permission, json, query, takes};
+use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 
 /// Of every call that names a SKU: a node that does not know it asks the cluster first.
 const NAMES_SKU: &[P] = &[P::UnknownSku, P::Stale];
@@ -52,6 +55,11 @@ endpoints! {
     REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
         problems: &[P::UnknownSku, P::Stale, P::VersionStale, P::SkuInUse, P::OlderMember], newer_problems: &[K::SaleRule],
+    }
+    /// Retires a closed SKU without holds, for good. Its name is free again, and its orders can still be cancelled.
+    RETIRE_SKU = "retireSku" POST RETIRE => retire::retire {
+        may: Permission::Manage, body: Body::Optional(Schema::of::<RetireSku>()), answer: json::<Retirement>(),
+        problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SkuActive],
     }
     /// Adds or removes stock, once per key.
     ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {

@@ -23,6 +23,8 @@ pub(crate) enum Permission {
     Cancel,
     /// Merchants.
     Manage,
+    /// The holders of a key for backups.
+    Backup,
     /// Operators only.
     Operate,
     /// Buyers only, in every mode: the token says whom the call is about.
@@ -42,6 +44,7 @@ impl Permission {
                 Identity::Key { role: Role::Merchant, .. } => {
                     matches!(self, Self::ReadSales | Self::ReadOrders | Self::Release | Self::Cancel | Self::Manage)
                 }
+                Identity::Key { role: Role::Backup, .. } => self == Self::Backup,
                 Identity::Key { role: Role::Operator, .. } => self != Self::Buyer,
                 Identity::Nobody | Identity::Key { .. } => false,
             }
@@ -64,6 +67,7 @@ impl Permission {
             Self::Sell => "shops and operators",
             Self::Cancel => "shops, merchants and operators",
             Self::Manage => "merchants and operators",
+            Self::Backup => "operators and the role backup",
             Self::Operate => "operators",
             Self::Buyer => "buyers with a token",
         }

@@ -37,9 +37,16 @@ async fn in_mode_keys_each_call_is_for_the_roles_of_the_table() {
         // Otherwise the feed would not end.
         guarded.shop.node.stopping.cancel();
         let (token, merchant) = (guarded.token("ann"), guarded.merchant());
-        for (who, key) in
-            [('n', ""), ('b', &token), ('s', &guarded.seller), ('v', &guarded.viewer), ('m', &merchant), ('o', &guarded.operator)]
-        {
+        let backups = guarded.add_key("nightly", holdfast_node_access::Role::Backup);
+        for (who, key) in [
+            ('n', ""),
+            ('b', &token),
+            ('s', &guarded.seller),
+            ('v', &guarded.viewer),
+            ('m', &merchant),
+            ('k', &backups),
+            ('o', &guarded.operator),
+        ] {
             let mut replies = vec![guarded.admin(key, request(call)).await];
             if call.listener == Listener::Both {
                 replies.push(guarded.api(key, request(call)).await);

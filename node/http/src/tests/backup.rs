@@ -1,7 +1,7 @@
 //! Backups of a running node.
 
 use axum::body::Body;
-use holdfast_inventory::LogIndex;
+use holdfast_inventory::{Level, LogIndex};
 use holdfast_raft::backup::Backup;
 use http::Request;
 use http_body_util::BodyExt;
@@ -25,6 +25,22 @@ async fn a_node_gives_one_backup_at_a_time_of_the_moment_at_which_it_was_asked()
     for _ in 0..2 {
         assert_eq!(shop.raw(backup("")).await.status(), 200, "a backup that was read or dropped frees the turn");
     }
+}
+
+#[tokio::test]
+async fn the_cluster_records_a_backup_that_was_read_to_its_end_and_raises_no_level_for_that() {
+    let shop = Shop::selling(10);
+    let last = || shop.node.inventory().last_backup().map(|backup| backup.index);
+    assert_eq!(shop.admin(backup("")).await.status, 200);
+    assert_eq!((last(), shop.node.inventory().level()), (None, Level::RELEASED));
+    shop.node.raise(Level::YEARS, None);
+    drop(shop.raw(backup("")).await);
+    assert_eq!(last(), None);
+    let index = shop.node.inventory().last_index();
+    shop.admin(backup("")).await;
+    assert_eq!(last(), Some(index));
+    shop.node.without_pages(shop.buy("k", &one("ann"))).await;
+    assert_eq!((shop.admin(backup("?may_lack_orders=true")).await.status.as_u16(), last()), (200, Some(index)));
 }
 
 #[tokio::test]

@@ -1,23 +1,23 @@
 //! A fake node without Raft, which applies every request at once. Tests can script its answers, and check whether a request has reached it.
 
+mod port;
+
 use std::collections::VecDeque;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, RwLock, RwLockReadGuard};
+use std::sync::{Mutex, OnceLock, RwLock};
 
-use holdfast_api::NodeCounters;
-use holdfast_inventory::steward::{Change, Pending, Wait};
 use holdfast_inventory::{
-    Addresses, Answer, Ask, Attempt, Batch, BatchResult, Bootstrap, ClusterTime, Command, CommandOutcome, CreateSku, DiskId, Entry, Event,
-    FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord, MemberRecords, Millis, NodeId,
-    OpenSession, Outcome, Params, RecordChange, Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Standing, Who,
+    Answer, Ask, Attempt, Batch, BatchResult, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry, Event, FirstMember,
+    Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId, OpenSession, Outcome, Params, Secret, Seq,
+    SessionId, SettingsPatch, SkuName, Stamp, Who,
 };
-use holdfast_raft::{MemberError, RecordList, RecordStatus};
+use holdfast_raft::MemberError;
 use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::port::{ClusterView, Condition, Heard, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
+use crate::port::{Heard, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
 
 pub(crate) struct Fake {
@@ -32,6 +32,12 @@ pub(crate) struct Fake {
     history: Mutex<Vec<(LogIndex, Stamp, Vec<Event>)>>,
     /// Whether applied entries reach the order log and the watchers of the applied index.
     pub(crate) publishes: AtomicBool,
+    /// If not zero, so many waits for an applied index succeed, and the last of them publishes what was held back.
+    pub(crate) publishes_at_wait: AtomicUsize,
+    /// Whether another node gets the next request too, and is faster.
+    pub(crate) has_rival: AtomicBool,
+    /// Commands of operators until the cluster has no leader.
+    pub(crate) commands_left: AtomicUsize,
     /// Makes every request panic.
     pub(crate) is_broken: AtomicBool,
     /// The next answers. Their requests are not applied.
@@ -82,6 +88,9 @@ impl Fake {
             _dir: dir,
             history: Mutex::default(),
             publishes: AtomicBool::new(true),
+            publishes_at_wait: AtomicUsize::new(0),
+            has_rival: AtomicBool::new(false),
+            commands_left: AtomicUsize::new(usize::MAX),
             is_broken: AtomicBool::new(false),
             script: Mutex::default(),
             unavailable: Mutex::default(),
@@ -134,12 +143,22 @@ impl Fake {
         let applied = inventory.apply(next, entry);
         self.policy.send_if_modified(|version| std::mem::replace(version, inventory.policy().version) != inventory.policy().version);
         self.history.lock().unwrap().push((applied.index, applied.stamp, applied.events.clone()));
+        self.orders.erase(inventory.erased());
         drop(inventory);
         if self.publishes.load(Ordering::Relaxed) {
             self.orders.append(applied.index, applied.stamp, &applied.events).unwrap();
             self.applied.send_replace(applied.index);
         }
         (applied.index, applied.stamp, applied.outcome)
+    }
+
+    /// Gives the order log the entries that were held back, and all further ones.
+    pub(crate) fn publish(&self) {
+        for (index, stamp, events) in &*self.history.lock().unwrap() {
+            self.orders.append(*index, *stamp, events).unwrap();
+            self.applied.send_replace(*index);
+        }
+        self.publishes.store(true, Ordering::Relaxed);
     }
 
     /// Runs `act` without writing its events to the order log, so that these pages are missing.
@@ -170,6 +189,9 @@ impl Fake {
         self.reached.fetch_add(1, Ordering::Relaxed);
         if let Some(answer) = self.script.lock().unwrap().pop_front() {
             return answer;
+        }
+        if self.has_rival.swap(false, Ordering::Relaxed) {
+            self.judge(ask.clone());
         }
         let seq = Seq(self.seq.fetch_add(1, Ordering::Relaxed) + 1);
         let batch = Command::Batch(Batch { session: self.session, seq, requests: vec![ask.request] });
@@ -204,185 +226,4 @@ impl Fake {
 fn three_members() -> MemberRecords {
     let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
     MemberRecords::first(&[1, 2, 3].map(NodeId), &[1, 2, 3].map(first))
-}
-
-impl Port for Arc<Fake> {
-    async fn submit(&self, ask: Ask) -> Answer {
-        self.judge(ask)
-    }
-
-    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answer> {
-        asks.into_iter().map(|ask| self.judge(ask)).collect()
-    }
-
-    async fn operate(&self, command: Command<'static>) -> Result<(LogIndex, Stamp, CommandOutcome), Unavailable> {
-        self.reached.fetch_add(1, Ordering::Relaxed);
-        self.available()?;
-        Ok(self.command(command))
-    }
-
-    async fn linearize(&self) -> Result<LogIndex, Unavailable> {
-        self.available()?;
-        Ok(*self.applied.borrow())
-    }
-
-    async fn await_applied(&self, index: LogIndex) -> bool {
-        index <= *self.applied.borrow()
-    }
-
-    async fn await_notice(&self) {}
-
-    async fn ask_freshness(&self) -> bool {
-        let comes = self.proof_comes.load(Ordering::Relaxed);
-        self.is_fresh.fetch_or(comes, Ordering::Relaxed);
-        comes
-    }
-
-    fn inventory(&self) -> RwLockReadGuard<'_, Inventory> {
-        self.inventory.read().unwrap()
-    }
-
-    fn orders(&self) -> &OrderLog {
-        &self.orders
-    }
-
-    fn time(&self) -> ClusterTime {
-        ClusterTime { now: Stamp(self.now.load(Ordering::Relaxed)), error: Millis(5) }
-    }
-
-    fn node(&self) -> NodeId {
-        NODE
-    }
-
-    fn cluster_id(&self) -> u128 {
-        9
-    }
-
-    fn is_fresh(&self) -> bool {
-        self.is_fresh.load(Ordering::Relaxed)
-    }
-
-    fn fresh_as_of(&self) -> Option<Stamp> {
-        self.is_fresh().then(|| self.time().earliest())
-    }
-
-    fn is_proven(&self) -> bool {
-        self.is_fresh()
-    }
-
-    fn policy_version(&self) -> u64 {
-        *self.policy.borrow()
-    }
-
-    fn policy_changes(&self) -> watch::Receiver<u64> {
-        self.policy.subscribe()
-    }
-
-    fn meter(&self) -> &Meter {
-        &self.meter
-    }
-
-    fn sheds(&self, work: Work) -> bool {
-        self.shed.lock().unwrap().contains(&work)
-    }
-
-    fn readiness(&self) -> Result<(), String> {
-        self.available().map_err(|_| "no leader is known".to_owned())
-    }
-
-    fn report_readiness(&self, readiness: Readiness) {
-        self.readiness.get_or_init(|| readiness);
-    }
-
-    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, Heard)> {
-        if self.has_hanging_member.load(Ordering::Relaxed) {
-            tokio::time::sleep(within).await;
-        }
-        let own = Condition { unready: self.readiness.get().unwrap()().err(), missing: self.orders.missing(), alarms: Vec::new() };
-        [(NODE, Heard::Said(own))].into_iter().chain(self.others.lock().unwrap().clone()).collect()
-    }
-
-    async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
-        if self.has_older_member.load(Ordering::Relaxed) {
-            return Err(RaiseError::OlderMembers(vec![NodeId(3)]));
-        }
-        self.raise(level, by);
-        Ok(self.inventory().level())
-    }
-
-    async fn cluster(&self) -> ClusterView {
-        let applied = *self.applied.borrow();
-        let member = MemberView {
-            node: NODE,
-            is_voter: true,
-            api: "a".into(),
-            admin: "b".into(),
-            peer: "c".into(),
-            disk: Some(5),
-            is_alive: Some(true),
-            lag: Some(0),
-            session: Some(self.session),
-            clock_offset_ms: None,
-            version: None,
-            standing: Standing::Member,
-            is_drained: false,
-        };
-        let (leader, term, committed) = (Some(NODE), 1, applied);
-        ClusterView {
-            cluster_id: self.cluster_id(),
-            leader,
-            term,
-            committed,
-            applied,
-            members: vec![member],
-            used_bytes: 1,
-            free_bytes: 2,
-            set_aside: 0,
-            space: holdfast_api::Space::default(),
-        }
-    }
-
-    async fn counters(&self) -> Vec<NodeCounters> {
-        Vec::new()
-    }
-
-    async fn member_records(&self) -> RecordList {
-        let records = self.records.lock().unwrap();
-        let one = |record: &MemberRecord| RecordStatus {
-            standing: records.standing(record.node).unwrap(),
-            votes: records.membership().votes(record.node),
-            addresses: Addresses { peer: "c".into(), api: "a".into(), admin: "b".into() },
-            sells: records.may_sell(record.node),
-            behind: Some(if record.node == NODE { 0 } else { u64::MAX }),
-            silent: Some(Millis(3)),
-            record: record.clone(),
-        };
-        let pending = records.vote_change().map(|node| Pending { node, change: Change::Leave, wait: Wait::Turn });
-        RecordList { leader: Some(NODE), records: records.iter().map(one).collect(), pending: pending.into_iter().collect() }
-    }
-
-    async fn set_member(&self, node: NodeId, change: RecordChange, _no_spare: bool, _by: Option<Who>) -> Result<MemberDone, MemberError> {
-        self.change(&MemberCommand::Set { node, change })
-    }
-
-    async fn remove_member(&self, node: NodeId, no_spare: bool, _by: Option<Who>) -> Result<MemberDone, MemberError> {
-        if no_spare { self.change(&MemberCommand::Remove { node }) } else { Err(MemberError::NoSpare { node }) }
-    }
-
-    async fn transfer_leader(&self, to: Option<NodeId>) -> Result<NodeId, MemberError> {
-        self.reached.fetch_add(1, Ordering::Relaxed);
-        Ok(to.unwrap_or(NodeId(2)))
-    }
-
-    fn request_ttl(&self) -> Millis {
-        Millis(2_000)
-    }
-
-    fn applied(&self) -> watch::Receiver<LogIndex> {
-        self.applied.subscribe()
-    }
-
-    fn stopping(&self) -> CancellationToken {
-        self.stopping.clone()
-    }
 }

@@ -13,6 +13,7 @@ use sha2::Sha256;
 use super::fake::START;
 use super::{Reply, Shop, json};
 use crate::app::HttpLimits;
+use crate::port::Port;
 
 /// A node with an access secret, and the holders of keys.
 pub(super) struct Guarded {
@@ -45,9 +46,14 @@ impl Guarded {
 
     /// Adds the key `anna.4` of a merchant.
     pub(super) fn merchant(&mut self) -> String {
-        let (policy, given) = self.policy.create_key(&NewKey::new("anna", Role::Merchant), Some(&self.root), START).unwrap();
-        self.shop.node.raise(Level::MERCHANTS, None);
-        self.set(1, &policy);
+        self.add_key("anna", Role::Merchant)
+    }
+
+    /// Adds a key, at the level that its role needs.
+    pub(super) fn add_key(&mut self, name: &str, role: Role) -> String {
+        let (policy, given) = self.policy.create_key(&NewKey::new(name, role), Some(&self.root), START).unwrap();
+        self.shop.node.raise(policy.level(), None);
+        self.set(self.shop.node.policy_version(), &policy);
         self.policy = policy;
         given.key.reveal().to_owned()
     }

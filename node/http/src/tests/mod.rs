@@ -1,6 +1,7 @@
 //! Tests of all calls, through the entry point of requests, with a fake node.
 
 mod access;
+mod any_age;
 mod asked;
 mod backup;
 mod bad_input;
@@ -9,6 +10,7 @@ mod buying;
 mod commands;
 mod cors;
 mod description;
+mod erasing;
 mod fake;
 mod fast;
 mod front;
@@ -34,10 +36,12 @@ mod planted_bugs;
 mod policy_change;
 mod presales;
 mod required_keys;
+mod retiring;
 mod roles;
 mod sale_line;
 mod sale_settings;
 mod sales;
+mod settings;
 mod shares;
 mod shop_page;
 mod signatures;

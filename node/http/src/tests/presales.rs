@@ -175,3 +175,31 @@ async fn an_order_that_lost_its_presale_at_a_node_that_was_behind_is_repeated_an
     assert_eq!(place(&caller, prepared, None).await.err().unwrap().kind, ProblemType::Stale);
     assert_eq!(shop.buy("k", &body).await.status, 201);
 }
+
+#[tokio::test]
+async fn a_refusal_says_if_its_limit_is_only_that_of_the_presale() {
+    let shop = concert(Mode::Open).await.shop;
+    let mut many = basket("ann", &[("seat", 3)]);
+    many["presale"] = "fans".into();
+    let refused = shop.buy("k", &many.to_string()).await;
+    assert_eq!((refused.problem(), fields(&refused.body, "rule limit opens_at")), ("buyer-limit", value!(["presale", 2, PUBLIC])));
+    let refused = shop.buy("k", &basket("ann", &[("tee", 3)]).to_string()).await;
+    assert_eq!((refused.problem(), fields(&refused.body, "rule limit opens_at")), ("buyer-limit", value!([null, 2, null])));
+}
+
+#[tokio::test]
+async fn a_presale_is_cached_while_it_has_units_but_not_into_the_opening() {
+    for (millis, units, cached_for) in [(0, 1, "max-age=1"), (0, 3, "no-store"), (56_000, 1, "no-store"), (60_000, 1, "max-age=1")] {
+        let shop = concert(Mode::Open).await.shop;
+        for buyer in 0..units {
+            let mut order = basket(&buyer.to_string(), &[("seat", 1)]);
+            order["presale"] = "fans".into();
+            assert_eq!(shop.buy("k", &order.to_string()).await.status, 201);
+        }
+        shop.node.pass(millis);
+        for sku in ["tour", "seat"] {
+            let reply = shop.api(get(&format!("/v1/skus/{sku}/availability"))).await;
+            assert_eq!(reply.header("cache-control"), cached_for, "{sku} after {millis} ms and {units} orders");
+        }
+    }
+}

@@ -108,12 +108,13 @@ async fn availability_is_that_of_the_whole_path_and_a_sale_has_all_under_it() {
 }
 
 #[tokio::test]
-async fn one_sold_out_sku_under_a_sale_needs_fresh_state_and_is_not_cached() {
+async fn one_sold_out_sku_under_a_sale_needs_fresh_state_and_the_sale_is_cached_while_another_sells() {
     let shop = on_tour().await;
     buy(&shop, "ann", &[("child", 3)]).await;
     let tour = availability(&shop, "tour").await;
     assert_eq!(rows(&tour.body["skus"], "sold_out final"), value!([[true, false], [true, false], [true, false], [false, false]]));
-    assert_eq!((&tour.body["sold_out"], tour.header("cache-control")), (&value!(false), "no-store"));
+    assert_eq!((&tour.body["sold_out"], tour.header("cache-control")), (&value!(false), "max-age=1"));
+    assert_eq!(availability(&shop, "adult").await.header("cache-control"), "no-store");
     shop.node.is_fresh.store(false, Ordering::Relaxed);
     shop.node.proof_comes.store(false, Ordering::Relaxed);
     assert_eq!([availability(&shop, "tour").await.problem(), availability(&shop, "adult").await.problem()], ["stale"; 2]);

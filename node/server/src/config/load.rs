@@ -16,6 +16,7 @@ impl Config {
     pub fn load(file: &Path) -> Result<Self, ConfigError> {
         let text = Self::read_text(file)?;
         let mut config = Self::parse(file, &text)?;
+        config.named_keys = named_keys(&text);
         if let Some(secret) = outside_secret(&config, file)? {
             config.cluster.secret = Some(secret);
         }
@@ -71,6 +72,12 @@ fn outside_secret(config: &Config, file: &Path) -> Result<Option<ClusterSecret>,
     let secret_file = beside(file, secret_file);
     let secret = text::read(&secret_file).map_err(|source| ConfigError::Unreadable { file: secret_file, source })?;
     Ok(Some(ClusterSecret::new(secret.trim_end())))
+}
+
+/// The keys of the sections with replicated parameters, in a text that has parsed.
+fn named_keys(text: &str) -> Vec<String> {
+    let file: toml::Table = toml::from_str(text).unwrap_or_default();
+    ["stock", "orders"].into_iter().filter_map(|section| file.get(section)?.as_table()).flat_map(|keys| keys.keys().cloned()).collect()
 }
 
 /// A path that a configuration names relative to itself.

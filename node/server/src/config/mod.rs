@@ -61,6 +61,9 @@ pub struct Config {
     pub access: AccessSection,
     /// Format and level of the logs.
     pub log: LogSection,
+    /// The keys of `[stock]` and `[orders]` that a loaded file names. It is no key itself.
+    #[serde(skip)]
+    pub named_keys: Vec<String>,
 }
 
 impl Config {

@@ -49,6 +49,7 @@ impl Runtime {
             Ok(Message::Report(_)) => Reply::Refused("a node may only report for itself".into()),
             Ok(Message::Counters) => self.own_counters(raft),
             Ok(Message::Health) => Reply::Health(self.condition(raft).await),
+            Ok(Message::Facts) => self.sent_facts(raft).await,
             Ok(Message::Charges(charges)) => self.add_charges(&charges),
             Ok(Message::Standing) => self.standings(raft),
             Ok(Message::RaiseLevel(to)) => self.log_level(raft, to, None).await,

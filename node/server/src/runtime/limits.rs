@@ -81,6 +81,8 @@ pub const SHED_LISTS_AT_PART: u64 = 2;
 pub const SPACE_LOOK: Duration = Duration::from_millis(250);
 /// A member that is silent for so many of these intervals no longer counts as one with room. A restart or an election takes less.
 pub const SPACE_SILENT_LOOKS: u32 = 40;
+/// Interval at which a node compares the settings of the cluster with its configuration file.
+pub const SETTINGS_LOOK: Duration = Duration::from_secs(1);
 /// Pause between two attempts to open a session.
 pub const SESSION_PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which a drained or leaving node looks whether its session has units that nobody returns.

@@ -6,10 +6,11 @@ use bytes::Bytes;
 use holdfast_inventory::codec::{self, CodecError};
 use holdfast_inventory::reconcile::Report;
 use holdfast_inventory::{
-    BatchApplied, CommandOutcome, Level, LogIndex, NodeId, PolicyRefusal, PolicySet, SessionOpened, SkuDone, SkuId, SkuRefusal, Stamp, Who,
+    BatchApplied, CommandOutcome, Level, LogIndex, NodeId, PolicyRefusal, PolicySet, SessionOpened, SkuDone, SkuId, SkuRefusal, Stamp,
+    UpkeepDone, UpkeepRefusal, Who,
 };
 use holdfast_node_http::metrics::Counted;
-use holdfast_node_http::port::Condition;
+use holdfast_node_http::port::{Condition, SentFacts};
 use holdfast_node_http::throttle::Charge;
 use serde::{Deserialize, Serialize};
 
@@ -38,6 +39,8 @@ pub(crate) enum Message {
     Space { is_short: bool },
     /// Requests the receiver's condition. Sent only to builds that know [`Level::REPAIRS`].
     Health,
+    /// Requests the receiver's set-up. An older build answers [`Reply::Refused`].
+    Facts,
 }
 
 /// A node's report to the leader.
@@ -133,6 +136,8 @@ pub(crate) enum Reply {
     Space(super::space::Disks),
     /// The reply to [`Message::Health`].
     Health(Condition),
+    /// The reply to [`Message::Facts`].
+    Facts(SentFacts),
 }
 
 /// The outcomes that are sent between nodes.
@@ -141,6 +146,7 @@ pub(crate) enum WireOutcome {
     Done,
     Sku(Result<SkuDone, SkuRefusal>),
     Policy(Result<PolicySet, PolicyRefusal>),
+    Upkeep(Result<UpkeepDone, UpkeepRefusal>),
 }
 
 impl From<CommandOutcome> for WireOutcome {
@@ -148,6 +154,7 @@ impl From<CommandOutcome> for WireOutcome {
         match outcome {
             CommandOutcome::Sku(done) => WireOutcome::Sku(done),
             CommandOutcome::Policy(set) => WireOutcome::Policy(set),
+            CommandOutcome::Upkeep(done) => WireOutcome::Upkeep(done),
             // A node sees the outcomes of its session and batches in its own apply.
             CommandOutcome::Done
             | CommandOutcome::MembersSet
@@ -165,6 +172,7 @@ impl From<WireOutcome> for CommandOutcome {
             WireOutcome::Done => CommandOutcome::Done,
             WireOutcome::Sku(done) => CommandOutcome::Sku(done),
             WireOutcome::Policy(set) => CommandOutcome::Policy(set),
+            WireOutcome::Upkeep(done) => CommandOutcome::Upkeep(done),
         }
     }
 }

@@ -17,6 +17,7 @@
 //! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
 //! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
 //! | `health`, `level` | asks the members how they are; raises the cluster's level |
+//! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
 //! | `space` | stopping new orders before the disks are full |
 
 mod alarm;
@@ -27,6 +28,7 @@ mod counters;
 mod delay;
 mod desk_side;
 mod errands;
+mod facts;
 mod group;
 mod hand_over;
 mod health;
@@ -38,6 +40,7 @@ mod message;
 mod peer_reports;
 mod port;
 mod proposals;
+mod settings;
 mod space;
 mod standing;
 mod steering;
@@ -46,12 +49,13 @@ mod waiter;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, Mutex, OnceLock, RwLockReadGuard};
+use std::sync::{Arc, Mutex, OnceLock, RwLockReadGuard, Weak};
 
 use bytes::Bytes;
 use holdfast_inventory::desk::{Desk, DeskConfig};
 use holdfast_inventory::reconcile::{ReconcileConfig, Reconciler};
 use holdfast_inventory::{LogIndex, Millis, Moment, NodeId, OpenSession, SkuId, Stamp};
+use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
 use holdfast_node_http::port::Readiness;
 use holdfast_node_http::throttle::Meter;
@@ -90,6 +94,12 @@ pub struct RuntimeConfig {
     pub data: std::path::PathBuf,
     /// Added to the wall clock, to simulate clock faults in tests.
     pub wall_offset_ms: i64,
+    /// The replicated parameters that the configuration file names, with its values.
+    pub named_params: Vec<(&'static str, u64)>,
+    /// The shortest election timeout, for operators.
+    pub election_timeout: Millis,
+    /// Whether the listeners insist on TLS, for operators.
+    pub tls_only: bool,
 }
 
 /// The runtime of a node. A process has one, which all tasks and handlers share.
@@ -127,6 +137,8 @@ pub struct Runtime {
     space: Mutex<space::Space>,
     /// The function behind `/readyz`. It is the gate's, which is made after the runtime.
     readiness: OnceLock<Readiness>,
+    /// Weak, because the gate owns the runtime.
+    gate: OnceLock<Weak<Gate<Serving>>>,
     leads: AtomicBool,
     /// Whether the node had a majority at the last check.
     had_majority: AtomicBool,
@@ -194,6 +206,7 @@ impl Runtime {
             reports: Mutex::new(PeerReports::default()),
             space: Mutex::default(),
             readiness: OnceLock::new(),
+            gate: OnceLock::new(),
             leads: AtomicBool::new(false),
             had_majority: AtomicBool::new(false),
             is_behind: AtomicBool::new(false),
@@ -234,6 +247,9 @@ impl Runtime {
         self.spawn(Self::run_leadership(Arc::clone(self)));
         self.spawn(Self::run_policy(Arc::clone(self)));
         self.spawn(Self::run_hand_overs(Arc::clone(self)));
+        if !self.config.named_params.is_empty() {
+            self.spawn(Self::run_settings(Arc::clone(self)));
+        }
         // Simulated disks have no size, and that of the machine must not decide a run.
         if !cfg!(feature = "simulation") {
             self.spawn(Self::run_own_space(Arc::clone(self)));

@@ -3,7 +3,7 @@
 use std::sync::RwLockReadGuard;
 use std::sync::atomic::Ordering;
 
-use holdfast_api::NodeCounters;
+use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
 use holdfast_node_http::port::{ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
@@ -172,6 +172,10 @@ impl Port for Serving {
 
     async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, Heard)> {
         self.runtime.health(&self.raft, within).await
+    }
+
+    async fn facts(&self, within: std::time::Duration) -> Vec<(NodeId, NodeFacts)> {
+        self.runtime.facts(&self.raft, within).await
     }
 
     async fn cluster(&self) -> ClusterView {

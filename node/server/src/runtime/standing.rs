@@ -46,6 +46,7 @@ impl Runtime {
             free_bytes,
             set_aside: self.set_aside().await.len(),
             space: self.space_view(),
+            cleanliness: raft.cleanliness(),
         }
     }
 
@@ -73,6 +74,7 @@ impl Runtime {
             disk: (member.node.disk != 0).then_some(member.node.disk),
             is_alive: if is_self { Some(true) } else { known.map(|standing| standing.is_alive) },
             lag: known.and_then(|standing| standing.lag),
+            lag_ms: member.lag_ms,
             session,
             clock_offset_ms: known.and_then(|standing| standing.clock_offset_ms),
             version: if is_self { Some(env!("CARGO_PKG_VERSION").into()) } else { known.and_then(|standing| standing.version.clone()) },
@@ -118,6 +120,7 @@ fn joining_view(record: &MemberRecord) -> MemberView {
         disk: Some(record.disk.0),
         is_alive: None,
         lag: None,
+        lag_ms: None,
         session: None,
         clock_offset_ms: None,
         version: None,

@@ -1,0 +1,56 @@
+//! Runs the commands that change settings and erase buyers. The audit log records them in every mode, because they cannot be seen elsewhere.
+
+use holdfast_api::{ProblemKind, ProblemType};
+use holdfast_inventory::{Command, CommandOutcome, MAX_ERASED_ORDERS, OperatorCommand, UpkeepDone, UpkeepRefusal, Who};
+
+use super::Caller;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::reply::problem::of_unavailable;
+
+impl<P: Port> Caller<P> {
+    /// The command with its author, who is `anyone` without a key.
+    pub(crate) fn audited(&self, command: OperatorCommand) -> Command<'static> {
+        Command::By { who: self.author().unwrap_or_else(Who::anyone), command: Box::new(command) }
+    }
+
+    /// Raises the level if the command needs that, and waits until this node has applied the command.
+    pub(crate) async fn upkeep(&self, command: OperatorCommand) -> Result<UpkeepDone, Reply> {
+        let command = self.audited(command);
+        self.reach(command.level()).await?;
+        match self.port.operate(command).await.map_err(of_unavailable)? {
+            (index, stamp, CommandOutcome::Upkeep(done)) => done.map_err(|refusal| self.upkeep_refused(refusal).at(index, stamp)),
+            (_, _, other) => {
+                tracing::error!(outcome = ?other, "the outcome does not fit a change of settings or an erasure");
+                Err(Reply::internal())
+            }
+        }
+    }
+
+    /// The problem for such a command that was refused, or would be. Call it without a lock of the state.
+    pub(crate) fn upkeep_refused(&self, refusal: UpkeepRefusal) -> Reply {
+        match refusal {
+            UpkeepRefusal::Param(flaw) => Reply::malformed_at(format!("/{}", flaw.name()), format!("{} {flaw}.", flaw.name())),
+            UpkeepRefusal::HoldLowered { now } => {
+                let detail = format!("max_hold_ttl_ms can only rise, because SKUs and lines may use it. It is {}.", now.0);
+                Reply::malformed_at("/max_hold_ttl_ms", detail).with(|problem| problem.limit = Some(now.0))
+            }
+            UpkeepRefusal::BuyerActive { order } => {
+                let id = self.seal().map(|seal| seal.token(order)).unwrap_or_default();
+                let kept = self.port.inventory().params().idempotency_ttl;
+                let detail = format!(
+                    "The buyer's order {id} is held, or its idempotency key is still remembered, which lasts at least {kept}. Repeat the \
+                     request after that."
+                );
+                Reply::new(ProblemKind::BuyerActive, detail)
+            }
+            UpkeepRefusal::TooManyErased => {
+                Reply::new(ProblemType::Capacity, format!("A cluster can erase {MAX_ERASED_ORDERS} orders, and these would exceed that."))
+            }
+            UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds => {
+                tracing::error!(%refusal, "the state refused a command that this node had checked");
+                Reply::internal()
+            }
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! A cancel with `"any_age":true`: it also returns the units of an order that the state has forgotten.
+//!
+//! Apply cannot check what this node has read of such an order, so no unit may return between the read and the apply unnoticed:
+//!
+//! 1. Note the applied index, `read_at`, and wait until the order log has reached it.
+//! 2. Read status and lines. They include every cancel up to `read_at`, because [`find`](super::find) refuses if a gap in history may hide
+//!    one, also an accepted gap.
+//! 3. Propose both with `read_at`. Apply refuses with `OrderChanged` if the order's slot has seen a later cancel, and the step begins again.
+//!
+//! An index that is noted after the read would vouch for a cancel that the read has missed, and the units would return twice.
+
+use holdfast_inventory::{Millis, OrderOption, OrderRef};
+
+use super::find::{self, Found};
+use crate::gate::Caller;
+use crate::planted::{self, Planted};
+use crate::port::Port;
+use crate::reply::Reply;
+
+/// The order, and the option by which apply believes it.
+pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<(Found, OrderOption), Reply> {
+    if !caller.port.await_applied(order.index).await {
+        return Err(find::behind());
+    }
+    let before = caller.port.inventory().last_index();
+    let is_late = planted::is(Planted::IndexAfterRead);
+    if !is_late && !caller.port.await_applied(before).await {
+        return Err(find::behind());
+    }
+    let found = find::find_whole(caller, order).await?;
+    let option = OrderOption::Forgotten { read_at: if is_late { found.index } else { before }, status: found.status };
+    Ok((found, option))
+}
+
+/// The refusal of a cancel without the field, if the order is confirmed and too old for that.
+pub(super) fn needed(refusal: Reply, window: Millis) -> Reply {
+    let detail = format!(
+        "This order is confirmed, but the cluster no longer remembers it: its cancel window is {window}. Send \"any_age\":true to cancel it."
+    );
+    refusal.with(|problem| (problem.detail, problem.limit, problem.pointer) = (detail.into(), Some(window.0), Some("/any_age".to_owned())))
+}

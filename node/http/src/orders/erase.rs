@@ -1,0 +1,97 @@
+//! `POST /v1/erasures`: erases a buyer from orders and places.
+//!
+//! The commands list orders and places, so the name reaches neither the Raft log nor the audit log. Do not log it here either.
+//!
+//! A buyer's orders are found along a chain from the newest one, and erasing an order cuts the chain there. So the oldest go first, and a
+//! call that was broken off can be repeated.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::{self as api, EraseBuyer, HistoryGap, ProblemType};
+use holdfast_inventory::{Erasure, Inventory, OperatorCommand, UpkeepDone, check_visible};
+use holdfast_storage::BuyerChain;
+use http::StatusCode;
+
+use super::find::{behind, blocking};
+use crate::app::Lacks;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+use crate::request::{body, json};
+
+const NEEDS_GAP: &str = "The buyer may have orders in history that this node lacks. Repeat the request, or ask another node. If no node has \
+                         that history, an operator must accept the gap.";
+
+/// What a search found of a buyer.
+struct Traces {
+    erasure: Erasure,
+    /// What erasing them would do.
+    judged: UpkeepDone,
+    gaps: Vec<HistoryGap>,
+}
+
+/// Erases a buyer, or says what that would do.
+pub(crate) async fn erase<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = run(&caller, request).await;
+    caller.respond(outcome.map(|erasure| json_answer(StatusCode::OK, &erasure)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasure, Reply> {
+    let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let EraseBuyer { buyer, dry_run, .. } = json::parse(&bytes)?;
+    check_visible(&buyer).map_err(|error| Reply::malformed_at("/buyer", format!("The buyer {error}.")))?;
+    caller.port.linearize().await.map_err(of_unavailable)?;
+    caller.seal()?;
+    // A copy, because searching the lines would delay every apply.
+    let state = caller.port.inventory().clone();
+    let index = state.last_index();
+    if !caller.port.await_applied(index).await {
+        return Err(behind());
+    }
+    let (searcher, name) = (caller.clone(), buyer.clone());
+    let Traces { erasure, judged, gaps } = blocking(move || search(&searcher, &state, &name)).await??;
+    let mut answer = api::Erasure::default();
+    (answer.applied, answer.gaps, answer.index) = (!dry_run, gaps, index.0);
+    answer.is_refused = caller.access()?.refused_buyers.contains(&buyer);
+    if dry_run {
+        (answer.orders, answer.places) = (judged.orders.into(), judged.places.into());
+        return Ok(answer);
+    }
+    if judged.changed {
+        carry_out(caller, erasure, &mut answer).await?;
+    }
+    // A line may have served a place just before it was erased.
+    let is_outdated = caller.port.inventory().buyer_latest(&buyer).is_some_and(|latest| latest.index > index);
+    if is_outdated { Err(unfinished("The buyer has got a new order meanwhile.")) } else { Ok(answer) }
+}
+
+/// Finds the buyer's orders and places, and judges them as a whole: an active buyer loses nothing.
+fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::io::Result<Result<Traces, Reply>> {
+    let lacks = Lacks::of(caller);
+    let chain = BuyerChain { hash: state.buyer_hash(buyer), name: buyer.to_owned(), head: state.buyer_latest(buyer) };
+    let Some(found) = caller.port.orders().orders_of(&chain, &lacks.lost())? else {
+        return Ok(Err(Reply::new(ProblemType::Stale, NEEDS_GAP)));
+    };
+    let gaps = found.lost.iter().map(|range| lacks.name(range)).collect();
+    let erasure = Erasure { orders: found.orders, places: state.tickets_of(buyer) };
+    let judged = state.judge_erasure(&erasure).map_err(|refusal| caller.upkeep_refused(refusal).at(state.last_index(), state.clock()));
+    Ok(judged.map(|judged| Traces { erasure, judged, gaps }))
+}
+
+async fn carry_out<P: Port>(caller: &Caller<P>, erasure: Erasure, answer: &mut api::Erasure) -> Result<(), Reply> {
+    for (number, piece) in erasure.pieces().into_iter().enumerate() {
+        // The problem of a later piece would say that the request had no effect.
+        let done = caller.upkeep(OperatorCommand::Erase(piece)).await.map_err(|reply| {
+            let is_partial = number > 0 || reply.kind == ProblemType::OutcomeUnknown;
+            if is_partial { unfinished(&format!("The erasure was broken off ({}).", reply.kind)) } else { reply }
+        })?;
+        answer.orders += u64::from(done.orders);
+        answer.places += u64::from(done.places);
+    }
+    Ok(())
+}
+
+fn unfinished(why: &str) -> Reply {
+    Reply::new(ProblemType::OutcomeUnknown, format!("{why} A part may be erased. Repeat the request."))
+}

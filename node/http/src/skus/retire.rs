@@ -1,0 +1,64 @@
+//! `POST /v1/skus/{sku}/retire`: frees the name and the line of a SKU whose sale is over. Its orders stay, and can be cancelled.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::{RetireSku, Retirement};
+use holdfast_inventory::{Inventory, OperatorCommand, Sku, SkuId};
+use http::StatusCode;
+
+use super::command;
+use super::reply::{is_unlimited, kind, name_of, sale_above};
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::problem::{of_retirement, of_unavailable};
+use crate::reply::{Reply, json_answer};
+use crate::request::params::PathParam;
+use crate::request::{asked, body, json};
+
+/// Retires a SKU, or says what that would do.
+pub(crate) async fn retire<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = run(&caller, &name, request).await;
+    caller.respond(outcome.map(|retirement| json_answer(StatusCode::OK, &retirement)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) -> Result<Retirement, Reply> {
+    let (head, content) = request.into_parts();
+    let bytes = body::read(content, caller.limits.max_body_bytes).await?;
+    let retire = if asked::says_nothing(&bytes) {
+        RetireSku::default()
+    } else {
+        body::require_json(&head.headers)?;
+        json::parse(&bytes)?
+    };
+    // A node that is behind would refuse a SKU that was just closed elsewhere, or find an earlier SKU of this name.
+    caller.port.linearize().await.map_err(of_unavailable)?;
+    let sku = command::named(caller, name.text()?).await?;
+    // Also before the real call, so that a refusal raises no level.
+    let planned = plan(&caller.port.inventory(), sku)?;
+    if retire.dry_run {
+        return Ok(planned);
+    }
+    let retire = caller.audited(OperatorCommand::RetireSku { sku, if_version: None });
+    let (index, stamp, done) = command::send(caller, retire).await?;
+    let inventory = caller.port.inventory();
+    done.map_err(|refusal| of_retirement(refusal, &planned.sku, |sku| name_of(&inventory, sku), index, stamp))?;
+    let mut retired = numbers(&inventory, inventory.sku_or_removed(sku).ok_or_else(Reply::internal)?);
+    (retired.applied, retired.waiting) = (true, planned.waiting);
+    Ok(retired)
+}
+
+/// What retiring the SKU would do now.
+fn plan(inventory: &Inventory, sku: SkuId) -> Result<Retirement, Reply> {
+    let name = |sku| name_of(inventory, sku);
+    let refused = |refusal| of_retirement(refusal, &name(sku), name, inventory.last_index(), inventory.clock());
+    inventory.judge_retirement(sku, None).map(|sku| numbers(inventory, sku)).map_err(refused)
+}
+
+fn numbers(inventory: &Inventory, sku: &Sku) -> Retirement {
+    let mut shown = Retirement::default();
+    (shown.sku, shown.kind, shown.sale) = (sku.name.as_str().to_owned(), kind(sku), sale_above(sku, inventory));
+    (shown.stock, shown.available, shown.confirmed) = (sku.stock, sku.available(), sku.confirmed);
+    shown.unlimited = is_unlimited(&sku.view(None), inventory);
+    (shown.waiting, shown.index) = (sku.waiting.unwrap_or(0), inventory.last_index().0);
+    shown
+}

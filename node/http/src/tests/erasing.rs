@@ -1,0 +1,136 @@
+//! Erasing a buyer: no answer has the texts afterwards, and the units stay sold.
+
+use std::sync::atomic::Ordering;
+
+use holdfast_api::{Order, OrderList};
+use holdfast_inventory::{Level, MAX_ERASED_AT_ONCE, SettingsPatch};
+use http_body_util::BodyExt as _;
+use serde_json::json as value;
+
+use super::any_age::{DAY, ONE_UNIT, WHOLE, bought, cancel};
+use super::sales::{basket, fields, rows};
+use super::{Reply, Shop, json, one};
+use crate::port::Port;
+
+const NAME: &str = "private-name";
+
+async fn erase(shop: &Shop, dry_run: bool) -> Reply {
+    shop.admin(json("POST", "/v1/erasures", &[], &value!({ "buyer": NAME, "dry_run": dry_run }).to_string())).await
+}
+
+/// A paid order of the buyer. Each of its texts begins with `private`.
+async fn paid(shop: &Shop) -> String {
+    let mut order = basket(NAME, &[("tee", 2)]);
+    (order["reference"], order["metadata"]) = (value!("private-reference"), value!({ "street": "private-street" }));
+    let id = shop.buy("k", &order.to_string()).await.body["id"].as_str().unwrap().to_owned();
+    assert_eq!(shop.api(json("POST", &format!("/v1/orders/{id}/confirm"), &[], r#"{"payment":"private-payment"}"#)).await.status, 200);
+    id
+}
+
+#[tokio::test]
+async fn an_active_buyer_and_a_dry_run_lose_nothing() {
+    let shop = Shop::selling(9);
+    assert_eq!(fields(&erase(&shop, false).await.body, "applied orders places"), value!([true, 0, 0]), "nobody has this name");
+    let id = paid(&shop).await;
+    shop.node.pass(2 * DAY);
+    assert_eq!(fields(&erase(&shop, true).await.body, "applied orders places"), value!([false, 1, 0]));
+    shop.node.create("cap", 1, SettingsPatch::default());
+    bought(&shop, NAME, "cap", 1).await;
+    for dry_run in [true, false] {
+        let refused = erase(&shop, dry_run).await;
+        assert!(refused.problem() == "buyer-active" && !refused.body.to_string().contains(NAME), "{refused:?}");
+    }
+    for bad in [r#"{"buyer":""}"#, r#"{"buyer":"a b"}"#, r#"{"buyer":"a","apply":false}"#, "{}"] {
+        assert_eq!(shop.admin(json("POST", "/v1/erasures", &[], bad)).await.problem(), "malformed", "{bad}");
+    }
+    assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["reference"], "private-reference");
+    assert!(shop.node.inventory().level() < Level::YEARS);
+}
+
+#[tokio::test]
+async fn no_answer_and_no_backup_has_an_erased_text() {
+    let shop = Shop::selling(9);
+    let id = paid(&shop).await;
+    bought(&shop, "bob", "tee", 1).await;
+    shop.node.pass(2 * DAY);
+    assert_eq!(fields(&erase(&shop, false).await.body, "applied orders"), value!([true, 1]));
+    assert_eq!(fields(&erase(&shop, false).await.body, "applied orders"), value!([true, 0]));
+    let order = shop.get(&format!("/v1/orders/{id}")).await.body;
+    assert_eq!(fields(&order, "buyer erased status"), value!(["", true, "confirmed"]));
+    assert_eq!(serde_json::from_value::<Order>(order).unwrap().lines[0].quantity, 2, "for the released client");
+    let list = shop.get("/v1/orders").await.body;
+    assert_eq!(rows(&list["orders"], "buyer erased"), value!([["bob", null], ["", true]]));
+    assert_eq!(serde_json::from_value::<OrderList>(list).unwrap().orders.len(), 2);
+    for query in [format!("buyer={NAME}"), "reference=private-reference".to_owned()] {
+        assert_eq!(shop.get(&format!("/v1/orders?{query}")).await.body["orders"], value!([]));
+    }
+    for path in ["/v1/orders", "/v1/overview", "/v1/access/log", "/metrics", &format!("/v1/orders/{id}/history")] {
+        let reply = shop.get(path).await;
+        assert!(reply.status == 200 && !reply.body.to_string().contains("private"), "{path}: {reply:?}");
+    }
+    let mut feed = shop.raw(super::get("/v1/events?from=1")).await.into_body();
+    let mut told = String::new();
+    while !told.contains("bob") {
+        told.push_str(std::str::from_utf8(feed.frame().await.unwrap().unwrap().data_ref().unwrap()).unwrap());
+    }
+    assert!(told.matches(r#""erased":true"#).count() == 2 && !told.contains("private"), "{told}");
+    assert_eq!(shop.get("/v1/access/log").await.body["acts"][0]["act"], "buyer erase: orders=1, places=0");
+    assert!(shop.get("/v1/cluster/health").await.body["last_erasure"]["at"].is_string());
+    let file = shop.raw(json("POST", "/v1/backup", &[], "")).await.into_body().collect().await.unwrap().to_bytes();
+    assert!(!file.windows(7).any(|bytes| bytes == b"private"));
+}
+
+#[tokio::test]
+async fn an_erased_order_is_cancelled_whole_and_a_late_payment_notice_refunds_nothing() {
+    let shop = Shop::selling(9);
+    let id = paid(&shop).await;
+    shop.node.pass(2 * DAY);
+    erase(&shop, false).await;
+    for body in [ONE_UNIT, &ONE_UNIT.replace("true", "false")] {
+        assert_eq!(cancel(&shop, &id, "k", body).await.problem(), "order-erased");
+    }
+    assert_eq!(cancel(&shop, &id, "", "").await.body["pointer"], "/any_age");
+    assert_eq!(fields(&cancel(&shop, &id, "", WHOLE).await.body, "status erased"), value!(["cancelled", true]));
+    assert_eq!(shop.get("/v1/skus/tee").await.body["available"], 9);
+    let notice = shop.api(json("POST", &format!("/v1/orders/{id}/confirm"), &[], r#"{"payment":"private-payment"}"#)).await;
+    assert_eq!((notice.problem(), &notice.body["refund_required"]), ("order-state", &value!(false)));
+}
+
+#[tokio::test]
+async fn a_waiting_place_leaves_its_line_and_keeps_its_receipt() {
+    let shop = Shop::selling(0);
+    assert!(shop.admin(json("PUT", "/v1/skus/tee/line", &[], r#"{"order":"arrival"}"#)).await.status.is_success());
+    let joined = shop.api(json("POST", "/v1/skus/tee/line", &[], &value!({ "buyer": NAME }).to_string())).await.body;
+    assert_eq!(fields(&erase(&shop, false).await.body, "orders places"), value!([0, 1]));
+    let places = shop.get("/v1/skus/tee/line/places").await.body;
+    assert_eq!(rows(&places["places"], "buyer erased fate receipt"), value!([["", true, "removed", joined["receipt"]]]));
+    assert_eq!(shop.get(&format!("/v1/places/{}", joined["id"].as_str().unwrap())).await.problem(), "unknown-place");
+}
+
+#[tokio::test]
+async fn a_gap_refuses_until_it_is_accepted_and_is_then_named() {
+    let shop = Shop::selling(9);
+    let id = paid(&shop).await;
+    shop.node.without_pages(shop.buy("k", &one("bob"))).await;
+    shop.node.pass(2 * DAY);
+    assert_eq!(erase(&shop, false).await.problem(), "stale");
+    shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await;
+    let done = erase(&shop, false).await.body;
+    assert!(done["orders"] == 1 && done["gaps"][0]["accepted_at"].is_string(), "{done}");
+    assert_eq!(rows(&shop.get("/v1/orders").await.body["unknown"], "id buyer erased"), value!([[id, "", true]]));
+}
+
+#[tokio::test]
+pub(super) async fn an_erasure_that_was_broken_off_finishes_when_it_is_repeated() {
+    let (shop, count) = (Shop::selling(0), MAX_ERASED_AT_ONCE + 6);
+    shop.node.create("cap", 9_999, SettingsPatch::default());
+    let order =
+        |key| value!({ "idempotency_key": format!("k{key}"), "buyer": NAME, "confirm": true, "lines": [{ "sku": "cap", "quantity": 1 }] });
+    shop.api(json("POST", "/v1/orders/batch", &[], &value!({ "orders": (0..count).map(order).collect::<Vec<_>>() }).to_string())).await;
+    shop.node.pass(2 * DAY);
+    shop.node.commands_left.store(1, Ordering::Relaxed);
+    assert_eq!(erase(&shop, false).await.problem(), "outcome-unknown");
+    shop.node.commands_left.store(usize::MAX, Ordering::Relaxed);
+    let rest = erase(&shop, false).await.body["orders"].clone();
+    assert!(rest == 6 && shop.node.inventory().erased().len() == count, "the repetition did not find the rest");
+}

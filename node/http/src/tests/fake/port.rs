@@ -1,0 +1,215 @@
+//! The fake node as the handlers see it.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, RwLockReadGuard};
+
+use holdfast_api::{NodeCounters, NodeFacts};
+use holdfast_inventory::steward::{Change, Pending, Wait};
+use holdfast_inventory::{
+    Addresses, Answer, Ask, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord,
+    Millis, NodeId, RecordChange, Stamp, Standing, Who,
+};
+use holdfast_raft::{Cleanliness, MemberError, RecordList, RecordStatus};
+use holdfast_storage::OrderLog;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use super::{Fake, NODE};
+use crate::port::{ClusterView, Condition, Heard, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
+use crate::throttle::Meter;
+
+impl Port for Arc<Fake> {
+    async fn submit(&self, ask: Ask) -> Answer {
+        self.judge(ask)
+    }
+
+    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answer> {
+        asks.into_iter().map(|ask| self.judge(ask)).collect()
+    }
+
+    async fn operate(&self, command: Command<'static>) -> Result<(LogIndex, Stamp, CommandOutcome), Unavailable> {
+        self.reached.fetch_add(1, Ordering::Relaxed);
+        self.available()?;
+        self.commands_left
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+            .map_err(|_| Unavailable::NoLeader)?;
+        Ok(self.command(command))
+    }
+
+    async fn linearize(&self) -> Result<LogIndex, Unavailable> {
+        self.available()?;
+        Ok(*self.applied.borrow())
+    }
+
+    async fn await_applied(&self, index: LogIndex) -> bool {
+        let waits = self.publishes_at_wait.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |waits| waits.checked_sub(1));
+        if waits == Ok(1) {
+            self.publish();
+        }
+        waits.is_ok() || index <= *self.applied.borrow()
+    }
+
+    async fn await_notice(&self) {}
+
+    async fn ask_freshness(&self) -> bool {
+        let comes = self.proof_comes.load(Ordering::Relaxed);
+        self.is_fresh.fetch_or(comes, Ordering::Relaxed);
+        comes
+    }
+
+    fn inventory(&self) -> RwLockReadGuard<'_, Inventory> {
+        self.inventory.read().unwrap()
+    }
+
+    fn orders(&self) -> &OrderLog {
+        &self.orders
+    }
+
+    fn time(&self) -> ClusterTime {
+        ClusterTime { now: Stamp(self.now.load(Ordering::Relaxed)), error: Millis(5) }
+    }
+
+    fn node(&self) -> NodeId {
+        NODE
+    }
+
+    fn cluster_id(&self) -> u128 {
+        9
+    }
+
+    fn is_fresh(&self) -> bool {
+        self.is_fresh.load(Ordering::Relaxed)
+    }
+
+    fn fresh_as_of(&self) -> Option<Stamp> {
+        self.is_fresh().then(|| self.time().earliest())
+    }
+
+    fn is_proven(&self) -> bool {
+        self.is_fresh()
+    }
+
+    fn policy_version(&self) -> u64 {
+        *self.policy.borrow()
+    }
+
+    fn policy_changes(&self) -> watch::Receiver<u64> {
+        self.policy.subscribe()
+    }
+
+    fn meter(&self) -> &Meter {
+        &self.meter
+    }
+
+    fn sheds(&self, work: Work) -> bool {
+        self.shed.lock().unwrap().contains(&work)
+    }
+
+    fn readiness(&self) -> Result<(), String> {
+        self.available().map_err(|_| "no leader is known".to_owned())
+    }
+
+    fn report_readiness(&self, readiness: Readiness) {
+        self.readiness.get_or_init(|| readiness);
+    }
+
+    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, Heard)> {
+        if self.has_hanging_member.load(Ordering::Relaxed) {
+            tokio::time::sleep(within).await;
+        }
+        let own = Condition { unready: self.readiness.get().unwrap()().err(), missing: self.orders.missing(), alarms: Vec::new() };
+        [(NODE, Heard::Said(own))].into_iter().chain(self.others.lock().unwrap().clone()).collect()
+    }
+
+    async fn facts(&self, _within: std::time::Duration) -> Vec<(NodeId, NodeFacts)> {
+        let mut facts = NodeFacts::default();
+        facts.newest_level = Level::NEWEST.0;
+        vec![(NODE, facts)]
+    }
+
+    async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
+        if self.has_older_member.load(Ordering::Relaxed) {
+            return Err(RaiseError::OlderMembers(vec![NodeId(3)]));
+        }
+        self.raise(level, by);
+        Ok(self.inventory().level())
+    }
+
+    async fn cluster(&self) -> ClusterView {
+        let applied = *self.applied.borrow();
+        let member = MemberView {
+            node: NODE,
+            is_voter: true,
+            api: "a".into(),
+            admin: "b".into(),
+            peer: "c".into(),
+            disk: Some(5),
+            is_alive: Some(true),
+            lag: Some(0),
+            lag_ms: Some(0),
+            session: Some(self.session),
+            clock_offset_ms: None,
+            version: None,
+            standing: Standing::Member,
+            is_drained: false,
+        };
+        let (leader, term, committed) = (Some(NODE), 1, applied);
+        ClusterView {
+            cluster_id: self.cluster_id(),
+            leader,
+            term,
+            committed,
+            applied,
+            members: vec![member],
+            used_bytes: 1,
+            free_bytes: 2,
+            set_aside: 0,
+            space: holdfast_api::Space::default(),
+            cleanliness: Cleanliness::default(),
+        }
+    }
+
+    async fn counters(&self) -> Vec<NodeCounters> {
+        Vec::new()
+    }
+
+    async fn member_records(&self) -> RecordList {
+        let records = self.records.lock().unwrap();
+        let one = |record: &MemberRecord| RecordStatus {
+            standing: records.standing(record.node).unwrap(),
+            votes: records.membership().votes(record.node),
+            addresses: Addresses { peer: "c".into(), api: "a".into(), admin: "b".into() },
+            sells: records.may_sell(record.node),
+            behind: Some(if record.node == NODE { 0 } else { u64::MAX }),
+            silent: Some(Millis(3)),
+            record: record.clone(),
+        };
+        let pending = records.vote_change().map(|node| Pending { node, change: Change::Leave, wait: Wait::Turn });
+        RecordList { leader: Some(NODE), records: records.iter().map(one).collect(), pending: pending.into_iter().collect() }
+    }
+
+    async fn set_member(&self, node: NodeId, change: RecordChange, _no_spare: bool, _by: Option<Who>) -> Result<MemberDone, MemberError> {
+        self.change(&MemberCommand::Set { node, change })
+    }
+
+    async fn remove_member(&self, node: NodeId, no_spare: bool, _by: Option<Who>) -> Result<MemberDone, MemberError> {
+        if no_spare { self.change(&MemberCommand::Remove { node }) } else { Err(MemberError::NoSpare { node }) }
+    }
+
+    async fn transfer_leader(&self, to: Option<NodeId>) -> Result<NodeId, MemberError> {
+        self.reached.fetch_add(1, Ordering::Relaxed);
+        Ok(to.unwrap_or(NodeId(2)))
+    }
+
+    fn request_ttl(&self) -> Millis {
+        Millis(2_000)
+    }
+
+    fn applied(&self) -> watch::Receiver<LogIndex> {
+        self.applied.subscribe()
+    }
+
+    fn stopping(&self) -> CancellationToken {
+        self.stopping.clone()
+    }
+}

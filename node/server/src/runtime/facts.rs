@@ -1,0 +1,84 @@
+//! What each node reports of its set-up and its machine, for `status` and `doctor`. They judge it; nothing here raises an alarm.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use holdfast_api::{MemberLag, NodeFacts, RoundTrip, Time};
+use holdfast_inventory::{Level, NodeId};
+use holdfast_node_http::Gate;
+use holdfast_node_http::port::SentFacts;
+use holdfast_node_process::locks::read;
+use holdfast_raft::{PeerTraffic, RaftNode};
+use tokio::time::timeout;
+
+use super::message::{Message, Reply};
+use super::{Runtime, Serving};
+use crate::disk_space::free_bytes;
+use crate::free_memory;
+
+impl Runtime {
+    /// Gives the runtime the gate, which knows the mode that this node enforces. Only the first call has an effect.
+    pub(crate) fn report_access_of(&self, gate: &Arc<Gate<Serving>>) {
+        self.gate.get_or_init(|| Arc::downgrade(gate));
+    }
+
+    /// The facts of the members that answer `within` that time. An older build refuses the message, and is left out too.
+    pub(crate) async fn facts(&self, raft: &RaftNode, within: Duration) -> Vec<(NodeId, NodeFacts)> {
+        let mut members = read(raft.inventory()).members().to_vec();
+        members.retain(|node| *node != self.config.node);
+        members.push(self.config.node);
+        let ask = async |node| Some((node, timeout(within, self.facts_of(raft, node, within)).await.ok()??));
+        join_all(members.into_iter().map(ask)).await.into_iter().flatten().collect()
+    }
+
+    async fn facts_of(&self, raft: &RaftNode, node: NodeId, within: Duration) -> Option<NodeFacts> {
+        if node == self.config.node {
+            return self.own_facts(raft).await;
+        }
+        let Ok(Reply::Facts(facts)) = self.ask_node(raft, node, &Message::Facts, within).await else { return None };
+        facts.read()
+    }
+
+    /// The answer to [`Message::Facts`].
+    pub(super) async fn sent_facts(&self, raft: &RaftNode) -> Reply {
+        let facts = self.own_facts(raft).await;
+        facts.map_or_else(|| Reply::Refused("the node is starting or stopping".into()), |facts| Reply::Facts(SentFacts::new(&facts)))
+    }
+
+    /// None while the node has no gate.
+    async fn own_facts(&self, raft: &RaftNode) -> Option<NodeFacts> {
+        let mut facts = NodeFacts::default();
+        facts.access = self.gate.get()?.upgrade()?.enforced_mode();
+        // The numbers of the machine must not decide a simulated run.
+        if !cfg!(feature = "simulation") {
+            let data = self.config.data.clone();
+            let measure = move || (free_bytes(&data), free_memory::bytes());
+            (facts.disk_free_bytes, facts.memory_free_bytes) = holdfast_raft::blocking(measure).await.ok()?;
+        }
+        facts.disk_reserve_bytes = self.space_view().reserve_bytes;
+        if let Some(tls) = self.metrics.listeners.tls() {
+            (facts.certificate_ends_at, facts.tls_files_unusable) = (Some(tls.expires), tls.has_unusable_files);
+        }
+        (facts.tls_only, facts.election_timeout_ms) = (self.config.tls_only, self.config.election_timeout.0);
+        facts.newest_level = Level::NEWEST.0;
+        add_consensus(&mut facts, raft);
+        let state = read(raft.inventory());
+        let records = state.gauges();
+        (facts.remembered_orders, facts.max_orders) = (records.keys + records.keyless_orders, state.params().max_orders);
+        facts.last_backup_at = state.last_backup().map(|backup| Time(backup.stamp.0));
+        facts.differing_settings = self.differing_settings(&state).iter().map(|differing| differing.key.to_owned()).collect();
+        Some(facts)
+    }
+}
+
+fn add_consensus(facts: &mut NodeFacts, raft: &RaftNode) {
+    let (links, clean) = (raft.links(), raft.cleanliness());
+    let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+    facts.has_cluster_secret = !matches!(links.traffic, PeerTraffic::Plain);
+    facts.peers_encrypted = matches!(links.traffic, PeerTraffic::Encrypted);
+    (facts.accepts_other_secret, facts.sync_us) = (links.accepts_other_secret, links.sync.map(micros));
+    facts.round_trips = links.round_trips.iter().map(|(node, time)| RoundTrip::new(node.0, micros(*time))).collect();
+    facts.lags = raft.status().members.iter().filter_map(|(node, member)| Some(MemberLag::new(node.0, member.lag_ms?))).collect();
+    (facts.log_unscrubbed, facts.orders_unscrubbed) = (clean.log.due_since.is_some(), clean.orders.due_since.is_some());
+}
