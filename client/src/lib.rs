@@ -100,7 +100,7 @@
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
 //! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
-//! | `call`, `verdict`, `fate`, `successes`, `pace` | one call over many attempts: judge an answer, track open attempts and recent successes, pause |
+//! | `call`, `verdict`, `fate`, `successes`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
 //! | `line`, `draw` | the calls of lines; recomputes a draw |

@@ -48,7 +48,8 @@ def an_old_order_is_cancelled_in_part_once_and_then_whole(stage: Stage) -> None:
     act(page, "Cancel the order")
     act(page, "Cancel these units")
     says(page, "The order is cancelled.")
-    expect(page.locator("#history li")).to_have_text([re.compile(step) for step in ("Sold", "in part: 1 × mug.*anna", "Cancelled: 2 × mug")])
+    steps = ("Sold", "in part: 1 × mug.*anna", "Cancelled: 2 × mug")
+    expect(page.locator("#history li")).to_have_text([re.compile(step) for step in steps])
     assert sold(stage, "mug") == 2
 
 

@@ -38,8 +38,8 @@ enum SaleCommand {
     /// Change the capacity or the settings of a sale. Those that you leave out stay as they are.
     #[command(override_usage = "holdfast sale set [OPTIONS] <SALE>")]
     Set(SetArgs),
-    /// Retire a sale that is over with everything in it, for good: the names become free, and the orders stay. It must be closed and have no
-    /// holds. Shows what it would do until you add --apply.
+    /// Retire a sale that is over with everything in it, for good: the names become free, and the orders stay. It must be closed and have
+    /// no holds. Shows what it would do until you add --apply.
     Retire(RetireArgs),
 }
 

@@ -59,8 +59,8 @@ enum SkuCommand {
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
-    /// Retire a SKU whose sale is over, for good: its name becomes free, and its orders stay. It must be closed and have no holds. Shows what
-    /// it would do until you add --apply.
+    /// Retire a SKU whose sale is over, for good: its name becomes free, and its orders stay. It must be closed and have no holds. Shows
+    /// what it would do until you add --apply.
     Retire(RetireArgs),
     /// Show where every unit of a SKU is and check that they add up. Without a name: of all SKUs.
     Audit(AuditArgs),

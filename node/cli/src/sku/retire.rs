@@ -1,7 +1,7 @@
 //! `holdfast sku retire` and `sale retire`: end a finished SKU for good, or a sale with everything in it.
 //!
-//! Each SKU is retired by a call of its own. So all get a dry run first, and an obstacle that shows there changes nothing. The command keeps
-//! no state: what is left to do is what the sale still has.
+//! Each SKU is retired by a call of its own. So all get a dry run first, and an obstacle that shows there changes nothing. The command
+//! keeps no state: what is left to do is what the sale still has.
 
 use clap::Args;
 use holdfast_client::api::{Problem, ProblemType, RetireSku, Retirement, SkuInfo, SkuKind};

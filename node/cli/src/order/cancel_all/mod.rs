@@ -3,7 +3,7 @@
 //! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
 //! two people at once.
 //!
-//! It cancels orders of any age. But it sends `any_age` only after an order has needed it, because the first use raises the cluster's level.
+//! It cancels orders of any age. It sends `any_age` only after an order has needed it, because the first use raises the level.
 
 mod report;
 #[cfg(test)]

@@ -3,7 +3,7 @@
 // A partial cancellation must not be sent twice under two keys. So the tab notes each request before it leaves, and until a clear answer
 // has come it offers only to repeat that request, also after a reload.
 //
-// A merchant need not know of the cancel window. `any_age` is sent when a refusal asks for it, and not before: its first use raises the level.
+// A merchant need not know of the cancel window. `any_age` is sent only when a refusal asks for it: its first use raises the level.
 
 import { call, isFailure, may } from "../api.js";
 import { now } from "../cluster/watch.js";
@@ -115,7 +115,8 @@ function cancel(order, step, titles) {
   const money = step === "cancel" ? "Holdfast moves no money: refund the buyer in your shop." : "The buyer can no longer pay for them.";
   const retired = order.retired?.length ?? 0;
   const others = retired > 0 ? " except those of retired items," : "";
-  const units = retired === order.lines.length ? "Its items are retired, so nothing goes back on sale," : `The units go back on sale at once,${others}`;
+  const isAllRetired = retired === order.lines.length;
+  const units = isAllRetired ? "Its items are retired, so nothing goes back on sale," : `The units go back on sale at once,${others}`;
   const hasParts = order.lines.length > 1 || order.lines[0].quantity > 1;
   const onlyWhole = hasParts && order.erased ? " Its buyer is erased, so it can only be cancelled whole." : "";
   return {

@@ -142,6 +142,8 @@ function drawFields(sku, board) {
   return { element: h("div", "stack", pair(ends, zoneField(ends)), source.element, spelled, !board?.draw && anyName.element), read };
 }
 
+const ONE_LINE = "Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.";
+
 /** Once somebody has joined, only the offers can change. @param {Row} row @param {Sku} sku @param {Board} [board] */
 function settingsForm(row, sku, board) {
   /** @type {[string, string, string][]} */
@@ -188,7 +190,7 @@ function settingsForm(row, sku, board) {
     const isLate = "draw_at" in terms && sku.opens_at && !isDraft(sku) && `${terms.draw_at}` > sku.opens_at;
     const late = isLate ? " The draw is after the opening, and nobody gets a unit before the draw." : "";
     if (board) return announce((await save()) + (isFixed ? "" : late));
-    const effect = `Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.${late}`;
+    const effect = `${ONE_LINE}${late}`;
     ask({ question: body.order === "draw" ? "Open the draw?" : "Open the line?", effect, confirm: "Let buyers join", run: save });
   }).element;
 }
