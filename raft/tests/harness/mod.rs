@@ -85,6 +85,7 @@ pub struct Cluster {
     pub other_secret: Option<String>,
     /// Level 0 unless a test asks for more, so that the level has to rise.
     pub founding_level: Level,
+    pub params: Params,
     pub timing: Timing,
     pub snapshots: SnapshotPolicy,
     /// The disk of every node's stores.
@@ -107,6 +108,7 @@ impl Cluster {
             secret: "a secret for tests".into(),
             other_secret: None,
             founding_level: Level::RELEASED,
+            params: Params::default(),
             timing: CALM,
             snapshots: SnapshotPolicy::default(),
             disk: Disk::default(),
@@ -163,7 +165,7 @@ impl Cluster {
             listener: listener.into(),
             bootstrap,
             join: None,
-            params: Params::default(),
+            params: self.params,
             founding_level: self.founding_level,
             cluster_name: "test".into(),
             cluster_secret: self.secret.clone(),

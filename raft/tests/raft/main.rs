@@ -7,6 +7,7 @@
 #[path = "../harness/mod.rs"]
 mod harness;
 
+mod erasing;
 mod identity;
 mod links;
 mod lost_members;

@@ -8,6 +8,7 @@
 mod common;
 
 mod acts;
+mod erasing;
 mod log_model;
 mod log_store;
 mod order_log;

@@ -1,0 +1,156 @@
+//! After an erasure no node gives the texts out, the running nodes clean log and snapshots, and a scrub cleans the rest.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use holdfast_inventory::*;
+use holdfast_raft::backup::BackupChunks;
+use holdfast_raft::{History, RaftNode, SnapshotPolicy, replay, scrub};
+use holdfast_storage::ClusterId;
+
+use crate::harness::{Cluster, DEADLINE, eventually, opened};
+
+/// Part of every text of the buyer.
+const SECRET: &[u8] = b"-secret";
+
+/// A cluster at the newest level that forgets keys at once.
+async fn started(size: u64, snapshots: SnapshotPolicy) -> Cluster {
+    let mut cluster = Cluster::new(size);
+    (cluster.snapshots, cluster.params.idempotency_ttl) = (snapshots, Millis(1));
+    cluster.start_all(true).await;
+    cluster.founded().await;
+    cluster.raise_to_newest().await;
+    cluster.create_sku("tee").await;
+    cluster
+}
+
+async fn propose(cluster: &Cluster, command: Command<'_>) -> (LogIndex, CommandOutcome) {
+    let (index, _, outcome) = cluster.node(cluster.leader().await.0).propose(codec::encode(&command).into()).await.unwrap();
+    cluster.everyone_has(index).await;
+    (index, outcome)
+}
+
+async fn tick(cluster: &Cluster, times: u32) {
+    for _ in 0..times {
+        propose(cluster, Command::Tick).await;
+    }
+}
+
+/// Places one order with texts, and erases it.
+async fn buy_and_erase(cluster: &Cluster) -> OrderRef {
+    let open = OpenSession { node: NodeId(1), incarnation: Incarnation(1), attempt: Attempt(1) };
+    let (session, _) = propose(cluster, Command::OpenSession(open)).await;
+    let (lines, apply_before) = ([Line { sku: SkuId(0), units: 1 }].into_iter().collect(), Stamp(u64::MAX));
+    let order =
+        OrderRequest { caller: "".into(), key: "key-secret".into(), buyer: "ann-secret".into(), lines, confirm: true, apply_before };
+    let requests = vec![Request::Order(order).with(OrderOption::Reference("ref-secret".into()).into())];
+    let (index, _) = propose(cluster, Command::Batch(Batch { session: SessionId(session.0), seq: Seq(1), requests })).await;
+    let order = OrderRef { index, position: 0 };
+    assert!(!is_masked(cluster.node(1), order));
+    tick(cluster, 3).await;
+    let erase = OperatorCommand::Erase(Erasure { orders: vec![order], places: Vec::new() });
+    let (_, outcome) = propose(cluster, Command::Operate(Box::new(erase))).await;
+    assert!(matches!(outcome, CommandOutcome::Upkeep(Ok(UpkeepDone { orders: 1, .. }))), "{outcome:?}");
+    order
+}
+
+/// Whether the order log and a backup are without the texts.
+fn is_masked(node: &RaftNode, order: OrderRef) -> bool {
+    let state = node.inventory().read().unwrap().clone();
+    let backup: Vec<u8> = BackupChunks::new(ClusterId(1), NodeId(1), state, node.orders().clone()).flat_map(Result::unwrap).collect();
+    let stored = node.orders().order(order).unwrap().unwrap();
+    stored.order.is_erased() && stored.options.is_empty() && !has_secret(&backup)
+}
+
+fn has_secret(bytes: &[u8]) -> bool {
+    bytes.windows(SECRET.len()).any(|window| window == SECRET)
+}
+
+/// The names in a node's directory below which a file has the texts.
+fn parts_with_texts(cluster: &Cluster, id: u64) -> BTreeSet<String> {
+    fn has_texts(path: &Path) -> bool {
+        match std::fs::read_dir(path) {
+            Ok(entries) => entries.flatten().any(|entry| has_texts(&entry.path())),
+            Err(_) => std::fs::read(path).is_ok_and(|bytes| has_secret(&bytes)),
+        }
+    }
+    let parts = std::fs::read_dir(cluster.dirs[&NodeId(id)].path()).unwrap().flatten();
+    parts.filter(|part| has_texts(&part.path())).map(|part| part.file_name().into_string().unwrap()).collect()
+}
+
+/// Logs ticks, as a leader's runtime would, until all running nodes have cleaned log and snapshots.
+async fn until_cleaned(cluster: &Cluster) {
+    let deadline = std::time::Instant::now() + 2 * DEADLINE;
+    while cluster.running.values().any(|running| running.node.cleanliness().log.due_since.is_some()) {
+        assert!(std::time::Instant::now() < deadline, "the logs were not cleaned");
+        tick(cluster, 1).await;
+        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+    }
+}
+
+/// Node 2 is scrubbed before it has made any snapshot, node 1 after its cleaning. Node 3 is down until all is over.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_texts_leave_every_file_and_do_not_come_back_from_a_peer() {
+    let mut cluster = started(3, SnapshotPolicy::default()).await;
+    cluster.stop(NodeId(3)).await;
+    let order = buy_and_erase(&cluster).await;
+    assert!([1, 2].iter().all(|id| is_masked(cluster.node(*id), order) && cluster.node(*id).cleanliness().orders.due_since.is_some()));
+    for id in [2, 1] {
+        cluster.stop(NodeId(id)).await;
+        let data = opened(cluster.dirs[&NodeId(id)].path()).await;
+        assert!(parts_with_texts(&cluster, id).contains("orders"));
+        let scrubbed = scrub(&data, &mut |_| ()).unwrap();
+        assert_eq!((scrubbed.erased_orders, scrubbed.orders.pages), (1, 1));
+        assert_eq!(parts_with_texts(&cluster, id).contains("log"), !scrubbed.is_log_clean);
+        assert!(matches!(replay(&data).unwrap().history, History::Whole(_)));
+        drop(data);
+        cluster.try_start(NodeId(id), false).await.unwrap();
+        tick(&cluster, 1).await;
+        until_cleaned(&cluster).await;
+        assert_eq!((parts_with_texts(&cluster, id), cluster.node(id).cleanliness().orders.due_since), (BTreeSet::new(), None));
+        if id == 2 {
+            assert_eq!(parts_with_texts(&cluster, 1), ["orders".to_owned()].into());
+            cluster.try_start(NodeId(3), false).await.unwrap();
+            tick(&cluster, 1).await;
+            eventually("the history on node 3", || cluster.node(3).orders().missing().is_empty().then_some(())).await;
+            assert!(is_masked(cluster.node(3), order));
+        }
+    }
+    cluster.stop(NodeId(3)).await;
+    drop(opened(cluster.dirs[&NodeId(3)].path()).await);
+    assert_eq!(parts_with_texts(&cluster, 3), BTreeSet::new());
+}
+
+#[test]
+fn an_erasure_that_only_the_snapshot_has_is_masked_after_a_start() {
+    tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(async {
+        let mut cluster = started(1, SnapshotPolicy { every_entries: 5, lag_entries: 10, ..SnapshotPolicy::default() }).await;
+        let order = buy_and_erase(&cluster).await;
+        let erased = cluster.node(1).status().applied;
+        while cluster.node(1).status().snapshot_index < erased {
+            tick(&cluster, 1).await;
+        }
+        cluster.stop(NodeId(1)).await;
+        cluster.try_start(NodeId(1), false).await.unwrap();
+        tick(&cluster, 1).await;
+        assert!(is_masked(cluster.node(1), order), "the texts are back");
+    });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn without_an_erasure_a_scrub_changes_nothing() {
+    let mut cluster = started(1, SnapshotPolicy::default()).await;
+    cluster.stop(NodeId(1)).await;
+    let data = opened(cluster.dirs[&NodeId(1)].path()).await;
+    assert_eq!(scrub(&data, &mut |step| panic!("{step:?}")).unwrap().last_erasure, None);
+    assert!(data.orders().unwrap().scrubbed_index() == LogIndex(0) && !data.path().join("cleaning").exists());
+}
+
+#[cfg(feature = "planted-bugs")]
+#[test]
+#[ignore = "plants a bug in the whole process, and runs alone"]
+fn a_planted_bug_of_erasing_is_caught() {
+    use holdfast_raft::planted::{Planted, plant};
+    let test = an_erasure_that_only_the_snapshot_has_is_masked_after_a_start as fn();
+    assert_eq!(planted::not_caught(plant, &[(Planted::ForgetMaskAtInstall, test, "the texts are back")]), []);
+}
