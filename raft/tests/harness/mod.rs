@@ -165,7 +165,7 @@ impl Cluster {
             listener: listener.into(),
             bootstrap,
             join: None,
-            params: self.params,
+            params: self.params.clone(),
             founding_level: self.founding_level,
             cluster_name: "test".into(),
             cluster_secret: self.secret.clone(),
