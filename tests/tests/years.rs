@@ -160,6 +160,14 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     prints(&shop, "order cancel --sku gig --apply --whole-orders --any-age", "1 order cancelled").await?;
     ensure!((sold(&shop, "gig").await?, sold(&shop, "mug").await?) == (json!(0), json!(2)));
 
+    shop.run_all(&["sale create fair", "sku create day --sale fair --stock 5", "buy day --buyer gus --confirm", "sku close day"]).await?;
+    shop.run_all(&["sku retire day --apply", "sku create day --sale fair --stock 5", "buy day:2 --buyer hal --confirm"]).await?;
+    prints(&shop, "order list --sale fair", "day:1 (retired)").await?;
+    prints(&shop, "sku audit fair", "retired:   day:1").await?;
+    prints(&shop, "sale show fair", "include retired SKUs").await?;
+    prints(&shop, "order cancel --sale fair --apply", "2 orders cancelled").await?;
+    ensure!(shop.run("sku show day").await?["available"] == 5);
+
     let sheet = shop.enter("line export drop").await?.stdout;
     ensure!(sheet.contains(r#""expired","m","m""#) && !sheet.contains("won"), "{sheet}");
     shop.is_refused("sale retire men --apply", "holdfast line end").await?;

@@ -76,7 +76,8 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     }
     let row = |order: &OrderInfo| {
         let (id, status, buyer) = (order.id.clone(), order.status.to_string(), output::buyer(&order.buyer));
-        [id, status, buyer, lines(&order.lines), order.created_at.to_string()]
+        let sold = order.lines.chunks(1).map(|one| lines(one) + if order.retired.contains(&one[0].sku) { " (retired)" } else { "" });
+        [id, status, buyer, sold.collect::<Vec<_>>().join(" "), order.created_at.to_string()]
     };
     let unknown = |order: &UnknownOrder| {
         [order.id.clone(), UNKNOWN.to_owned(), output::buyer(&order.buyer), lines(&order.lines), order.created_at.to_string()]

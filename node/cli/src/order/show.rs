@@ -18,6 +18,8 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
         ("node", order.node.to_string()),
         ("index", order.index.to_string()),
     ];
+    let retired: Vec<_> = order.retired.iter().map(|sku| output::word(sku)).collect();
+    fields.extend((!retired.is_empty()).then(|| ("retired", retired.join(" "))));
     fields.extend(order.reference.clone().map(|reference| ("reference", reference)));
     fields.extend(order.payment.clone().map(|payment| ("payment", payment)));
     fields.extend(order.metadata.as_ref().map(|metadata| ("metadata", Value::from(metadata.clone()).to_string())));

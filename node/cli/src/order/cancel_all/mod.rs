@@ -51,11 +51,20 @@ impl AllOrders {
         let sku = client.sku_info(self.sku.as_deref().unwrap_or_default()).await?;
         let mut goods = if sku.kind == SkuKind::Sale { sale::under(client, &sku.sku).await? } else { vec![sku.clone()] };
         goods.retain(|sku| sku.kind == SkuKind::Goods);
+        let mut retired = if sku.kind == SkuKind::Sale { client.audit_info(&sku.sku).await?.skus } else { Vec::new() };
+        retired.retain(|sku| sku.retired && sku.kind == SkuKind::Goods);
         if self.apply {
             // First, or the returned units would be sold again.
             end_sale(client, &sku.sku, &goods).await?;
         }
-        let job = Job { client, sku: &sku.sku, goods: &goods, whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
+        let job = Job {
+            client,
+            sku: &sku.sku,
+            goods: &goods,
+            retired: &retired,
+            whole_orders: self.whole_orders,
+            met_old_order: Cell::new(false),
+        };
         let mut report = job.plan().await.map_err(|failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure })?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         report.is_applied = self.apply;
@@ -84,6 +93,8 @@ struct Job<'a> {
     sku: &'a str,
     /// The SKU itself, or the goods of the sale.
     goods: &'a [SkuInfo],
+    /// The retired goods of the sale. Other SKUs may have their names.
+    retired: &'a [SkuUnits],
     whole_orders: bool,
     /// Orders come newest first, so most of the rest are old too.
     met_old_order: Cell<bool>,
@@ -101,7 +112,7 @@ impl Job<'_> {
             for order in page.orders {
                 let mut entry = Entry::new(order.id, order.buyer, order.reference);
                 entry.payment = order.payment;
-                if self.decide(&mut entry, order.status, &order.lines) {
+                if self.decide(&mut entry, order.status, &order.lines, &order.retired) {
                     report.orders.push(entry);
                 }
             }
@@ -117,8 +128,14 @@ impl Job<'_> {
     }
 
     /// Notes what to return of an order. False if there is nothing.
-    fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[Line]) -> bool {
-        let is_ours = |line: &Line| self.goods.iter().any(|sku| sku.sku == line.sku);
+    fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[Line], retired: &[String]) -> bool {
+        let is_ours = |line: &Line| {
+            if retired.contains(&line.sku) {
+                self.retired.iter().any(|sku| sku.sku == line.sku)
+            } else {
+                self.goods.iter().any(|sku| sku.sku == line.sku)
+            }
+        };
         entry.action = match status {
             _ if !lines.iter().any(is_ours) => return false,
             OrderStatus::Held => Action::Release,
@@ -163,14 +180,9 @@ impl Job<'_> {
 
     /// A list may come from a node that is behind, or lack the orders of a gap in history. An audit counts them all.
     async fn check_nothing_is_left(&self) -> Result<(), Failure> {
-        let audit = self.client.audit_info(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
-        let retired: u64 = audit.skus.iter().filter(|sku| sku.retired && sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();
+        let audit = self.client.audit(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
         match audit.held + audit.confirmed {
             0 => Ok(()),
-            left if left == retired => Err(Failure::Failed(format!(
-                "orders still have {} of retired SKUs: find them with `holdfast order export`, and cancel each by its id",
-                counted(left, "unit")
-            ))),
             left => Err(Failure::Failed(format!("orders that were not listed still have {}. {GO_ON}", counted(left, "unit")))),
         }
     }
@@ -206,7 +218,7 @@ impl Job<'_> {
             }
             let order = self.client.order_info(&entry.order).await?;
             (entry.buyer, entry.payment) = (order.buyer, order.payment);
-            if !self.decide(entry, order.status, &order.lines) {
+            if !self.decide(entry, order.status, &order.lines, &order.retired) {
                 (entry.action, entry.note) = (Action::Gone, format!("its units were returned meanwhile; it is {}", order.status));
                 return Ok(());
             }

@@ -39,7 +39,7 @@ async fn a_failure_after_the_close_says_that_the_sale_is_closed() {
 async fn units_of_orders_that_no_list_had_are_a_failure() {
     const AUDIT: &str = r#"{"sku":"gig","stock":8,"pool":5,"slices":[],"held":1,"confirmed":2,"conserved":true,"index":9,"digest":"0"}"#;
     let client = client_of(Router::new().route(paths::AUDIT, get(|| async { AUDIT }))).await;
-    let job = Job { client: &client, sku: "gig", goods: &[], whole_orders: false, met_old_order: Cell::new(false) };
+    let job = Job { client: &client, sku: "gig", goods: &[], retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
     let said = job.check_nothing_is_left().await.unwrap_err().to_string();
     assert!(said.contains("still have 3 units"), "{said}");
 }
