@@ -15,7 +15,7 @@ use clap::Args;
 use futures_util::{StreamExt as _, future, stream};
 use holdfast_client::api::limits::MAX_PAGE;
 use holdfast_client::api::{
-    LateConfirm, Line, Order, OrderQuery, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuPatch,
+    LateConfirm, Line, Order, OrderQuery, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuPatch, SkuUnits,
 };
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
