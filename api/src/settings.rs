@@ -15,7 +15,7 @@ pub struct ClusterSettings {
     pub max_orders: u64,
     /// Most orders of one buyer whose keys it remembers at once.
     pub max_orders_per_buyer: u32,
-    /// Most SKUs, without removed and retired ones.
+    /// Most SKUs ever created: removed and retired ones count too.
     pub max_skus: u32,
     /// How long a confirmed order is remembered, and can be cancelled without `any_age`.
     pub cancel_window_ms: u64,
@@ -46,7 +46,7 @@ pub struct PatchSettings {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u32, minimum = 1)]
     pub max_orders_per_buyer: Option<u32>,
-    /// Most SKUs, without removed and retired ones.
+    /// Most SKUs ever created: removed and retired ones count too.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u32, minimum = 1)]
     pub max_skus: Option<u32>,

@@ -37,9 +37,9 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
         (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().clone(), gone)
     };
-    let (erased_orders, last_backup_ms) = {
+    let (sku_count, erased_orders, last_backup_ms) = {
         let inventory = caller.port.inventory();
-        (inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0))
+        (inventory.sku_numbers(), inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0))
     };
     let now = caller.port.time().now;
     let age = |since: Option<Stamp>| Millis(since.map_or(0, |since| now.0.saturating_sub(since.0)));
@@ -56,7 +56,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,
         params,
-        sku_count: records.skus,
+        sku_count,
         erased_orders,
         unscrubbed: vec![("log", age(view.cleanliness.log.due_since)), ("orders", age(view.cleanliness.orders.due_since))],
         last_backup_ms,

@@ -61,7 +61,8 @@ fn to_api(inventory: &Inventory) -> ClusterSettings {
     shown.cancel_window_ms = params.cancel_window.0;
     (shown.default_hold_ttl_ms, shown.max_hold_ttl_ms) = (params.default_hold_ttl.0, params.max_hold_ttl.0);
     shown.fixed = fixed(params).into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    (shown.remembered_orders, shown.skus, shown.index) = (records.keys + records.keyless_orders, records.skus, inventory.last_index().0);
+    (shown.remembered_orders, shown.skus, shown.index) =
+        (records.keys + records.keyless_orders, inventory.sku_numbers().into(), inventory.last_index().0);
     shown
 }
 

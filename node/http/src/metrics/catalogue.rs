@@ -128,7 +128,7 @@ metrics! {
     MAX_ORDERS_PER_BUYER = "holdfast_max_orders_per_buyer", Gauge, "",
         "The cluster's setting `max_orders_per_buyer`.";
     SKUS = "holdfast_skus", Gauge, "",
-        "SKUs that count towards `max_skus`: all but removed and retired ones.";
+        "SKUs that count towards `max_skus`: all that were ever created, also removed and retired ones.";
     MAX_SKUS = "holdfast_max_skus", Gauge, "",
         "The cluster's setting `max_skus`.";
     CANCEL_WINDOW = "holdfast_cancel_window_seconds", Gauge, "",

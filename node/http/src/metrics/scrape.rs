@@ -34,7 +34,7 @@ pub struct Scrape {
     /// The cluster's settings.
     pub params: Params,
     /// See [`c::SKUS`].
-    pub sku_count: u64,
+    pub sku_count: u32,
     /// See [`c::ERASED_ORDERS`].
     pub erased_orders: usize,
     /// See [`c::UNSCRUBBED`].
