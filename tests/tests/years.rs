@@ -186,7 +186,7 @@ async fn a_capacity_that_is_reached_is_raised_while_it_sells_and_bad_settings_ch
         said.code == Some(0) && said.stderr.contains("max_orders is reached") && said.stderr.contains("max_skus is reached"),
         "{said:?}"
     );
-    shop.is_refused("sku create cap --stock 1", "holdfast settings").await?;
+    shop.is_refused("sku create cap --stock 1", "max_skus").await?;
     for line in ["max_skus=5 max_hold_ttl=1d", "max_skus=5 max_orders=0", "max_skus=5 default_hold_ttl=8d"] {
         shop.is_refused(&format!("settings set {line}"), "malformed").await?;
     }
