@@ -53,6 +53,8 @@ pub(crate) enum Whom {
     Leader,
     /// One of those that the act suits.
     Any(usize),
+    /// This one, if the act suits it.
+    Node(u64),
 }
 
 /// A fault of the leader while it carries out an act.
@@ -162,6 +164,14 @@ pub(crate) fn draw(seed: u64) -> Vec<PlannedAct> {
     acts
 }
 
+/// The acts that make this new node a standby. It can be drained once it is a member, so the operator tries that several times.
+pub(crate) fn for_standby(node: u64) -> Vec<PlannedAct> {
+    let join =
+        PlannedAct { pause: Duration::ZERO, act: Act::Join { vote: false }, whom: Whom::Leader, waits: false, strike: None, loss: None };
+    let drain = PlannedAct { pause: Duration::from_millis(600), act: Act::Drain, whom: Whom::Node(node), ..join };
+    vec![join, drain, drain, drain, drain]
+}
+
 fn loss(act: Act, random: &mut SmallRng) -> Option<Loss> {
     let steps = [Step::Logged, Step::Serving, Step::Joint, Step::Voted];
     let steps = match act {
@@ -219,6 +229,7 @@ impl PlannedAct {
         match self.whom {
             Whom::Leader if list.leader.is_some_and(|leader| suited.contains(&leader)) => list.leader,
             Whom::Leader => suited.first().copied(),
+            Whom::Node(node) => suited.contains(&node).then_some(node),
             Whom::Any(number) => suited.get(number % suited.len().max(1)).copied(),
         }
     }

@@ -59,6 +59,10 @@ impl Call {
         call.header("content-type", "application/json")
     }
 
+    pub(crate) fn empty_post(target: impl Into<String>) -> Self {
+        Self { method: "POST".into(), ..Self::get(target) }
+    }
+
     pub(crate) fn put(target: impl Into<String>, body: &Value) -> Self {
         Self { method: "PUT".into(), ..Self::post(target, body) }
     }

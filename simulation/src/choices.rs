@@ -16,9 +16,9 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use crate::call::Call;
-use crate::cluster::host;
+use crate::cluster::{Cluster, host};
 use crate::directory::Directory;
-use crate::limits::{ASKED_WITHIN, ATTEMPT_WITHIN, CHOOSERS, EPOCH, OFFER_MS, RETRY_PAUSE_MS};
+use crate::limits::{ASKED_WITHIN, ATTEMPT_WITHIN, CHOOSERS, OFFER_MS, RETRY_PAUSE_MS};
 use crate::progress::Progress;
 use crate::shop::{NO_LIMIT, Ware, ware};
 use crate::trace;
@@ -72,7 +72,7 @@ impl<'a> SizeLine<'a> {
     pub(crate) async fn open(&self) -> Option<LineBoard> {
         let mut terms = json!({ "order": "arrival", "max_quantity": 2 });
         if self.is_drawn {
-            let at = Time((EPOCH + trace::now() + self.load / 2).as_millis().try_into().ok()?);
+            let at = Time((Cluster::true_time() + self.load / 2).as_millis().try_into().ok()?);
             terms = json!({ "order": "draw", "draw_at": at, "any_name": true, "max_quantity": 2 });
         }
         self.ask(&Call::put(LINE, &terms).admin()).await

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use holdfast_inventory::{Level, Millis, NodeId};
-use holdfast_node::config::{ClusterSecret, Config, Member};
+use holdfast_node::config::{Config, Member};
 use holdfast_node::server::ServeOptions;
 use holdfast_node::simulated::SimulatedNode;
 use holdfast_raft::Join;
@@ -15,8 +15,9 @@ use holdfast_storage::simulated::SimulatedDisk;
 use holdfast_storage::{DataDir, Disk, OpenMode};
 use tokio::sync::Notify;
 
-use crate::limits::{API_PORT, EPOCH, PEER_PORT, STOP_WITHIN};
+use crate::limits::{API_PORT, CLEAN_EVERY_MS, EPOCH, PEER_PORT, REMEMBERED_MS, STOP_WITHIN};
 use crate::plan::Plan;
+use crate::secrets::Secrets;
 use crate::{acts, call, keys, network, trace};
 
 /// The reason given by a process that was asked to stop.
@@ -46,11 +47,16 @@ pub(crate) struct Machine {
     pub(crate) is_up: Cell<bool>,
     /// Whether its disk was replaced by an empty one.
     pub(crate) is_wiped: Cell<bool>,
+    /// The step of the rotation with whose secrets its last process started.
+    pub(crate) rotation: Cell<usize>,
 }
 
 /// All nodes, with those that may join.
 pub(crate) struct Cluster {
     pub(crate) members: BTreeMap<u64, Machine>,
+    /// The step of the rotation that the files of all nodes have.
+    pub(crate) rotation: Cell<usize>,
+    secrets: Secrets,
     founders: u64,
     founding_level: Level,
     config: Config,
@@ -71,12 +77,20 @@ impl Cluster {
                 join: Cell::new(None),
                 is_up: Cell::new(node <= plan.nodes),
                 is_wiped: Cell::new(false),
+                rotation: Cell::new(0),
             }
         };
         let members = (1..=plan.nodes + plan.spares()).map(|node| (node, member(node))).collect();
         let mut config = config(plan);
         config.access.secret_file = keys::secret_file(seed);
-        Rc::new(Self { members, founders: plan.nodes, founding_level: acts::founding_level(seed), config })
+        Rc::new(Self {
+            members,
+            rotation: Cell::new(0),
+            secrets: plan.secrets,
+            founders: plan.nodes,
+            founding_level: acts::founding_level(seed),
+            config,
+        })
     }
 
     /// The highest id that a node can have.
@@ -91,6 +105,8 @@ impl Cluster {
 
     fn options(&self, node: u64) -> ServeOptions {
         let mut config = self.config.clone();
+        self.secrets.set(self.rotation.get(), &mut config);
+        self.members[&node].rotation.set(self.rotation.get());
         // A new node knows those before it. The founders' configuration stays as it was.
         config.members.retain(|member| member.id.0 <= node.max(self.founders));
         ServeOptions {
@@ -182,7 +198,6 @@ impl Cluster {
 
 fn config(plan: &Plan) -> Config {
     let mut config = Config::default();
-    config.cluster.secret = Some(ClusterSecret::new("a secret of simulated nodes"));
     config.members = (1..=plan.nodes + plan.spares())
         .map(|node| Member {
             id: NodeId(node),
@@ -195,5 +210,10 @@ fn config(plan: &Plan) -> Config {
     config.raft.snapshot_every_entries = plan.snapshot_every;
     config.raft.log_keep_entries = plan.keep_entries;
     config.orders.default_hold_ttl_ms = Millis(600_000);
+    if plan.years.is_some() {
+        let orders = &mut config.orders;
+        [orders.idempotency_ttl_ms, orders.idempotency_after_end_ms, orders.cancel_window_ms] = [Millis(REMEMBERED_MS); 3];
+        config.raft.clean_every_ms = Millis(CLEAN_EVERY_MS);
+    }
     config
 }

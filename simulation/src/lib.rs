@@ -12,12 +12,14 @@
 //! |---|---|
 //! | `plan` | what a seed decides: cluster, load and faults |
 //! | `climate`, `failover` | with some seeds lasting slowness or wrong clocks; what a slow cluster must do without a healing |
-//! | `world` | one run: steps, faults, checks after each step |
+//! | `world` | one run: steps, faults, scrubs, checks after each step |
 //! | `cluster` | the nodes, their disks and wall clocks |
 //! | `network`, `call` | connections, cuts; calls of buyers |
 //! | `shopkeeper`, `shop`, `buyers`, `recorder` | the sale, its buyers, the final check |
 //! | `line` | with some seeds a sale by line, and its checks |
 //! | `tour`, `choices` | with some seeds a sale over several goods, with presales; a line over a sale |
+//! | `past` | with some seeds forgotten orders that are cancelled; settings, retiring, erasing; and their checks |
+//! | `secrets` | the cluster secret, and the steps of its rotation |
 //! | `keys` | with some seeds keys, tokens and the log of acts, and their checks |
 //! | `operator`, `acts`, `wishes`, `settle` | changes of members: who asks for them, what a seed draws, what must become of them |
 //! | `progress`, `directory` | what the parts of a run tell each other; the nodes that buyers know |
@@ -38,10 +40,12 @@ mod line;
 mod network;
 mod operator;
 mod outcome;
+mod past;
 mod payments;
 mod plan;
 mod progress;
 mod recorder;
+mod secrets;
 mod settle;
 mod shop;
 mod shopkeeper;
@@ -53,5 +57,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
-pub use plan::{LINES_FROM, SALES_FROM};
+pub use plan::{LINES_FROM, SALES_FROM, YEARS_FROM};
 pub use world::run;

@@ -139,3 +139,33 @@ pub(crate) const ADJUST_PAUSE_MS: std::ops::Range<u64> = 20..400;
 
 /// Orders of a run that get two payments.
 pub(crate) const PAID_ORDERS: u32 = 12;
+
+/// How long a run with a past season remembers keys and orders. Longer than any run, so the ordinary buyers do not notice.
+pub(crate) const REMEMBERED_MS: u64 = 600_000;
+
+/// How long all nodes are down after the past season. Shorter than the life of keys and tokens.
+pub(crate) const DOWN_FOR_MINUTES: std::ops::Range<u64> = 15..600;
+
+/// Most leaders that are killed during cancels of the past season.
+pub(crate) const PAST_STRIKES: u32 = 1;
+
+/// Pause before a check of the past season is repeated.
+pub(crate) const CHECK_AGAIN_AFTER: Duration = Duration::from_millis(200);
+
+/// Shortest time between two cleanings of a Raft log.
+pub(crate) const CLEAN_EVERY_MS: u64 = 1_000;
+
+/// Longest time until all nodes have cleaned their logs and are scrubbed.
+pub(crate) const CLEAN_WITHIN: Duration = Duration::from_secs(40);
+
+/// A scrub has about so many syncs.
+pub(crate) const SCRUB_SYNCS: u64 = 16;
+
+/// Shortest load during which the secret is rotated.
+pub(crate) const ROTATION_LOAD: Duration = Duration::from_secs(4);
+
+/// How long a node is down for a step of the rotation.
+pub(crate) const ROTATION_AWAY: Duration = Duration::from_millis(30);
+
+/// The round trip to a standby.
+pub(crate) const STANDBY_ROUND_TRIP: Duration = Duration::from_millis(80);

@@ -2,7 +2,7 @@
 //!
 //! A cut delays bytes until it is healed, as TCP does by retransmission. A new connection across a cut waits.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::io;
 use std::pin::Pin;
@@ -30,11 +30,21 @@ struct Cuts {
 
 thread_local! {
     static CUTS: RefCell<Cuts> = RefCell::default();
+    static CARRIED_A_NAME: Cell<bool> = const { Cell::new(false) };
+}
+
+/// How the names of some buyers of every run begin.
+const NAME: &[u8] = b"regular-";
+
+/// Whether a connection between two nodes has carried a buyer's name that anyone could read.
+pub(crate) fn has_carried_a_name() -> bool {
+    CARRIED_A_NAME.get()
 }
 
 /// Removes all cuts.
 pub(crate) fn begin() {
     CUTS.take();
+    CARRIED_A_NAME.set(false);
     holdfast_raft::simulated::begin(Box::new(Hosts));
 }
 
@@ -76,6 +86,7 @@ struct Connection {
     stream: TcpStream,
     own: String,
     other: String,
+    is_of_peers: bool,
 }
 
 impl AsyncRead for Connection {
@@ -93,6 +104,9 @@ impl AsyncWrite for Connection {
         if let Poll::Ready(Ok(length)) = &written {
             // Not the bytes themselves: those of TLS differ between two runs of a seed.
             trace::log(format_args!("{} → {} {length} bytes", self.own, self.other));
+            if self.is_of_peers && bytes.windows(NAME.len()).any(|part| part[0] == NAME[0] && part == NAME) {
+                CARRIED_A_NAME.set(true);
+            }
         }
         written
     }
@@ -126,7 +140,7 @@ async fn connect(own: String, other: String, port: u16) -> io::Result<Stream> {
     let connected = TcpStream::connect((other.as_str(), port)).await;
     let stream = connected.inspect_err(|error| trace::log(format_args!("{own} dials {other}: {error}")))?;
     passable(&other, &own).await;
-    Ok(Box::new(Connection { stream, own, other }))
+    Ok(Box::new(Connection { stream, own, other, is_of_peers: port == PEER_PORT }))
 }
 
 thread_local! {
@@ -157,7 +171,7 @@ pub(crate) async fn listen(port: u16) -> io::Result<mpsc::Receiver<Stream>> {
     tokio::spawn(async move {
         while let Ok((stream, from)) = listener.accept().await {
             let other = turmoil::reverse_lookup(from.ip()).unwrap_or_default();
-            let connection = Connection { stream, own: own.clone(), other };
+            let connection = Connection { stream, own: own.clone(), other, is_of_peers: port == PEER_PORT };
             let stream: Stream = Box::new(connection);
             if accepted.send(stream).await.is_err() {
                 return;

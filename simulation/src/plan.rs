@@ -7,6 +7,8 @@ use rand::{RngExt, SeedableRng};
 
 use crate::acts::{self, PlannedAct, SPARES};
 use crate::climate::{Slowness, WrongClocks};
+use crate::limits::ROTATION_LOAD;
+use crate::secrets::Secrets;
 
 /// The million seeds from this one on all have a line. Of the others about one in seven has, but none that once found a bug.
 pub const LINES_FROM: u64 = 1_000_000_000;
@@ -14,6 +16,17 @@ pub const LINES_FROM: u64 = 1_000_000_000;
 /// The million seeds from this one on all have a sale with presales, and a line over another. Of the others four in eleven have a sale, but
 /// none that once found a bug.
 pub const SALES_FROM: u64 = 2_000_000_000;
+
+/// The million seeds from this one on all have a past season, and scrub all nodes. Of the others three in ten have one, but none that once
+/// found a bug.
+pub const YEARS_FROM: u64 = 3_000_000_000;
+
+/// What a seed does with a past season.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Years {
+    /// Whether all nodes are scrubbed after the faults, and their files searched.
+    pub(crate) scrubs_all: bool,
+}
 
 /// The sales of a seed.
 #[derive(Clone, Copy, Debug, Default)]
@@ -85,6 +98,8 @@ pub(crate) enum Fault {
     WallClock(i64),
     /// Delays messages by up to this many milliseconds.
     Delay(u64),
+    /// Kills the process, scrubs its disk and starts it again. The power may fail after so many syncs of the scrub.
+    Scrub(Option<u32>),
 }
 
 impl Fault {
@@ -131,6 +146,10 @@ pub(crate) struct Plan {
     pub(crate) acts: Vec<PlannedAct>,
     pub(crate) slowness: Option<Slowness>,
     pub(crate) wrong_clocks: Option<WrongClocks>,
+    pub(crate) years: Option<Years>,
+    pub(crate) secrets: Secrets,
+    /// Whether the only act adds a drained member without a vote, at another site.
+    pub(crate) has_standby: bool,
 }
 
 /// Whether members change. Never with seeds that leave 2 or 3 when divided by four: see [`Plan::notes`].
@@ -169,7 +188,13 @@ impl Plan {
             acts,
             slowness: Slowness::of(seed, nodes),
             wrong_clocks: WrongClocks::of(seed, nodes, load),
+            years: None,
+            secrets: if seed % 17 == 8 { Secrets::None } else { Secrets::Fixed },
+            has_standby: false,
         };
+        if is_among(seed, YEARS_FROM) {
+            (plan.slowness, plan.wrong_clocks) = (None, None);
+        }
         if let Some(slowness) = &plan.slowness {
             plan.load = slowness.lasts();
         }
@@ -180,7 +205,29 @@ impl Plan {
             plan.load = Duration::from_secs(6);
             plan.faults = votes_at_risk(&mut random, plan.load);
         }
+        plan.draw_upkeep(seed, &mut random);
         plan
+    }
+
+    /// Adds what happens over the years. The remainders are those of no seed that once found a bug.
+    fn draw_upkeep(&mut self, seed: u64, random: &mut SmallRng) {
+        // These demand a run without other faults, or skip time themselves.
+        let is_special = self.slowness.is_some() || self.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_some());
+        if is_special || is_among(seed, LINES_FROM) || is_among(seed, SALES_FROM) {
+            return;
+        }
+        let is_years = is_among(seed, YEARS_FROM);
+        self.years =
+            (is_years || matches!(seed % 13, 2 | 4 | 5 | 7 | 8)).then_some(Years { scrubs_all: is_years || matches!(seed % 13, 2 | 7) });
+        if matches!(seed % 17, 2 | 4 | 5) {
+            self.load = self.load.max(ROTATION_LOAD);
+            let restarts = u32::try_from(3 * self.nodes).unwrap_or(1);
+            self.secrets = Secrets::Rotated { pause: (self.load / restarts).mul_f64(random.random_range(0.6..1.3)) };
+        }
+        if matches!(seed % 17, 12..=15) && seed % 4 >= 2 && self.wrong_clocks.is_none() {
+            (self.has_standby, self.acts) = (true, acts::for_standby(self.nodes + 1));
+            self.load = self.load.max(Duration::from_secs(3));
+        }
     }
 
     /// Number of nodes that may join.

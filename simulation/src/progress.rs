@@ -44,6 +44,10 @@ pub(crate) enum Errand {
     Kill(u64),
     /// Replaces the disk of a node by an empty one, and starts the node again after this time. Skipped if too few voters were left.
     Wipe(u64, Duration),
+    /// Stops all nodes for this time, which passes at once. Only before the sale opens.
+    Sleep(Duration),
+    /// Kills a node, scrubs its disk and starts it again. The power may fail after so many syncs of the scrub.
+    Scrub(u64, Option<u32>),
 }
 
 impl Progress {

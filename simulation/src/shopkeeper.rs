@@ -20,6 +20,7 @@ use crate::keys::{self, Warden, is_audited};
 use crate::limits::{ATTEMPT_WITHIN, LIVE_AGAIN_WITHIN, LOOK_EVERY, PROBE_WITHIN, QUIET_WITHIN};
 use crate::line::{LineSale, is_of_the_line};
 use crate::operator::Operator;
+use crate::past::{Past, is_of_the_past};
 use crate::payments::{Payer, is_of_the_payer};
 use crate::plan::Plan;
 use crate::progress::Progress;
@@ -57,9 +58,11 @@ impl Shopkeeper {
     }
 
     async fn keep(&self) -> Timely<()> {
+        let past = OptionFuture::from(self.plan.years.map(|_| Past::sell(self))).await.transpose()?;
         for ware in WARES {
             self.until("the sale to open", QUIET_WITHIN, async || self.create(&ware.creation()).await).await?;
         }
+        OptionFuture::from(past.as_ref().map(Past::is_forgotten)).await.transpose()?;
         let sizes = self.plan.selling.choices.then(|| SizeLine::new(&self.directory, &self.progress, self.seed, self.plan.load));
         self.create_sales().await?;
         let line = self.plan.line.then(|| LineSale::new(&self.directory, self.seed, self.plan.load));
@@ -86,10 +89,12 @@ impl Shopkeeper {
         let key_work = OptionFuture::from(keys.as_ref().map(|keys| warden.work(keys, &self.plan)));
         let paying = OptionFuture::from(payer.as_ref().map(|payer| payer.run(self.plan.load)));
         let choosing = OptionFuture::from(sizes.as_ref().map(SizeLine::run));
-        let ((), _, _, members, failover, ended) =
-            tokio::join!(buyers, paying, choosing, self.change_members(), failover::demand(self), key_work);
-        failover?;
+        let aging = OptionFuture::from(past.as_ref().map(Past::run));
+        let ((), _, _, members, failover, ended, aged) =
+            tokio::join!(buyers, paying, choosing, self.change_members(), failover::demand(self), key_work, aging);
+        failover.and(aged.transpose())?;
         let members = members?;
+        OptionFuture::from(past.as_ref().map(|past| past.finish(&members.present))).await.transpose()?;
         if let (Some(keys), Some(ended)) = (&keys, ended.transpose()?) {
             warden.check_keys(&members.present, &keys.shop, &ended).await?;
             warden.check_acts(&members.present, keys).await?;
@@ -102,7 +107,7 @@ impl Shopkeeper {
             Some(sizes) => Some((sizes, self.until("I17: a result for every place", QUIET_WITHIN, async || sizes.at_rest().await).await?)),
             None => None,
         };
-        let (histories, closing) = self.close(&members, sizes.as_ref()).await?;
+        let (histories, closing) = self.close(&members, sizes.as_ref(), past.as_ref()).await?;
         for (payer, node) in payer.iter().cycle().zip(&members.present) {
             self.until("the paid orders", QUIET_WITHIN, async || payer.check(*node).await).await?;
         }
@@ -170,7 +175,7 @@ impl Shopkeeper {
         Ok(members)
     }
 
-    async fn create(&self, body: &serde_json::Value) -> Option<()> {
+    pub(crate) async fn create(&self, body: &serde_json::Value) -> Option<()> {
         for node in 1..=self.plan.nodes {
             let answer = Call::post("/v1/skus", body).admin().ask(&host(node), ATTEMPT_WITHIN).await;
             // An earlier attempt may have created it, whose answer was lost.
@@ -247,7 +252,7 @@ impl Shopkeeper {
     }
 
     /// Polls `look` until it returns something.
-    async fn until<T>(&self, what: &str, within: Duration, look: impl AsyncFn() -> Option<T>) -> Timely<T> {
+    pub(crate) async fn until<T>(&self, what: &str, within: Duration, look: impl AsyncFn() -> Option<T>) -> Timely<T> {
         let deadline = Instant::now() + within;
         loop {
             if let Some(found) = look().await {
@@ -266,7 +271,12 @@ impl Shopkeeper {
     }
 
     /// The ledger of every node, and their final reports.
-    async fn close(&self, members: &Members, sizes: Option<&SizeLine<'_>>) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
+    async fn close(
+        &self,
+        members: &Members,
+        sizes: Option<&SizeLine<'_>>,
+        past: Option<&Past<'_>>,
+    ) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
         let first = members.present.first().copied().unwrap_or(1);
         for sku in [BRIEF.sku, TINY.sku].into_iter().chain(self.plan.selling.tour.then_some(FLOOR.sku)) {
             self.until("brief holds to end", QUIET_WITHIN, async || self.audit(first, sku).await.filter(|audit| audit.held == 0)).await?;
@@ -275,7 +285,7 @@ impl Shopkeeper {
         let closing = self.until("audits under the same sessions", QUIET_WITHIN, async || self.books(members).await).await?;
         let mut ledgers = Vec::new();
         for node in &members.present {
-            ledgers.push(self.until("a ledger", QUIET_WITHIN, async || self.ledger(*node, sizes).await).await?);
+            ledgers.push(self.until("a ledger", QUIET_WITHIN, async || self.ledger(*node, sizes, past).await).await?);
         }
         Ok((ledgers, closing))
     }
@@ -316,13 +326,13 @@ impl Shopkeeper {
     }
 
     /// A node's ledger, and apart from it the events of the line.
-    async fn ledger(&self, node: u64, sizes: Option<&SizeLine<'_>>) -> Option<(Ledger, Vec<Event>)> {
+    async fn ledger(&self, node: u64, sizes: Option<&SizeLine<'_>>, past: Option<&Past<'_>>) -> Option<(Ledger, Vec<Event>)> {
         let call = Call::get("/v1/events?from=1").admin().until(&format!("\"{THE_END}\""));
         let feed = call.ask(&host(node), ATTEMPT_WITHIN).await.ok()?.body;
         let (mut ledger, mut history) = (Ledger::default(), self.recorder.history.borrow_mut());
         let mut of_the_line = Vec::new();
         for line in feed.lines() {
-            let Some(data) = line.strip_prefix("data:") else { continue };
+            let Some(data) = line.strip_prefix("data:").filter(|data| !is_of_the_past(data)) else { continue };
             let event: Event = serde_json::from_str(data).ok()?;
             if is_of_the_line(&event) || sizes.is_some_and(|sizes| sizes.concerns(&event)) {
                 of_the_line.push(event);
@@ -333,6 +343,9 @@ impl Shopkeeper {
             }
             ledger.push(&event, &mut history.names);
             if matches!(&event.change, Change::StockAdjusted { reference: Some(reference), .. } if reference == THE_END) {
+                if let Some(Err(flaw)) = past.map(|past| past.check_feed(&feed)) {
+                    self.progress.violation(format!("{flaw}, at {}", host(node)));
+                }
                 return Some((ledger, of_the_line));
             }
         }

@@ -6,9 +6,9 @@ use holdfast_client::api::Time;
 use holdfast_client::oracle::{Names, PresaleTerms, Sales};
 use serde_json::{Value, json};
 
-use crate::limits::{EPOCH, FANS, TICKET_HOLD_MS};
+use crate::cluster::Cluster;
+use crate::limits::{FANS, TICKET_HOLD_MS};
 use crate::shop::{NO_LIMIT, Ware, ware};
-use crate::trace;
 
 /// The top sale. Buyers soon reach its capacity and its limit.
 pub(crate) const TOUR: Ware = Ware { is_sale: true, limit: Some(4), ..ware("tour", 12, 0) };
@@ -54,7 +54,7 @@ pub(crate) struct Hours {
 impl Hours {
     /// For buyers who come from now on, for this long.
     pub(crate) fn starting_now(load: Duration) -> Self {
-        Self { from: EPOCH + trace::now(), load }
+        Self { from: Cluster::true_time(), load }
     }
 
     /// The request body that sets them. A cluster that asks for no keys must allow any name.

@@ -4,6 +4,7 @@ mod climate;
 mod faults;
 mod members;
 mod undo;
+mod upkeep;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -11,7 +12,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{LogIndex, MemberRecords};
+use holdfast_inventory::{Level, LogIndex, MemberRecords};
 use holdfast_storage::simulated::Broken;
 use turmoil::Sim;
 
@@ -24,8 +25,9 @@ use crate::outcome::{Counts, Outcome};
 use crate::plan::{Plan, Planned};
 use crate::progress::Progress;
 use crate::recorder::Recorder;
+use crate::secrets::Secrets;
 use crate::shopkeeper::Shopkeeper;
-use crate::{network, trace, turn};
+use crate::{acts, network, trace, turn};
 
 /// Runs a seed to its end on this thread. Keeps the text of its trace if `keeps_text` is true. Simulations on other threads wait.
 #[must_use]
@@ -37,6 +39,9 @@ pub fn run(seed: u64, keeps_text: bool) -> Outcome {
     let plan = Plan::of(seed);
     trace::log(format_args!("{plan:?}"));
     let mut counts = Counts::default();
+    if plan.years.is_some() && acts::founding_level(seed) < Level::YEARS {
+        counts.fired("level-raised-for-the-past");
+    }
     let mut world = World::new(seed, plan);
     let violations = match catch_unwind(AssertUnwindSafe(|| world.run(&mut counts))) {
         Ok(violations) => {
@@ -84,6 +89,8 @@ struct World {
     out: BTreeSet<u64>,
     /// Nodes that the cluster has refused.
     refused: BTreeSet<u64>,
+    /// When a node was last stopped for the rotation of the secret.
+    rotated_at: Duration,
 }
 
 impl World {
@@ -148,6 +155,7 @@ impl World {
             records: (LogIndex(0), Arc::default()),
             out,
             refused: BTreeSet::new(),
+            rotated_at: Duration::ZERO,
             cluster,
         }
     }
@@ -170,6 +178,11 @@ impl World {
             if !self.progress.violations.borrow().is_empty() && self.progress.judgement.borrow().is_none() {
                 break;
             }
+        }
+        match (network::has_carried_a_name(), self.plan.secrets) {
+            (true, Secrets::None) => counts.fired("plain-peers"),
+            (true, _) => self.progress.violation("the cluster has a secret, and a buyer's name went between its nodes in plain text"),
+            (false, _) => {}
         }
         counts.simulated = self.sim.elapsed();
         counts.syncs = self.cluster.members.values().map(|machine| machine.disk.syncs()).sum();
@@ -205,6 +218,7 @@ impl World {
         }
         if now < opened + self.plan.load {
             self.follow_climate(now.saturating_sub(opened), counts);
+            self.rotate(counts);
         }
         for planned in self.planned.extract_if(.., |planned| opened + planned.at <= now).collect::<Vec<_>>() {
             self.make(planned, counts);

@@ -5,7 +5,9 @@
 use std::process::Command;
 
 use holdfast_inventory::planted::{self, Planted as Core};
-use holdfast_simulation::{LINES_FROM, Outcome, Planted, SALES_FROM, plant, run, trace};
+use holdfast_raft::planted::{self as in_raft, Planted as Raft};
+use holdfast_simulation::{LINES_FROM, Outcome, Planted, SALES_FROM, YEARS_FROM, plant, run, trace};
+use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
 /// A planted bug must be found within this many seeds.
 const SEEDS: u64 = 200;
@@ -111,6 +113,20 @@ fn planted_bugs_of_sales_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that all have a past season. One command erases a whole patron here, and no draw has one.
+const IN_THE_PAST: [Core; 4] = [Core::IgnoreSlot, Core::CancelWithoutEvent, Core::ReturnSkipsRetired, Core::MaskOnlyAccepted];
+/// The same for bugs outside the core, which the simulation of the protocol cannot reach.
+const IN_RAFT: [Raft; 2] = [Raft::ForgetMaskAtInstall, Raft::SequenceByOwnSecret];
+const IN_STORAGE: [Storage; 2] = [Storage::KeepSpareSegment, Storage::ExchangeBeforeSync];
+
+#[test]
+fn planted_bugs_of_the_years_are_found() {
+    let core: Vec<Core> = IN_THE_PAST.into_iter().filter(|bug| !is_found(bug)).collect();
+    let raft: Vec<Raft> = IN_RAFT.into_iter().filter(|bug| !is_found(bug)).collect();
+    let storage: Vec<Storage> = IN_STORAGE.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!((core, raft, storage), Default::default(), "not found within {SEEDS} seeds");
+}
+
 /// The environment variable that passes the bug to the child process.
 const PLANTED: &str = "HOLDFAST_PLANT";
 
@@ -133,16 +149,26 @@ fn is_found(bug: &dyn std::fmt::Debug) -> bool {
 #[ignore = "is run by the tests of planted bugs, each in a process of its own"]
 fn search_for_what_is_planted() {
     let Ok(name) = std::env::var(PLANTED) else { return };
-    plant(Planted::ALL.into_iter().find(|bug| format!("{bug:?}") == name));
-    let bug = IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).find(|bug| format!("{bug:?}") == name);
-    planted::plant(bug);
-    let first = match bug {
-        Some(bug) if IN_THE_LINE.contains(&bug) => LINES_FROM,
-        Some(bug) if IN_SALES.contains(&bug) => SALES_FROM,
-        _ => 0,
+    let name = name.as_str();
+    plant(named(name, Planted::ALL));
+    planted::plant(named(name, IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST)));
+    in_raft::plant(named(name, IN_RAFT));
+    in_storage::plant(named(name, IN_STORAGE));
+    let first = if named(name, Planted::ALL).is_some() || named(name, IN_THE_CORE).is_some() {
+        0
+    } else if named(name, IN_THE_LINE).is_some() {
+        LINES_FROM
+    } else if named(name, IN_SALES).is_some() {
+        SALES_FROM
+    } else {
+        YEARS_FROM
     };
     let found = (first..first + SEEDS).find_map(|seed| run(seed, false).violations.first().map(|told| (seed, told.clone())));
     if let Some((seed, told)) = found {
         println!("{name} → seed {seed} → {told}");
     }
+}
+
+fn named<B: std::fmt::Debug>(name: &str, bugs: impl IntoIterator<Item = B>) -> Option<B> {
+    bugs.into_iter().find(|bug| format!("{bug:?}") == name)
 }

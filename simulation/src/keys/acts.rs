@@ -79,8 +79,9 @@ impl Warden<'_> {
     }
 
     fn judge(&self, acts: &[Act], author: &str, stock: u64) -> Result<(), String> {
-        // Only requests for places in a line are batched, so only their acts can share an entry.
-        let follows = |pair: &[Act]| pair[0].index < pair[1].index || pair[0].index == pair[1].index && pair[1].act.starts_with("line ");
+        // Only requests for places and orders are batched, so only their acts can share an entry.
+        let is_batched = |act: &Act| act.act.starts_with("line ") || act.act.starts_with("order ");
+        let follows = |pair: &[Act]| pair[0].index < pair[1].index || pair[0].index == pair[1].index && is_batched(&pair[1]);
         if let Some(pair) = acts.windows(2).find(|pair| !follows(pair) || pair[0].at > pair[1].at) {
             return Err(format!("is not in order: {pair:?}"));
         }

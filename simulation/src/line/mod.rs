@@ -17,9 +17,9 @@ use tokio::time::{Instant, sleep};
 pub(crate) use self::judge::is_of_the_line;
 use self::judge::{Fate, Heard};
 use crate::call::{Call, Missed};
-use crate::cluster::host;
+use crate::cluster::{Cluster, host};
 use crate::directory::Directory;
-use crate::limits::{ASKED_WITHIN, ATTEMPT_WITHIN, EPOCH, JOINERS, LINE_UNITS, OFFER_MS, RETRY_PAUSE_MS};
+use crate::limits::{ASKED_WITHIN, ATTEMPT_WITHIN, JOINERS, LINE_UNITS, OFFER_MS, RETRY_PAUSE_MS};
 use crate::trace;
 
 const SKU: &str = "lined";
@@ -61,7 +61,7 @@ impl<'a> LineSale<'a> {
     pub(crate) async fn open(&self) -> Option<LineBoard> {
         let mut terms = json!({ "order": "arrival", "max_quantity": 3 });
         if self.is_drawn {
-            let at = Time((EPOCH + trace::now() + self.load / 3).as_millis().try_into().ok()?);
+            let at = Time((Cluster::true_time() + self.load / 3).as_millis().try_into().ok()?);
             terms = json!({ "order": "draw", "draw_at": at, "any_name": true, "max_quantity": 3 });
         }
         if self.has_beacon {

@@ -9,7 +9,7 @@ use super::undo::Undo;
 use super::{End, World};
 use crate::climate::Speeds;
 use crate::cluster::{Cluster, host};
-use crate::limits::{CLOCK_TOLERANCE, LONGEST, RESTART_AFTER};
+use crate::limits::{CLOCK_TOLERANCE, LONGEST, RESTART_AFTER, STANDBY_ROUND_TRIP};
 use crate::outcome::Counts;
 use crate::trace;
 
@@ -27,6 +27,10 @@ impl World {
             counts.fired("lasting-slowness");
             self.set_speeds(&slowness.first);
             self.undo.push((LONGEST, Undo::Slowness));
+        }
+        if self.plan.has_standby {
+            counts.fired("standby");
+            (1..=self.plan.nodes).for_each(|node| self.set_round_trip(node, self.plan.nodes + 1, STANDBY_ROUND_TRIP));
         }
         if self.plan.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_none()) {
             counts.fired("wrong-clock-at-bootstrap");
@@ -69,11 +73,14 @@ impl World {
         for ((one, own), (other, theirs)) in
             nodes().flat_map(|one| nodes().skip_while(move |other| other.0 <= one.0).map(move |other| (one, other)))
         {
-            let latency = *own.max(theirs) / 2;
-            // The first call sets both bounds.
-            self.sim.set_link_latency(host(one), host(other), latency.mul_f64(0.9));
-            self.sim.set_link_max_message_latency(host(one), host(other), latency);
+            self.set_round_trip(one, other, *own.max(theirs));
         }
+    }
+
+    fn set_round_trip(&self, one: u64, other: u64, round_trip: Duration) {
+        // The first call sets both bounds.
+        self.sim.set_link_latency(host(one), host(other), (round_trip / 2).mul_f64(0.9));
+        self.sim.set_link_max_message_latency(host(one), host(other), round_trip / 2);
     }
 
     /// At the healing, after the cluster has shown that it needs none.

@@ -76,6 +76,12 @@ impl World {
                     counts.fired("wipe");
                     self.wipe(node, away);
                 }
+                Errand::Sleep(lasts) => self.sleep(lasts),
+                Errand::Scrub(node, cut) => {
+                    if self.scrub(node, cut, counts) {
+                        self.start(node);
+                    }
+                }
                 Errand::Kill(_) | Errand::Wipe(..) => {}
             }
         }
