@@ -9,10 +9,10 @@ pub use target::Target;
 
 use crate::{
     Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry, Epoch,
-    FirstMember, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, MemberCommand, Millis,
-    MoreSettings, NodeId, OpenSession, OrderOption, OrderOptions, OrderRef, OrderRequest, Params, Part, PatchSku, PlaceRef, RecordChange,
-    Request, Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError, SnapshotReader, Stamp, TOKEN_CHARS,
-    Ticket, Transition, Version, Who, codec, seal, unseal,
+    Erasure, FirstMember, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, MemberCommand,
+    Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest, Params, ParamsPatch,
+    Part, PatchSku, PlaceRef, RecordChange, Request, Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError,
+    SnapshotReader, Stamp, Status, TOKEN_CHARS, Ticket, Transition, Version, Who, codec, seal, unseal,
 };
 
 /// One target for each format that this crate reads.
@@ -30,7 +30,7 @@ fn log_entry(bytes: &[u8]) {
     let Ok((stamp, command)) = codec::read_entry(bytes) else { return };
     let again = codec::stamp_entry(stamp, &codec::encode(&command));
     assert!(codec::read_entry(&again).is_ok_and(|read| read == (stamp, command.clone())), "{command:?} does not read back");
-    for mut state in [sold(), sold_in_shops(), with_members(), governed(), lined()] {
+    for mut state in [sold(), sold_in_shops(), with_members(), governed(), lined(), aged()] {
         let next = LogIndex(state.last_index().0 + 1);
         state.apply(next, &Entry::Command(stamp, command.clone()));
         assert!(state.skus().all(Sku::is_conserved));
@@ -68,7 +68,7 @@ fn order_id(text: &[u8]) {
 }
 
 fn snapshots() -> Vec<Vec<u8>> {
-    [sold(), sold_in_shops(), with_members(), governed(), lined()].map(|state| state.snapshot().flatten().collect()).into()
+    [sold(), sold_in_shops(), with_members(), governed(), lined(), aged()].map(|state| state.snapshot().flatten().collect()).into()
 }
 
 fn commands() -> [Command<'static>; 5] {
@@ -99,7 +99,7 @@ fn log_entries() -> Vec<Vec<u8>> {
         Command::RemoveSku { sku: SkuId(0), if_version: Some(Version(1)) },
         Command::Tick,
     ];
-    let more = more.into_iter().chain(member_commands()).chain(acts()).chain(line_commands());
+    let more = more.into_iter().chain(member_commands()).chain(acts()).chain(line_commands()).chain(upkeep());
     commands().into_iter().chain(more).map(|command| codec::stamp_entry(Stamp(1_000), &codec::encode(&command)).to_vec()).collect()
 }
 
@@ -222,6 +222,45 @@ fn lined() -> Inventory {
         state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command));
     }
     assert!(state.board(SkuId(0)).is_some_and(|board| board.served > 0));
+    state
+}
+
+/// Commands for a state whose first order is confirmed and forgotten.
+fn upkeep() -> [Command<'static>; 6] {
+    let (sku, by) = (SkuId(0), |command| Command::Operate(Box::new(command)).by(Some(Who::anyone())));
+    let lines = |units| [Line { sku, units }].into_iter().collect::<Lines>();
+    let content = Content { buyer: "ann".into(), lines: lines(2), created: Stamp(1_000), node: NodeId(1) };
+    let step = Transition { order: ORDER, content: Some(content), apply_before: Stamp(u64::MAX) };
+    let part = Request::CancelPart(Box::new(Part { step: step.clone(), caller: "".into(), key: "late".into(), lines: lines(1) }));
+    let at_any_age = |seq, request: Request<'static>, read_at| {
+        let requests = vec![request.with(OrderOption::Forgotten { read_at: LogIndex(read_at), status: Status::Confirmed }.into())];
+        Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests })
+    };
+    [
+        by(OperatorCommand::SetParams(ParamsPatch { max_skus: Some(7), cancel_window: Some(Millis(1)), ..ParamsPatch::default() })),
+        at_any_age(3, part, 9),
+        by(OperatorCommand::Erase(Erasure { orders: vec![ORDER], places: vec![PlaceRef { sku, ticket: Ticket(0) }] })),
+        by(OperatorCommand::RetireSku { sku, if_version: None }),
+        by(OperatorCommand::NoteBackup { index: LogIndex(9) }),
+        at_any_age(4, Request::Cancel(step), 14),
+    ]
+}
+
+/// A state at [`Level::YEARS`], with an erased order of a retired SKU.
+fn aged() -> Inventory {
+    let mut state = sold();
+    let confirm = Request::Confirm(Transition { order: ORDER, content: None, apply_before: Stamp(u64::MAX) });
+    let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+    let early = [
+        Command::Batch(Batch { session: SessionId(3), seq: Seq(2), requests: vec![confirm] }),
+        Command::RaiseWithMembers { to: Level::YEARS, records },
+        Command::SetSale { sku: SkuId(0), open: false },
+    ];
+    let late = [Command::Tick].into_iter().chain(upkeep().into_iter().take(5));
+    for (stamp, command) in early.map(|command| (1_000, command)).into_iter().chain(late.map(|command| (1 << 32, command))) {
+        state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command));
+    }
+    assert!(state.erased().contains(ORDER) && state.retired_skus().any(|sku| sku.confirmed == 1));
     state
 }
 

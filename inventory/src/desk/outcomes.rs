@@ -17,7 +17,7 @@ impl<W> Desk<W> {
             CommandOutcome::SessionOpened(opened) => self.session_opened(now, opened, records),
             CommandOutcome::SessionClosed { session, .. } => self.session_closed(now, *session),
             CommandOutcome::MembersSet | CommandOutcome::Member(_) => self.follow_member_record(records),
-            CommandOutcome::Done | CommandOutcome::Sku(_) | CommandOutcome::Policy(_) => {}
+            CommandOutcome::Done | CommandOutcome::Sku(_) | CommandOutcome::Policy(_) | CommandOutcome::Upkeep(_) => {}
         }
         if self.proofs.reached(applied.index) {
             self.proven(now, records);

@@ -27,3 +27,4 @@ mod steward;
 mod total;
 mod world;
 mod written;
+mod years;

@@ -57,12 +57,25 @@ fn order() -> impl Strategy<Value = OrderRequest<'static>> {
     })
 }
 
+/// A cancel at any age whose content is false, but often well-formed.
+fn any_age() -> impl Strategy<Value = Request<'static>> {
+    let status = prop_oneof![5 => Just(Status::Confirmed), 1 => Just(Status::Cancelled), 1 => Just(Status::Expired)];
+    (step(), 0_u64..70, status, prop::option::of(line())).prop_map(|(step, read_at, status, part)| {
+        let request = match part {
+            None => Request::Cancel(step),
+            Some(line) => Request::CancelPart(Box::new(Part { step, caller: "".into(), key: "k".into(), lines: [line][..].into() })),
+        };
+        request.with(OrderOption::Forgotten { read_at: LogIndex(read_at), status }.into())
+    })
+}
+
 /// A third has options, which need not fit it.
 fn request() -> impl Strategy<Value = Request<'static>> {
     let option = prop_oneof![
         number().prop_map(|ttl| OrderOption::HoldTtl(Millis(ttl))),
         ".{0,2}".prop_map(|id| OrderOption::Payment(id.into())),
         Just(OrderOption::By(Author::Buyer)),
+        number().prop_map(|index| OrderOption::Forgotten { read_at: LogIndex(index), status: Status::Confirmed }),
         Just(OrderOption::By(Author::Operator(Who::anyone()))),
     ];
     let options = prop::option::weighted(0.3, prop::collection::vec(option, 1..3));
@@ -98,6 +111,7 @@ fn plain_request() -> impl Strategy<Value = Request<'static>> {
         })),
         1 => step().prop_map(Request::Release),
         1 => step().prop_map(Request::Cancel),
+        3 => any_age(),
         1 => step().prop_map(Request::Extend),
         1 => (number(), number()).prop_map(|(sku, units)| Request::Return { sku: SkuId(sku as u32), units }),
     ]
@@ -143,6 +157,29 @@ fn command() -> impl Strategy<Value = Command<'static>> {
     prop_oneof![9 => authored.prop_map(|(command, who)| command.by(who.as_deref().map(Who::new))), 1 => set]
 }
 
+fn upkeep() -> impl Strategy<Value = OperatorCommand> {
+    let maybe = || prop::option::weighted(0.3, number());
+    let orders =
+        prop::collection::vec((number(), 0_u16..3).prop_map(|(index, position)| OrderRef { index: LogIndex(index), position }), 0..3);
+    let place = (number(), number()).prop_map(|(sku, ticket)| PlaceRef { sku: SkuId(sku as u32), ticket: Ticket(ticket as u32) });
+    prop_oneof![
+        (maybe(), maybe(), maybe(), maybe(), maybe(), maybe()).prop_map(|(orders, of_buyer, skus, window, hold, longest)| {
+            OperatorCommand::SetParams(ParamsPatch {
+                max_orders: orders,
+                max_orders_per_buyer: of_buyer.map(|most| most as u32),
+                max_skus: skus.map(|most| most as u32),
+                cancel_window: window.map(Millis),
+                default_hold_ttl: hold.map(Millis),
+                max_hold_ttl: longest.map(Millis),
+            })
+        }),
+        (number(), maybe())
+            .prop_map(|(sku, version)| OperatorCommand::RetireSku { sku: SkuId(sku as u32), if_version: version.map(Version) }),
+        (orders, prop::collection::vec(place, 0..4)).prop_map(|(orders, places)| OperatorCommand::Erase(Erasure { orders, places })),
+        number().prop_map(|index| OperatorCommand::NoteBackup { index: LogIndex(index) }),
+    ]
+}
+
 fn plain_command() -> impl Strategy<Value = Command<'static>> {
     let sku = || number().prop_map(|n| SkuId(n as u32));
     prop_oneof![
@@ -170,6 +207,7 @@ fn plain_command() -> impl Strategy<Value = Command<'static>> {
         1 => (sku(), ".{0,3}").prop_map(|(sku, number)| Command::Line(LineCommand::Draw { sku, number: number.into() })),
         1 => sku().prop_map(|sku| Command::Line(LineCommand::End { sku })),
         1 => Just(Command::Tick),
+        4 => upkeep().prop_map(|command| Command::Operate(Box::new(command))),
         1 => Just(Command::RaiseLevel { to: Level::NEWEST }),
         1 => Just(Command::RaiseWithMembers {
             to: Level::NEWEST, records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
@@ -198,8 +236,9 @@ proptest! {
             let (here, there) = (one.apply(index, &entry), other.apply(index, &entry));
             prop_assert_eq!(here.outcome, there.outcome);
             prop_assert_eq!(one.digest(), other.digest());
-            prop_assert!(one.skus().all(Sku::is_conserved));
+            prop_assert!(one.skus().chain(one.retired_skus()).all(Sku::is_conserved));
         }
+        crate::world::through_bytes(&one);
     }
 
     #[test]

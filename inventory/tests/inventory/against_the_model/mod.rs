@@ -3,6 +3,7 @@
 
 mod model;
 mod sales;
+mod years;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -50,6 +51,7 @@ struct Run {
     log: Vec<bytes::Bytes>,
     history: BTreeMap<OrderRef, Status>,
     contents: BTreeMap<OrderRef, Order>,
+    revisions: BTreeMap<OrderRef, Vec<years::Revision>>,
     /// Who gives the operators' commands.
     author: Option<Who>,
 }
@@ -65,10 +67,12 @@ impl Run {
             log: Vec::new(),
             history: BTreeMap::new(),
             contents: BTreeMap::new(),
+            revisions: BTreeMap::new(),
             author: None,
         };
         run.members(&(1..=NODES).map(NodeId).collect::<Vec<_>>());
         run.apply(Command::Bootstrap(Bootstrap { params: params(), secret: Secret([9; 16]) }));
+        run.model.years.founded = run.state.clone();
         for n in 0..5_u32 {
             let name = SkuName::new(&format!("sku-{n}")).expect("a name");
             let stock = [30, 8, 12, 20, 2][n as usize];
@@ -94,6 +98,7 @@ impl Run {
             settings: Settings::clone(&sku.settings),
             version: Version(1),
             removed: false,
+            retired: false,
             is_sale: sku.is_sale(),
             sale: sku.sale(),
             presales: sku.settings.options.presales().to_vec(),
@@ -111,6 +116,7 @@ impl Run {
             Level::RELEASED => Err(SkuRefusal::OutOfBounds),
             level if self.author.is_some() && level < Level::ACCESS => Err(SkuRefusal::OutOfBounds),
             _ if is_taken => Err(SkuRefusal::Exists),
+            _ if self.model.skus.len() >= self.model.params.max_skus as usize => Err(SkuRefusal::OutOfBounds),
             _ => Ok(SkuDone { sku: id, version: Version(1), replayed: false, index: LogIndex(self.index) }),
         };
         assert_eq!(outcome, CommandOutcome::Sku(expected));
@@ -146,6 +152,7 @@ impl Run {
         assert_eq!(acts.count(), usize::from(is_act));
         self.log.push(bytes.clone());
         self.keep_history(&applied);
+        self.keep_revisions(applied.index);
         applied.outcome
     }
 
@@ -249,6 +256,7 @@ impl Run {
             Op::Create { name, most } => self.create(name, most),
             Op::Move { sku: n, sale } => self.arrange(sku(n), SkuOption::InSale(sale.map(|sale| SkuId(sale.into())))),
             Op::Presale { sku: n, after_s, lasts_s, up_to, limit } => self.set_presale(sku(n), after_s, lasts_s, up_to, limit),
+            Op::Upkeep(upkeep) => self.keep_up(&upkeep),
             Op::Author { has_one } => self.author = has_one.then(Who::anyone),
             Op::Policy { behind, bytes } => {
                 let if_version = self.model.policy.version.saturating_sub(behind.into());
@@ -259,6 +267,7 @@ impl Run {
     }
 
     fn check(&self) {
+        self.check_years();
         for sku in self.state.skus() {
             let (id, model) = (sku.id, &self.model.skus[sku.id.0 as usize]);
             assert!(sku.is_conserved());

@@ -13,6 +13,7 @@ mod run;
 mod sales;
 mod shops;
 mod values;
+mod years;
 
 use holdfast_inventory::{SnapshotReader, codec};
 

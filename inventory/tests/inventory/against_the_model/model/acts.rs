@@ -6,6 +6,10 @@ impl Model {
     pub(super) fn act(&mut self, index: LogIndex, command: &OperatorCommand) -> CommandOutcome {
         let plain = match command.clone() {
             OperatorCommand::SetPolicy(set) => return CommandOutcome::Policy(self.set_policy(&set)),
+            OperatorCommand::SetParams(patch) => return self.at_years(|model| model.set_params(&patch)),
+            OperatorCommand::Erase(erasure) => return self.at_years(|model| model.erase(index, &erasure)),
+            OperatorCommand::NoteBackup { index: last } => return self.at_years(|model| model.note_backup(index, last)),
+            OperatorCommand::RetireSku { sku, .. } => return CommandOutcome::Sku(self.retire(index, sku)),
             OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
             OperatorCommand::PatchSkuWith { patch, options } => return CommandOutcome::Sku(self.arrange(index, &patch, &options)),
             OperatorCommand::Member(command) if self.level >= Level::ACCESS => Command::Member(command),

@@ -35,6 +35,7 @@ impl Run {
                 let part = Part { step, caller: "shop".into(), key: format!("part-{key}").into(), lines: lines_of(&lines) };
                 if cancels { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
             }
+            Ask::AnyAge { pick, ago, part } => self.any_age(pick, ago, part),
             Ask::Step { kind, pick, content, spoilt } => self.step(kind, pick, content, spoilt),
             Ask::Pay { pick, payment } => {
                 Request::Confirm(self.transition(pick, true, false)).with(OrderOption::Payment(payment.to_string().into()).into())

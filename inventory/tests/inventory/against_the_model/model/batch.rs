@@ -17,7 +17,17 @@ impl Model {
         if batch.seq.0 > last.0 + 1 {
             return applied(BatchResult::Gap);
         }
-        let outcomes: Vec<Outcome> = batch.requests.iter().map(|request| self.request(index, node, request)).collect();
+        let judged = |request: &Request<'_>| {
+            self.years.read = request.options().forgotten();
+            let outcome = self.request(index, node, request);
+            match (request.bare(), outcome) {
+                (Request::Cancel(step), Outcome::Transitioned(Transitioned { changed: true, .. })) => self.note_cancel(index, step),
+                (Request::CancelPart(part), Outcome::Transitioned(_)) => self.note_cancel(index, &part.step),
+                _ => {}
+            }
+            outcome
+        };
+        let outcomes: Vec<Outcome> = batch.requests.iter().map(judged).collect();
         let outcomes = Arc::new(BatchOutcomes { index, stamp: self.clock, outcomes });
         let session = self.sessions.get_mut(&node).expect("known");
         session.seq = batch.seq;
@@ -36,8 +46,8 @@ impl Model {
                 status => Err(Refusal::OrderState { status }),
             }),
             Request::Cancel(step) => self.step(step, |model, at| match model.orders[&at].status {
-                Status::Confirmed if model.clock >= model.orders[&at].since + model.params.cancel_window => Err(Refusal::UnknownOrder),
-                Status::Confirmed if !model.is_content(at, step) => Err(Refusal::UnknownOrder),
+                Status::Confirmed if model.is_too_old(at) => Err(Refusal::UnknownOrder),
+                Status::Confirmed if !model.orders[&at].gone && !model.is_content(at, step) => Err(Refusal::UnknownOrder),
                 Status::Confirmed => Ok(Some(Status::Cancelled)),
                 Status::Cancelled => Ok(None),
                 status => Err(Refusal::OrderState { status }),
@@ -69,6 +79,7 @@ impl Model {
                     let outcome = self.request(index, node, &with.request);
                     self.pay(step.order, outcome, payment)
                 }
+                (Request::Cancel(_) | Request::CancelPart(_), None) => self.request(index, node, &with.request),
                 other => unreachable!("{other:?} is not drawn"),
             },
             Request::ReleasePart(part) => self.part(part, false),
@@ -93,6 +104,9 @@ impl Model {
     fn find(&mut self, step: &Transition<'_>) -> Result<OrderRef, Refusal> {
         if self.clock >= step.apply_before {
             return Err(Refusal::TooLate);
+        }
+        if let Some(read) = self.years.read.filter(|_| self.orders[&step.order].gone) {
+            return self.recall(step, read);
         }
         let order = self.orders.get(&step.order).filter(|order| !order.gone).ok_or(Refusal::UnknownOrder)?;
         let at = step.order;
@@ -147,10 +161,11 @@ impl Model {
 
     fn return_units_of(&mut self, part: &Part<'_>, cancels: bool) -> Result<Status, Refusal> {
         let at = self.find(&part.step)?;
-        let ModelOrder { order, status, since, .. } = &self.orders[&at];
+        let ModelOrder { order, status, .. } = &self.orders[&at];
         match status {
             Status::Held { .. } if !cancels => {}
-            Status::Confirmed if cancels && self.clock >= *since + self.params.cancel_window => return Err(Refusal::UnknownOrder),
+            Status::Confirmed if cancels && self.is_too_old(at) => return Err(Refusal::UnknownOrder),
+            Status::Confirmed if cancels && self.years.erased.contains(&at) => return Err(Refusal::Erased),
             Status::Confirmed if cancels => {}
             status => return Err(Refusal::OrderState { status: *status }),
         }
@@ -168,6 +183,10 @@ impl Model {
         order.order.lines.iter_mut().for_each(|line| line.units = left[&line.sku]);
         order.order.lines.retain(|line| line.units > 0);
         Ok(order.status)
+    }
+
+    fn is_too_old(&self, at: OrderRef) -> bool {
+        self.years.read.is_none() && self.clock >= self.orders[&at].since + self.params.cancel_window
     }
 
     fn is_content(&self, at: OrderRef, step: &Transition<'_>) -> bool {

@@ -6,6 +6,7 @@ mod asks;
 mod batch;
 pub(crate) mod ops;
 mod sales;
+mod years;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,6 +25,7 @@ pub(crate) struct ModelOrder {
     pub(crate) gone: bool,
 }
 
+#[allow(clippy::struct_excessive_bools, reason = "the model is plain on purpose")]
 pub(crate) struct ModelSku {
     pub(crate) name: SkuName,
     pub(crate) stock: u64,
@@ -33,6 +35,7 @@ pub(crate) struct ModelSku {
     pub(crate) settings: Settings,
     pub(crate) version: Version,
     pub(crate) removed: bool,
+    pub(crate) retired: bool,
     pub(crate) is_sale: bool,
     pub(crate) sale: Option<SkuId>,
     pub(crate) presales: Vec<Presale>,
@@ -68,6 +71,7 @@ pub(crate) struct Model {
     refunded: BTreeSet<OrderRef>,
     pub(crate) level: Level,
     pub(crate) policy: Policy,
+    pub(crate) years: years::Years,
     positions: u16,
     expired_by_step: bool,
 }
@@ -95,7 +99,8 @@ impl Model {
     }
 
     pub(crate) fn buyer_units(&self, buyer: &str, sku: SkuId) -> u64 {
-        self.units(sku, |order| order.order.buyer.as_ref() == buyer && order.status.is_live())
+        let cancelled = self.years.still_counted.get(&(buyer.into(), sku)).copied().unwrap_or_default();
+        cancelled + self.units(sku, |order| order.order.buyer.as_ref() == buyer && order.status.is_live())
     }
 
     pub(crate) fn sliced(&self, sku: SkuId) -> u64 {
@@ -189,7 +194,7 @@ impl Model {
         let order = self.orders.get_mut(&at).expect("known");
         order.status = status;
         order.since = clock;
-        if order.key_queued.is_none() && order.gone_after.is_none() && !matches!(status, Status::Held { .. }) {
+        if !order.gone && order.key_queued.is_none() && order.gone_after.is_none() && !matches!(status, Status::Held { .. }) {
             self.orders.get_mut(&at).expect("known").key_queued = Some(self.key_until(at));
         }
     }
@@ -250,6 +255,9 @@ impl Model {
                 CommandOutcome::Done
             }
             Command::RaiseWithMembers { to, .. } => {
+                if self.level < Level::YEARS {
+                    self.years.before = LogIndex(index.0 - 1);
+                }
                 self.level = self.level.max(*to);
                 CommandOutcome::Done
             }

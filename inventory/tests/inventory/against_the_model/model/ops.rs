@@ -1,6 +1,6 @@
 //! Random steps for the state and its model.
 
-use holdfast_inventory::{Line, Lines, Mode, OrderRequest, SkuId, Stamp};
+use holdfast_inventory::{Line, Lines, Millis, Mode, OrderRequest, ParamsPatch, SkuId, Stamp};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -30,6 +30,15 @@ pub(crate) enum Op {
     Policy { behind: u8, bytes: u8 },
     Move { sku: u8, sale: Option<u8> },
     Presale { sku: u8, after_s: u16, lasts_s: Option<u16>, up_to: Option<u8>, limit: Option<u8> },
+    Upkeep(Upkeep),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Upkeep {
+    Set(ParamsPatch),
+    Retire { sku: u8, stops: bool },
+    Erase { buyer: u8, oldest: u8 },
+    Backup { ahead: i8 },
 }
 
 #[derive(Clone, Debug)]
@@ -40,6 +49,7 @@ pub(crate) enum Ask {
     Part { cancels: bool, pick: u8, key: u8, lines: Vec<(u8, u8)>, spoilt: bool },
     Step { kind: u8, pick: u8, content: bool, spoilt: bool },
     Pay { pick: u8, payment: u8 },
+    AnyAge { pick: u8, ago: u8, part: Option<(u8, u8)> },
     Return { sku: u8, units: u8 },
 }
 
@@ -52,6 +62,8 @@ fn ask() -> impl Strategy<Value = Ask> {
         3 => (any::<u8>(), 0_u8..24, vec((0_u8..5, 1_u8..3), 1..3), prop::sample::select(vec!["fans", "fans", "club", "other"]))
             .prop_map(|(buyer, key, lines, presale)| Ask::Entitled { buyer, key, lines, presale }),
         3 => (0_u8..4, 0_u8..2).prop_map(|(pick, payment)| Ask::Pay { pick, payment }),
+        3 => (any::<u8>(), prop_oneof![Just(0), 0_u8..60], prop::option::weighted(0.6, (0_u8..12, 1_u8..3)))
+            .prop_map(|(pick, ago, part)| Ask::AnyAge { pick, ago, part }),
         1 => (any::<u8>(), 0_u8..8).prop_map(|(sku, units)| Ask::Return { sku, units }),
         2 => (any::<u8>(), 0_u8..24, vec((0_u8..6, 1_u8..5), 1..4), any::<bool>(), prop::option::of(0_u16..4_000), any::<(bool, bool)>())
             .prop_map(|(buyer, key, lines, confirm, hold, noted)| Ask::OrderWith { buyer, key, lines, confirm, hold, noted }),
@@ -60,8 +72,24 @@ fn ask() -> impl Strategy<Value = Ask> {
     ]
 }
 
+fn upkeep() -> impl Strategy<Value = Upkeep> {
+    const WEEK: u64 = 604_800_000;
+    let time = |ms: std::ops::Range<u64>| prop::option::weighted(0.3, ms.prop_map(Millis));
+    let count = |most: u32| prop::option::weighted(0.3, 0..most);
+    let patch = (count(80), count(20), count(12), time(0..1_500_000), time(0..WEEK + WEEK / 4), time(WEEK - 3..WEEK + 9));
+    prop_oneof![
+        3 => patch.prop_map(|(max_orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl)| Upkeep::Set(
+            ParamsPatch { max_orders: max_orders.map(u64::from), max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl }
+        )),
+        2 => (any::<u8>(), any::<bool>()).prop_map(|(sku, stops)| Upkeep::Retire { sku, stops }),
+        3 => (any::<u8>(), 0_u8..5).prop_map(|(buyer, oldest)| Upkeep::Erase { buyer, oldest }),
+        1 => (-9_i8..3).prop_map(|ahead| Upkeep::Backup { ahead }),
+    ]
+}
+
 pub(crate) fn op() -> impl Strategy<Value = Op> {
     prop_oneof![
+        3 => upkeep().prop_map(Op::Upkeep),
         12 => (any::<u8>(), vec(ask(), 1..6)).prop_map(|(node, requests)| Op::Batch { node, requests }),
         1 => (any::<u8>(), 0_u8..4).prop_map(|(node, ahead)| Op::Stray { node, ahead }),
         1 => any::<u8>().prop_map(|node| Op::Repeat { node }),

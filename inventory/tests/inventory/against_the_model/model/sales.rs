@@ -3,13 +3,14 @@
 use super::*;
 
 impl Model {
-    /// Whether `sku` is `sale` or lies under it.
+    /// Whether `sku` is `sale` or lies under it, retired or not.
     pub(super) fn lies_in(&self, sku: SkuId, sale: SkuId) -> bool {
-        sku == sale || self.existing(sku).and_then(|sku| sku.sale).is_some_and(|above| self.lies_in(above, sale))
+        let kept = self.skus.get(sku.0 as usize).filter(|sku| !sku.removed || sku.retired);
+        sku == sale || kept.and_then(|sku| sku.sale).is_some_and(|above| self.lies_in(above, sale))
     }
 
     pub(crate) fn under(&self, sale: SkuId) -> impl Iterator<Item = SkuId> {
-        (0..).map(SkuId).take(self.skus.len()).filter(move |sku| *sku != sale && self.lies_in(*sku, sale))
+        (0..).map(SkuId).take(self.skus.len()).filter(move |sku| *sku != sale && self.existing(*sku).is_some() && self.lies_in(*sku, sale))
     }
 
     /// The most units that orders could still get of a SKU: sells them one by one.
@@ -17,7 +18,8 @@ impl Model {
         let ids = || (0..).map(SkuId).take(self.skus.len());
         let mut free: Vec<u64> = ids().map(|sku| self.pool(sku) + self.sliced(sku)).collect();
         let mut sold = 0;
-        for goods in ids().filter(|sku| self.lies_in(*sku, of) && !self.skus[sku.0 as usize].is_sale) {
+        let is_shut = |goods| self.under(of).any(|sku| self.lies_in(goods, sku) && self.is_closed(sku));
+        for goods in ids().filter(|sku| self.lies_in(*sku, of) && self.existing(*sku).is_some_and(|sku| !sku.is_sale) && !is_shut(*sku)) {
             let path: Vec<usize> = ids().filter(|sale| self.lies_in(goods, *sale)).map(|sale| sale.0 as usize).collect();
             while path.iter().all(|at| free[*at] > 0) {
                 for at in &path {

@@ -1,0 +1,115 @@
+//! The model's cancels at any age, settings, retirements and erasures. It knows every order for ever, so it need believe no request.
+
+use super::*;
+
+#[derive(Default)]
+pub(crate) struct Years {
+    /// A state with the run's secret. It only tells which orders share a slot.
+    pub(crate) founded: Inventory,
+    /// The last entry below the level.
+    pub(super) before: LogIndex,
+    cancels: Vec<(OrderRef, LogIndex)>,
+    /// What the request that is being judged says that it has read.
+    pub(super) read: Option<(LogIndex, Status)>,
+    pub(crate) erased: BTreeSet<OrderRef>,
+    /// Units that stay on a buyer's count, because their order was cancelled without a name.
+    pub(super) still_counted: BTreeMap<(Box<str>, SkuId), u64>,
+    pub(crate) backup: Option<EntryAt>,
+}
+
+impl Model {
+    /// Judges a cancel at any age of an order that the state has forgotten. After it the true status and lines decide.
+    pub(super) fn recall(&self, step: &Transition<'_>, (read_at, status): (LogIndex, Status)) -> Result<OrderRef, Refusal> {
+        let Years { founded, before, cancels, .. } = &self.years;
+        let shares_slot =
+            |(order, index): &(OrderRef, LogIndex)| *index > read_at && founded.slot_of(*order) == founded.slot_of(step.order);
+        if read_at < *before || cancels.iter().any(shares_slot) || matches!(status, Status::Held { .. }) {
+            return Err(Refusal::OrderChanged);
+        }
+        // It may have been confirmed late, after it was read.
+        if status == Status::Expired { Err(Refusal::OrderState { status }) } else { Ok(step.order) }
+    }
+
+    /// Notes a cancel that had an effect.
+    pub(super) fn note_cancel(&mut self, index: LogIndex, step: &Transition<'_>) {
+        self.years.cancels.push((step.order, index));
+        if step.content.as_ref().is_some_and(|content| content.buyer.is_empty()) {
+            let Order { buyer, lines, .. } = self.orders[&step.order].order.clone();
+            for (sku, line) in (0..).map(SkuId).take(self.skus.len()).flat_map(|sku| lines.iter().map(move |line| (sku, line))) {
+                if self.lies_in(line.sku, sku) {
+                    *self.years.still_counted.entry((buyer.clone(), sku)).or_default() += u64::from(line.units);
+                }
+            }
+        }
+    }
+
+    pub(super) fn retire(&mut self, index: LogIndex, id: SkuId) -> Result<SkuDone, SkuRefusal> {
+        if self.level < Level::YEARS {
+            return Err(SkuRefusal::OutOfBounds);
+        }
+        let is_closed = (0..).map(SkuId).take(self.skus.len()).any(|above| self.lies_in(id, above) && self.is_closed(above));
+        let (held, skus) = (self.held(id), self.under(id).count().try_into().expect("few"));
+        let sku = self.live(id)?;
+        match (is_closed, held, skus) {
+            (false, ..) => return Err(SkuRefusal::NotClosed),
+            (_, 1.., _) => return Err(SkuRefusal::HasHolds { held }),
+            (_, _, 1..) => return Err(SaleRefusal::NotEmpty { skus }.into()),
+            _ => {}
+        }
+        (sku.removed, sku.retired) = (true, true);
+        sku.slices.clear();
+        Ok(SkuDone { sku: id, version: sku.version, replayed: false, index })
+    }
+
+    pub(super) fn is_closed(&self, id: SkuId) -> bool {
+        let sku = &self.skus[id.0 as usize];
+        sku.stopped || sku.settings.closes_at.is_some_and(|closes_at| closes_at <= self.clock)
+    }
+
+    pub(super) fn at_years(&mut self, command: impl FnOnce(&mut Self) -> Result<UpkeepDone, UpkeepRefusal>) -> CommandOutcome {
+        CommandOutcome::Upkeep(if self.level < Level::YEARS { Err(UpkeepRefusal::Level) } else { command(self) })
+    }
+
+    pub(super) fn set_params(&mut self, patch: &ParamsPatch) -> Result<UpkeepDone, UpkeepRefusal> {
+        let mut new = self.params.clone();
+        new.max_orders = patch.max_orders.unwrap_or(new.max_orders);
+        new.max_orders_per_buyer = patch.max_orders_per_buyer.unwrap_or(new.max_orders_per_buyer);
+        new.max_skus = patch.max_skus.unwrap_or(new.max_skus);
+        new.cancel_window = patch.cancel_window.unwrap_or(new.cancel_window);
+        new.default_hold_ttl = patch.default_hold_ttl.unwrap_or(new.default_hold_ttl);
+        new.max_hold_ttl = patch.max_hold_ttl.unwrap_or(new.max_hold_ttl);
+        if new.max_hold_ttl < self.params.max_hold_ttl {
+            return Err(UpkeepRefusal::HoldLowered { now: self.params.max_hold_ttl });
+        }
+        if new.default_hold_ttl > new.max_hold_ttl || !(1..=new.max_orders).contains(&new.max_orders_per_buyer.into()) || new.max_skus == 0
+        {
+            return Err(UpkeepRefusal::Param(new.check().expect_err("a configuration could not have it either")));
+        }
+        Ok(UpkeepDone { changed: std::mem::replace(&mut self.params, new.clone()) != new, orders: 0, places: 0 })
+    }
+
+    pub(super) fn erase(&mut self, index: LogIndex, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
+        assert!(erasure.orders.iter().all(|order| order.index < index));
+        if let Some(&order) = erasure.orders.iter().find(|order| self.keys.values().any(|(keyed, _)| keyed == *order)) {
+            return Err(UpkeepRefusal::BuyerActive { order });
+        }
+        let mut orders = 0;
+        for at in &erasure.orders {
+            let order = self.orders.get_mut(at).expect("known");
+            (order.gone, order.gone_after) = (true, None);
+            orders += u32::from(self.years.erased.insert(*at));
+        }
+        Ok(UpkeepDone { changed: orders > 0, orders, places: 0 })
+    }
+
+    pub(super) fn note_backup(&mut self, now: LogIndex, index: LogIndex) -> Result<UpkeepDone, UpkeepRefusal> {
+        if index >= now {
+            return Err(UpkeepRefusal::OutOfBounds);
+        }
+        let changed = self.years.backup.map(|last| last.index) < Some(index);
+        if changed {
+            self.years.backup = Some(EntryAt { index, stamp: self.clock });
+        }
+        Ok(UpkeepDone { changed, orders: 0, places: 0 })
+    }
+}

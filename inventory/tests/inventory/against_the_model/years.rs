@@ -1,0 +1,73 @@
+//! The cancels at any age, settings, retirements and erasures of a random run.
+
+use holdfast_inventory::*;
+
+use super::Run;
+use super::model::ops::{BUYERS, Upkeep};
+
+/// An order as history had it from an entry on.
+pub(super) type Revision = (LogIndex, Status, Order);
+
+impl Run {
+    /// Masks what an entry has erased, and keeps each order that it has changed.
+    pub(super) fn keep_revisions(&mut self, index: LogIndex) {
+        for (at, order) in &mut self.contents {
+            mask_order(order, self.state.erased());
+            let (status, revisions) = (self.history[at], self.revisions.entry(*at).or_default());
+            if revisions.last().is_none_or(|(_, last_status, last)| (*last_status, last) != (status, order)) {
+                revisions.push((index, status, order.clone()));
+            }
+        }
+    }
+
+    /// A cancel of one of the oldest orders, mostly of a sold one, by a node that read it `ago` entries ago.
+    pub(crate) fn any_age(&self, pick: u8, ago: u8, part: Option<(u8, u8)>) -> Request<'static> {
+        let was_sold = |revisions: &&Vec<Revision>| pick >= 240 || revisions.iter().any(|(_, status, _)| *status == Status::Confirmed);
+        let candidates: Vec<_> = self.revisions.values().filter(was_sold).take(12).collect();
+        let Some(revisions) = candidates.get(usize::from(pick) % 12) else { return Request::Return { sku: SkuId(0), units: 0 } };
+        let read_at = LogIndex(self.index.saturating_sub(ago.into())).max(revisions[0].0);
+        let (_, status, order) = revisions.iter().rfind(|(since, ..)| *since <= read_at).expect("it was accepted by then");
+        let content =
+            Content { buyer: order.buyer.to_string().into(), lines: order.lines.clone(), created: order.created, node: order.node };
+        let step = Transition { order: order.at, content: Some(content), apply_before: Stamp(u64::MAX) };
+        let request = match part {
+            None => Request::Cancel(step),
+            Some((key, units)) => {
+                let lines = [Line { units: units.into(), ..order.lines[0] }].into_iter().collect();
+                Request::CancelPart(Box::new(Part { step, caller: "shop".into(), key: format!("late-{key}").into(), lines }))
+            }
+        };
+        request.with(OrderOption::Forgotten { read_at, status: *status }.into())
+    }
+
+    pub(super) fn keep_up(&mut self, upkeep: &Upkeep) {
+        let command = match *upkeep {
+            Upkeep::Set(patch) => OperatorCommand::SetParams(patch),
+            Upkeep::Retire { sku, stops } => {
+                let sku = SkuId(u32::from(sku) % self.state.sku_numbers());
+                if stops {
+                    self.apply(Command::SetSale { sku, open: false });
+                }
+                OperatorCommand::RetireSku { sku, if_version: None }
+            }
+            Upkeep::Erase { buyer, oldest } => {
+                let own = self.model.orders.values().filter(|known| *known.order.buyer == *BUYERS[usize::from(buyer) % BUYERS.len()]);
+                OperatorCommand::Erase(Erasure {
+                    orders: own.map(|known| known.order.at).take(oldest.into()).collect(),
+                    places: Vec::new(),
+                })
+            }
+            Upkeep::Backup { ahead } => OperatorCommand::NoteBackup { index: LogIndex(self.index.saturating_add_signed(ahead.into())) },
+        };
+        self.apply(Command::Operate(Box::new(command)));
+    }
+
+    pub(super) fn check_years(&self) {
+        let retired = (0..).map(SkuId).zip(&self.model.skus).filter(|(_, sku)| sku.retired);
+        let modelled = retired.map(|(id, sku)| (id, sku.stock, self.model.pool(id), self.model.confirmed(id)));
+        assert!(self.state.retired_skus().map(|sku| (sku.id, sku.stock, sku.pool, sku.confirmed)).eq(modelled));
+        assert!(self.state.erased().iter().eq(self.model.years.erased.iter().copied()));
+        assert_eq!((self.state.params(), self.state.last_backup()), (&self.model.params, self.model.years.backup));
+        assert!(self.model.orders.iter().all(|(at, known)| self.history[at] == known.status), "history lacks a change");
+    }
+}
