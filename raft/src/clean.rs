@@ -43,7 +43,10 @@ enum Step {
         last: LogIndex,
         seen: Instant,
     },
-    NotReusing,
+    /// Will cover the erasures up to `through`. A request that had read the texts before a later one may not be logged yet.
+    NotReusing {
+        through: LogIndex,
+    },
     /// The erasures up to `through` are covered when the first `entries` are gone.
     Renewed {
         through: LogIndex,
@@ -89,16 +92,16 @@ impl Cleaner {
                 if self.may_begin(since, seen) {
                     self.began = Some(now);
                     self.renew(Renewal::StopReuse).await?;
-                    Step::NotReusing
+                    Step::NotReusing { through: erasure }
                 } else {
                     Step::Due { since, last: erasure, seen }
                 }
             }
-            Step::NotReusing => {
+            Step::NotReusing { through } => {
                 self.renew(Renewal::BeginSegment).await?;
                 let log = self.replica.log.store();
                 let logged = log.bounds().last.map_or(0, |(last, _)| last + 1).max(last_purged(log).0);
-                Step::Renewed { through: erasure, entries: logged.max(erasure.0) }
+                Step::Renewed { through, entries: logged.max(through.0) }
             }
             step => step,
         };

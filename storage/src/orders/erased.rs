@@ -45,8 +45,9 @@ impl OrderLog {
         let core = self.core();
         if !erased.is_empty() && self.poison_on_error(core.first_in(ALL_PAGES.0, ALL_PAGES.1))?.is_none() {
             let mut memtable = core.memtable();
-            memtable.put(scrubbed_item(index));
-            memtable.scrubbed = index;
+            let scrubbed = memtable.scrubbed.max(index);
+            memtable.put(scrubbed_item(scrubbed));
+            memtable.scrubbed = scrubbed;
             core.filled.notify_one();
         }
         Ok(())
