@@ -1,5 +1,6 @@
 //! The replicated parameters: the numbers by which `apply` decides and that an operator may choose. The bootstrap sets them, and a
-//! [`ParamsPatch`](crate::ParamsPatch) changes some. The other numbers by which it decides are constants, most of them in `state/limits.rs`.
+//! [`ParamsPatch`](crate::ParamsPatch) changes some. The other numbers by which it decides are constants, most of them in
+//! `state/limits.rs`.
 //!
 //! They are written as `ParamsV1`: in the bootstrap command, in snapshots and in the digest.
 

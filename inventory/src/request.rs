@@ -31,7 +31,7 @@ pub enum Request<'a> {
     Confirm(Transition<'a>),
     /// Return a held order.
     Release(Transition<'a>),
-    /// Return a confirmed order. Needs `content`, and beyond `cancel_window` also [`OrderOption::Forgotten`](crate::OrderOption::Forgotten).
+    /// Return a confirmed order. Needs `content`, and beyond `cancel_window` also [an option](crate::OrderOption::Forgotten).
     Cancel(Transition<'a>),
     /// Extend a hold, once.
     Extend(Transition<'a>),

@@ -34,9 +34,10 @@ pub enum OrderOption {
     Presale(Arc<str>),
     /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
     Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
-    /// A cancel, whole or in part, that works at any age. If the state has forgotten the order, it believes the step's content and `status`.
+    /// A cancel, whole or in part, that works at any age. If the state has forgotten the order, it believes `status` and the
+    /// step's content.
     Forgotten {
-        /// An index that the node had applied, and that its order log had reached without a gap after the order, *before* it read the order.
+        /// An index that the node had applied *before* it read the order. Its order log had reached it, without a gap after the order.
         read_at: LogIndex,
         /// The status that it read.
         status: Status,

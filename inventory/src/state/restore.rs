@@ -46,6 +46,8 @@ impl Inventory {
     /// Gives the state to `founders`, as of the entry `at`. All slices return to the pool. Secret and epoch stay, and with them the ids and keys
     /// of all orders. `policy` replaces the access policy, if the state has one.
     ///
+    /// The slots of cancels stay too. They name entries of the backup, so they are below every index that the new cluster reads at.
+    ///
     /// The sale of every SKU with a running line is stopped. A line needs no buyer to go on: the first tick would offer it the units that were
     /// paid for after the backup.
     ///

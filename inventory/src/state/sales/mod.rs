@@ -2,7 +2,8 @@
 //!
 //! Promises:
 //!
-//! * A sale's held and confirmed units are the sums of those directly under it, also of the retired ones. That is asserted after each entry that touches it.
+//! * A sale's held and confirmed units are the sums of those directly under it, also of the retired ones. That is asserted after each entry
+//!   that touches it.
 //! * An entry that touches a SKU touches the sales above it. So the digest, lines and readers need watch only the top sale.
 //!
 //! | file | holds |

@@ -1,9 +1,9 @@
 //! The parts of a snapshot, each behind its length.
 //!
 //! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders, holds, payments and erased orders; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes. Pages and chunks are
-//! written as they are in memory, records in their order: that order is state, because it decides the bytes of later snapshots. So
-//! nothing is sorted or looked up.
+//! of orders, holds, payments and erased orders; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes.
+//! Pages and chunks are written as they are in memory, records in their order: that order is state, because it decides the bytes of later
+//! snapshots. So nothing is sorted or looked up.
 //!
 //! The first byte of a part is its kind. Records are written by hand ([`SnapshotBytes`]); the rest, of which there is little, by serde. A
 //! changed layout gets a new kind, and its old kind stays readable.

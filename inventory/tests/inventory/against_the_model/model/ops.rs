@@ -78,8 +78,8 @@ fn upkeep() -> impl Strategy<Value = Upkeep> {
     let count = |most: u32| prop::option::weighted(0.3, 0..most);
     let patch = (count(80), count(20), count(12), time(0..1_500_000), time(0..WEEK + WEEK / 4), time(WEEK - 3..WEEK + 9));
     prop_oneof![
-        3 => patch.prop_map(|(max_orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl)| Upkeep::Set(
-            ParamsPatch { max_orders: max_orders.map(u64::from), max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl }
+        3 => patch.prop_map(|(orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl)| Upkeep::Set(
+            ParamsPatch { max_orders: orders.map(u64::from), max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl }
         )),
         2 => (any::<u8>(), any::<bool>()).prop_map(|(sku, stops)| Upkeep::Retire { sku, stops }),
         3 => (any::<u8>(), 0_u8..5).prop_map(|(buyer, oldest)| Upkeep::Erase { buyer, oldest }),
