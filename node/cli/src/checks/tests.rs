@@ -1,4 +1,4 @@
-//! Each fault alone, planted in the answers of a sound cluster. `tests/deploy/doctor.py` plants them in real nodes.
+//! Each fault alone, planted in the answers of a sound cluster. `tests/door/doctor.py` plants them in real nodes.
 
 use holdfast_api::alarms::{of_cluster, of_health};
 use holdfast_client::api::{AccessInfo, AccessMode, ClusterHealth, NodeFacts, Role, RoundTrip, SaleState, SkuKind};

@@ -1,0 +1,216 @@
+#!/usr/bin/env python3
+"""Types the commands of docs/operating/going-live.md: from the Debian package to nodes that systemd runs, on machines made of namespaces.
+
+Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, tcpdump, ip and dpkg-dev.
+"""
+
+import json
+import re
+import ssl
+import subprocess
+import threading
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.client import HTTPException
+from pathlib import Path
+
+from harness import PATIENCE_SECONDS, TOP, Checks, Site, arguments, blocks, http, isolate, run, until
+from machines import BRIDGE, PATH, Machine, Network, address
+
+PAGE = "docs/operating/going-live.md"
+FOUNDERS, NEWCOMER = (1, 2, 3), 4
+API, ADMIN, PEER = 7110, 7111, 7112
+# The buyer of the page.
+BUYER = "first-buyer"
+NEED_A_KEY: list[tuple[int, str, str, object]] = [
+    (API, "POST", "/v1/orders", {"buyer": "eve", "lines": [{"sku": "tee-m", "quantity": 1}]}),
+    (API, "GET", f"/v1/orders?buyer={BUYER}", None),
+    (ADMIN, "GET", "/v1/cluster", None),
+    (ADMIN, "GET", "/metrics", None),
+    (ADMIN, "POST", "/v1/skus", {"sku": "eves", "stock": 1}),
+    (ADMIN, "POST", "/v1/access/keys", {"name": "eve", "role": "operator"}),
+    (ADMIN, "PATCH", "/v1/access", {"mode": "open"}),
+    (ADMIN, "POST", "/v1/backup", None),
+]
+# The machines have no SSH.
+SCP = r"""scp() {
+  local to=${*: -1}; local host=${to%%:*} path=${to#*:}
+  cp -r "${@:1:$#-1}" "$MACHINES/machine-${host##*.}/root${path:-/srv/operator}"
+}"""
+
+
+def trusting_all() -> ssl.SSLContext:
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
+
+
+class Stranger(threading.Thread):
+    """Makes calls that need a key without one, at one node, by TLS and plainly. Counts the statuses, and 0 for no answer."""
+
+    def __init__(self, node: int) -> None:
+        super().__init__(daemon=True)
+        self.node, self.done = node, threading.Event()
+        self.seen: Counter[tuple[str, int]] = Counter()
+        self.start()
+
+    def run(self) -> None:
+        tls = trusting_all()
+        while not self.done.is_set():
+            for port, method, path, body in NEED_A_KEY:
+                for scheme in ("https", "http"):
+                    try:
+                        status = http(method, f"{scheme}://{address(self.node)}:{port}{path}", body, tls=tls).status
+                    except (OSError, HTTPException):
+                        status = 0
+                    self.seen[scheme, status] += 1
+                # Without a pause while the node starts, which is when a gap would be.
+                self.done.wait(0.25 if self.seen["https", 401] else 0.005)
+
+
+class Operator:
+    """Types into a shell that has the installed program, and `operator.sh` once the page has read it."""
+
+    def __init__(self, site: Site, network: Network) -> None:
+        self.dir, self.opening = site.dir, SCP
+        self.env = {"PATH": f"{network.installed}/usr/bin:{PATH}", "MACHINES": str(network.memory)}
+
+    def types(self, commands: str) -> str:
+        said = run("bash", "-ec", f"{self.opening}\n{commands}", cwd=self.dir, env=self.env, seconds=2 * PATIENCE_SECONDS)
+        self.opening += "".join(f"\n{line}" for line in commands.splitlines() if line.startswith(". "))
+        return said
+
+    def awaits(self, commands: str) -> str:
+        """Repeats commands until they succeed. The last failure says what is wrong."""
+        said: list[str] = []
+
+        def succeeds() -> bool:
+            try:
+                said.append(self.types(commands))
+            except RuntimeError:
+                return False
+            return True
+
+        try:
+            until(commands, succeeds)
+        except TimeoutError:
+            return self.types(commands)
+        return said[0]
+
+    def is_ready(self, node: int) -> bool:
+        """By a client that is not Holdfast's, with the strictest rules for certificates."""
+        tls = ssl.create_default_context(cafile=self.dir / "cluster/ca.pem")
+        tls.verify_flags |= ssl.VERIFY_X509_STRICT
+        return http("GET", f"https://{address(node)}:{ADMIN}/readyz", tls=tls).status == 200
+
+
+def is_printed(output: str) -> bool:
+    return f"```text\n{output}\n```" in (TOP / PAGE).read_text()
+
+
+@contextmanager
+def capture(site: Site, name: str) -> Iterator[Path]:
+    """All packets of the peer ports on the bridge. They are in the file when the block has ended."""
+    file = site.dir / f"{name}.pcap"
+    tcpdump = site.start(name, "tcpdump", "-i", BRIDGE, "-Z", "root", "--immediate-mode", "-B", 65536, "-U", "-w", file, "port", PEER)
+    until("tcpdump", lambda: "listening on" in site.log(name))
+    yield file
+    # A packet of its own marks the end: when that is in the file, all earlier ones are.
+    subprocess.run(["bash", "-c", f"echo end-of-capture >/dev/udp/{address(1)}/{PEER}"], check=True)
+    until("the last packet", lambda: b"end-of-capture" in file.read_bytes())
+    tcpdump.terminate()
+    tcpdump.wait()
+    assert "\n0 packets dropped by kernel" in site.log(name), site.log(name)
+
+
+def go_live(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
+    checks.that(is_printed(operator.types(*blocks(PAGE, "Write the files"))), "init prints what the page shows")
+    copy, start = blocks(PAGE, "Start the nodes")
+    for node in FOUNDERS:
+        own_copy, own_start = (re.sub(r"(node-|@|10\.0\.0\.)1\b", rf"\g<1>{node}", commands) for commands in (copy, start))
+        operator.types(own_copy)
+        machines[node].types(own_start)
+    until("the founders", lambda: all(map(operator.is_ready, FOUNDERS)))
+    operator.types(*blocks(PAGE, "Make keys"))
+    operator.types(*blocks(PAGE, "Sell"))
+    checks.that(is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))), "doctor finds nothing, as the page shows")
+    checks.that("peers:       encrypted\n" in operator.types("holdfast status"), "status says that the peers are encrypted")
+
+
+def a_node_joins(checks: Checks, operator: Operator, newcomer: Machine) -> None:
+    enroll, start = blocks(PAGE, "Add a node")
+    operator.types(enroll)
+    newcomer.types(start)
+    until("the new node", lambda: operator.is_ready(NEWCOMER))
+    order = json.loads(operator.types(f"holdfast buy tee-m --buyer {BUYER} --json --api https://{address(NEWCOMER)}:{API}"))
+    checks.that(order["status"] == "held", "a node joins, and sells")
+
+
+def process_of(machine: Machine, node: int) -> str:
+    return machine.types(f"systemctl show --value --property=MainPID holdfast@{node}")
+
+
+def a_certificate_is_renewed(checks: Checks, operator: Operator, machine: Machine) -> None:
+    def served() -> str:
+        return ssl.get_server_certificate((address(1), API))
+
+    first, process = served(), process_of(machine, 1)
+    operator.types(*blocks(PAGE, "Renew a certificate"))
+    until("the new certificate", lambda: served() == (operator.dir / "cluster/node-1/cert.pem").read_text() != first)
+    checks.that(operator.is_ready(1) and process_of(machine, 1) == process, "a renewed certificate is served without a restart")
+
+
+def a_later_start_founds_nothing(checks: Checks, operator: Operator, machine: Machine) -> None:
+    machine.types("systemctl restart holdfast@2")
+    until("node 2", lambda: operator.is_ready(2))
+    words = machine.types(f"cat /proc/{process_of(machine, 2)}/cmdline").split("\0")
+    checks.that("serve" in words and "--bootstrap" not in words, "a restart has no --bootstrap")
+    readable = machine.types("find /etc/holdfast /var/lib/holdfast -type f -perm /o=rw")
+    checks.that(not readable, f"other users can read no file of a node {readable}")
+
+
+def sell_without_a_secret(operator: Operator, machines: dict[int, Machine]) -> None:
+    for node, machine in machines.items():
+        machine.types(f"systemctl stop holdfast@{node} && sed -i /cluster.secret/d /etc/holdfast/cluster.toml")
+    for node, machine in machines.items():
+        machine.types(f"systemctl start holdfast@{node}")
+    until("the nodes", lambda: all(map(operator.is_ready, machines)))
+    operator.types(f"holdfast buy tee-m --buyer {BUYER}")
+
+
+def main() -> None:
+    args, checks = arguments(__doc__).parse_args(), Checks()
+    isolate()
+    with Site(args.holdfast, args.base_port) as site:
+        package = run(TOP / "deploy/package/build.sh", "--binary", args.holdfast, "--out", site.dir).splitlines()[1]
+        network = Network(site, Path(package))
+        machines = {node: Machine(network, node) for node in (*FOUNDERS, NEWCOMER)}
+        # Also while their logs still exist.
+        site.push(lambda failure, *_: site.print_logs() if failure else None)
+        operator, strangers = Operator(site, network), [Stranger(node) for node in machines]
+        until("the strangers", lambda: all(stranger.seen["https", 0] for stranger in strangers))
+        with capture(site, "encrypted") as encrypted:
+            go_live(checks, operator, machines)
+            a_node_joins(checks, operator, machines[NEWCOMER])
+            a_certificate_is_renewed(checks, operator, machines[1])
+            a_later_start_founds_nothing(checks, operator, machines[2])
+            checks.that(is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))), "doctor still finds nothing")
+        until("a refusal by each node", lambda: all(stranger.seen["https", 401] for stranger in strangers))
+        for stranger in strangers:
+            stranger.done.set()
+            stranger.join()
+            seen = +stranger.seen
+            is_refused = seen.keys() <= {("https", 0), ("https", 401), ("https", 503), ("http", 0), ("http", 400)}
+            checks.that(is_refused, f"no call to node {stranger.node} succeeds without a key: {dict(sorted(seen.items()))}")
+        with capture(site, "control") as control:
+            sell_without_a_secret(operator, machines)
+        for file, is_plain in ((encrypted, False), (control, True)):
+            packets = file.read_bytes()
+            names = packets.count(BUYER.encode())
+            checks.that(bool(names) == is_plain, f"{file.name} has {len(packets):,} bytes of peer traffic, and the buyer's name {names} times")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()

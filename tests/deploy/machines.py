@@ -1,0 +1,118 @@
+"""Debian machines made of namespaces, each with its own files, address and systemd. Call `isolate` first.
+
+A machine sees this system's files through an overlay in memory, and the kernel's settings read-only, so it changes nothing here. Its systemd knows
+the package's units and empty targets, and no other unit.
+"""
+
+import os
+import shutil
+import subprocess
+from contextlib import suppress
+from pathlib import Path
+
+from harness import PATIENCE_SECONDS, Site, run, until
+
+BRIDGE = "drill"
+PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+TARGETS = ("multi-user", "basic", "sysinit", "shutdown", "network-online")
+LOG = "var/log/holdfast.log"
+# Runs in new namespaces: makes $1 the root, and runs the other arguments there.
+ENTER = """
+cd "$1" && shift
+mount -t proc proc proc && mount --bind -o ro proc/sys proc/sys
+mount -t sysfs -o ro sysfs sys && mount -t cgroup2 cgroup2 sys/fs/cgroup
+mount -t tmpfs -o mode=755 none run && mount -t tmpfs none tmp && mount -t tmpfs -o mode=755 none dev
+cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev && mkdir dev/shm dev/pts && ln -s /console.log dev/console
+pivot_root . mnt && umount --lazy /mnt
+exec setpriv --bounding-set -sys_boot,-sys_module,-sys_rawio,-sys_time "$@"
+"""
+UNSHARE = ["unshare", "--pid", "--kill-child", "--mount", "--uts", "--ipc", "--cgroup", "sh", "-ec", ENTER, "-"]
+
+
+def address(number: int) -> str:
+    return f"10.0.0.{number}"
+
+
+class Network:
+    """A bridge, and the files of a system on which `package` is installed."""
+
+    def __init__(self, site: Site, package: Path) -> None:
+        self.site, self.memory = site, site.dir / "machines"
+        self.memory.mkdir()
+        run("mount", "-t", "tmpfs", "-o", "size=4g", "none", self.memory)
+        site.callback(run, "umount", "--lazy", self.memory)
+        run("ip", "link", "add", BRIDGE, "up", "type", "bridge")
+        run("ip", "address", "add", f"{address(100)}/24", "dev", BRIDGE)
+        root = self.overlay("installed", "/")
+        shutil.copy(package, root / "holdfast.deb")
+        run(*UNSHARE, root, "dpkg", "--install", "/holdfast.deb", env={"PATH": PATH})
+        (root / "holdfast.deb").unlink()
+        (root / "units/service.d").mkdir(parents=True)
+        (root / "units/service.d/log.conf").write_text(f"[Service]\nStandardOutput=append:/{LOG}\n")
+        shutil.copy(root / "usr/lib/systemd/system/holdfast@.service", root / "units")
+        for target in TARGETS:
+            (root / f"units/{target}.target").write_text("[Unit]\nDefaultDependencies=no\n")
+        run("umount", root)
+        self.installed = self.memory / "installed/changes"
+
+    def overlay(self, name: str, below: str) -> Path:
+        changes, work, root = (self.memory / name / part for part in ("changes", "work", "root"))
+        for folder in (changes, work, root):
+            folder.mkdir(parents=True)
+        run("mount", "-t", "overlay", "-o", f"lowerdir={below},upperdir={changes},workdir={work}", "overlay", root)
+        return root
+
+
+def own_cgroup() -> Path:
+    mounted = run("findmnt", "--noheadings", "--first-only", "--types=cgroup2", "--output=TARGET")
+    (own,) = (line.removeprefix("0::") for line in Path("/proc/self/cgroup").read_text().splitlines() if line.startswith("0::"))
+    return Path(mounted + own)
+
+
+def remove_cgroup(group: Path) -> None:
+    def is_gone() -> bool:
+        for folder, _, _ in os.walk(group, topdown=False):
+            os.rmdir(folder)
+        return True
+
+    until(f"the end of {group}", is_gone)
+
+
+class Machine:
+    """Runs until its site ends."""
+
+    def __init__(self, network: Network, number: int) -> None:
+        site, name = network.site, f"machine-{number}"
+        self.root = network.overlay(name, f"{network.installed}:/")
+        self.home = self.root / "srv/operator"
+        self.home.mkdir(parents=True)
+        for log, shown in ((LOG, name), ("console.log", f"{name}-systemd")):
+            (self.root / log).touch()
+            (site.dir / f"{shown}.log").symlink_to(self.root / log)
+        run("ip", "netns", "add", name)
+        run("ip", "link", "add", name, "up", "master", BRIDGE, "type", "veth", "peer", "name", "eth0", "netns", name)
+        for command in ("link set lo up", "link set eth0 up", f"address add {address(number)}/24 dev eth0"):
+            run("ip", "-n", name, *command.split())
+        group = own_cgroup() / f"{site.dir.name}-{name}"
+        group.mkdir()
+        site.callback(remove_cgroup, group)
+        # It ends with this script, also if that is killed.
+        placed = ["setpriv", "--pdeathsig=KILL", "sh", "-ec", 'echo $$ >"$0" && exec "$@"', f"{group}/cgroup.procs"]
+        boot = [*placed, "nsenter", f"--net=/run/netns/{name}", *UNSHARE, str(self.root), "/lib/systemd/systemd", "--unit=multi-user.target"]
+        env = {"PATH": PATH, "container": "other", "SYSTEMD_UNIT_PATH": "/units", "SYSTEMD_GENERATOR_PATH": "/none"}
+        self.process = subprocess.Popen([*boot, "--log-target=console"], env=env, stdin=subprocess.DEVNULL)
+        site.callback(self.process.wait, PATIENCE_SECONDS)
+        site.callback(self.process.kill)
+        until(f"systemd on {name}", self.has_booted)
+
+    def has_booted(self) -> bool:
+        assert self.process.poll() is None, "the machine has ended"
+        with suppress(RuntimeError, ValueError):
+            return self.types("systemctl is-active multi-user.target") == "active"
+        return False
+
+    def types(self, commands: str) -> str:
+        """The output of commands of root, which must succeed."""
+        (first,) = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
+        shell = ["sh", "-ec", f"cd /{self.home.relative_to(self.root)}\n{commands}"]
+        return run("nsenter", "--all", f"--target={first}", *shell, seconds=2 * PATIENCE_SECONDS, env={"PATH": PATH})
