@@ -186,8 +186,6 @@ def main() -> None:
         package = run(TOP / "deploy/package/build.sh", "--binary", args.holdfast, "--out", site.dir).splitlines()[1]
         network = Network(site, Path(package))
         machines = {node: Machine(network, node) for node in (*FOUNDERS, NEWCOMER)}
-        # Also while their logs still exist.
-        site.push(lambda failure, *_: site.print_logs() if failure else None)
         operator, strangers = Operator(site, network), [Stranger(node) for node in machines]
         until("the strangers", lambda: all(stranger.seen["https", 0] for stranger in strangers))
         with capture(site, "encrypted") as encrypted:

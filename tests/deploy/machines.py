@@ -23,6 +23,7 @@ mount -t proc proc proc && mount --bind -o ro proc/sys proc/sys
 mount -t sysfs -o ro sysfs sys && mount -t cgroup2 cgroup2 sys/fs/cgroup
 mount -t tmpfs -o mode=755 none run && mount -t tmpfs none tmp && mount -t tmpfs -o mode=755 none dev
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev && mkdir dev/shm dev/pts && ln -s /console.log dev/console
+mount -t devpts -o newinstance devpts dev/pts && ln -s pts/ptmx dev/ptmx
 pivot_root . mnt && umount --lazy /mnt
 exec setpriv --bounding-set -sys_boot,-sys_module,-sys_rawio,-sys_time "$@"
 """
@@ -88,7 +89,7 @@ class Machine:
         self.home.mkdir(parents=True)
         for log, shown in ((LOG, name), ("console.log", f"{name}-systemd")):
             (self.root / log).touch()
-            (site.dir / f"{shown}.log").symlink_to(self.root / log)
+            site.callback(shutil.copy, self.root / log, site.dir / f"{shown}.log")
         run("ip", "netns", "add", name)
         run("ip", "link", "add", name, "up", "master", BRIDGE, "type", "veth", "peer", "name", "eth0", "netns", name)
         for command in ("link set lo up", "link set eth0 up", f"address add {address(number)}/24 dev eth0"):

@@ -7,19 +7,21 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import nginx
-from harness import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, running, until
+from harness import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, blocks, running, until
 
+PAGE = "docs/operating/tls.md"
 CA = "--ca=ca.pem"
 EXPIRY = "holdfast_tls_expiry_timestamp_seconds"
 
 
 def printed(language: str) -> list[str]:
     """The manual's blocks in this language."""
-    return re.findall(f"```{language}\n(.*?)```", (TOP / "docs/operating/tls.md").read_text(), re.DOTALL)
+    return re.findall(f"```{language}\n(.*?)```", (TOP / PAGE).read_text(), re.DOTALL)
 
 
 def shell(cluster: Cluster, script: str) -> str:
-    return subprocess.run(["bash", "-ec", script], cwd=cluster.dir, check=True, capture_output=True, text=True).stdout
+    command = ["bash", "-ec", f'holdfast() {{ "$0" "$@"; }}\n{script}', str(cluster.program)]
+    return subprocess.run(command, cwd=cluster.dir, check=True, capture_output=True, text=True).stdout
 
 
 def curl(cluster: Cluster, scheme: str, port: int, options: str = "") -> str:
@@ -27,7 +29,7 @@ def curl(cluster: Cluster, scheme: str, port: int, options: str = "") -> str:
 
 
 def switch_on(cluster: Cluster, checks: Checks) -> None:
-    shell(cluster, "".join(printed("sh")))
+    shell(cluster, *blocks(PAGE, "From your own authority"))
     cluster.tls = ssl.create_default_context(cafile=cluster.dir / "ca.pem")
     for only, plain in (("false", "now_ms"), ("true", "takes only TLS")):
         cluster.configure(f"{printed('toml')[0]}only = {only}")
@@ -68,7 +70,7 @@ def renew(cluster: Cluster, checks: Checks) -> None:
         try:
             (cluster.dir / "key.pem").write_text("half a key")
             all_show("holdfast_tls_files_unusable", 1)
-            shell(cluster, printed("sh")[1].replace("-days 365", "-days 366"))
+            shell(cluster, "holdfast enroll --renew 1 --days 366 && cp cluster/node-1/*.pem .")
             all_show(EXPIRY, ssl.cert_time_to_seconds(shell(cluster, "openssl x509 -in cert.pem -noout -enddate").strip().split("=")[1]))
             all_show("holdfast_tls_files_unusable", 0)
         finally:
