@@ -48,6 +48,7 @@ impl std::fmt::Debug for Tls {
 impl Tls {
     /// Makes a new key.
     pub(crate) fn new() -> Result<Self, Error> {
+        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
         let provider = Arc::new(CryptoProvider {
             cipher_suites: vec![ring::cipher_suite::TLS13_AES_128_GCM_SHA256],
             kx_groups: vec![ring::kx_group::X25519],
