@@ -294,6 +294,11 @@ class Cluster(Site):
         page = http("GET", f"{self.url(node, 'admin')}/metrics", credential=self.operator_key, tls=self.tls).text
         return next(float(line.split()[1]) for line in page.splitlines() if line.startswith(f"{name} "))
 
+    def peers_encrypted(self) -> list[bool]:
+        """For each member, whether it neither has nor takes a plain connection to a peer."""
+        health = call(f"{self.url(self.leader(), 'admin')}/v1/cluster/health", credential=self.operator_key)
+        return [bool((member.get("facts") or {}).get("peers_encrypted")) for member in health["members"]]
+
     def ask_for_keys(self) -> str:
         """Changes to mode `keys`, and returns the key of a shop."""
         self.become_operator()

@@ -1,30 +1,23 @@
 """With default settings, a cluster sells again soon after its leader is killed: on slow networks, on slow disks, and without a resolver."""
 
 import argparse
-import asyncio
 import itertools
-import json
-import secrets
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, closing, contextmanager, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
+from buyers import ORDER_EVERY_SECONDS, Buyers, buying
 from distance import RELAY_HOST, relays
-from harness import HOST, NODES, Checks, Cluster, arguments, order_of, until
+from harness import HOST, NODES, Checks, Cluster, arguments
 
 PARTS = ("kills", "steady", "resolver")
 MEDIAN_SECONDS = 0.35
-# The resolution of a measurement: one order starts this often, or twenty times in R + S if that is rarer.
-ORDER_EVERY_SECONDS = 0.005
-# Longer than a node keeps an order waiting.
-ANSWER_SECONDS = 5
 # Sales before each kill. No leader is younger, and a resolver has been down for as long.
 SELLS_FIRST_SECONDS = 4
 # A steady cluster accepts at least this share of the orders at their first attempt.
@@ -48,61 +41,11 @@ class Slowness(NamedTuple):
         return 1 + 10 * self.seconds
 
 
-class Sale(NamedTuple):
-    sent: float
-    accepted: float
-
-
-class Buyers:
-    """Send new orders to the nodes in turn, at a fixed rate: none waits for the answer to another."""
-
-    def __init__(self, cluster: Cluster, slowness: Slowness) -> None:
-        self.cluster, self.every = cluster, max(ORDER_EVERY_SECONDS, slowness.seconds / 20)
-        self.sales: list[Sale] = []
-        self.offered = 0
-        self.done = threading.Event()
-
-    async def come(self) -> None:
-        waiting: set[asyncio.Task[None]] = set()
-        while not self.done.is_set():
-            for node in self.cluster.up():
-                self.offered += 1
-                waiting.add(task := asyncio.create_task(self.order(node)))
-                task.add_done_callback(waiting.discard)
-                await asyncio.sleep(self.every)
-        await asyncio.gather(*waiting)
-
-    async def order(self, node: int) -> None:
-        key, sent = secrets.token_hex(8), time.monotonic()
-        body = json.dumps(order_of(key))
-        head = f"POST /v1/orders HTTP/1.1\r\nHost: {HOST}\r\nContent-Type: application/json\r\nIdempotency-Key: {key}\r\n"
-        with suppress(OSError, asyncio.TimeoutError):
-            answer, request = await asyncio.open_connection(HOST, self.cluster.port(node))
-            with closing(request):
-                request.write(f"{head}Content-Length: {len(body)}\r\n\r\n{body}".encode())
-                if (await asyncio.wait_for(answer.readline(), ANSWER_SECONDS)).startswith(b"HTTP/1.1 201"):
-                    self.sales.append(Sale(sent, time.monotonic()))
-
-    def first_sale(self, sent_after: float) -> float:
-        """When the first order was accepted that was sent after that moment."""
-
-        def accepted() -> list[float]:
-            return [sale.accepted for sale in self.sales if sale.sent > sent_after]
-
-        until("an accepted order", lambda: bool(accepted()))
-        return min(accepted())
-
-
 @contextmanager
 def selling(cluster: Cluster, slowness: Slowness) -> Iterator[Buyers]:
-    buyers = Buyers(cluster, slowness)
-    thread = threading.Thread(target=lambda: asyncio.run(buyers.come()))
-    thread.start()
-    try:
+    # In a slow cluster twenty orders in R + S are enough.
+    with buying(cluster, max(ORDER_EVERY_SECONDS, slowness.seconds / 20)) as buyers:
         yield buyers
-    finally:
-        buyers.done.set()
-        thread.join()
     # Without this proof, a library that was not loaded or a link around the relays would pass every check.
     if (fastest := min((sale.accepted - sale.sent for sale in buyers.sales), default=slowness.seconds)) < slowness.seconds:
         raise RuntimeError(f"the cluster is not slow: an order took {fastest:.3f} s")

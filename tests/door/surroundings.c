@@ -1,10 +1,12 @@
-/* A slow disk and a resolver for the nodes of failover.py and of chaos, loaded by LD_PRELOAD.
+/* A slow disk, a resolver and a source address for the nodes of failover.py and of chaos, loaded by LD_PRELOAD.
  *
  * SLOW_SYNC_FILE      names a file with a number. Every fsync and fdatasync takes that many milliseconds longer.
  * RESOLVER_DOWN_FILE  names a file. While it exists, the lookup of a name does not return.
+ * SOURCE_ADDRESS      is an IPv4 address of this machine. All connections come from it.
  *
  * Names that end in ".test" are 127.0.0.1, and no other name exists: nothing reaches the machine's own resolver. */
 #define _GNU_SOURCE
+#include <arpa/inet.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -39,6 +41,15 @@ int fsync(int file) {
 int fdatasync(int file) {
     pause_ms(sync_ms());
     return NEXT(fdatasync)(file);
+}
+
+int connect(int socket, const struct sockaddr *to, socklen_t length) {
+    const char *source = getenv("SOURCE_ADDRESS");
+    struct sockaddr_in from = {.sin_family = AF_INET};
+    if (source && to->sa_family == AF_INET && inet_pton(AF_INET, source, &from.sin_addr) == 1) {
+        if (bind(socket, (struct sockaddr *)&from, sizeof from) == -1) return -1;
+    }
+    return NEXT(connect)(socket, to, length);
 }
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **found) {

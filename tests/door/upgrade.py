@@ -1,5 +1,6 @@
 """A rolling upgrade under load from a released program, with killed leaders halfway; back, and forward again. Then the level rises.
 
+The cluster has a secret, so its traffic ends up encrypted. The upgrade without kills must not pause sales for more than a second.
 A sale is refused while an old member is there. Afterwards SKUs of the old release enter one.
 """
 
@@ -12,6 +13,7 @@ from contextlib import suppress
 from copy import copy
 from pathlib import Path
 
+from buyers import buying
 from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, Cluster, arguments, http, running, until
 
 LOAD = ("bench", "mix", "--check", "--skus=4", "--connections=18")
@@ -180,15 +182,23 @@ def main() -> None:
         # The buyers keep the older client. It compares all answers with the feed, and a violation makes the command fail.
         words = (*LOAD, f"--rate={args.rate}", f"--seconds={args.seconds}")
         load = pool.submit(copy(cluster).run, *words, seconds=args.seconds + 2 * PATIENCE_SECONDS)
-        time.sleep(MIXED_SECONDS)
-        upgrade.forward_with_faults()
-        upgrade.roll("old")
-        upgrade.roll("new")
-        checks.that((level := raise_level(cluster)) == newest, f"the level rises to {level}, and the newest is {newest}")
-        upgrade.old_build_is_refused()
-        upgrade.old_skus_enter_a_sale()
+        with buying(cluster, credential=upgrade.shop_key) as buyers:
+            began = buyers.first_sale(time.monotonic() + MIXED_SECONDS)
+            upgrade.forward_with_faults()
+            upgrade.roll("old")
+            print(f"with killed leaders, and on the way back, the longest gap was {buyers.longest_gap(began):.3f} s")
+            began = time.monotonic()
+            upgrade.roll("new")
+            checks.that(not any(cluster.peers_encrypted()), "below the newest level every node still takes plain connections")
+            checks.that((level := raise_level(cluster)) == newest, f"the level rises to {level}, and the newest is {newest}")
+            until("only encrypted connections", lambda: cluster.peers_encrypted() == [True] * len(NODES))
+            time.sleep(MIXED_SECONDS)
+            buyers.check_gap(checks, began, "from the first restart until all traffic is encrypted")
+            upgrade.old_build_is_refused()
+            upgrade.old_skus_enter_a_sale()
         checks.that(not load.done(), "all this came while it sold")
         print(load.result())
+        buyers.check_none_lost(checks)
         if has_keys:
             checks.that(all(cluster.buy(node).status == 401 for node in NODES), "an order without a key is still refused")
         print(cluster.run("verify", "--from", cluster.urls("admin")))

@@ -17,7 +17,16 @@ const SEED: u64 = 20_261_121;
 #[tokio::test(flavor = "multi_thread")]
 async fn what_buyers_heard_holds_through_kills_pauses_partitions_and_power_cuts() -> Result<()> {
     let (program, kinds) = (program!().into(), vec![FaultKind::F1, FaultKind::F5, FaultKind::F6, FaultKind::F13]);
-    let chaos = Chaos { program, lasting: LASTING, until_fired: true, kinds, seed: SEED, first_round: 0, rate: ORDERS_PER_SECOND };
+    let chaos = Chaos {
+        program,
+        lasting: LASTING,
+        until_fired: true,
+        kinds,
+        seed: SEED,
+        first_round: 0,
+        first_kinds: Vec::new(),
+        rate: ORDERS_PER_SECOND,
+    };
     let tally = chaos.run().await?;
     println!("{tally}");
     ensure!(tally.is_good(), "violations, or missing faults:\n{tally}");

@@ -5,11 +5,13 @@
 //! | module | holds |
 //! |---|---|
 //! | `compare` | speed in relation to other systems, and to another build |
+//! | `cancels` | forgotten orders, each cancelled at all nodes at once while leaders are killed |
 //! | `changes` | what changes of members cost while the cluster sells |
 //! | `drop` | a million buyers for few pairs in twelve sizes, with the leader killed at the opening |
 //! | `failover` | the time without an acknowledgement after the leader was killed |
 //! | `generator`, `start` | load from `holdfast bench`; what the programs share |
 
+pub mod cancels;
 pub mod changes;
 pub mod compare;
 pub mod drop;

@@ -226,7 +226,7 @@ async fn read_orders(node: SocketAddr, ids: &[String]) -> Result<Vec<(String, At
 }
 
 /// Adjusts the stock of a new SKU. Returns the reference of this last event.
-async fn end_of_feed(admin: SocketAddr) -> Result<String> {
+pub async fn end_of_feed(admin: SocketAddr) -> Result<String> {
     let end = format!("end-{:08x}", rand::random::<u32>());
     operator::create_sku(admin, &end, 1).await?;
     let body = json!({ "delta": 1, "reason": "end of the feed", "reference": end });

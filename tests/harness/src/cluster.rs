@@ -2,6 +2,7 @@
 
 mod addresses;
 mod starts;
+mod surroundings;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,9 +14,10 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
 use tokio::process::Command;
 
+pub use self::surroundings::caller;
 use crate::http::{self, Call};
 use crate::limits::{LEADER_WITHIN, LOG_TAIL_LINES, READY_WITHIN, STOPPED_WITHIN};
-use crate::options::{ClusterOptions, Member};
+use crate::options::{ClusterOptions, Member, change};
 use crate::process::{Process, Signal, tail};
 use crate::turn::Turn;
 use crate::wait;
@@ -106,6 +108,7 @@ impl Cluster {
         if self.options.disks_can_hang {
             command.env("HOLDFAST_TEST_DISK_HANGS", self.hang_file(id));
         }
+        self.surround(id, &mut command);
         command.env(ABORT_FILE, self.abort_file(id));
         let process = Process::start(command, &self.log(id))?;
         self.running[index(id)] = Some(process);
@@ -290,6 +293,17 @@ impl Cluster {
     /// The same, with other options than the other nodes have.
     pub fn configure(&self, id: u64, options: &ClusterOptions, members: &[Member]) -> Result<()> {
         Ok(std::fs::write(self.own_config(id), options.cluster_file(members))?)
+    }
+
+    /// Sets or removes a key in the configuration of every node, from its next start on, and of the nodes that are added later.
+    pub fn set_everywhere(&mut self, section: &str, key: &str, value: Option<&str>) -> Result<()> {
+        change(&mut self.options.settings, section, key, value.map(Into::into));
+        for file in self.ids().into_iter().map(|id| self.config_of(id)) {
+            let mut config: toml::Table = std::fs::read_to_string(&file)?.parse()?;
+            change(&mut config, section, key, value.map(Into::into));
+            std::fs::write(file, config.to_string())?;
+        }
+        Ok(())
     }
 
     fn own_config(&self, id: u64) -> PathBuf {

@@ -100,6 +100,16 @@ pub async fn status(admin: SocketAddr) -> Result<Value> {
     http::call(admin, &Call::get("/v1/cluster")).await?.expect(200)
 }
 
+/// Whether every member reports that it neither has nor takes a plain connection to a peer.
+pub async fn peers_encrypted(admin: SocketAddr) -> Result<bool> {
+    wait::until("the facts of all members", crate::limits::AGREED_WITHIN, async || {
+        let health = http::call(admin, &Call::get("/v1/cluster/health")).await.ok()?.expect(200).ok()?;
+        let facts = health["members"].as_array()?.iter().map(|member| member["facts"].as_object());
+        Some(facts.collect::<Option<Vec<_>>>()?.iter().all(|facts| facts.get("peers_encrypted") == Some(&Value::Bool(true))))
+    })
+    .await
+}
+
 /// What `find` finds in the status of the first of these nodes where it finds anything.
 pub async fn find_status<T>(admins: &[SocketAddr], find: impl Fn(ClusterStatus) -> Option<T>) -> Option<T> {
     for &admin in admins {

@@ -50,7 +50,7 @@ pub struct ClusterOptions {
     pub hosts: Vec<Host>,
     /// The level at which the cluster begins; absent: the newest.
     pub founding_level: Option<u16>,
-    settings: Table,
+    pub(crate) settings: Table,
 }
 
 impl ClusterOptions {
@@ -69,6 +69,19 @@ impl ClusterOptions {
             settings: Table::new(),
         }
         .set("http", "drain_timeout_ms", 1_000)
+        .set("cluster", "secret", "a secret for one test run only")
+    }
+
+    /// Removes the cluster secret, so that the traffic between the nodes is plain.
+    #[must_use]
+    pub fn without_secret(mut self) -> Self {
+        change(&mut self.settings, "cluster", "secret", None);
+        self
+    }
+
+    /// The cluster secret.
+    pub fn secret(&self) -> Option<&str> {
+        self.settings.get("cluster")?.get("secret")?.as_str()
     }
 
     /// Sets the number of nodes.
@@ -104,23 +117,24 @@ impl ClusterOptions {
     /// Sets `key` in `[section]` of `cluster.toml`. Other keys keep their defaults.
     #[must_use]
     pub fn set(mut self, section: &str, key: &str, value: impl Into<Value>) -> Self {
-        let entry = self.settings.entry(section).or_insert_with(|| Value::Table(Table::new()));
-        if let Value::Table(table) = entry {
-            table.insert(key.into(), value.into());
-        }
+        change(&mut self.settings, section, key, Some(value.into()));
         self
     }
 
     /// The text of `cluster.toml` for these members.
     pub fn cluster_file(&self, members: &[Member]) -> String {
         let mut file = self.settings.clone();
-        let cluster = file.entry("cluster").or_insert_with(|| Value::Table(Table::new()));
-        if let Value::Table(cluster) = cluster {
-            cluster.insert("name".into(), self.name.clone().into());
-            cluster.entry("secret").or_insert_with(|| "a secret for one test run only".into());
-        }
+        change(&mut file, "cluster", "name", Some(self.name.clone().into()));
         file.insert("members".into(), Value::Array(members.iter().map(|m| Value::Table(member_table(m))).collect()));
         file.to_string()
+    }
+}
+
+/// Sets or removes a key of a configuration.
+pub(crate) fn change(file: &mut Table, section: &str, key: &str, value: Option<Value>) {
+    if let Value::Table(table) = file.entry(section).or_insert_with(|| Value::Table(Table::new())) {
+        table.remove(key);
+        table.extend(value.map(|value| (key.to_owned(), value)));
     }
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::crowd::Crowd;
-use super::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, IMPATIENT_MS};
+use super::limits::{APPLY_WITHIN_MS, ASKED_WITHIN, IMPATIENT_MS, KEY_USED_FOR};
 use super::recorder::Attempted;
 use crate::http::Call;
 use crate::keys::{entitling_token, token};
@@ -29,6 +29,8 @@ pub struct Wish {
     is_bounded: bool,
     /// A token or another key than the shop's.
     credential: Option<String>,
+    /// When its key was made.
+    since: Instant,
 }
 
 impl Wish {
@@ -36,6 +38,13 @@ impl Wish {
     #[must_use]
     pub fn by(self, credential: String) -> Wish {
         Wish { credential: Some(credential), ..self }
+    }
+
+    /// The same request with this text as its reference and in its metadata.
+    #[must_use]
+    pub fn noting(mut self, text: &str) -> Wish {
+        (self.body["reference"], self.body["metadata"]) = (text.into(), json!({ "note": text }));
+        self
     }
 
     /// Its entry in a batch, with the key.
@@ -64,6 +73,14 @@ pub struct Bought {
     pub status: OrderStatus,
     /// The token that placed it.
     token: Option<String>,
+}
+
+impl Bought {
+    /// The same order for the shop's key. A token does not find an erased order.
+    #[must_use]
+    pub fn by_shop(&self) -> Bought {
+        Bought { token: None, ..self.clone() }
+    }
 }
 
 /// A buyer, with one connection to each node.
@@ -111,7 +128,7 @@ impl Buyer {
     /// Another request with the same key.
     pub fn other_wish(&mut self, wish: &Wish, lines: &[(&str, u32)]) -> Wish {
         let buyer = wish.body["buyer"].as_str().unwrap_or_default().to_owned();
-        self.wish_with(&wish.key, &buyer, lines, false, wish.is_bounded)
+        Wish { since: wish.since, ..self.wish_with(&wish.key, &buyer, lines, false, wish.is_bounded) }
     }
 
     fn wish_with(&self, key: &str, buyer: &str, lines: &[(&str, u32)], confirm: bool, is_bounded: bool) -> Wish {
@@ -124,7 +141,7 @@ impl Buyer {
         let lines: Vec<Line> = lines.iter().map(|(sku, units)| Line { sku: book.history.names.number(sku), units: *units }).collect();
         let (key_name, buyer) = (book.history.names.number(key), book.history.names.number(buyer));
         let body_id = book.history.body(buyer, &lines, confirm);
-        Wish { key: key.to_owned(), key_name, body, body_id, is_bounded, credential: None }
+        Wish { key: key.to_owned(), key_name, body, body_id, is_bounded, credential: None, since: Instant::now() }
     }
 
     /// Retries an order until its outcome is known or time is up. `None`: refused or unknown.
@@ -139,6 +156,8 @@ impl Buyer {
         while let Some(node) = attempts.next().await {
             let within = self.patience();
             let attempted = match question {
+                // A forgotten key would place a second order.
+                Question::Wish(wish) if self.crowd.forgets && wish.since.elapsed() > KEY_USED_FOR => return None,
                 Question::Wish(wish) => self.place_within(node, wish, within).await,
                 Question::Call(call, asked) => self.crowd.recorder.attempt(self.lines.at(node.api), node.id, *asked, call, within).await,
             };
@@ -204,8 +223,28 @@ impl Buyer {
         (call, Asked::Order { key: wish.key_name, body: wish.body_id, apply_before })
     }
 
-    /// Changes the status of an order. Returns the status in the answer.
+    /// Changes the status of an order. Returns the status in the answer. A cancel that a short window may have refused is repeated with
+    /// `any_age`, so that the few units of small SKUs come back.
     pub async fn step(&mut self, order: &Bought, step: Step) -> Option<OrderStatus> {
+        let status = self.plain_step(order, step).await;
+        if status.is_some() || step != Step::Cancel || !self.crowd.forgets {
+            return status;
+        }
+        let asked = Asked::Step { order: self.crowd.recorder.name(&order.id), step };
+        let call = Call::post(format!("/v1/orders/{}/cancel", order.id), &json!({ "any_age": true }));
+        let mut attempts = self.crowd.nodes.attempts(ASKED_WITHIN);
+        while let Some(node) = attempts.next().await {
+            match self.crowd.recorder.attempt_any_age(self.lines.at(node.api), node.id, asked, &call).await {
+                Attempted::Heard(Heard::Order { status, .. }, _) => return Some(status),
+                Attempted::Heard(heard, _) if heard.is_final_no() => break,
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// The same without `any_age`.
+    pub async fn plain_step(&mut self, order: &Bought, step: Step) -> Option<OrderStatus> {
         let word = match step {
             Step::Confirm => "confirm",
             Step::Release => "release",

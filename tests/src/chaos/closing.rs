@@ -13,6 +13,7 @@ use super::recorder::Recorder;
 use super::routines::{is_of_a_routine, placed_by_routines};
 use super::shop::{self, BRIEF, HOT, NO_LIMIT, Ware};
 use super::site::Site;
+use super::traces;
 use crate::checks;
 use crate::feed;
 use crate::http::{self, Call};
@@ -27,7 +28,7 @@ pub(super) async fn holds_end(site: &Site) -> Result<()> {
     let admins = site.nodes.admins();
     wait::until("brief holds to end", QUIET_WITHIN, async || {
         for ware in shop::small(site.has_tour).into_iter().chain([BRIEF]) {
-            if audit(*admins.first()?, &ware).await.ok()?.held > 0 {
+            if audit(*admins.first()?, ware.sku).await.ok()?.held > 0 {
                 return None;
             }
         }
@@ -36,17 +37,23 @@ pub(super) async fn holds_end(site: &Site) -> Result<()> {
     .await
 }
 
-/// The change feeds and reports of all members, by id. `whole` has the nodes that were not restarted in this round.
-pub(super) async fn close(site: &Site, recorder: &Arc<Recorder>, whole: &BTreeSet<u64>) -> Result<(Vec<(Ledger, Vec<Event>)>, Closing)> {
+/// The change feeds and reports of all members, by id. `whole` has the nodes that were not restarted in this round. The SKUs in
+/// `more` are audited beside those of the shop.
+pub(super) async fn close(
+    site: &Site,
+    recorder: &Arc<Recorder>,
+    whole: &BTreeSet<u64>,
+    more: &[&str],
+) -> Result<(Vec<(Ledger, Vec<Event>)>, Closing)> {
     let admins = site.nodes.admins();
     let is_made = shop::adjust(recorder, (&site.nodes, &mut Lines::default()), HOT.sku, 1, THE_END).await;
     anyhow::ensure!(is_made, "the last adjustment was not made");
     checks::replicas_agree(&admins).await?;
     let mut ledgers = Vec::new();
     for &admin in &admins {
-        ledgers.push(ledger(admin, recorder).await?);
+        ledgers.push(ledger(admin, recorder, u64::MAX).await?);
     }
-    let mut closing = wait::until("audits under the same sessions", QUIET_WITHIN, async || books(site, recorder).await).await?;
+    let mut closing = wait::until("audits under the same sessions", QUIET_WITHIN, async || books(site, recorder, more).await).await?;
     for ((id, &admin), (ledger, events)) in site.ids().into_iter().zip(&admins).zip(&ledgers) {
         let mut counters = counters(id, admin, recorder, &shop::wares(site.has_tour), whole.contains(&id)).await?;
         // The node may also have counted the orders of routines, which the oracle does not know.
@@ -57,15 +64,20 @@ pub(super) async fn close(site: &Site, recorder: &Arc<Recorder>, whole: &BTreeSe
     Ok((ledgers, closing))
 }
 
-async fn audit(admin: SocketAddr, ware: &Ware) -> Result<Audit> {
-    let told = http::call(admin, &Call::get(format!("/v1/skus/{}/audit", ware.sku))).await?.expect(200)?;
+async fn audit(admin: SocketAddr, sku: &str) -> Result<Audit> {
+    let told = http::call(admin, &Call::get(format!("/v1/skus/{sku}/audit"))).await?.expect(200)?;
     Ok(serde_json::from_value(told)?)
 }
 
-/// The change feed of a node: the ledger for the oracle, and the events of the SKUs with a line.
-pub(super) async fn ledger(admin: SocketAddr, recorder: &Recorder) -> Result<(Ledger, Vec<Event>)> {
+/// The change feed of a node: the ledger for the oracle, and the events of the SKUs with a line. It must not name a buyer who
+/// was erased by `index`.
+pub(super) async fn ledger(admin: SocketAddr, recorder: &Recorder, index: u64) -> Result<(Ledger, Vec<Event>)> {
     let (mut ledger, mut of_lines) = (Ledger::default(), Vec::new());
-    let reading = feed::read_until(admin, THE_END, |event| {
+    let (erased, mut leak) = (recorder.erased_by(index), None);
+    let reading = feed::read_with_text(admin, THE_END, |event, text| {
+        if traces::find(text, &erased).is_some() {
+            leak = Some(String::from_utf8_lossy(text).into_owned());
+        }
         if is_of_a_routine(event) {
             of_lines.push(event.clone());
         } else {
@@ -73,17 +85,18 @@ pub(super) async fn ledger(admin: SocketAddr, recorder: &Recorder) -> Result<(Le
         }
     });
     tokio::time::timeout(LEDGER_WITHIN, reading).await.with_context(|| format!("the change feed of {admin} does not end"))??;
+    anyhow::ensure!(leak.is_none(), "I5: the change feed of {admin} has an erased name: {leak:?}");
     Ok((ledger, of_lines))
 }
 
 /// The sessions and audits of all nodes. `None` if a session was opened or closed in the meantime: the oracle judges a slice by its
 /// session.
-async fn books(site: &Site, recorder: &Recorder) -> Option<Closing> {
+async fn books(site: &Site, recorder: &Recorder, more: &[&str]) -> Option<Closing> {
     let (admins, ids) = (&site.nodes.admins(), &site.ids());
     let mut closing = Closing { sessions: sessions(admins, ids).await?, ..Closing::default() };
     for &admin in admins {
-        for ware in shop::wares(site.has_tour) {
-            closing.audits.push((recorder.name(ware.sku), audit(admin, &ware).await.ok()?));
+        for sku in shop::wares(site.has_tour).iter().map(|ware| ware.sku).chain(more.iter().copied()) {
+            closing.audits.push((recorder.name(sku), audit(admin, sku).await.ok()?));
         }
     }
     (sessions(admins, ids).await? == closing.sessions).then_some(closing)

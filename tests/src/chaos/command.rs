@@ -19,12 +19,15 @@ struct Args {
     /// How long faults are made.
     #[arg(long, default_value_t = 3.0)]
     minutes: f64,
-    /// Prefers kinds that have not fired yet, and ends before the time is over when each has.
+    /// Draws only kinds that have not fired yet, and ends before the time is over when each has.
     #[arg(long)]
     until_fired: bool,
     /// Only these kinds, such as F5,F13; all if not given.
     #[arg(long, value_delimiter = ',')]
     only: Vec<FaultKind>,
+    /// Begins the first round with these kinds.
+    #[arg(long, value_delimiter = ',')]
+    first: Vec<FaultKind>,
     /// Repeats the draws of another run.
     #[arg(long)]
     seed: Option<u64>,
@@ -42,10 +45,12 @@ struct Args {
 /// If no thread can be started.
 #[tokio::main]
 pub async fn main() -> Result<ExitCode> {
-    let Args { minutes, until_fired, only, seed, round: first_round, rate } = Args::parse_from(std::env::args_os().skip(1));
+    let Args { minutes, until_fired, only, first: first_kinds, seed, round: first_round, rate } =
+        Args::parse_from(std::env::args_os().skip(1));
     let program = std::env::current_exe()?.into_os_string().into_string().ok().context("this program's path is not text")?;
     let (kinds, seed) = (if only.is_empty() { FaultKind::ALL.to_vec() } else { only }, seed.unwrap_or_else(rand::random));
-    let chaos = Chaos { program, lasting: Duration::from_secs_f64(minutes * 60.0), until_fired, kinds, seed, first_round, rate };
+    let chaos =
+        Chaos { program, lasting: Duration::from_secs_f64(minutes * 60.0), until_fired, kinds, seed, first_round, first_kinds, rate };
     let tally = chaos.run().await?;
     println!("\nseed {seed}\n{tally}");
     Ok(if tally.is_good() { ExitCode::SUCCESS } else { ExitCode::FAILURE })

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::buyer::{Buyer, Question};
 use super::life::{self, Memory};
 use super::limits::{BURST_BUYERS, BURST_TICK, BUYERS, PERSISTENT};
+use super::plan::Plan;
 use super::recorder::Recorder;
 use crate::nodes::Nodes;
 
@@ -26,6 +27,8 @@ pub struct Crowd {
     pub shop_key: Option<String>,
     /// Whether the shop has the [`tour`](super::tour).
     pub has_tour: bool,
+    /// Whether the cluster forgets keys within the round.
+    pub forgets: bool,
     impatient: AtomicBool,
     /// The end of the last fault; `None` during a fault.
     calm_since: Mutex<Option<Instant>>,
@@ -52,10 +55,11 @@ pub struct Burst {
 }
 
 impl Crowd {
-    /// Buyers for these nodes. `seed` decides what they do.
-    pub fn new(recorder: Arc<Recorder>, nodes: Arc<Nodes>, shop_key: Option<String>, has_tour: bool, seed: u64) -> Arc<Crowd> {
+    /// Buyers for these nodes, in a round with this plan. `seed` decides what they do.
+    pub fn new(recorder: Arc<Recorder>, nodes: Arc<Nodes>, shop_key: Option<String>, plan: Option<&Plan>, seed: u64) -> Arc<Crowd> {
+        let (has_tour, forgets) = plan.map_or((false, false), |plan| (!plan.begins_at_level_0(), plan.forgets()));
         let (impatient, calm_since) = (AtomicBool::new(false), Mutex::new(Some(Instant::now())));
-        Arc::new(Crowd { recorder, nodes, shop_key, has_tour, impatient, calm_since, unanswered: Mutex::default(), seed })
+        Arc::new(Crowd { recorder, nodes, shop_key, has_tour, forgets, impatient, calm_since, unanswered: Mutex::default(), seed })
     }
 
     /// Whether buyers currently give up early.
@@ -185,7 +189,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_nobody_answers_is_a_violation_only_if_no_fault_was_on() {
-        let crowd = Crowd::new(Arc::default(), Arc::default(), None, false, 1);
+        let crowd = Crowd::new(Arc::default(), Arc::default(), None, None, 1);
         let question = || Question::Call(Call::get("/"), holdfast_client::oracle::Asked::Look { sku: crowd.recorder.name("a") });
         let began = Instant::now();
         crowd.give_up(question(), began);

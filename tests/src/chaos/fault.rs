@@ -74,6 +74,13 @@ kinds! {
     F33 => "two payments for each of some orders meanwhile",
     F34 => "presales meanwhile, with entitled and other buyers",
     F35 => "lines over a sale meanwhile, with choices",
+    F36 => "forgotten orders cancelled at all nodes at once meanwhile",
+    F37 => "settings changed meanwhile",
+    F38 => "SKUs and sales retired meanwhile, and their orders cancelled",
+    F39 => "buyers erased meanwhile",
+    F40 => "a stopped node scrubbed after an erasure",
+    F41 => "the cluster secret rotated",
+    F42 => "a standby that follows, lags and gives a backup",
 }
 
 impl fmt::Display for FaultKind {
@@ -118,6 +125,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 35);
+        assert_eq!(FaultKind::ALL.len(), 42);
     }
 }

@@ -220,3 +220,51 @@ pub const SLOW_EVERY_ROUNDS: u64 = 8;
 
 /// That cluster gets the time of a round divided by this.
 pub const SLOW_SHARE: u32 = 2;
+
+/// One in so many rounds has no cluster secret. Not a multiple of four, so that each kind of round has its turn.
+pub const PLAIN_EVERY_ROUNDS: u64 = 5;
+
+/// How long a cluster that forgets keeps keys and orders: the least that a node accepts for keys.
+pub const REMEMBERED_MS: u64 = 60_000;
+
+/// From its confirmation until such a cluster has forgotten an order.
+pub const FORGOTTEN_AFTER_MS: u64 = REMEMBERED_MS + 2_000;
+
+/// How long a key is repeated there. Cluster time may run fast.
+pub const KEY_USED_FOR: Duration = Duration::from_secs(25);
+
+/// Least time between two cleanings of a node's log there.
+pub const CLEAN_EVERY_MS: u64 = 5_000;
+
+/// From an erasure until a running node has cleaned its log and its snapshots.
+pub const CLEANED_WITHIN: Duration = Duration::from_mins(1);
+
+/// Pause between two cancels of forgotten orders, in milliseconds.
+pub const BETWEEN_OLD_ORDERS_MS: Range<u64> = 0..400;
+
+/// Pause between two changes of the settings, in milliseconds.
+pub const BETWEEN_SETTINGS_MS: Range<u64> = 500..6_000;
+
+/// Pause between two sales that are retired, in milliseconds.
+pub const BETWEEN_SEASONS_MS: Range<u64> = 0..6_000;
+
+/// Buyers in such a sale.
+pub const SEASON_BUYERS: u32 = 4;
+
+/// How long it is open.
+pub const SEASON_MS: u64 = 2_000;
+
+/// Pause between two buyers that are erased, in milliseconds.
+pub const BETWEEN_GUESTS_MS: Range<u64> = 500..4_000;
+
+/// From the start of a scrub's copy until it is killed, in milliseconds.
+pub const SCRUB_STRUCK_AFTER_MS: Range<u64> = 0..150;
+
+/// The delay of each direction between a standby and the other nodes.
+pub const STANDBY_DELAY: Duration = Duration::from_millis(40);
+
+/// How long it follows before it stops.
+pub const STANDBY_FOLLOWS_FOR: Duration = Duration::from_secs(2);
+
+/// The lag that the leader must report afterwards.
+pub const STANDBY_LAGS_SECONDS: f64 = 1.0;

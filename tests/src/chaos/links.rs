@@ -1,26 +1,29 @@
 //! Proxies on all links between nodes.
 //!
 //! Each node has a door: the address that its peers know, with a proxy behind it. A new node names its door when it joins, so members whose
-//! configuration lacks it use the door too. The first message of a connection tells who calls, and so which link it is.
+//! configuration lacks it use the door too. The traffic is encrypted, so the source address of a connection tells which link it is: a
+//! preloaded library gives each node its own.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::Result;
 use tokio::net::{TcpListener, TcpStream};
+use tokio::process::Command;
 
 use super::proxy::{Direction, Proxy, Weather, pass_on};
-use crate::cluster::Cluster;
-use crate::limits::POLL_EVERY;
+use crate::cluster::{self, Cluster};
+use crate::command_line::tool;
 
 /// The address of all doors. Each has the port of its node, which listens at another address of this machine.
 const DOORS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
 
-/// Where a connection's first message names its sender: behind the heads of the frame and the hello, and the version of the protocol. Numbers
-/// below 251 have one byte.
-const CALLER_AT: usize = 8 + 6 + MAGIC.len() + 1;
-const MAGIC: &[u8] = b"HOLDFAST";
+const LIBRARY: &str = include_str!("../../door/surroundings.c");
+
+/// The first byte of a connection with TLS.
+const TLS_HANDSHAKE: u8 = 0x16;
 
 /// All directed links of a cluster; none if its nodes reach each other without proxies. Dropping them cuts all nodes off.
 #[derive(Debug, Default)]
@@ -30,11 +33,15 @@ pub struct Links {
 }
 
 #[derive(Debug, Default)]
-struct Directions(Mutex<BTreeMap<(u64, u64), Arc<Direction>>>);
+struct Directions {
+    all: Mutex<BTreeMap<(u64, u64), Arc<Direction>>>,
+    /// Encrypted and plain ones.
+    connections: [AtomicU64; 2],
+}
 
 impl Directions {
     fn all(&self) -> MutexGuard<'_, BTreeMap<(u64, u64), Arc<Direction>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.all.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn between(&self, from: u64, to: u64) -> Arc<Direction> {
@@ -45,6 +52,7 @@ impl Directions {
 impl Links {
     /// Puts a proxy on every link of a cluster that has not started yet.
     pub async fn between(cluster: &Cluster) -> Result<Links> {
+        build_library(cluster).await?;
         let (links, ids) = (Links::default(), cluster.ids());
         for &id in &ids {
             links.add(cluster, id, &ids).await?;
@@ -83,6 +91,11 @@ impl Links {
         self.set(|_, _| None);
     }
 
+    /// Number of encrypted and of plain connections since the start.
+    pub fn connections(&self) -> [u64; 2] {
+        self.directions.connections.each_ref().map(|count| count.load(Ordering::Relaxed))
+    }
+
     /// Number of pieces held, delayed, broken off and changed on all links since the start.
     pub fn touched(&self) -> [u64; 4] {
         let mut sum = [0; 4];
@@ -97,37 +110,17 @@ impl Links {
 
 /// Passes a connection on to node `to`, which listens at `target`, through the weather of its link.
 async fn let_in(near: TcpStream, target: SocketAddr, to: u64, directions: Arc<Directions>) {
-    if let Some(from) = caller(&near).await {
+    let Some(from) = near.peer_addr().ok().and_then(|caller| cluster::caller(caller.ip())) else { return };
+    let mut first = [0];
+    if near.peek(&mut first).await.is_ok_and(|read| read > 0) {
+        directions.connections[usize::from(first != [TLS_HANDSHAKE])].fetch_add(1, Ordering::Relaxed);
         pass_on(near, target, directions.between(from, to), directions.between(to, from)).await;
     }
 }
 
-/// The node that says hello; `None` if it is none, or hangs up.
-async fn caller(near: &TcpStream) -> Option<u64> {
-    let mut head = [0; CALLER_AT + 1];
-    loop {
-        match near.peek(&mut head).await.ok()? {
-            0 => return None,
-            read if read == head.len() => return called(&head),
-            _ => tokio::time::sleep(POLL_EVERY).await,
-        }
-    }
-}
-
-fn called(head: &[u8; CALLER_AT + 1]) -> Option<u64> {
-    head[..CALLER_AT - 1].ends_with(MAGIC).then_some(head[CALLER_AT].into())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_caller_is_named_behind_the_first_bytes_of_a_hello() {
-        let mut head = [0; CALLER_AT + 1];
-        head[CALLER_AT] = 7;
-        assert_eq!(called(&head), None);
-        head[14..22].copy_from_slice(MAGIC);
-        assert_eq!(called(&head), Some(7));
-    }
+/// Builds the library that the nodes of `cluster` load from now on, with the C compiler that Rust links with.
+async fn build_library(cluster: &Cluster) -> Result<()> {
+    let source = cluster.library().with_extension("c");
+    std::fs::write(&source, LIBRARY)?;
+    tool(Command::new("cc").args(["-shared", "-fPIC", "-o"]).arg(cluster.library()).arg(source).arg("-ldl")).await
 }

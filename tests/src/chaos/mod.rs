@@ -7,18 +7,19 @@
 //!
 //! A fault counts only with evidence that it happened. Faults that a machine does not allow are reported as *not run*.
 //!
-//! Seed and round number decide which faults are chosen and what buyers try. The timing of processes, network and disks still differs, so
-//! two runs with one seed are similar but not equal.
+//! Seed and round number decide which faults are chosen and what buyers try. Kinds that no earlier round had come first. The timing of
+//! processes, network and disks still differs, so two runs with one seed are similar but not equal.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `fault`, `faults` | the kinds of faults; how each is caused and proved |
-//! | `routines` | keys, certificates, lines, presales and backups, beside the faults |
+//! | `routines` | keys, certificates, lines, presales, backups, old cancels, settings, retiring and erasing, beside the faults |
 //! | `machine`, `plan` | which faults this machine allows; which of them a round has |
 //! | `site`, `links`, `proxy`, `slowness` | nodes, disks and network |
 //! | `protection`, `authority` | keys and TLS of a cluster |
 //! | `shop`, `tour`, `stops`, `crowd`, `buyer`, `life` | the SKUs and their sale, the operator and the buyers |
 //! | `recorder` | records every call for the oracle |
+//! | `traces` | searches for the names of erased buyers |
 //! | `nemesis`, `probe` | causes the faults; measures the time until the cluster sells again |
 //! | `round` | one round |
 //! | `buyout`, `revisit`, `closing` | the end of a round: the last units, a second check of accepted orders, the reports of all nodes |
@@ -51,6 +52,7 @@ pub mod slowness;
 pub mod stops;
 pub mod tally;
 pub mod tour;
+pub mod traces;
 
 use std::path::Path;
 use std::time::Duration;
@@ -74,7 +76,7 @@ pub struct Chaos {
     pub program: String,
     /// Total time with faults, over all rounds.
     pub lasting: Duration,
-    /// Whether it prefers kinds that have not fired yet, and ends as soon as each has.
+    /// Whether it has only kinds that have not fired yet, and ends as soon as each has.
     pub until_fired: bool,
     /// Kinds of faults.
     pub kinds: Vec<FaultKind>,
@@ -82,6 +84,8 @@ pub struct Chaos {
     pub seed: u64,
     /// The number of the first round.
     pub first_round: u64,
+    /// The kinds that it begins with.
+    pub first_kinds: Vec<FaultKind>,
     /// Orders that the buyers start in a second, outside bursts.
     pub rate: u32,
 }
@@ -97,16 +101,16 @@ impl Chaos {
             skip::not_run(&format!("chaos {kind}: {reason}"))?;
             tally.made(kind, &Made::not_run(reason));
         }
-        let until = Instant::now() + self.lasting;
-        let left = || until.saturating_duration_since(Instant::now()).min(limits::ROUND);
-        for number in (self.first_round..).take_while(|_| !left().is_zero()) {
+        let mut left = self.lasting;
+        for number in self.first_round.. {
             let due = if self.until_fired { tally.missing() } else { can.clone() };
-            if due.is_empty() {
+            if due.is_empty() || left.is_zero() {
                 break;
             }
             let (slow, usual) = (Plan::slow(&due, number), Plan::with(&due, &can, number));
             // Both times are fixed first: a slow cluster may overrun, and must not take the round's place.
-            let lasting = left();
+            let lasting = left.min(limits::ROUND);
+            let first = if number == self.first_round { self.first_kinds.clone() } else { tally.missing() };
             let slow = slow.map(|plan| (plan, if usual.is_some() { lasting / limits::SLOW_SHARE } else { lasting }));
             for (plan, lasting) in slow.into_iter().chain(usual.map(|plan| (plan, lasting))) {
                 println!("round {number}{}, seed {}", if plan.has(FaultKind::F32) { ", slow" } else { "" }, self.seed);
@@ -114,11 +118,15 @@ impl Chaos {
                 let round = Round { turn: &turn, program: &self.program, machine: &machine, plan: &plan, lasting, seed, rate: self.rate };
                 let known = tally.violations.len();
                 let mut nemesis = Nemesis::new(plan.faults(), self.seed, number);
+                nemesis.prefer(&first);
                 // Routines are counted after their round, so they need all of it.
                 nemesis.ends_early = self.until_fired && !due.iter().any(|kind| faults::is_routine(*kind) && plan.has(*kind));
+                let began = Instant::now();
                 round.play(&mut nemesis, &mut tally).await?;
+                // The start of a round and its checks take no time from the faults of later ones.
+                left = left.saturating_sub(began.elapsed().min(lasting));
                 if tally.violations.len() > known {
-                    println!("repeat with: {}", self.command(&plan, lasting));
+                    println!("repeat with: {}", self.command(&plan, lasting, &first));
                 }
             }
         }
@@ -126,11 +134,13 @@ impl Chaos {
     }
 
     /// The command that repeats a round with the same choices.
-    fn command(&self, plan: &Plan, lasting: Duration) -> String {
-        let (round, kinds) = (plan.number, plan.kinds.iter().map(ToString::to_string).collect::<Vec<_>>().join(","));
+    fn command(&self, plan: &Plan, lasting: Duration, first: &[FaultKind]) -> String {
+        let list = |kinds: &[FaultKind]| kinds.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+        let (round, kinds) = (plan.number, list(&plan.kinds));
+        let first = if first.is_empty() { String::new() } else { format!(" --first {}", list(first)) };
         let features = if cfg!(feature = "abort-points") { " --features abort-points" } else { "" };
         let minutes = lasting.as_secs_f64() / 60.0;
-        let choices = format!("--only {kinds} --seed {} --round {round} --rate {}", self.seed, self.rate);
+        let choices = format!("--only {kinds}{first} --seed {} --round {round} --rate {}", self.seed, self.rate);
         format!("cargo run --release -p holdfast-tests{features} -- chaos --minutes {minutes:.2} {choices}")
     }
 }

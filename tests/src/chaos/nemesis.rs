@@ -27,6 +27,8 @@ pub struct Nemesis {
     drawn: usize,
     kinds: Vec<FaultKind>,
     deck: Vec<FaultKind>,
+    /// A kind that was drawn too early. It comes as soon as it can.
+    postponed: Option<FaultKind>,
     random: StdRng,
     faults: u64,
     made: Vec<When>,
@@ -62,7 +64,13 @@ impl Nemesis {
             deck.rotate_left(kinds.len() / 2);
         }
         let drawn = random.random_range(0..OFTEN_EVERY);
-        Nemesis { ends_early: false, often, drawn, kinds, deck, random, faults: 0, made: Vec::new() }
+        Nemesis { ends_early: false, often, drawn, kinds, deck, postponed: None, random, faults: 0, made: Vec::new() }
+    }
+
+    /// Begins with these kinds, and among them with those that need this round's proxies or cables.
+    pub fn prefer(&mut self, first: &[FaultKind]) {
+        let needs_this_round = |kind: FaultKind| faults::needs_proxies(kind) || matches!(kind, FaultKind::F27 | FaultKind::F40);
+        self.deck.sort_by_key(|kind| first.contains(kind).then(|| needs_this_round(*kind)));
     }
 
     /// The faults since the last call.
@@ -99,7 +107,11 @@ impl Nemesis {
                 break;
             }
             sleep(Duration::from_millis(self.random.random_range(BETWEEN_FAULTS_MS))).await;
-            let Some(kind) = self.draw() else { continue };
+            let Some(kind) = self.postponed.take_if(|kind| faults::is_ready(*kind, around)).or_else(|| self.draw()) else { continue };
+            if !faults::is_ready(kind, around) {
+                self.postponed = Some(kind);
+                continue;
+            }
             let second = self.draw_second(kind);
             self.faults += 1;
             let mut random = StdRng::seed_from_u64(self.random.random());
@@ -166,7 +178,11 @@ impl Nemesis {
 }
 
 async fn one(kind: FaultKind, site: &mut Site, around: &Surroundings, random: &mut StdRng) -> Result<Made> {
-    if faults::is_around(kind) { faults::make_around(kind, around, random).await } else { faults::make(kind, site, random).await }
+    if faults::is_around(kind) {
+        faults::make_around(kind, around, random).await
+    } else {
+        faults::make(kind, site, &around.crowd.recorder, random).await
+    }
 }
 
 fn told(kind: FaultKind, made: &Result<Made>) -> String {
@@ -216,8 +232,8 @@ mod tests {
     #[test]
     fn two_rounds_begin_with_every_kind_once_and_a_round_is_the_same_alone() {
         let all = Plan::of(FaultKind::ALL, 4).unwrap().faults();
-        let half = rest(&all).len() / 2;
-        let draws = |round| {
+        let draws = |round: u64| {
+            let half = (rest(&all).len() + usize::from(round.is_multiple_of(2))) / 2;
             let mut nemesis = Nemesis::new(all.clone(), 7, round);
             std::iter::from_fn(|| nemesis.draw()).filter(|kind| !faults::is_often(*kind)).take(half).collect::<Vec<_>>()
         };
@@ -226,6 +242,16 @@ mod tests {
         assert_eq!(kinds, rest(&all));
         assert_eq!(draws(4), draws(4));
         assert_ne!(draws(4), draws(6));
+    }
+
+    #[test]
+    fn kinds_that_have_not_fired_come_first() {
+        for seed in 0..20 {
+            let mut nemesis = Nemesis::new(Plan::of(FaultKind::ALL, 2).unwrap().faults(), seed, 2);
+            nemesis.prefer(&[FaultKind::F5, FaultKind::F27]);
+            let draws: Vec<_> = std::iter::from_fn(|| nemesis.draw()).filter(|kind| !faults::is_often(*kind)).take(2).collect();
+            assert_eq!(draws, [FaultKind::F27, FaultKind::F5]);
+        }
     }
 
     #[test]

@@ -2,14 +2,18 @@
 //!
 //! The number of the round decides, and no chance: any four rounds in a row have every kind but F32, which has a cluster of its own.
 
-use super::fault::FaultKind::{self, F27, F28, F29, F30, F31, F32, F33, F34, F35};
+use super::fault::FaultKind::{self, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41};
 use super::faults;
-use super::limits::SLOW_EVERY_ROUNDS;
+use super::limits::{PLAIN_EVERY_ROUNDS, SLOW_EVERY_ROUNDS};
 use super::machine::Machine;
 
 /// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
-const ROUTINES: [&[FaultKind]; 4] =
-    [&[F28, F29, F30, F31, F33, F34, F35], &[F31], &[F28, F30, F31, F33, F34, F35], &[F29, F30, F33, F34, F35]];
+const ROUTINES: [&[FaultKind]; 4] = [
+    &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39],
+    &[F31],
+    &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39],
+    &[F29, F30, F33, F34, F35, F36, F37, F38, F39],
+];
 
 /// The plan of one round.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,6 +35,8 @@ impl Plan {
         let fits = |kind: &FaultKind| match *kind {
             F27 => on_cables,
             F32 => false,
+            F40 => asked.contains(&F39) && ROUTINES[place].contains(&F39),
+            F41 => has_secret(number),
             kind if faults::is_routine(kind) => ROUTINES[place].contains(&kind),
             kind => !(on_cables && needs_proxies(&kind)),
         };
@@ -63,16 +69,32 @@ impl Plan {
         self.kinds.iter().copied().filter(|kind| !faults::is_routine(*kind) && *kind != F32).collect()
     }
 
+    /// Whether the cluster forgets keys and orders as early as it can.
+    pub fn forgets(&self) -> bool {
+        [F36, F37, F38, F39].into_iter().any(|kind| self.has(kind))
+    }
+
+    /// Whether the cluster has a secret, and so encrypts the traffic between its nodes.
+    pub fn has_secret(&self) -> bool {
+        has_secret(self.number)
+    }
+
     /// Whether the cluster is founded at level 0, as the released builds found theirs.
     pub fn begins_at_level_0(&self) -> bool {
         self.number % 2 == 1
     }
 }
 
+fn has_secret(number: u64) -> bool {
+    number % PLAIN_EVERY_ROUNDS != 3
+}
+
 /// The possible kinds of faults, and the reasons against the others.
 pub fn possible(asked: &[FaultKind], machine: &Machine) -> (Vec<FaultKind>, Vec<(FaultKind, String)>) {
     let (mut can, mut cannot) = (Vec::new(), Vec::new());
-    for &kind in asked {
+    // A scrub needs erasures.
+    let implied = (asked.contains(&F40) && !asked.contains(&F39)).then_some(F39);
+    for kind in asked.iter().copied().chain(implied) {
         match faults::why_not(kind, machine) {
             None => can.push(kind),
             Some(reason) => cannot.push((kind, reason)),
@@ -97,7 +119,9 @@ mod tests {
             assert_eq!(plan.on_cables, plan.has(F27));
             assert_ne!(plan.on_cables, plan.has(F6));
             assert!(!(plan.begins_at_level_0() && plan.has(F28)));
+            assert_eq!((plan.has(F40), plan.has(F41)), (plan.forgets(), plan.has_secret()));
         }
+        assert_eq!(possible(&[F40], &Machine::default()).0, [F40, F39]);
         assert_eq!(Plan::of(&[F27], 0), Some(Plan { number: 0, kinds: vec![F27], on_cables: true }));
         assert_eq!(Plan::of(&[F1], 2), Some(Plan { number: 2, kinds: vec![F1], on_cables: false }));
     }
@@ -105,7 +129,7 @@ mod tests {
     #[test]
     fn a_round_for_due_kinds_has_them_with_its_routines_or_is_left_out() {
         let with = |due: &[FaultKind], number| Plan::with(due, FaultKind::ALL, number);
-        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35]);
+        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35, F36, F37, F38, F39]);
         assert!(with(&[F28], 1).is_none() && with(&[F32], 0).is_none() && with(&[F28], 2).unwrap().has(F1));
         assert!((0..4).all(|number| with(FaultKind::ALL, number) == Plan::of(FaultKind::ALL, number)));
     }

@@ -1,14 +1,15 @@
 //! Sends calls and records them for the oracle.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use holdfast_client::api::{BatchAnswer, BatchResult, ProblemType, headers};
-use holdfast_client::oracle::{self, Asked, Call as Recorded, Heard, History, Name};
+use holdfast_client::oracle::{self, Act, Asked, Call as Recorded, Deed, Heard, History, Name, Outcome};
 
 use crate::http::{Answer, Call, Connection};
-use crate::limits::ATTEMPT_WITHIN;
+use crate::limits::{ATTEMPT_WITHIN, CALL_WITHIN};
 
 /// The record.
 #[derive(Debug, Default)]
@@ -56,6 +57,7 @@ pub enum Attempted {
 struct Keeping<'a> {
     node: u64,
     within: Duration,
+    record: fn(&mut History, Recorded),
     began_us: u64,
     ended_us: u64,
     book: MutexGuard<'a, Book>,
@@ -75,7 +77,7 @@ impl Keeping<'_> {
             self.book.given_up_early += u64::from(self.within < ATTEMPT_WITHIN);
             (Heard::Nothing, None)
         };
-        self.book.history.record(Recorded { began_us, ended_us, node, asked, heard });
+        (self.record)(&mut self.book.history, Recorded { began_us, ended_us, node, asked, heard });
         if matches!((asked, heard), (Asked::Order { .. }, Heard::Order { replayed: false, .. })) {
             self.book.acknowledged_us.push(ended_us);
         }
@@ -127,12 +129,53 @@ impl Recorder {
     /// Sends one call to `node` and records it. Not cancel safe: a dropped call is not recorded, and the oracle would report its order as
     /// never requested.
     pub async fn attempt(&self, connection: &mut Connection, node: u64, asked: Asked, call: &Call, within: Duration) -> Attempted {
+        self.send(connection, (node, asked, call), within, History::record).await
+    }
+
+    /// The same for a cancel of a whole order with `any_age`.
+    pub async fn attempt_any_age(&self, connection: &mut Connection, node: u64, asked: Asked, call: &Call) -> Attempted {
+        self.send(connection, (node, asked, call), ATTEMPT_WITHIN, History::record_any_age).await
+    }
+
+    /// Sends one call to a listener, and records an act for each of its deeds. Not cancel safe.
+    pub async fn attempt_act(&self, listener: SocketAddr, call: &Call, deeds: &[Deed]) -> anyhow::Result<Answer> {
+        let mut connection = Connection::to(listener);
+        connection.ready(ATTEMPT_WITHIN).await?;
+        let began_us = self.now_us();
+        let answer = connection.send(call, CALL_WITHIN).await;
+        let heard = answer.as_ref().ok().map(|answer| oracle::Answer { status: answer.status, replayed: false, body: &answer.body });
+        let (ended_us, outcome) = (self.now_us(), Outcome::of(heard));
+        for deed in deeds {
+            self.book().history.note(Act::new(began_us, ended_us, deed.clone(), outcome));
+        }
+        answer
+    }
+
+    /// The names in the acts that were acknowledged at `index` or before.
+    pub fn done_by(&self, index: u64, name_in: impl Fn(&Deed) -> Option<Name>) -> Vec<String> {
+        let book = self.book();
+        let done = book.history.acts().iter().filter(|act| act.done_by().is_some_and(|done| done <= index));
+        done.filter_map(|act| name_in(&act.deed)).map(|name| book.history.names.text(name).to_owned()).collect()
+    }
+
+    /// The buyers that were erased at `index` or before.
+    pub fn erased_by(&self, index: u64) -> Vec<String> {
+        self.done_by(index, |deed| if let Deed::Erase { buyer } = deed { Some(*buyer) } else { None })
+    }
+
+    async fn send(
+        &self,
+        connection: &mut Connection,
+        (node, asked, call): (u64, Asked, &Call),
+        within: Duration,
+        record: fn(&mut History, Recorded),
+    ) -> Attempted {
         if connection.ready(within).await.is_err() {
             return Attempted::NotSent;
         }
         let began_us = self.now_us();
         let answer = connection.send(call, within).await.ok();
-        let mut kept = Keeping { node, within, began_us, ended_us: self.now_us(), book: self.book() };
+        let mut kept = Keeping { node, within, record, began_us, ended_us: self.now_us(), book: self.book() };
         let heard = answer.as_ref().map(|answer| {
             self.note_stamp(answer);
             let replayed = answer.header(headers::IDEMPOTENCY_REPLAYED) == Some("true");
@@ -158,7 +201,7 @@ impl Recorder {
         let told = answer.as_ref().filter(|answer| answer.status == 200);
         let mut results =
             told.and_then(|answer| serde_json::from_slice::<BatchAnswer>(&answer.body).ok()).map(|told| told.results.into_iter());
-        let mut kept = Keeping { node, within: ATTEMPT_WITHIN, began_us, ended_us, book: self.book() };
+        let mut kept = Keeping { node, within: ATTEMPT_WITHIN, record: History::record, began_us, ended_us, book: self.book() };
         let keep = |asked: &Asked| {
             let result = results.as_mut().and_then(Iterator::next).and_then(|result| match result {
                 BatchResult::Order(order) => Some((201, serde_json::to_vec(&order).ok()?)),

@@ -1,6 +1,7 @@
-//! Checks accepted orders again at the end of a round: every node must have them, and every key must still return its order.
+//! Checks accepted orders again at the end of a round: every node must have them, and every key that the cluster still
+//! remembers must return its order.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -13,11 +14,12 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::limits::{ASKED_WITHIN, READ_AGAIN, REVISIT_TOLD, REVISITORS, SENT_AGAIN};
+use super::crowd::Crowd;
+use super::limits::{ASKED_WITHIN, KEY_USED_FOR, READ_AGAIN, REVISIT_TOLD, REVISITORS, SENT_AGAIN};
 use super::recorder::{Attempted, Recorder};
+use super::traces;
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
-use crate::nodes::Node;
 
 /// A call and the order that its answer must have.
 struct Question {
@@ -28,13 +30,19 @@ struct Question {
 }
 
 /// Repeats order requests, each at one node, and reads other orders at every node. Returns the wrong answers.
-pub(super) async fn look_again(recorder: &Arc<Recorder>, nodes: &[Node], seed: u64) -> Result<Vec<String>> {
+pub(super) async fn look_again(crowd: &Crowd, seed: u64) -> Result<Vec<String>> {
+    let (recorder, nodes) = (&crowd.recorder, crowd.nodes.all());
+    let since_us = if crowd.forgets { recorder.now_us().saturating_sub(KEY_USED_FOR.as_micros().try_into()?) } else { 0 };
     let mut asked: Vec<Vec<Question>> = nodes.iter().map(|_| Vec::new()).collect();
     {
         let book = recorder.book();
         let mut bought = bought(&book.history);
         bought.shuffle(&mut StdRng::seed_from_u64(seed));
-        for (at, &(key, body, order)) in bought.iter().take(SENT_AGAIN).enumerate() {
+        let forgotten = keys_before(&book.history, since_us);
+        // The history does not have the notes on the orders of these buyers, which their keys cover too.
+        let has_notes = |body: BodyId| book.history.names.text(book.history.body_of(body).buyer).starts_with(traces::PREFIX);
+        let kept = bought.iter().filter(|(key, body, _)| !forgotten.contains(key) && !has_notes(*body));
+        for (at, &(key, body, order)) in kept.take(SENT_AGAIN).enumerate() {
             asked[at % nodes.len()].push(repetition(&book.history, key, body, order));
         }
         for &(_, _, order) in bought.iter().rev().take(READ_AGAIN) {
@@ -72,6 +80,12 @@ fn bought(history: &History) -> Vec<(Name, BodyId, Name)> {
     let mut bought: Vec<_> = acknowledged.collect::<HashMap<_, _>>().into_iter().map(|(key, (body, id))| (key, body, id)).collect();
     bought.sort_unstable_by_key(|(key, ..)| *key);
     bought
+}
+
+/// The keys that were first used before this time.
+fn keys_before(history: &History, until_us: u64) -> HashSet<Name> {
+    let early = history.calls().iter().filter(|call| call.began_us < until_us);
+    early.filter_map(|call| if let Asked::Order { key, .. } = call.asked { Some(key) } else { None }).collect()
 }
 
 fn repetition(history: &History, key: Name, body_id: BodyId, order: Name) -> Question {

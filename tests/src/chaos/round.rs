@@ -18,6 +18,7 @@ use super::closing;
 use super::crowd::Crowd;
 use super::fault::FaultKind;
 use super::faults::{Surroundings, slow};
+use super::limits::REMEMBERED_MS;
 use super::machine::Machine;
 use super::nemesis::Nemesis;
 use super::plan::Plan;
@@ -29,6 +30,7 @@ use super::site::Site;
 use super::stops::{self, Doorkeeper};
 use super::tally::Tally;
 use super::tour;
+use crate::operator;
 use crate::report::longest_gap;
 use crate::turn::Turn;
 
@@ -82,12 +84,26 @@ impl Round<'_> {
         }
     }
 
+    /// A new cluster with a secret neither makes nor takes a plain connection.
+    async fn check_traffic(&self, site: &Site, tally: &mut Tally) -> Result<()> {
+        let ([encrypted, plain], is_closed) = (site.links.connections(), operator::peers_encrypted(site.nodes.pick().admin).await?);
+        tally.connections = [tally.connections[0] + encrypted, tally.connections[1] + plain];
+        tally.rounds[usize::from(!is_closed)] += 1;
+        if self.plan.has_secret() && !self.plan.begins_at_level_0() && (plain > 0 || !is_closed) {
+            tally.violations.push(format!("a new cluster with a secret takes plain connections, or made one of {plain}"));
+        }
+        Ok(())
+    }
+
     async fn play_at(&self, site: &mut Site, nemesis: &mut Nemesis, tally: &mut Tally) -> Result<()> {
         let recorder = Arc::new(Recorder::default());
         site.open(self.plan).await?;
         shop::open(site).await?;
         let shop_key = site.protection.keys.as_ref().map(|keys| keys.shop.clone());
-        let crowd = Crowd::new(Arc::clone(&recorder), Arc::clone(&site.nodes), shop_key, site.has_tour, self.seed);
+        let crowd = Crowd::new(Arc::clone(&recorder), Arc::clone(&site.nodes), shop_key, Some(self.plan), self.seed);
+        if self.plan.forgets() {
+            recorder.book().history.found_with("cancel_window_ms", REMEMBERED_MS);
+        }
         if site.has_tour {
             tour::collect(&crowd).await?;
         }
@@ -104,7 +120,7 @@ impl Round<'_> {
             stop.send_replace(true);
             raged
         };
-        let (raged, mut done) = tokio::join!(raging, routines.run());
+        let (raged, mut done) = tokio::join!(raging, Box::pin(routines.run()));
         buyers.await.context("a buyer panicked")?;
         keeper.await.context("the operator panicked")?;
         let stops = doorkeeper.await.context("the doorkeeper panicked")?;
@@ -118,11 +134,12 @@ impl Round<'_> {
         tally.violations.extend(buyout::resumed(&around.crowd).await);
         closing::holds_end(site).await?;
         tally.violations.extend(buyout::buy_out(&around.crowd).await?);
-        tally.violations.extend(revisit::look_again(&recorder, &site.nodes.all(), self.seed).await?);
+        tally.violations.extend(revisit::look_again(&around.crowd, self.seed).await?);
         done.check_keys(&around.crowd, tally).await;
-        let (ledgers, closing) = closing::close(site, &recorder, &whole).await?;
+        let (ledgers, closing) = closing::close(site, &recorder, &whole, &done.audited()).await?;
+        self.check_traffic(site, tally).await?;
         let (mut terms, mut sales) = shop::terms(&recorder, site.has_tour);
-        done.add_presales(&mut terms, &mut sales, &recorder);
+        done.add_terms(&mut terms, &mut sales, &recorder);
         let (ledger, of_lines) = ledgers.first().context("no ledger")?;
         for (id, (other, other_of_lines)) in site.ids().into_iter().zip(&ledgers) {
             if let Some(difference) = ledger.difference(other).or_else(|| (of_lines != other_of_lines).then(|| "in the lines".into())) {
@@ -187,6 +204,9 @@ fn write_down(dir: &Path, book: &Book, ledger: &Ledger, judgement: &Judgement) -
     let mut calls = String::new();
     for call in book.history.calls() {
         writeln!(calls, "{}", book.history.tell(call))?;
+    }
+    for act in book.history.acts() {
+        writeln!(calls, "{}", book.history.tell_act(act))?;
     }
     let mut entries = String::new();
     for entry in ledger.entries() {

@@ -39,6 +39,14 @@ pub struct Ware {
     pub is_kept: bool,
 }
 
+impl Ware {
+    /// Its terms, for the oracle.
+    pub fn terms(self, recorder: &Recorder) -> Terms {
+        let Ware { sku, stock, hold_ttl_ms, limit, .. } = self;
+        Terms { sku: recorder.name(sku), stock, per_buyer_limit: limit, hold_ttl_ms, is_always_open: sku != SHUT.sku }
+    }
+}
+
 /// The stock of a SKU that is created without one: the default of `max_stock`.
 pub const NO_LIMIT: u64 = 1_000_000_000_000;
 
@@ -106,14 +114,7 @@ pub fn terms(recorder: &Recorder, has_tour: bool) -> (Vec<Terms>, Sales) {
     for (sku, sale) in wares(has_tour).into_iter().filter_map(|ware| Some((ware.sku, ware.sale?))) {
         sales.put(recorder.name(sku), recorder.name(sale));
     }
-    let terms = |ware: Ware| Terms {
-        sku: recorder.name(ware.sku),
-        stock: ware.stock,
-        per_buyer_limit: ware.limit,
-        hold_ttl_ms: ware.hold_ttl_ms,
-        is_always_open: ware.sku != SHUT.sku,
-    };
-    (wares(has_tour).into_iter().map(terms).collect(), sales)
+    (wares(has_tour).into_iter().map(|ware| ware.terms(recorder)).collect(), sales)
 }
 
 /// Restocks SKUs until `stop` is set.

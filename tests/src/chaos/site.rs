@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use super::fault::FaultKind;
-use super::limits::{HOSTS, VERIFIED_WITHIN};
+use super::limits::{CLEAN_EVERY_MS, HOSTS, REMEMBERED_MS, VERIFIED_WITHIN};
 use super::links::Links;
 use super::plan::Plan;
 use super::protection::Protection;
@@ -62,6 +62,15 @@ impl Site {
         let disks = PowerCutDisk::several(room.path(), if on_disks { 3 } else { 0 }).await?;
         let options = ClusterOptions::new(program).on_disks(&disks).set("raft", "snapshot_every_entries", SNAPSHOT_EVERY);
         let mut options = options.set("raft", "log_keep_entries", KEEP_ENTRIES);
+        if plan.forgets() {
+            for key in ["idempotency_ttl_ms", "idempotency_after_end_ms", "cancel_window_ms"] {
+                options = options.set("orders", key, i64::try_from(REMEMBERED_MS)?);
+            }
+            options = options.set("raft", "clean_every_ms", i64::try_from(CLEAN_EVERY_MS)?);
+        }
+        if !plan.has_secret() {
+            options = options.without_secret();
+        }
         options.founding_level = plan.begins_at_level_0().then_some(0);
         let cables = if on_cables { Some(Cables::join(HOSTS).await?) } else { None };
         options.hosts = cables.as_ref().map(Cables::hosts).unwrap_or_default();
@@ -72,7 +81,6 @@ impl Site {
         let has_tour = !plan.begins_at_level_0();
         let mut site = Site { cluster, nodes, links, disks, cables, protection, changes: plan.number, lost: Vec::new(), has_tour, room };
         if plan.has(FaultKind::F32) {
-            slowness::build_library(&site.cluster).await?;
             Slowness::worst(&site.ids()).apply(&site.cluster, &site.links)?;
             site.ids().into_iter().try_for_each(|id| slowness::spawn(&mut site.cluster, id))?;
         }

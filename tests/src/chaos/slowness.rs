@@ -7,17 +7,14 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use rand::RngExt;
 use rand::rngs::StdRng;
-use tokio::process::Command;
 
 use super::limits::{SLOW_FAILOVER, SLOW_FAILOVER_FACTOR, SLOWEST_ROUND_TRIP_MS, SLOWEST_SYNC_MS};
 use super::links::Links;
 use super::proxy::{FAIR, Weather};
 use crate::cluster::{Cluster, Start};
-
-const LIBRARY: &str = include_str!("../../door/surroundings.c");
 
 /// How slow a cluster is, in milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,24 +84,10 @@ pub fn heal(cluster: &Cluster, links: &Links) -> Result<()> {
     Slowness::of(&cluster.ids(), || (0, 0)).apply(cluster, links)
 }
 
-/// Builds the library in the directory of the cluster, with the C compiler that Rust links with.
-pub async fn build_library(cluster: &Cluster) -> Result<()> {
-    let source = library(cluster).with_extension("c");
-    std::fs::write(&source, LIBRARY)?;
-    let built = Command::new("cc").args(["-shared", "-fPIC", "-o"]).arg(library(cluster)).arg(source).arg("-ldl").output().await?;
-    ensure!(built.status.success(), "cc: {}", String::from_utf8_lossy(&built.stderr));
-    Ok(())
-}
-
-/// Starts node `id` with the library, without waiting.
+/// Starts node `id` with its slow disk, without waiting.
 pub fn spawn(cluster: &mut Cluster, id: u64) -> Result<()> {
-    let (library, file) = (library(cluster), sync_file(cluster, id));
-    let under = vec!["env".into(), format!("LD_PRELOAD={}", library.display()), format!("SLOW_SYNC_FILE={}", file.display())];
+    let under = vec!["env".into(), format!("SLOW_SYNC_FILE={}", sync_file(cluster, id).display())];
     cluster.spawn_as(id, &Start { under, ..Start::default() })
-}
-
-fn library(cluster: &Cluster) -> PathBuf {
-    cluster.dir().join("surroundings.so")
 }
 
 fn sync_file(cluster: &Cluster, id: u64) -> PathBuf {

@@ -39,6 +39,10 @@ pub struct Tally {
     pub after_leader: Vec<Duration>,
     /// Longest time without an accepted order in any fault, and that fault.
     pub longest_silence: (Duration, String),
+    /// Encrypted and plain connections through the proxies.
+    pub connections: [u64; 2],
+    /// Rounds whose nodes took only encrypted connections in the end, and other rounds.
+    pub rounds: [usize; 2],
     /// All violations, as text.
     pub violations: Vec<String>,
 }
@@ -122,6 +126,9 @@ impl fmt::Display for Tally {
         writeln!(f, "{:<34}{} ({rate:.0}/s over {:.0?})", "acknowledged", self.acknowledged, self.lasted)?;
         writeln!(f, "{:<34}{}", "orders in the ledger", self.orders)?;
         writeln!(f, "{:<34}{} ({} present, {} absent)", "unknown", self.unknown, self.settled.0, self.settled.1)?;
+        let ([encrypted, plain], [closed, open]) = (self.connections, self.rounds);
+        writeln!(f, "{:<34}{encrypted} encrypted, {plain} plain", "connections through the proxies")?;
+        writeln!(f, "{:<34}{closed} of {}", "rounds with only encrypted peers", closed + open)?;
         for (problem, count) in &self.refused {
             writeln!(f, "{:<34}{count}", format!("refused: {}", problem.name()))?;
         }

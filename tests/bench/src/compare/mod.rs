@@ -17,12 +17,13 @@
 //! | `syncs` | the disk alone |
 //! | `overload`, `held_back` | ten times more than can be served |
 //! | `growth`, `space` | millions of orders |
-//! | `sides` | two builds, keys and reads, in turn |
+//! | `sides`, `encryption` | two builds, keys, reads and encrypted peers, in turn |
 //! | `extra` | figures that are no ratios of cells |
 
 pub mod bare;
 pub mod bares;
 pub mod cell;
+mod encryption;
 pub mod etcd;
 pub mod extra;
 pub mod floor;

@@ -37,6 +37,8 @@ pub enum Part {
     Sales,
     /// Orders behind nginx with 1 % reads ÷ without. Not in a usual run.
     Reads,
+    /// Orders with encrypted traffic between the nodes ÷ with plain. Not in a usual run.
+    Encryption,
     /// What --floor measures.
     #[value(skip)]
     Floor,

@@ -39,8 +39,18 @@ impl Results {
         let systems = rows.iter().flat_map(Row::systems).filter(|system| *system != System::Disk);
         self.not_run.extend(systems.map(|system| (system, reason.to_owned())));
         self.parts_not_run.extend(
-            [Part::Overload, Part::Growth, Part::Builds, Part::BuildsBatches, Part::Keys, Part::Sales, Part::Reads, Part::Floor]
-                .map(|part| (part, reason.to_owned())),
+            [
+                Part::Overload,
+                Part::Growth,
+                Part::Builds,
+                Part::BuildsBatches,
+                Part::Keys,
+                Part::Sales,
+                Part::Reads,
+                Part::Encryption,
+                Part::Floor,
+            ]
+            .map(|part| (part, reason.to_owned())),
         );
         self
     }

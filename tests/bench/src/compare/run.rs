@@ -105,6 +105,7 @@ impl Run<'_> {
                 Part::Builds => sides::builds(asked, turn).await,
                 Part::BuildsBatches => sides::batches(asked, turn).await,
                 Part::Keys => sides::keys(asked, turn).await,
+                Part::Encryption => sides::encryption(asked, turn).await,
                 Part::Sales => sides::sales(asked, turn).await,
                 _ => {
                     let holdfast = Holdfast::start(turn, &asked.holdfast).await?;

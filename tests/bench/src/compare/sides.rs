@@ -1,4 +1,5 @@
-//! The product beside itself, in turn: two builds, with keys and without, in a sale and outside, with reads and without.
+//! The product beside itself, in turn: two builds, with keys and without, in a sale and outside, with reads and without,
+//! encrypted and plain.
 //!
 //! Both sides get the same bytes from prepared requests, so the generator does the same work for both.
 
@@ -16,6 +17,7 @@ use serde_json::json;
 use tempfile::NamedTempFile;
 
 use super::cell::{GENERATOR, Measured, System};
+use super::encryption;
 use super::extra::{Extra, Pairs};
 use super::holdfast::{Holdfast, SKU};
 use super::limits::{PREPARED_BUYERS, STOCK, TRAILING};
@@ -28,8 +30,8 @@ use crate::start::Verdict;
 /// Connections of the rows for keys and reads.
 const CONNECTIONS: u32 = 100;
 
-/// Connections of the row for sales.
-const SALE_CONNECTIONS: u32 = 256;
+/// Connections of the rows for sales and encryption.
+const SPREAD_CONNECTIONS: u32 = 256;
 
 /// One request in this many is a read.
 const READ_EVERY: u32 = 100;
@@ -102,11 +104,26 @@ pub async fn sales(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     create_sku_with(sides[1].admin(), &json!({ "sku": "plain-1", "stock": STOCK, "per_buyer_limit": limit })).await?;
     granted(sides[1].admin(), "plain-1", Holdfast::NODES.into()).await?;
     let requests = [prepare(|buyer| Some(order_of(&goods(buyer), buyer, "")))?, prepare(|buyer| Some(order_of("plain-1", buyer, "")))?];
-    let side = async |side: usize| send(&sides[side].subject(System::Spread)?, &requests[side], SALE_CONNECTIONS, asked.seconds).await;
+    let side = async |side: usize| send(&sides[side].subject(System::Spread)?, &requests[side], SPREAD_CONNECTIONS, asked.seconds).await;
     let (pairs, what) = (warm(asked, side).await?, "in a sale ÷ of a plain SKU");
     let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.85)));
     rows.push(processor_time(what, &pairs));
     end(sides).await.map(|()| rows)
+}
+
+/// Orders with encrypted traffic between the nodes ÷ those with plain traffic, on all three nodes.
+pub async fn encryption(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let sides = [encryption::start(turn, &asked.holdfast, true).await?, encryption::start(turn, &asked.holdfast, false).await?];
+    let requests = prepare(|buyer| Some(order(buyer, "")))?;
+    let side = async |side: usize| send(&sides[side].1, &requests, SPREAD_CONNECTIONS, asked.seconds).await;
+    let (pairs, what) = (warm(asked, side).await?, "with encrypted peers ÷ plain");
+    let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.97)));
+    rows.push(processor_time(what, &pairs));
+    for (mut cluster, _) in sides {
+        cluster.kill_all().await?;
+        cluster.end().await?;
+    }
+    Ok(rows)
 }
 
 /// Orders behind nginx when 1 % of the requests are lists, which the fast path does not serve, ÷ those without.

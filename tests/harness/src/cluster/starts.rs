@@ -50,7 +50,8 @@ impl Cluster {
         self.exit_code(id, self.serve_command(id)).await
     }
 
-    async fn exit_code(&self, id: u64, command: Command) -> Result<Option<i32>> {
+    async fn exit_code(&self, id: u64, mut command: Command) -> Result<Option<i32>> {
+        self.surround(id, &mut command);
         let mut process = Process::start(command, &self.log(id))?;
         Ok(process.wait(REFUSED_WITHIN).await?.code())
     }

@@ -16,9 +16,12 @@ mod memory;
 mod network;
 mod pause;
 mod power;
+mod rotation;
 mod scarce;
+mod scrub;
 pub mod slow;
 mod snapshot;
+mod standby;
 mod sync;
 mod transfers;
 
@@ -31,6 +34,7 @@ use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
 use super::links::Links;
 use super::machine::Machine;
+use super::recorder::Recorder;
 use super::site::Site;
 
 /// The surroundings of the nodes.
@@ -69,8 +73,8 @@ pub fn needs_proxies(kind: FaultKind) -> bool {
 
 /// Whether a kind is one of the [`routines`](super::routines), which go on beside the faults.
 pub fn is_routine(kind: FaultKind) -> bool {
-    use FaultKind::{F28, F29, F30, F31, F33, F34, F35};
-    matches!(kind, F28 | F29 | F30 | F31 | F33 | F34 | F35)
+    use FaultKind::{F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39};
+    matches!(kind, F28 | F29 | F30 | F31 | F33 | F34 | F35 | F36 | F37 | F38 | F39)
 }
 
 /// Whether a fault affects the surroundings.
@@ -81,8 +85,13 @@ pub fn is_around(kind: FaultKind) -> bool {
 
 /// Whether a fault needs working links, because it checks a node that must reach the others, or a change that they must complete.
 pub fn needs_fair_links(kind: FaultKind) -> bool {
-    use FaultKind::{F18, F19, F21, F22, F23, F27};
-    matches!(kind, F18 | F19 | F21 | F22 | F23 | F27)
+    use FaultKind::{F18, F19, F21, F22, F23, F27, F40, F42};
+    matches!(kind, F18 | F19 | F21 | F22 | F23 | F27 | F40 | F42)
+}
+
+/// Whether a fault can be caused yet. A scrub needs an erasure.
+pub fn is_ready(kind: FaultKind, around: &Surroundings) -> bool {
+    kind != FaultKind::F40 || !around.crowd.recorder.erased_by(u64::MAX).is_empty()
 }
 
 /// Whether a fault has so many variants that it comes more often than others.
@@ -91,7 +100,7 @@ pub fn is_often(kind: FaultKind) -> bool {
 }
 
 /// Causes a fault of nodes.
-pub async fn make(kind: FaultKind, site: &mut Site, random: &mut StdRng) -> Result<Made> {
+pub async fn make(kind: FaultKind, site: &mut Site, recorder: &Recorder, random: &mut StdRng) -> Result<Made> {
     match kind {
         FaultKind::F1 => crash::kill(site, random).await,
         FaultKind::F2 => crash::at_a_point(site, random).await,
@@ -110,6 +119,9 @@ pub async fn make(kind: FaultKind, site: &mut Site, random: &mut StdRng) -> Resu
         FaultKind::F22 => transfers::storm(site, random).await,
         FaultKind::F23 => snapshot::lag(site).await,
         FaultKind::F27 => cable::pull(site, random).await,
+        FaultKind::F40 => scrub::scrub(site, recorder, random).await,
+        FaultKind::F41 => rotation::rotate(site, random).await,
+        FaultKind::F42 => standby::follow(site, recorder).await,
         _ => Ok(Made::not_run(never(kind).unwrap_or("it is no fault of nodes"))),
     }
 }

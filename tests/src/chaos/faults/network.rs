@@ -34,7 +34,7 @@ pub(super) async fn make(kind: FaultKind, around: &Surroundings, random: &mut St
     nodes.shuffle(random);
     let [any, other, ..] = nodes[..] else { return Ok(Made::not_run("one node has no links")) };
     let one = leader.filter(|_| random.random()).unwrap_or(any);
-    let before = links.touched();
+    let (before, connections) = (links.touched(), links.connections());
     let (variant, told) = if kind == FaultKind::F6 { cut_off(links, one, leader) } else { change(kind, links, (one, other), random)? };
     let lasting = Duration::from_millis(random.random_range(NETWORK_FAULT_MS));
     sleep(lasting).await;
@@ -49,6 +49,10 @@ pub(super) async fn make(kind: FaultKind, around: &Surroundings, random: &mut St
     };
     if touched == 0 {
         return Ok(Made::not_run(format!("{told} touched nothing in {lasting:.1?}")));
+    }
+    // A node that notices damaged bytes ends their connection, and the caller makes a new one.
+    if changed > 0 && links.connections() == connections {
+        return Ok(Made::not_run(format!("{told}: {changed} changed pieces ended no connection in {lasting:.1?}")));
     }
     Ok(Made::fired(variant, format!("{told} for {lasting:.1?}: {held} held, {delayed} delayed, {broken} broken, {changed} changed")))
 }

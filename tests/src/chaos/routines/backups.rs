@@ -1,5 +1,6 @@
 //! F31: backups, taken by the command while the cluster sells. A backup may fail during a fault, but then it leaves no file.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
@@ -14,9 +15,9 @@ use crate::command_line::{self, Said};
 use crate::limits::POLL_EVERY;
 use crate::nodes::Node;
 
-/// How to call `holdfast backup` in a round.
+/// How to run the operator's commands in a round.
 #[derive(Debug)]
-pub(super) struct Backup {
+pub(super) struct Operator {
     program: PathBuf,
     dir: PathBuf,
     has_tls: bool,
@@ -33,18 +34,19 @@ pub(super) struct Taken {
     pub(super) index: u64,
 }
 
-impl Backup {
-    pub(super) fn new(site: &Site) -> Backup {
+impl Operator {
+    pub(super) fn new(site: &Site) -> Operator {
         let (program, dir) = (site.cluster.options().program.clone(), site.cluster.dir().to_owned());
         let key = site.protection.keys.as_ref().map(|keys| keys.operator.clone());
-        Backup { program, dir, has_tls: site.protection.authority.is_some(), key }
+        Operator { program, dir, has_tls: site.protection.authority.is_some(), key }
     }
 
     /// Asks the nodes in this order.
-    async fn run(&self, nodes: &[Node], name: &str) -> Result<Said> {
+    pub(super) async fn run(&self, nodes: &[Node], args: &[&str]) -> Result<Said> {
         let scheme = if self.has_tls { "https" } else { "http" };
-        let admins: Vec<String> = nodes.iter().map(|node| format!("{scheme}://{}", node.admin)).collect();
-        let mut command = command_line::holdfast(&self.program, &["backup", "--json", "--out", name, "--admin", &admins.join(",")]);
+        let urls = |at: fn(&Node) -> SocketAddr| nodes.iter().map(|node| format!("{scheme}://{}", at(node))).collect::<Vec<_>>().join(",");
+        let mut command = command_line::holdfast(&self.program, args);
+        command.env("HOLDFAST_API", urls(|node| node.api)).env("HOLDFAST_ADMIN", urls(|node| node.admin));
         command.current_dir(&self.dir).envs(self.key.iter().map(|key| ("HOLDFAST_KEY", key)));
         command.envs(self.has_tls.then_some(("HOLDFAST_CA", AUTHORITY_FILE)));
         command_line::run_within(command, INSISTED_FOR).await
@@ -63,7 +65,7 @@ pub(super) async fn take(routines: &Routines) -> Result<Vec<Taken>> {
         let (name, mut nodes) = (format!("backup-{}", taken.len()), routines.crowd.nodes.all());
         nodes.shuffle(&mut rand::rng());
         let (file, began_us) = (routines.command.dir.join(&name), routines.crowd.recorder.now_us());
-        let said = routines.command.run(&nodes, &name).await?;
+        let said = routines.command.run(&nodes, &["backup", "--json", "--out", &name]).await?;
         if said.code == Some(0) {
             taken.push(Taken { file, began_us, index: said.json()?["index"].as_u64().context("a backup without an index")? });
             failure = None;

@@ -1,4 +1,4 @@
-//! F28 to F31 and F33 to F35: what operators and shops do all the time, beside the faults of a round.
+//! F28 to F31 and F33 to F39: what operators and shops do all the time, beside the faults of a round.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
 //! the round. Only then does it count as fired.
@@ -6,12 +6,16 @@
 mod backups;
 mod certificates;
 mod choices;
+mod erasures;
 mod fairness;
 mod keys;
 mod lines;
+mod old_orders;
 mod payments;
 mod presales;
 mod restores;
+mod seasons;
+mod settings;
 
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -20,8 +24,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use holdfast_client::api::{Change, Event, Order};
-use holdfast_client::oracle::{Ledger, Sales, Terms};
-use serde_json::Value;
+use holdfast_client::oracle::{Deed, Ledger, Sales, Terms};
+use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -31,6 +35,7 @@ use super::fault::{FaultKind, Made};
 use super::limits::INSISTED_FOR;
 use super::plan::Plan;
 use super::recorder::Recorder;
+use super::shop::Ware;
 use super::site::Site;
 use super::tally::Tally;
 use crate::http::{self, Answer, Call};
@@ -49,7 +54,7 @@ pub struct Routines {
     crowd: Arc<Crowd>,
     stop: watch::Receiver<bool>,
     authority: Option<Arc<Authority>>,
-    command: backups::Backup,
+    command: backups::Operator,
 }
 
 /// What the routines did; `None` for those that the round does not have.
@@ -62,18 +67,22 @@ pub struct Done {
     payments: Option<Result<Vec<Paid>>>,
     presales: Option<(Vec<presales::Presale>, Result<()>)>,
     choices: Option<Result<Vec<choices::Sale>>>,
+    old_orders: Option<Result<Vec<Made>>>,
+    settings: Option<Result<Vec<Made>>>,
+    seasons: Option<(Vec<seasons::Season>, Result<Vec<Made>>)>,
+    erasures: Option<Result<Vec<erasures::Guest>>>,
 }
 
 impl Routines {
     /// Those of this plan. They go on until `stop` is set.
     pub fn new(plan: &Plan, site: &Site, crowd: &Arc<Crowd>, stop: watch::Receiver<bool>) -> Routines {
-        let (authority, command) = (site.protection.authority.clone(), backups::Backup::new(site));
+        let (authority, command) = (site.protection.authority.clone(), backups::Operator::new(site));
         Routines { plan: plan.clone(), crowd: Arc::clone(crowd), stop, authority, command }
     }
 
     /// Returns when each has completed its last act.
     pub async fn run(&self) -> Done {
-        let (keys, certificates, lines, backups, payments, presales, choices) = tokio::join!(
+        let (keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures) = tokio::join!(
             self.if_planned(FaultKind::F28, keys::come_and_go(self)),
             self.if_planned(FaultKind::F29, certificates::renew(self)),
             self.if_planned(FaultKind::F30, lines::sell(self)),
@@ -81,17 +90,25 @@ impl Routines {
             self.if_planned(FaultKind::F33, payments::pay(self)),
             self.if_planned(FaultKind::F34, presales::sell(self)),
             self.if_planned(FaultKind::F35, choices::sell(self)),
+            self.if_planned(FaultKind::F36, old_orders::cancel(self)),
+            self.if_planned(FaultKind::F37, settings::change(self)),
+            self.if_planned(FaultKind::F38, seasons::retire(self)),
+            self.if_planned(FaultKind::F39, erasures::erase(self)),
         );
-        Done { keys, certificates, lines, backups, payments, presales, choices }
+        Done { keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures }
     }
 
-    async fn if_planned<T>(&self, kind: FaultKind, routine: impl Future<Output = T>) -> Option<T> {
-        if self.plan.has(kind) { Some(routine.await) } else { None }
+    /// Boxed, because all routines together would not fit on a stack.
+    fn if_planned<T>(&self, kind: FaultKind, routine: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
+        let routine = self.plan.has(kind).then(|| Box::pin(routine));
+        async { Some(routine?.await) }
     }
 
     /// Pauses, and then waits for a fault if the round has any. Returns false when the round is over.
     async fn next_turn(&self, pause_ms: Range<u64>) -> bool {
-        let (due, has_faults) = (Instant::now() + Duration::from_millis(rand::random_range(pause_ms)), !self.plan.faults().is_empty());
+        let due = Instant::now() + Duration::from_millis(rand::random_range(pause_ms));
+        // A scrub itself waits for a routine.
+        let has_faults = self.plan.faults().iter().any(|kind| *kind != FaultKind::F40);
         while !*self.stop.borrow() {
             if Instant::now() >= due && !(has_faults && self.crowd.is_calm()) {
                 return true;
@@ -107,6 +124,35 @@ impl Routines {
         let was_there = !is_first && created.problem().as_deref() == Some("sku-exists");
         ensure!(created.status == 201 || was_there, "{body} is not created: {created:?}");
         Ok(())
+    }
+
+    /// Creates plain goods.
+    async fn stock(&self, ware: Ware) -> Result<()> {
+        self.create(&json!({ "sku": ware.sku, "stock": ware.stock, "hold_ttl_ms": ware.hold_ttl_ms })).await
+    }
+
+    /// Sends an operator's call to one node after another until the answer is definite, and records each attempt for the oracle.
+    async fn act(&self, call: &Call, deeds: &[Deed]) -> Result<Answer> {
+        self.act_within((self.crowd.nodes.pick(), admin), call, deeds, INSISTED_FOR).await
+    }
+
+    /// The same for any listener, beginning with this node.
+    async fn act_within(
+        &self,
+        (mut node, listener): (Node, fn(Node) -> SocketAddr),
+        call: &Call,
+        deeds: &[Deed],
+        within: Duration,
+    ) -> Result<Answer> {
+        let deadline = Instant::now() + within;
+        loop {
+            match self.crowd.recorder.attempt_act(listener(node), call, deeds).await {
+                Ok(answer) if is_definite(&answer) => return Ok(answer),
+                last if Instant::now() > deadline => bail!("I20: no definite answer for {within:?} to {call:?}: {last:?}"),
+                _ => node = self.crowd.nodes.pick(),
+            }
+            sleep(4 * POLL_EVERY).await;
+        }
     }
 
     /// Cluster time, in milliseconds.
@@ -169,8 +215,25 @@ impl Done {
         }
     }
 
-    /// Adds the sales with a presale to what the oracle judges.
-    pub fn add_presales(&self, terms: &mut Vec<Terms>, sales: &mut Sales, recorder: &Recorder) {
+    fn wares(&self) -> impl Iterator<Item = Ware> {
+        self.old_orders.iter().map(|_| old_orders::OLD).chain(self.erasures.iter().map(|_| erasures::KEEPSAKE))
+    }
+
+    fn seasons(&self) -> impl Iterator<Item = &seasons::Season> {
+        self.seasons.iter().flat_map(|(begun, _)| begun)
+    }
+
+    /// The SKUs of routines whose audits the oracle compares with the ledger.
+    pub fn audited(&self) -> Vec<&str> {
+        self.seasons().filter(|season| season.stays).map(|season| &*season.sale).chain(self.wares().map(|ware| ware.sku)).collect()
+    }
+
+    /// Adds the SKUs of routines to what the oracle judges.
+    pub fn add_terms(&self, terms: &mut Vec<Terms>, sales: &mut Sales, recorder: &Recorder) {
+        terms.extend(self.wares().map(|ware| ware.terms(recorder)));
+        for season in self.seasons() {
+            season.add_to(terms, sales, &mut recorder.book().history.names);
+        }
         for presale in self.presales.iter().flat_map(|(begun, _)| begun) {
             presale.add_to(terms, sales, &mut recorder.book().history.names);
         }
@@ -193,6 +256,16 @@ impl Done {
         }
         if let Some(sales) = self.choices {
             tally.note_all(FaultKind::F35, async { choices::check(&site.nodes.all(), &sales?, events).await }.await);
+        }
+        let seasons = self.seasons.map(|(_, made)| made);
+        for (kind, made) in [(FaultKind::F36, self.old_orders), (FaultKind::F37, self.settings), (FaultKind::F38, seasons)] {
+            tally.note_all(kind, made.unwrap_or_else(|| Ok(Vec::new())));
+        }
+        if let Some(erased) = self.erasures {
+            tally.note_all(
+                FaultKind::F39,
+                async { erasures::check(&site.nodes.all(), &backups::Operator::new(site), &erased?).await }.await,
+            );
         }
         if let Some(taken) = self.backups {
             tally.note_all(FaultKind::F31, async { restores::check(turn, site, &crowd.recorder, &taken?, (ledger, events)).await }.await);

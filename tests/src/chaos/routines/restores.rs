@@ -4,13 +4,13 @@ use std::collections::{HashMap, HashSet};
 
 use anyhow::{Context, Result, bail, ensure};
 use holdfast_client::api::{Event, OrderStatus};
-use holdfast_client::oracle::{Asked, Change, Entry, Heard, History, Ledger, Name, Sales};
+use holdfast_client::oracle::{Asked, Change, Entry, Heard, History, Ledger, LedgerOrder, Name, Sales};
 use rand::seq::IndexedRandom;
 use serde_json::json;
 
 use super::backups::Taken;
-use super::is_definite;
-use crate::chaos::closing;
+use super::old_orders::OLD;
+use super::{is_definite, seasons, settings};
 use crate::chaos::fault::Made;
 use crate::chaos::limits::RESTORED;
 use crate::chaos::protection::run_in;
@@ -18,6 +18,7 @@ use crate::chaos::recorder::Recorder;
 use crate::chaos::shop::{self, HOT};
 use crate::chaos::site::Site;
 use crate::chaos::tour::{ADULT, COLLECTOR, TOUR};
+use crate::chaos::{closing, traces};
 use crate::cluster::Cluster;
 use crate::http::{self, Call, Connection};
 use crate::keys::SECRET_FILE;
@@ -37,6 +38,7 @@ pub(super) async fn check(turn: &Turn, site: &Site, recorder: &Recorder, taken: 
     for backup in taken {
         let file = backup.file.to_str().context("a path that is not text")?;
         run_in(site.cluster.dir(), &site.cluster.options().program, &["restore", "--check", file]).await.context("I25")?;
+        traces::ensure_none_in(&backup.file, &recorder.erased_by(backup.index))?;
         let promised = acknowledged_before(&recorder.book().history, backup.began_us);
         let newest = promised.iter().map(|(_, index)| *index).max().unwrap_or(0);
         ensure!(newest <= backup.index, "I25: index {newest} was acknowledged before {backup:?}");
@@ -89,6 +91,8 @@ async fn restore(
         ensure!((audit.stock, audit.confirmed) == due, "stock and confirmed units of {} were {due:?}, and are {audit:?}", ware.sku);
     }
     check_sales(site, &cluster).await?;
+    settings::check_restored(cluster.admin(2), recorder, index).await?;
+    seasons::check_restored(cluster.admin(2), recorder, index).await?;
     let end = json!({ "delta": 1, "reason": "delivery", "reference": closing::THE_END });
     let end = Call::post(format!("/v1/skus/{}/adjustments", HOT.sku), &end).header("idempotency-key", closing::THE_END);
     let order = json!({ "buyer": "restored", "lines": [{ "sku": HOT.sku, "quantity": 1 }] });
@@ -96,7 +100,7 @@ async fn restore(
     for (what, listener, call) in [("an order", cluster.api(3), order), ("an adjustment", cluster.admin(1), end)] {
         wait::until(what, READY_WITHIN, async || http::call(listener, &call).await.ok().filter(|answer| answer.status < 300)).await?;
     }
-    let (new, new_events) = closing::ledger(cluster.admin(3), recorder).await?;
+    let (new, new_events) = closing::ledger(cluster.admin(3), recorder, index).await?;
     let entries = same_until(old, &new, index)?;
     let until = |events: &[Event]| events.iter().filter(|event| event.index <= index).cloned().collect::<Vec<_>>();
     ensure!(until(old_events) == until(&new_events), "the events of lines and payments differ");
@@ -106,9 +110,32 @@ async fn restore(
     if let Some(order) = new.orders().iter().find(|order| order.index > index && old.number(order.id).is_some()) {
         bail!("the id {} is given again", recorder.book().history.names.text(order.id));
     }
+    let cancelled = cancel_old(&cluster, recorder, &new).await?;
     checks::replicas_agree(&cluster.ids().into_iter().map(|id| cluster.admin(id)).collect::<Vec<_>>()).await?;
     cluster.end().await?;
-    Ok(format!("the restored cluster has the same {entries} changes, and sells"))
+    Ok(format!("the restored cluster has the same {entries} changes, sells, and cancels {cancelled} old orders"))
+}
+
+/// Cancels all old orders, also those that were cancelled before the backup. Exactly their stock must be back. Returns their number.
+async fn cancel_old(restored: &Cluster, recorder: &Recorder, ledger: &Ledger) -> Result<usize> {
+    let sku = recorder.name(OLD.sku);
+    let old: Vec<Name> = ledger.orders().iter().filter(|order| order.lines[0].sku == sku).map(|order| order.id).collect();
+    for (id, node) in old.iter().zip(restored.ids().into_iter().cycle()) {
+        let path = format!("/v1/orders/{}/cancel", recorder.book().history.names.text(*id));
+        http::definite(restored.api(node), &Call::post(path, &json!({ "any_age": true })), READY_WITHIN).await?.expect(200)?;
+    }
+    if !old.is_empty() {
+        let audit = operator::Audit::of(restored.admin(1), OLD.sku).await?;
+        audit.ensure_conserved()?;
+        ensure!((audit.stock, audit.sold()) == (OLD.stock, 0), "I2: all orders of {} are cancelled, and it has {audit:?}", OLD.sku);
+    }
+    Ok(old.len())
+}
+
+/// Whether two ledgers have the same order. One may have lost its buyer by a later erasure.
+fn is_same(was: &LedgerOrder, is: &LedgerOrder) -> bool {
+    let matches = was.content.zip(is.content).is_some_and(|(was, is)| was.matches(is));
+    was == is || matches && *was == LedgerOrder { buyer: was.buyer, content: was.content, ..is.clone() }
 }
 
 fn entries_until(ledger: &Ledger, index: u64) -> &[Entry] {
@@ -120,7 +147,7 @@ fn same_until(old: &Ledger, new: &Ledger, index: u64) -> Result<usize> {
     let (was, is) = (entries_until(old, index), entries_until(new, index));
     let differing = was.iter().zip(is).find(|(was, is)| was != is);
     ensure!(was == is, "the history has {} changes instead of {}; the first that differs: {differing:?}", is.len(), was.len());
-    let differing = old.orders().iter().zip(new.orders()).find(|(was, is)| was.index <= index && was != is);
+    let differing = old.orders().iter().zip(new.orders()).find(|(was, is)| was.index <= index && !is_same(was, is));
     ensure!(differing.is_none(), "an order has changed: {differing:?}");
     Ok(was.len())
 }
@@ -147,7 +174,12 @@ async fn check_sales(site: &Site, restored: &Cluster) -> Result<()> {
     let mut old = Connection::to(site.nodes.pick().admin);
     let listed = http::read(&mut Connection::to(restored.admin(2)), "/v1/skus?limit=1000").await?;
     for sku in listed["skus"].as_array().context("no list of SKUs")? {
-        let was = http::read(&mut old, &format!("/v1/skus/{}", sku["sku"].as_str().context("a SKU without a name")?)).await?;
+        let name = sku["sku"].as_str().context("a SKU without a name")?;
+        // The old cluster may have retired it since.
+        if name.starts_with(seasons::PREFIX) {
+            continue;
+        }
+        let was = http::read(&mut old, &format!("/v1/skus/{name}")).await?;
         // A presale is set together with the opening, after the creation.
         let hours = ["opens_at", "presales"].into_iter().filter(|_| !sku["opens_at"].is_null());
         let differs = ["kind", "sale", "unlimited", "per_buyer_limit"].into_iter().chain(hours).find(|field| sku[field] != was[field]);
