@@ -308,7 +308,7 @@ mod tests {
 
     #[test]
     fn only_problems_worth_a_retry_have_a_retry_time() {
-        for kind in holdfast_api::ProblemKind::all() {
+        for kind in ProblemKind::all() {
             let reply = Reply::new(kind, "Because.").with_retry_after(u16::MAX);
             assert_eq!(reply.problem.retry_after_ms.is_some(), kind.retry_may_help(), "{kind}");
         }
