@@ -1,6 +1,6 @@
 //! Retires SKUs, and checks that only a finished one is retired. The ledger goes on to compare its numbers.
 
-use holdfast_inventory::{Command, Inventory, Millis, OperatorCommand, SaleRefusal, SkuDone, SkuId, SkuRefusal};
+use holdfast_inventory::{Command, Inventory, Millis, Moment, OperatorCommand, SaleRefusal, SkuDone, SkuId, SkuRefusal};
 
 use crate::World;
 use crate::ledger::Ledger;
@@ -12,7 +12,7 @@ impl World {
     /// Mostly stops the SKU first. A sale is mostly retired after the SKUs under it, in commands that may overtake each other.
     pub(crate) fn retire(&mut self) {
         // The first third of a run sells.
-        if self.now.since(holdfast_inventory::Moment(0)) < Millis(self.plan.lasts.0 / 3) {
+        if self.now.since(Moment(0)) < Millis(self.plan.lasts.0 / 3) {
             return;
         }
         let (top, is_thorough) = (self.any_sku(), self.random.chance(700));
@@ -35,20 +35,20 @@ pub(crate) fn retired_by(command: &Command<'_>) -> Option<SkuId> {
 /// Judges the last entry of `head`. The ledger has its settings, and nothing else of it yet.
 pub(crate) fn judge(sku: SkuId, result: Result<SkuDone, SkuRefusal>, ledger: &Ledger, head: &Inventory, tally: &mut Tally) -> Checked {
     let (before, after) = (ledger.offers.before(head.last_index()), ledger.offers.at(head.last_index()));
-    let held = head.sku_or_removed(sku).map_or(0, |sku| sku.held);
+    let holds = head.sku_or_removed(sku).map_or(0, |sku| sku.held);
     let is_closed = before.path(sku).filter_map(|on| before.get(on)).any(|offer| offer.is_closed(head.clock()));
     let line_runs = before.top(sku) != sku && ledger.turns.runs(before.top(sku)) == Some(true);
     let is_empty = !before.all().any(|(_, offer)| offer.sale() == Some(sku));
     let is_true = match result {
         Err(SkuRefusal::Unknown) => before.get(sku).is_none(),
         Err(SkuRefusal::NotClosed) => !is_closed,
-        Err(SkuRefusal::HasHolds { held: told }) => told == held && held > 0,
+        Err(SkuRefusal::HasHolds { held: told }) => told == holds && holds > 0,
         Err(SkuRefusal::Sale(SaleRefusal::LineRuns)) => line_runs,
         Err(SkuRefusal::Sale(SaleRefusal::NotEmpty { .. })) => !is_empty,
         Err(_) => false,
-        Ok(_) => is_closed && held == 0 && !line_runs && is_empty,
+        Ok(_) => is_closed && holds == 0 && !line_runs && is_empty,
     };
-    hold!(RetiredStays, is_true, "retiring {sku} comes to {result:?}, with {held} held: {:?}", before.get(sku));
+    hold!(RetiredStays, is_true, "retiring {sku} comes to {result:?}, with {holds} held: {:?}", before.get(sku));
     let changed: Vec<SkuId> = after.ids().filter(|id| before.get(*id) != after.get(*id)).collect();
     hold!(RetiredStays, changed == result.ok().map(|_| sku).as_slice(), "retiring {sku} comes to {result:?}, and changes {changed:?}");
     if result.is_err() {
