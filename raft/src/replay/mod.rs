@@ -160,10 +160,10 @@ fn replay_after_snapshot(data: &DataDir, stores: Stores, end: u64) -> Result<(In
     let Stores { log, orders, snapshots, loaded } = stores;
     refuse_lost_log(&log, snapshot.max(orders.appended_index()))?;
     refuse_gap(&log, &snapshots, data)?;
-    let stored = loaded.map(|loaded| loaded.value);
-    history::jump(&orders, stored.as_ref())?;
+    let state = loaded.map(|loaded| loaded.value);
+    history::jump(&orders, state.as_ref())?;
     let begin = snapshot.unwrap_or_default().0;
-    let mut replaying = Replaying { inventory: stored.unwrap_or_default(), first: LogIndex(begin + 1), entries: 0, passed_snapshot: false };
+    let mut replaying = Replaying { inventory: state.unwrap_or_default(), first: LogIndex(begin + 1), entries: 0, passed_snapshot: false };
     replaying.follow(&log, &orders, begin..end, None)?;
     Ok((replaying.inventory, orders))
 }
