@@ -95,7 +95,7 @@ fn between_nodes(look: &Look) -> Option<Finding> {
     Some(match peer_traffic(look) {
         PeerTraffic::Encrypted | PeerTraffic::Unknown => return None,
         PeerTraffic::PlainAllowed => {
-            Finding::fault("an attacker on the network can make the nodes talk in plain text", "`holdfast level raise`")
+            Finding::fault("the nodes still accept plain connections from each other, which show buyers' names", "`holdfast level raise`")
         }
         PeerTraffic::Plain if look.facts().next().is_some() => Finding::fault(
             format!("there is no cluster secret, so {PLAIN}, and anybody can pose as a node"),

@@ -84,7 +84,7 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
         ("traffic: node 2: plain HTTP", |case| facts(case).tls_only = false),
         ("traffic: there is no cluster secret", |case| facts(case).has_cluster_secret = false),
-        ("traffic: an attacker", |case| facts(case).peers_encrypted = false),
+        ("traffic: the nodes still accept plain", |case| facts(case).peers_encrypted = false),
         ("traffic: node 2: a second cluster secret", |case| facts(case).accepts_other_secret = true),
         ("certificates: node 2: its certificate ends", |case| facts(case).certificate_ends_at = Some(Time(NOW + 29 * DAY))),
         ("certificates: node 2: its certificate ended", |case| facts(case).certificate_ends_at = Some(Time(NOW - 1))),
