@@ -73,9 +73,8 @@ async fn log_is_clean(site: &Site, id: u64, erased: &[String]) -> Result<Duratio
     // An audit is linearizable.
     wait::until("a current node", CLEANED_WITHIN, async || operator::Audit::of(site.cluster.admin(id), HOT.sku).await.ok()).await?;
     loop {
-        let mut left = traces::files_with(&data, erased).await;
-        left.iter_mut().for_each(|left| left.retain(|file| !file.starts_with(data.join(ORDERS))));
-        if left.as_ref().is_ok_and(Vec::is_empty) {
+        let left = traces::files_with(&data, erased).await;
+        if left.as_ref().is_ok_and(|left| left.iter().all(|file| file.starts_with(data.join(ORDERS)))) {
             return Ok(began.elapsed());
         }
         ensure!(began.elapsed() < CLEANED_WITHIN, "I20: after {CLEANED_WITHIN:?} node {id} has erased names in {left:?}");
