@@ -19,7 +19,14 @@ from typing import Any
 
 from harness import NODES, PATIENCE_SECONDS, SKU, Checks, Cluster, arguments, call, http, isolate, order_of, run, until
 
-SETTINGS = "[orders]\nidempotency_ttl_ms = 60000\n[raft]\nelection_timeout_min_ms = 1000\nelection_timeout_max_ms = 2000"
+SETTINGS = """
+[orders]
+idempotency_ttl_ms = 60000
+idempotency_after_end_ms = 60000
+[raft]
+election_timeout_min_ms = 1000
+election_timeout_max_ms = 2000
+"""
 GONE, KEPT = (f"{kind}{secrets.token_hex(8)}" for kind in ("gone", "kept"))
 LEAVERS = [f"{GONE}-{number}@example.com" for number in range(6)]
 STAYERS = [f"{KEPT}-{number}@example.com" for number in range(2)]

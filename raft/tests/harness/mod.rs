@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use holdfast_inventory::{
-    Applied, Command, CommandOutcome, CreateSku, Level, LogIndex, NodeId, Params, SettingsPatch, SkuName, Stamp, codec,
+    Applied, Command, CommandOutcome, CreateSku, Level, LogIndex, Millis, NodeId, Params, SettingsPatch, SkuName, Stamp, codec,
 };
 use holdfast_raft::{
     Join, Observer, PeerNode, ProposeError, RaftConfig, RaftNode, Service, SnapshotPolicy, StampSource, StartError, Timing,
@@ -58,8 +58,15 @@ impl Service for Reverse {
     }
 }
 
+/// A clock that advances by a millisecond for each entry.
 #[derive(Default)]
-struct Counter(AtomicU64);
+pub struct Counter(AtomicU64);
+
+impl Counter {
+    pub fn pass(&self, time: Millis) {
+        self.0.fetch_add(time.0, Ordering::SeqCst);
+    }
+}
 
 impl StampSource for Counter {
     fn stamp(&self) -> Option<Stamp> {
@@ -85,7 +92,8 @@ pub struct Cluster {
     pub other_secret: Option<String>,
     /// Level 0 unless a test asks for more, so that the level has to rise.
     pub founding_level: Level,
-    pub params: Params,
+    /// The time of all nodes.
+    pub clock: Arc<Counter>,
     pub timing: Timing,
     pub snapshots: SnapshotPolicy,
     /// The disk of every node's stores.
@@ -108,7 +116,7 @@ impl Cluster {
             secret: "a secret for tests".into(),
             other_secret: None,
             founding_level: Level::RELEASED,
-            params: Params::default(),
+            clock: Arc::default(),
             timing: CALM,
             snapshots: SnapshotPolicy::default(),
             disk: Disk::default(),
@@ -151,7 +159,7 @@ impl Cluster {
     /// Starts a node that asks for a member record.
     pub async fn try_join(&mut self, id: u64, join: Join) -> Result<Running, StartError> {
         let config = RaftConfig { join: Some(join), ..self.config(NodeId(id), false) };
-        let running = start_on(config, self.dirs[&NodeId(id)].path(), self.disk.clone()).await?;
+        let running = start_on(config, self.dirs[&NodeId(id)].path(), self.disk.clone(), Arc::clone(&self.clock)).await?;
         self.running.insert(NodeId(id), running.clone());
         Ok(running)
     }
@@ -165,7 +173,7 @@ impl Cluster {
             listener: listener.into(),
             bootstrap,
             join: None,
-            params: self.params.clone(),
+            params: Params::default(),
             founding_level: self.founding_level,
             cluster_name: "test".into(),
             cluster_secret: self.secret.clone(),
@@ -177,7 +185,7 @@ impl Cluster {
 
     pub async fn try_start(&mut self, id: NodeId, bootstrap: bool) -> Result<Running, StartError> {
         let config = self.config(id, bootstrap);
-        let running = start_on(config, self.dirs[&id].path(), self.disk.clone()).await?;
+        let running = start_on(config, self.dirs[&id].path(), self.disk.clone(), Arc::clone(&self.clock)).await?;
         self.running.insert(id, running.clone());
         Ok(running)
     }
@@ -186,8 +194,8 @@ impl Cluster {
         let ids: Vec<_> = self.members.keys().copied().filter(|id| !self.running.contains_key(id)).collect();
         let configs: Vec<_> = ids.iter().map(|id| (*id, self.config(*id, bootstrap))).collect();
         let starts = configs.into_iter().map(|(id, config)| {
-            let (path, disk) = (self.dirs[&id].path().to_owned(), self.disk.clone());
-            async move { (id, start_on(config, &path, disk).await.unwrap()) }
+            let (path, disk, clock) = (self.dirs[&id].path().to_owned(), self.disk.clone(), Arc::clone(&self.clock));
+            async move { (id, start_on(config, &path, disk, clock).await.unwrap()) }
         });
         let started = futures_util::future::join_all(starts).await;
         self.running.extend(started);
@@ -255,13 +263,13 @@ fn member(listener: &TcpListener) -> PeerNode {
 }
 
 pub async fn start(config: RaftConfig, path: &Path) -> Result<Running, StartError> {
-    start_on(config, path, Disk::default()).await
+    start_on(config, path, Disk::default(), Arc::default()).await
 }
 
-async fn start_on(config: RaftConfig, path: &Path, disk: Disk) -> Result<Running, StartError> {
+async fn start_on(config: RaftConfig, path: &Path, disk: Disk, clock: Arc<Counter>) -> Result<Running, StartError> {
     let observed = Arc::new(Observed::default());
     let data = opened(path).await.on_disk(disk);
-    let node = RaftNode::start(config, data, Arc::clone(&observed) as _, Arc::new(Reverse), Arc::new(Counter::default())).await?;
+    let node = RaftNode::start(config, data, Arc::clone(&observed) as _, Arc::new(Reverse), clock).await?;
     Ok(Running { node, observed })
 }
 

@@ -13,10 +13,10 @@ use crate::harness::{Cluster, DEADLINE, eventually, opened};
 /// Part of every text of the buyer.
 const SECRET: &[u8] = b"-secret";
 
-/// A cluster at the newest level that forgets keys at once.
+/// A cluster at the newest level, with a SKU.
 async fn started(size: u64, snapshots: SnapshotPolicy) -> Cluster {
     let mut cluster = Cluster::new(size);
-    (cluster.snapshots, cluster.params.idempotency_ttl) = (snapshots, Millis(1));
+    cluster.snapshots = snapshots;
     cluster.start_all(true).await;
     cluster.founded().await;
     cluster.raise_to_newest().await;
@@ -47,6 +47,7 @@ async fn buy_and_erase(cluster: &Cluster) -> OrderRef {
     let (index, _) = propose(cluster, Command::Batch(Batch { session: SessionId(session.0), seq: Seq(1), requests })).await;
     let order = OrderRef { index, position: 0 };
     assert!(!is_masked(cluster.node(1), order));
+    cluster.clock.pass(Millis(2 * Params::default().idempotency_ttl.0));
     tick(cluster, 3).await;
     let erase = OperatorCommand::Erase(Erasure { orders: vec![order], places: Vec::new() });
     let (_, outcome) = propose(cluster, Command::Operate(Box::new(erase))).await;

@@ -167,7 +167,13 @@ pub(crate) fn finish(data: &Path) -> io::Result<()> {
     }
     // A process that was killed may not have synced its last rename.
     sync_dir(data)?;
-    if !files::exists(&orders) && files::exists(&original) && files::exists(&copy) {
+    if files::exists(&original) && files::exists(&copy) {
+        // No scrub leaves all three, and removing two of them might remove all history.
+        if files::exists(&orders) {
+            return Err(io::Error::other(format!(
+                "a scrub was interrupted, and {ORDERS} was made afterwards: move that out of the directory"
+            )));
+        }
         files::rename(&copy, &orders)?;
         sync_dir(data)?;
     }

@@ -158,6 +158,7 @@ fn an_opening_completes_a_scrub_that_has_renamed_the_original_and_takes_back_any
     for (names, is_done) in steps {
         let root = tempfile::tempdir().unwrap();
         drop(started(root.path()));
+        std::fs::remove_dir(root.path().join("orders")).unwrap();
         for (content, name) in names {
             std::fs::create_dir_all(root.path().join(name)).unwrap();
             std::fs::write(root.path().join(name).join("db"), content).unwrap();
@@ -167,6 +168,16 @@ fn an_opening_completes_a_scrub_that_has_renamed_the_original_and_takes_back_any
         let kept = vec![root.path().join("orders/db")];
         assert_eq!(found, if is_done { [Vec::new(), kept] } else { [kept, Vec::new()] }, "{names:?}");
     }
+}
+
+#[test]
+fn an_order_log_that_was_made_in_the_middle_of_an_exchange_does_not_replace_both_others() {
+    let root = tempfile::tempdir().unwrap();
+    drop(started(root.path()));
+    let both = ["orders.unscrubbed", "orders.scrubbed"].map(|name| root.path().join(name));
+    both.iter().try_for_each(std::fs::create_dir).unwrap();
+    let error = DataDir::open(root.path(), OpenMode::Existing).unwrap_err().to_string();
+    assert!(error.contains("a scrub was interrupted") && both.iter().all(|path| path.exists()), "{error}");
 }
 
 /// Loses power at the first sync of any file but the one with this inode. That file loses all its bytes.
