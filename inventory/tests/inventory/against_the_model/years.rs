@@ -71,3 +71,33 @@ impl Run {
         assert!(self.model.orders.iter().all(|(at, known)| self.history[at] == known.status), "history lacks a change");
     }
 }
+
+/// Shows that random runs get as far as forgotten orders, stale reads and returns to retired SKUs.
+#[cfg(feature = "planted-bugs")]
+#[test]
+fn random_runs_find_each_planted_bug_of_returns() {
+    use holdfast_inventory::planted::{Planted, plant};
+    use proptest::strategy::{Strategy, ValueTree};
+
+    use super::model::ops::{op, pace};
+
+    let fails = |ops: Vec<(super::Op, i64)>| {
+        let steps = || {
+            let mut run = Run::new().with_sales(true);
+            for (op, pace) in ops {
+                run.clock = run.clock.saturating_add_signed(pace);
+                run.run(op);
+                run.check();
+            }
+        };
+        std::panic::catch_unwind(steps).is_err()
+    };
+    let runs = proptest::collection::vec((op(), pace()), 250);
+    for bug in [Planted::IgnoreSlot, Planted::SlotOnlyIfForgotten, Planted::CancelWithoutEvent, Planted::ReturnSkipsRetired] {
+        let mut runner = proptest::test_runner::TestRunner::deterministic();
+        plant(Some(bug));
+        let found = (0..800).map(|_| runs.new_tree(&mut runner).unwrap().current()).find(|ops| fails(ops.clone()));
+        plant(None);
+        assert!(found.is_some_and(|ops| !fails(ops)), "{bug:?} is not found");
+    }
+}
