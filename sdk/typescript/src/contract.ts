@@ -14,7 +14,7 @@ export interface Shapes {
   listOrders: { query: types.ListOrdersQuery; body: undefined; answer: types.OrderList };
   confirmOrder: { query: undefined; body: types.ConfirmOrder; answer: types.Order };
   releaseOrder: { query: undefined; body: types.ReturnUnits; answer: types.Order };
-  cancelOrder: { query: undefined; body: types.ReturnUnits; answer: types.Order };
+  cancelOrder: { query: undefined; body: types.CancelOrder; answer: types.Order };
   extendOrder: { query: undefined; body: undefined; answer: types.Order };
   readOrderHistory: { query: undefined; body: undefined; answer: types.OrderHistory };
   readBoard: { query: undefined; body: undefined; answer: types.LineBoard };
@@ -36,6 +36,8 @@ export interface Shapes {
   adjustStock: { query: undefined; body: types.AdjustStock; answer: types.Sku };
   closeSku: { query: undefined; body: undefined; answer: types.Sku };
   openSku: { query: undefined; body: undefined; answer: types.Sku };
+  retireSku: { query: undefined; body: types.RetireSku; answer: types.Retirement };
+  eraseBuyer: { query: undefined; body: types.EraseBuyer; answer: types.Erasure };
 }
 
 /** `bounded`: it takes `Apply-Before`. `fields`: every answer has these. */
@@ -168,6 +170,14 @@ export const OPERATIONS = {
     method: "POST", path: "/v1/skus/{sku}/open", admin: true, bounded: false,
     fields: ["sku", "stock", "available", "held", "confirmed", "mode", "state", "hold_ttl_ms", "late_confirm", "version", "index"],
   },
+  retireSku: {
+    method: "POST", path: "/v1/skus/{sku}/retire", admin: true, bounded: false,
+    fields: ["sku", "applied", "stock", "available", "confirmed", "waiting", "index"],
+  },
+  eraseBuyer: {
+    method: "POST", path: "/v1/erasures", admin: true, bounded: false,
+    fields: ["applied", "orders", "places", "index"],
+  },
 } as const;
 
 /** `retry`: a retry may help. `harmless`: the request certainly had no effect. */
@@ -229,4 +239,7 @@ export const PROBLEMS = {
   "not-a-choice": { retry: false, harmless: true },
   "presale-full": { retry: false, harmless: true },
   "sale-rule": { retry: false, harmless: true },
+  "sku-active": { retry: false, harmless: true },
+  "buyer-active": { retry: false, harmless: true },
+  "order-erased": { retry: false, harmless: true },
 } as const;

@@ -67,6 +67,14 @@ export interface BatchAnswer {
 /** Result of one order of a batch. */
 export type BatchResult = { order: Order } | { problem: Problem };
 
+/** Body of `POST /v1/orders/{id}/cancel`, which may also have none. With lines it requires an `Idempotency-Key`. */
+export interface CancelOrder {
+  /** Also cancel an order that was confirmed before the cluster's `cancel_window_ms`. */
+  any_age?: boolean;
+  /** The units to return; the order goes on with the rest. Default: all of them. */
+  lines?: CreateLine[];
+}
+
 /** Goods that the places in the line of a sale can choose. */
 export interface ChoiceBoard {
   /** The SKU's name. */
@@ -202,6 +210,30 @@ export interface Draw {
 export interface DrawLine {
   /** The public number that the line's `beacon` names, spelled as that says. */
   beacon: string;
+}
+
+/** Body of `POST /v1/erasures`. The name is in the body, because proxies log paths. */
+export interface EraseBuyer {
+  /** The shop's identifier of the buyer: 1–255 visible ASCII characters. */
+  buyer: string;
+  /** Change nothing, and answer as the call would. */
+  dry_run?: boolean;
+}
+
+/** Answer to `POST /v1/erasures`. It counts what this call erased, so a repeated call counts nothing. */
+export interface Erasure {
+  /** False for a dry run. */
+  applied: boolean;
+  /** Orders that lost their buyer, reference, payment and metadata. */
+  orders: number;
+  /** Places in lines that lost their buyer. */
+  places: number;
+  /** Log index up to which the buyer's orders and places were searched. */
+  index: number;
+  /** The accepted gaps in history that the search passed. Orders in them are on no node, but may be in older backups. */
+  gaps?: HistoryGap[];
+  /** Whether the name is among the `refused_buyers` of `GET /v1/access`, where it stays. */
+  is_refused?: boolean;
 }
 
 /** A sold-out SKU has units again. */
@@ -626,6 +658,8 @@ export interface LinePlace {
   by?: Party | null;
   /** In the line of a sale: the goods that it asks for, best first. */
   choices?: string[];
+  /** Whether the buyer was erased. Then `buyer` is empty. */
+  erased?: boolean;
   /** What became of it. Absent while it waits for its turn. */
   fate?: TicketFate | null;
   /** Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help. */
@@ -638,7 +672,7 @@ export interface LinePlace {
 
 /** Query of `GET /v1/orders`. */
 export interface ListOrdersQuery {
-  /** Only orders with a line of this SKU, or of any goods that are now under this sale. */
+  /** Only orders with a line of this SKU, or of any goods that are now under this sale or were retired there. */
   sku?: string;
   /** Only this buyer's orders. */
   buyer?: string;
@@ -696,7 +730,7 @@ export interface Order {
   id: string;
   /** The order's status. */
   status: OrderStatus;
-  /** The shop's identifier of the buyer. */
+  /** The shop's identifier of the buyer. Empty if the buyer was erased. */
   buyer: string;
   /** The lines in the order of the request, with every SKU once, and without units that were returned since. */
   lines: Line[];
@@ -709,6 +743,8 @@ export interface Order {
    * accepted.
    */
   index: number;
+  /** Whether the buyer was erased. The order then has no reference, metadata or payment. */
+  erased?: boolean;
   /** Cluster time at which the hold expires. Present only while the order is held. */
   expires_at?: Time | null;
   /** What the shop noted on the order. Answers to steps and events do not repeat it. */
@@ -717,6 +753,8 @@ export interface Order {
   payment?: string | null;
   /** The shop's own number of the order. Answers to steps do not repeat it. */
   reference?: string | null;
+  /** The SKUs of its lines that were retired, so that their names may belong to other SKUs. Only reads and lists have it. */
+  retired?: string[];
 }
 
 /** Answer to `GET /v1/orders/{id}/history`. */
@@ -842,12 +880,12 @@ export interface Problem {
   /**
    * `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that
    * the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
-   * `sale-rule`: most SKUs under the sale.
+   * `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds.
    */
   limit?: number | null;
   /**
-   * `not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`: when it opens for everybody.
-   * `sale-rule`: when the last presale ends.
+   * `not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`, `buyer-limit` of a presale: when it
+   * opens for everybody. `sale-rule`: when the last presale ends.
    */
   opens_at?: Time | null;
   /** `order-state`: the order's status. */
@@ -856,7 +894,8 @@ export interface Problem {
   place?: string | null;
   /**
    * `malformed`, `idempotency-key-required`, `overloaded`: the part of the request that is wrong. A JSON pointer into the body, empty
-   * for the whole body; or `header/<name>`, `path`, `query` or `query/<name>`.
+   * for the whole body; or `header/<name>`, `path`, `query` or `query/<name>`. `unknown-order`: `/any_age` if the cancel would succeed
+   * with that field.
    */
   pointer?: string | null;
   /** `rate-limited`: work that takes this order past the limit, if the operator allows that. */
@@ -872,7 +911,8 @@ export interface Problem {
   retry_after_ms?: number | null;
   /**
    * The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`. `sale-rule`:
-   * the rule of sales that the request breaks.
+   * the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired. `buyer-limit`: `presale` if the limit is
+   * only that of a presale.
    */
   rule?: string | null;
   /**
@@ -939,7 +979,37 @@ export interface RemovePlaceQuery {
   buyer: string;
 }
 
-/** Body of `POST /v1/orders/{id}/release` and `/cancel`, which may also have none. With lines it requires an `Idempotency-Key`. */
+/** Body of `POST /v1/skus/{sku}/retire`, which may also have none. */
+export interface RetireSku {
+  /** Change nothing, and answer as the call would. */
+  dry_run?: boolean;
+}
+
+/** Answer to `POST /v1/skus/{sku}/retire`: the last numbers of the SKU. */
+export interface Retirement {
+  /** The name, which is free again. */
+  sku: string;
+  /** False for a dry run. */
+  applied: boolean;
+  /** All units ever added, minus those removed. */
+  stock: number;
+  /** Units that no order has. Nobody can buy them any more. */
+  available: number;
+  /** Units in confirmed orders, which can still be cancelled. */
+  confirmed: number;
+  /** Places that waited in its line, which is deleted. */
+  waiting: number;
+  /** Log index at which the answer was true. */
+  index: number;
+  /** Whether it is a sale. Absent for goods. */
+  kind?: SkuKind;
+  /** The sale directly above it. */
+  sale?: string | null;
+  /** Whether its stock is "no limit". Then `stock` is the cluster's `stock.max_stock`. */
+  unlimited?: boolean;
+}
+
+/** Body of `POST /v1/orders/{id}/release`, which may also have none. With lines it requires an `Idempotency-Key`. */
 export interface ReturnUnits {
   /** The units to return; the order goes on with the rest. Default: all of them. */
   lines?: CreateLine[];
@@ -1137,6 +1207,8 @@ export interface UnknownOrder {
   lines: Line[];
   /** Cluster time at which the order was accepted. */
   created_at: Time;
+  /** Whether the buyer was erased. Then `buyer` is empty. */
+  erased?: boolean;
   /** What the shop noted on the order. */
   metadata?: Record<string, unknown> | null;
   /** The id of the payment that confirmed the order, if that is known. */

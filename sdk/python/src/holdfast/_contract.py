@@ -36,6 +36,8 @@ REMOVE_SKU = Operation("DELETE", "/v1/skus/{sku}", Model, is_admin=True, is_boun
 ADJUST_STOCK = Operation("POST", "/v1/skus/{sku}/adjustments", models.Sku, is_admin=True, is_bounded=False)
 CLOSE_SKU = Operation("POST", "/v1/skus/{sku}/close", models.Sku, is_admin=True, is_bounded=False)
 OPEN_SKU = Operation("POST", "/v1/skus/{sku}/open", models.Sku, is_admin=True, is_bounded=False)
+RETIRE_SKU = Operation("POST", "/v1/skus/{sku}/retire", models.Retirement, is_admin=True, is_bounded=False)
+ERASE_BUYER = Operation("POST", "/v1/erasures", models.Erasure, is_admin=True, is_bounded=False)
 
 # Whether a retry may help, and whether the request certainly had no effect.
 PROBLEMS = {
@@ -96,6 +98,9 @@ PROBLEMS = {
     "not-a-choice": (False, True),
     "presale-full": (False, True),
     "sale-rule": (False, True),
+    "sku-active": (False, True),
+    "buyer-active": (False, True),
+    "order-erased": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

@@ -142,7 +142,7 @@ class Order(Model):
     status: OrderStatus
     """The order's status."""
     buyer: str
-    """The shop's identifier of the buyer."""
+    """The shop's identifier of the buyer. Empty if the buyer was erased."""
     lines: list[Line]
     """The lines in the order of the request, with every SKU once, and without units that were returned since."""
     created_at: datetime
@@ -152,6 +152,8 @@ class Order(Model):
     index: int
     """Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order
     was accepted."""
+    erased: bool | None = None
+    """Whether the buyer was erased. The order then has no reference, metadata or payment."""
     expires_at: datetime | None = None
     """Cluster time at which the hold expires. Present only while the order is held."""
     metadata: dict[str, Any] | None = None
@@ -160,6 +162,8 @@ class Order(Model):
     """The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it."""
     reference: str | None = None
     """The shop's own number of the order. Answers to steps do not repeat it."""
+    retired: list[str] = field(default_factory=list)
+    """The SKUs of its lines that were retired, so that their names may belong to other SKUs. Only reads and lists have it."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -192,17 +196,18 @@ class Problem(Model):
     limit: int | None = None
     """`buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that
     the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
-    `sale-rule`: most SKUs under the sale."""
+    `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds."""
     opens_at: datetime | None = None
-    """`not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`: when it opens for everybody.
-    `sale-rule`: when the last presale ends."""
+    """`not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`, `buyer-limit` of a presale: when it
+    opens for everybody. `sale-rule`: when the last presale ends."""
     order_status: OrderStatus | None = None
     """`order-state`: the order's status."""
     place: str | None = None
     """`place-state`: id of the buyer's place."""
     pointer: str | None = None
     """`malformed`, `idempotency-key-required`, `overloaded`: the part of the request that is wrong. A JSON pointer into the body,
-    empty for the whole body; or `header/<name>`, `path`, `query` or `query/<name>`."""
+    empty for the whole body; or `header/<name>`, `path`, `query` or `query/<name>`. `unknown-order`: `/any_age` if the cancel would
+    succeed with that field."""
     puzzle: Puzzle | None = None
     """`rate-limited`: work that takes this order past the limit, if the operator allows that."""
     refund_required: bool | None = None
@@ -214,7 +219,8 @@ class Problem(Model):
     """How long to wait before a retry, in milliseconds. The `Retry-After` header has the same time rounded up to seconds."""
     rule: str | None = None
     """The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
-    `sale-rule`: the rule of sales that the request breaks."""
+    `sale-rule`: the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired. `buyer-limit`: `presale` if
+    the limit is only that of a presale."""
     server_time: datetime | None = None
     """`not-open`, `closed`: cluster time of the refusal. `overloaded`: cluster time at which the request arrived, if that was after
     its `Apply-Before`."""
@@ -235,6 +241,36 @@ class Problem(Model):
     """`version-stale`: the current version of the settings."""
     waiting: int | None = None
     """`in-line`: places that wait."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class HistoryGap(Model):
+    """Log entries whose events are missing: orders, changes of their status, and acts of operators."""
+
+    from_: int
+    """Log index of the first entry."""
+    through: int
+    """Log index of the last entry."""
+    accepted_at: datetime | None = None
+    """When an operator accepted the loss. Absent until then."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Erasure(Model):
+    """Answer to `POST /v1/erasures`. It counts what this call erased, so a repeated call counts nothing."""
+
+    applied: bool
+    """False for a dry run."""
+    orders: int
+    """Orders that lost their buyer, reference, payment and metadata."""
+    places: int
+    """Places in lines that lost their buyer."""
+    index: int
+    """Log index up to which the buyer's orders and places were searched."""
+    gaps: list[HistoryGap] = field(default_factory=list)
+    """The accepted gaps in history that the search passed. Orders in them are on no node, but may be in older backups."""
+    is_refused: bool | None = None
+    """Whether the name is among the `refused_buyers` of `GET /v1/access`, where it stays."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -453,18 +489,6 @@ class EventUnknown(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
-class HistoryGap(Model):
-    """Log entries whose events are missing: orders, changes of their status, and acts of operators."""
-
-    from_: int
-    """Log index of the first entry."""
-    through: int
-    """Log index of the last entry."""
-    accepted_at: datetime | None = None
-    """When an operator accepted the loss. Absent until then."""
-
-
-@dataclass(frozen=True, kw_only=True)
 class GapEvent(Model):
     """The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost, or of one later
     event whose order was lost in the gap."""
@@ -548,6 +572,8 @@ class LinePlace(Model):
     """Who caused the fate `returned`, `left` or `removed`."""
     choices: list[str] = field(default_factory=list)
     """In the line of a sale: the goods that it asks for, best first."""
+    erased: bool | None = None
+    """Whether the buyer was erased. Then `buyer` is empty."""
     fate: TicketFate | None = None
     """What became of it. Absent while it waits for its turn."""
     final: bool | None = None
@@ -731,6 +757,8 @@ class UnknownOrder(Model):
     """The last lines that are known."""
     created_at: datetime
     """Cluster time at which the order was accepted."""
+    erased: bool | None = None
+    """Whether the buyer was erased. Then `buyer` is empty."""
     metadata: dict[str, Any] | None = None
     """What the shop noted on the order."""
     payment: str | None = None
@@ -761,6 +789,32 @@ class PlacePage(Model):
     """The places, with `order_id` and without `order`. A page may be empty although a next one exists."""
     next: int | None = None
     """`from` of the next page. Absent on the last page."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Retirement(Model):
+    """Answer to `POST /v1/skus/{sku}/retire`: the last numbers of the SKU."""
+
+    sku: str
+    """The name, which is free again."""
+    applied: bool
+    """False for a dry run."""
+    stock: int
+    """All units ever added, minus those removed."""
+    available: int
+    """Units that no order has. Nobody can buy them any more."""
+    confirmed: int
+    """Units in confirmed orders, which can still be cancelled."""
+    waiting: int
+    """Places that waited in its line, which is deleted."""
+    index: int
+    """Log index at which the answer was true."""
+    kind: SkuKind | None = None
+    """Whether it is a sale. Absent for goods."""
+    sale: str | None = None
+    """The sale directly above it."""
+    unlimited: bool | None = None
+    """Whether its stock is \"no limit\". Then `stock` is the cluster's `stock.max_stock`."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -945,5 +999,8 @@ ProblemType: TypeAlias = Literal[
     "not-a-choice",
     "presale-full",
     "sale-rule",
+    "sku-active",
+    "buyer-active",
+    "order-erased",
 ]
 """The problem types that this release knows."""

@@ -15,14 +15,6 @@ class AdjustStock(TypedDict):
     """The operator's own reference, such as a delivery note: at most 200 characters."""
 
 
-class ConfirmOrder(TypedDict):
-    """Body of `POST /v1/orders/{id}/confirm`, which may also have none."""
-
-    payment: NotRequired[str | None]
-    """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
-    `refund_required`."""
-
-
 class CreateLine(TypedDict):
     """One line of a new order."""
 
@@ -30,6 +22,23 @@ class CreateLine(TypedDict):
     """The SKU's name."""
     quantity: int
     """Number of units: 1–1,000."""
+
+
+class CancelOrder(TypedDict):
+    """Body of `POST /v1/orders/{id}/cancel`, which may also have none. With lines it requires an `Idempotency-Key`."""
+
+    any_age: NotRequired[bool]
+    """Also cancel an order that was confirmed before the cluster's `cancel_window_ms`."""
+    lines: NotRequired[Sequence[CreateLine]]
+    """The units to return; the order goes on with the rest. Default: all of them."""
+
+
+class ConfirmOrder(TypedDict):
+    """Body of `POST /v1/orders/{id}/confirm`, which may also have none."""
+
+    payment: NotRequired[str | None]
+    """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
+    `refund_required`."""
 
 
 class CreateOrder(TypedDict):
@@ -147,6 +156,15 @@ class DrawLine(TypedDict):
     """The public number that the line's `beacon` names, spelled as that says."""
 
 
+class EraseBuyer(TypedDict):
+    """Body of `POST /v1/erasures`. The name is in the body, because proxies log paths."""
+
+    buyer: str
+    """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
+    dry_run: NotRequired[bool]
+    """Change nothing, and answer as the call would."""
+
+
 class FollowEventsQuery(TypedDict):
     """Query of `GET /v1/events`."""
 
@@ -177,7 +195,7 @@ class ListOrdersQuery(TypedDict):
     """Query of `GET /v1/orders`."""
 
     sku: NotRequired[str]
-    """Only orders with a line of this SKU, or of any goods that are now under this sale."""
+    """Only orders with a line of this SKU, or of any goods that are now under this sale or were retired there."""
     buyer: NotRequired[str]
     """Only this buyer's orders."""
     reference: NotRequired[str]
@@ -288,8 +306,15 @@ class RemovePlaceQuery(TypedDict):
     """The buyer whose latest place is removed."""
 
 
+class RetireSku(TypedDict):
+    """Body of `POST /v1/skus/{sku}/retire`, which may also have none."""
+
+    dry_run: NotRequired[bool]
+    """Change nothing, and answer as the call would."""
+
+
 class ReturnUnits(TypedDict):
-    """Body of `POST /v1/orders/{id}/release` and `/cancel`, which may also have none. With lines it requires an `Idempotency-Key`."""
+    """Body of `POST /v1/orders/{id}/release`, which may also have none. With lines it requires an `Idempotency-Key`."""
 
     lines: NotRequired[Sequence[CreateLine]]
     """The units to return; the order goes on with the rest. Default: all of them."""

@@ -10,7 +10,7 @@ import httpx
 
 from .. import _sync_io, models, params
 from .._checks import bearer, within
-from .._contract import FOLLOW_EVENTS, READ_HOLDINGS, READ_TIME
+from .._contract import ERASE_BUYER, FOLLOW_EVENTS, READ_HOLDINGS, READ_TIME
 from .._errors import UsageError
 from .._limits import FEED_SILENCE_SECONDS, IDLE_CONNECTIONS, MAX_CONNECTIONS, MAX_PUZZLE_BITS
 from .._nodes import Nodes, trust
@@ -104,6 +104,13 @@ class Holdfast:
         if token is not ...:
             request.headers["authorization"] = bearer(token)
         return self._caller.call(request)
+
+    def erase_buyer(self, **body: Unpack[params.EraseBuyer]) -> models.Erasure:
+        """Removes a buyer's name and texts from all orders and places, for good. The units stay sold. `dry_run` only shows the effect.
+
+        For operators, on the admin listener. After OutcomeUnknownError, call again: it erases the rest.
+        """
+        return self._caller.call(ERASE_BUYER.request(body=body))
 
     def time(self) -> models.ServerTime:
         """Cluster time. Count down with it, not with the visitor's clock."""

@@ -73,23 +73,33 @@ class Orders:
         """Gives up a held order. Its units go back on sale."""
         return self._caller.call(_contract.RELEASE_ORDER.request(order_id))
 
-    def cancel(self, order_id: str) -> models.Order:
-        """Cancels a confirmed order. Its units go back on sale."""
-        return self._caller.call(_contract.CANCEL_ORDER.request(order_id))
+    def cancel(self, order_id: str, *, any_age: bool = False) -> models.Order:
+        """Cancels a confirmed order. Its units go back on sale. One that is older than the cluster's cancel window needs `any_age`."""
+        return self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_age(any_age) or None))
 
     def release_units(self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None) -> models.Order:
         """Returns some units of a held order, at most once for a key. The order goes on with the rest."""
         return self._caller.call(_contract.RELEASE_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
 
-    def cancel_units(self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None) -> models.Order:
+    def cancel_units(
+        self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None, any_age: bool = False
+    ) -> models.Order:
         """Returns some units of a confirmed order, at most once for a key. The order goes on with the rest."""
-        return self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
+        body = {**_units(lines), **_age(any_age)}
+        return self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=body, key=key_or_random(idempotency_key)))
 
 
 def _listing(query: Mapping[str, object]) -> Request[models.OrderList]:
     request = _contract.LIST_ORDERS.request(query=query)
     request.headers["holdfast-metadata"] = "all"
     return request
+
+
+def _age(any_age: object) -> dict[str, bool]:
+    # Older nodes refuse the field, so it is sent only if it is true.
+    if not isinstance(any_age, bool):
+        raise UsageError("any_age must be True or False.")
+    return {"any_age": True} if any_age else {}
 
 
 def _units(lines: Sequence[params.CreateLine]) -> params.ReturnUnits:

@@ -61,6 +61,10 @@ class Skus:
         """Resumes the sale at once."""
         return self._caller.call(_contract.OPEN_SKU.request(sku))
 
+    def retire(self, sku: str, **body: Unpack[params.RetireSku]) -> models.Retirement:
+        """Retires a closed SKU without holds, for good. Its name becomes free, and its orders stay. `dry_run` only shows the effect."""
+        return self._caller.call(_contract.RETIRE_SKU.request(sku, body=body))
+
     def remove(self, sku: str) -> None:
         """Removes a SKU of which no order has units."""
         self._caller.call(_contract.REMOVE_SKU.request(sku))
