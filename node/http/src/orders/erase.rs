@@ -20,7 +20,7 @@ use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 use crate::request::{body, json};
 
-const NEEDS_GAP: &str = "The buyer may have orders in history that this node lacks. Repeat the request, or ask another node. If no node has \
+const NEEDS_GAP: &str = "An erasure needs history that this node lacks. Repeat the request, or ask another node. If no node has \
                          that history, an operator must accept the gap.";
 
 /// What a search found of a buyer.
@@ -70,7 +70,9 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
 fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::io::Result<Result<Traces, Reply>> {
     let lacks = Lacks::of(caller);
     let chain = BuyerChain { hash: state.buyer_hash(buyer), name: buyer.to_owned(), head: state.buyer_latest(buyer) };
-    let Some(found) = caller.port.orders().orders_of(&chain, &lacks.lost())? else {
+    // Also if the chain passes the gap: erasing drops the records by which the state knows what became of the orders there.
+    let found = if lacks.awaited().is_empty() { caller.port.orders().orders_of(&chain, &lacks.lost())? } else { None };
+    let Some(found) = found else {
         return Ok(Err(Reply::new(ProblemType::Stale, NEEDS_GAP)));
     };
     let gaps = found.lost.iter().map(|range| lacks.name(range)).collect();

@@ -178,7 +178,8 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
         SkuRefusal::Unknown => Reply::unknown_sku(name),
         SkuRefusal::OutOfBounds => Reply::malformed_at(
             "",
-            "A value or the number of SKUs exceeds a limit of this cluster, or the sale would close before it opens.",
+            "A value exceeds a limit of this cluster, the sale would close before it opens, or the cluster has had `max_skus` SKUs. An \
+             operator can raise that setting.",
         ),
         SkuRefusal::Capacity => Reply::new(
             ProblemType::Capacity,

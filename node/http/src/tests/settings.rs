@@ -34,7 +34,8 @@ async fn a_change_counts_at_once_and_shows_in_answers_metrics_and_the_audit_log(
     assert_eq!(shop.buy("k", &one("bob")).await.problem(), "capacity");
     assert_eq!(shop.admin(create(&long_hold)).await.status, 201);
     assert_eq!(shop.admin(create(&value!({ "sku": "mug", "stock": 1 }))).await.body["hold_ttl_ms"], 5);
-    assert_eq!(shop.admin(create(&value!({ "sku": "pen", "stock": 1 }))).await.problem(), "malformed");
+    let full = shop.admin(create(&value!({ "sku": "pen", "stock": 1 }))).await;
+    assert!(full.problem() == "malformed" && full.body["detail"].as_str().unwrap().contains("max_skus"), "{full:?}");
     let metrics = shop.get("/metrics").await.body;
     for line in ["holdfast_max_orders 1", "holdfast_max_skus 3", "holdfast_skus 3", "holdfast_cancel_window_seconds 1"] {
         assert!(metrics.as_str().unwrap().lines().any(|shown| shown == line), "{line}");

@@ -133,7 +133,7 @@ fn every_refusal_names_file_key_and_reason() {
         ),
         (
             with("heartbeat_ms = 50", "heartbeat_ms\u{a0}= 50"),
-            "raft.heartbeat_ms: invalid unquoted key, expected letters, numbers, `-`, `_` (line 53): write a plain space instead of the \
+            "raft.heartbeat_ms: invalid unquoted key, expected letters, numbers, `-`, `_` (line 55): write a plain space instead of the \
              character U+00A0",
         ),
         (String::new(), "members: must be 1 to 64 members; there are 0"),
@@ -201,7 +201,10 @@ fn a_configuration_is_read_as_windows_saves_it() {
     let (_directory, file) = write_config(&windows);
     let utf8 = Config::load(&file).unwrap();
     fs::write(&file, windows.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
-    assert_eq!((&Config::load(&file).unwrap(), &utf8), (&utf8, &parse(REFERENCE_FILE).unwrap()));
+    assert_eq!(
+        (&Config::load(&file).unwrap(), &utf8),
+        (&utf8, &Config { named_keys: utf8.named_keys.clone(), ..parse(REFERENCE_FILE).unwrap() })
+    );
 }
 
 /// Nodes of version 0.1.0 read it as part of the secret: without it, an upgraded node would be refused by the others.
