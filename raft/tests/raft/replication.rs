@@ -8,6 +8,7 @@ use std::time::Duration;
 use holdfast_inventory::{LogIndex, NodeId};
 use holdfast_raft::{CallError, ProposeError, RaftRole, Timing};
 use holdfast_storage::{DataSync, Disk, Syncer};
+use tokio::io::AsyncReadExt;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -135,8 +136,9 @@ async fn a_peer_that_is_down_is_not_dialled_without_pause() {
     let mut dials = 0;
     let counting = async {
         loop {
-            drop(closing.accept().await.unwrap());
-            dials += 1;
+            // Each dial begins with TLS. At this level, two plain attempts for older builds follow.
+            let first = closing.accept().await.unwrap().0.read_u8().await;
+            dials += usize::from(first.is_ok_and(|first| first == 0x16));
         }
     };
     cluster.create_sku("ticket").await;
