@@ -1,6 +1,6 @@
 //! The state and the clocks with which a run begins.
 
-use holdfast_inventory::{Bootstrap, Command, Entry, Inventory, Level, Moment, NodeId, Secret};
+use holdfast_inventory::{Bootstrap, Command, Entry, Inventory, Level, Moment, NodeId};
 
 use super::clock::Clock;
 use super::log::{Log, Slot};
@@ -12,7 +12,7 @@ use super::random::Random;
 /// The entries that every node begins with.
 pub(super) fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory {
     let mut head = Inventory::new();
-    let bootstrap = Bootstrap { params: plan.params.clone(), secret: Secret([9; 16]) };
+    let bootstrap = Bootstrap { params: plan.params.clone(), secret: plan.secret };
     let raise = (plan.sales > 0).then(|| raising(Level::SALES, members.iter().map(|id| (*id, Node::founders_disk(*id)))));
     let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
     let commands = [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(skus);

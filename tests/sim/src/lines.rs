@@ -13,7 +13,7 @@ use super::tally::Operation;
 use super::violation::Invariant;
 
 /// Buyers who only join lines, beside those who also order.
-pub(super) const MORE_BUYERS: u64 = 12;
+const MORE_BUYERS: u64 = 12;
 
 /// Without faults the leader's ticks reach a line that is due within this time.
 const TICKS_WITHIN: Millis = Millis(300);
@@ -58,7 +58,13 @@ impl World {
         let is_eager = self.plan.guards_lines() && self.random.chance(300);
         let buyer = format!("buyer-{}", if is_eager { 0 } else { self.random.below(self.plan.buyers + MORE_BUYERS) });
         let choices = self.choices_in(sku);
-        let join = LineWish::Join { sku, buyer, choices, quantity: self.random.one([1, 1, 1, 2, 3]), confirm: self.random.chance(100) };
+        let join = LineWish::Join {
+            sku,
+            buyer,
+            choices,
+            quantity: self.random.one([1, 1, 1, 2, 3]),
+            confirm: self.random.chance(if self.plan.has_years() { 700 } else { 100 }),
+        };
         self.intents.push(Intent { wish: Wish::Line(join), tries: 0 });
         self.tally.did(Operation::JoinLine);
         for _ in 0..self.random.one([1, 1, 1, 2]) {

@@ -3,7 +3,7 @@
 
 use holdfast_inventory::steward::StewardConfig;
 use holdfast_inventory::{
-    CreateSku, DeskConfig, Incarnation, LateConfirm, Level, Millis, NodeId, Params, ReconcileConfig, SettingsPatch, SkuId, SkuName,
+    CreateSku, DeskConfig, Incarnation, LateConfirm, Level, Millis, NodeId, Params, ReconcileConfig, Secret, SettingsPatch, SkuId, SkuName,
     SkuOptions, Stamp,
 };
 
@@ -37,6 +37,7 @@ pub(super) struct Plan {
     /// Whether orders name presales.
     pub(super) entitles: bool,
     pub(super) params: Params,
+    pub(super) secret: Secret,
     pub(super) desk: DeskConfig,
     pub(super) reconcile: ReconcileConfig,
     pub(super) policy: Policy,
@@ -228,6 +229,7 @@ impl Plan {
             entitles: false,
             desk: desk(random, &params, request_ttl),
             params,
+            secret: Secret([9; 16]),
             reconcile: reconcile(random),
             policy: random.one([Policy::Product, Policy::Product, Policy::Nonsense, Policy::Both]),
             faults,

@@ -45,7 +45,9 @@ impl World {
         let Some(order) = self.random.pick(among) else { return };
         self.tally.did(Operation::CancelOld);
         let mut slots = BTreeMap::new();
-        let pair = sold.iter().find_map(|order| Some([*order, slots.insert(self.ledger.orders[order].slot, *order)?]));
+        let mut pairs = all.iter().filter_map(|order| Some([*order, slots.insert(self.ledger.orders[order].slot, *order)?]));
+        let pair =
+            pairs.find(|pair| pair.iter().any(|order| sold.contains(order)) && pair.iter().any(|order| self.head.order(*order).is_none()));
         for order in pair.map_or(vec![order], Vec::from) {
             for _ in 0..self.random.one([1, 2, 2, 3]) {
                 if self.random.chance(400) {

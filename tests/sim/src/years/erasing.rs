@@ -6,6 +6,7 @@ use holdfast_inventory::{Erasure, EventKind, Inventory, KeyHash, LogIndex, Opera
 
 use super::order_log::order_of;
 use crate::World;
+use crate::history::{LineWish, Wish};
 use crate::ledger::Ledger;
 use crate::tally::{Operation, Seen, Tally};
 use crate::violation::{Checked, hold};
@@ -17,8 +18,7 @@ impl World {
     /// Erases a buyer. Often the erasure is broken off after a few orders, as one of thousands may be after any of its commands.
     pub(crate) fn erase(&mut self) {
         let at = self.random.place(self.nodes.len());
-        let more = if self.plan.uses_lines() && self.random.chance(500) { crate::lines::MORE_BUYERS } else { 0 };
-        let buyer = format!("buyer-{}", self.random.below(self.plan.buyers + more));
+        let Some(buyer) = self.past_buyer() else { return };
         self.write_pages(at);
         let node = &self.nodes[at];
         if !node.is_running(self.now)
@@ -40,6 +40,14 @@ impl World {
         self.check(checked);
         if orders.len() + places.len() > 0 {
             self.operate_with(Operation::Erase, OperatorCommand::Erase(Erasure { orders, places }));
+        }
+    }
+
+    /// Somebody who has asked for an order or a place.
+    fn past_buyer(&mut self) -> Option<String> {
+        match &self.intents.get(self.random.place(self.intents.len()))?.wish {
+            Wish::Order { buyer, .. } | Wish::Line(LineWish::Join { buyer, .. }) => Some(buyer.clone()),
+            wish => Some(self.ledger.orders.get(&wish.order()?)?.buyer.clone()),
         }
     }
 

@@ -42,7 +42,8 @@ impl World {
         let mut patch = ParamsPatch::default();
         for _ in 0..self.random.one([1, 1, 2]) {
             match self.random.below(8) {
-                0 | 1 => patch.max_orders = Some(self.random.one([0, 2, 5, 12, 1_000, 1_000])),
+                0 => patch.max_orders = Some(self.random.one([0, 5, 1_000, 1_000])),
+                1 => (patch.max_orders, patch.max_orders_per_buyer) = (Some(self.random.one([2, 5, 12])), Some(2)),
                 2 => patch.max_orders_per_buyer = Some(self.random.one([0, 1, 2, 4, 1_000])),
                 3 => patch.max_skus = Some(self.random.one([0, 1, 4, 100])),
                 4 | 5 => patch.cancel_window = Some(Millis(self.random.one(WINDOWS))),

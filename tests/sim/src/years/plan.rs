@@ -1,6 +1,6 @@
 //! Draws the settings and operations of a run that lasts for years.
 
-use holdfast_inventory::Millis;
+use holdfast_inventory::{Millis, Secret};
 
 use crate::plan::{Plan, half_of};
 use crate::random::Random;
@@ -11,6 +11,10 @@ pub(super) const WINDOWS: [u64; 5] = [1, 1, 60_000, 200_000, 3_600_000];
 
 /// The first `max_hold_ttl`. No SKU of a run asks for more.
 pub(super) const LONGEST_HOLD: u64 = 10_000;
+
+/// The secret decides the slots. With this one six pairs of the entries 11 to 46 give their first orders the same slot, where most secrets
+/// have none. It is the best of the first twelve million numbers.
+const COLLIDING: Secret = Secret(4_204_740_u128.to_le_bytes());
 
 impl Plan {
     /// Lets orders grow old, and shops cancel them.
@@ -23,6 +27,10 @@ impl Plan {
         params.max_orders_per_buyer = params.max_orders_per_buyer.min(u32::try_from(params.max_orders).unwrap_or(u32::MAX));
         params.sliced_above_per_node = params.sliced_above_per_node.max(params.pooled_below_per_node + 1);
         (params.default_hold_ttl, params.max_hold_ttl) = (Millis(1), Millis(LONGEST_HOLD));
+        self.secret = COLLIDING;
+        if !self.uses_lines() && random.chance(150) {
+            self.draw_lines(random, true);
+        }
         let stock = random.one([2, 6, 20, 100]);
         for (create, _) in &mut self.skus {
             create.stock = create.stock.max(stock);

@@ -15,7 +15,8 @@ impl World {
         if self.now.since(Moment(0)) < Millis(self.plan.lasts.0 / 3) {
             return;
         }
-        let (top, is_thorough) = (self.any_sku(), self.random.chance(700));
+        let top = if self.random.chance(400) { self.any_line() } else { self.any_sku() };
+        let is_thorough = self.random.chance(700);
         if is_thorough && self.head.sku(top).is_some_and(|sku| sku.stopped.is_none()) {
             self.command(Operation::StopSale, &Command::SetSale { sku: top, open: false });
         }
