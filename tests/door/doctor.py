@@ -108,6 +108,7 @@ def from_careless_to_sound(doctor: Doctor) -> None:
 def faults_of_nodes(doctor: Doctor) -> None:
     cluster = doctor.cluster
     cluster.kill(2)
+    until("a leader", lambda: json.loads(doctor.types("status --json"))["cluster"]["leader"] in (1, 3))
     doctor.finds("a node is down", "nodes voters", "access traffic certificates clocks sync round-trips memory disk settings")
     doctor.blames("nodes", "node 2")
     restart(cluster, 2, flag="--clock-offset-ms=5000")

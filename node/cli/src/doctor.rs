@@ -76,16 +76,27 @@ impl Report {
         self.checks.iter().filter(|outcome| outcome.verdict == verdict).map(|outcome| outcome.check.to_string()).collect()
     }
 
-    /// Faults first.
-    fn lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        for (verdict, word) in [(Verdict::Fault, "FAULT"), (Verdict::Unchecked, "NOT CHECKED")] {
-            for Outcome { check, findings, .. } in &self.checks {
-                for Finding { problem, fix, .. } in findings.iter().filter(|finding| finding.verdict == verdict) {
-                    let [problem, fix] = [problem, fix].map(|text| terminal::one_line(text));
-                    lines.extend([format!("{word} {check}: {problem}"), format!("  fix: {fix}"), String::new()]);
+    /// Each finding once, with the checks that have it: a silent node leaves many of them without data. Faults come first.
+    fn findings(&self) -> Vec<(&Finding, Vec<String>)> {
+        let mut all: Vec<(&Finding, Vec<String>)> = Vec::new();
+        for Outcome { check, findings, .. } in &self.checks {
+            for finding in findings {
+                match all.iter_mut().find(|(known, _)| *known == finding) {
+                    Some((_, checks)) => checks.push(check.to_string()),
+                    None => all.push((finding, vec![check.to_string()])),
                 }
             }
+        }
+        all.sort_by_key(|(finding, _)| finding.verdict != Verdict::Fault);
+        all
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (Finding { verdict, problem, fix }, checks) in self.findings() {
+            let word = if *verdict == Verdict::Fault { "FAULT" } else { "NOT CHECKED" };
+            let [problem, fix] = [problem, fix].map(|text| terminal::one_line(text));
+            lines.extend([format!("{word} {}: {problem}", checks.join(", ")), format!("  fix: {fix}"), String::new()]);
         }
         let mut fields = Vec::from_iter(self.expected_orders.map(|orders| ("expected orders", orders.to_string())));
         for (name, checks) in [("skipped", self.with(Verdict::Skipped)), ("ok", self.with(Verdict::Ok))] {
@@ -101,5 +112,33 @@ impl Report {
             (!checks.is_empty()).then(|| format!("{} {what} ({})", counted(checks.len() as u64, "check"), checks.join(", ")))
         });
         parts.into_iter().flatten().reduce(|first, second| format!("{first}, and {second}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn faults_come_first_and_a_check_without_data_fails_the_run_too() {
+        let outcome = |check, verdict, problem: Option<&str>| {
+            let findings = problem.map(|problem| Finding { verdict, problem: problem.into(), fix: "do".into() }).into_iter().collect();
+            Outcome { check, verdict, findings }
+        };
+        let checks = vec![
+            outcome(Check::Nodes, Verdict::Ok, None),
+            outcome(Check::Voters, Verdict::Skipped, None),
+            outcome(Check::Sync, Verdict::Unchecked, Some("silent")),
+            outcome(Check::RoundTrips, Verdict::Unchecked, Some("silent")),
+            outcome(Check::Tokens, Verdict::Fault, Some("a\nok: b")),
+        ];
+        let mut report = Report { expected_orders: None, checks };
+        let shown =
+            "FAULT tokens: a\\u000aok: b|  fix: do||NOT CHECKED sync, round-trips: silent|  fix: do||skipped: voters|ok:      nodes";
+        assert_eq!(report.lines().join("|"), shown);
+        report.checks.truncate(3);
+        assert_eq!(report.failure().unwrap(), "1 check could not be made (sync)");
+        report.checks.truncate(2);
+        assert_eq!(report.failure(), None);
     }
 }
