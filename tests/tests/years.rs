@@ -16,8 +16,8 @@ use crate::sales::Operator;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// Starts these nodes with clocks that are a year ahead, and waits until the state has forgotten every order.
-async fn start_a_year_later(cluster: &mut Cluster, nodes: &[u64], key: &str) -> Result<()> {
+/// Starts these nodes with clocks that are a year ahead, and waits until the state has forgotten all orders but `left`.
+async fn start_a_year_later(cluster: &mut Cluster, nodes: &[u64], key: &str, left: u64) -> Result<()> {
     for id in nodes {
         cluster.spawn_as(*id, &Start { more: vec![format!("--clock-offset-ms={}", 365 * DAY_MS)], ..Start::default() })?;
     }
@@ -25,7 +25,7 @@ async fn start_a_year_later(cluster: &mut Cluster, nodes: &[u64], key: &str) -> 
         cluster.ready(*id).await?;
     }
     let shop = Operator(cluster, key);
-    let has_forgotten = async || (shop.run("settings show").await.ok()?["remembered_orders"] == 0).then_some(());
+    let has_forgotten = async || (shop.run("settings show").await.ok()?["remembered_orders"] == left).then_some(());
     wait::until("the state to forget the orders", READY_WITHIN, has_forgotten).await
 }
 
@@ -56,15 +56,16 @@ async fn a_year_later_all_of_it_works_with_keys_and_a_node_down_and_outlasts_a_r
     let root = keys::root(program!(), cluster.dir()).await?;
     let shop = Operator(&cluster, &root);
     let key = async |role: &str| anyhow::Ok(shop.enter(&format!("key create {role} --role {role}")).await?.stdout.trim().to_owned());
-    let (merchant, backup) = (key("merchant").await?, key("backup").await?);
+    // The key of root ends after an hour.
+    let (operator, merchant, backup) = (key("operator").await?, key("merchant").await?, key("backup").await?);
     shop.run_all(&["access keys", "sale create tour", "sku create adult --sale tour --stock 9", "sku create mug --stock 9"]).await?;
     shop.run_all(&["sku create cap --stock 0", &format!("line set cap --draw-at {}", tomorrow()?), "line join cap --buyer ann"]).await?;
     let (anns, bobs) = (buy(&shop, "mug:3 --buyer ann --reference WEB-1").await?, buy(&shop, "adult:4 mug:2 --buyer bob").await?);
     shop.is_refused("buyer erase ann --apply", "buyer-active").await?;
     cluster.stop_all().await?;
 
-    start_a_year_later(&mut cluster, &[1, 2], &root).await?;
-    let (shop, merchant) = (Operator(&cluster, &root), Operator(&cluster, &merchant));
+    start_a_year_later(&mut cluster, &[1, 2], &operator, 0).await?;
+    let (shop, merchant) = (Operator(&cluster, &operator), Operator(&cluster, &merchant));
     a_part_of_an_old_order_returns_once(&merchant, &bobs).await?;
     a_retired_sale_frees_its_names_and_its_orders_return_to_nobody(&merchant, &bobs).await?;
     merchant.is_refused("buyer erase ann --apply", "forbidden").await?;
@@ -82,8 +83,8 @@ async fn a_year_later_all_of_it_works_with_keys_and_a_node_down_and_outlasts_a_r
     cluster.kill_all().await?;
     cluster.ids().into_iter().try_for_each(|id| fs::remove_dir_all(cluster.data(id)))?;
     Operator(&cluster, "").run("restore saved --out .").await?;
-    start_a_year_later(&mut cluster, &[1, 2], &root).await?;
-    let shop = Operator(&cluster, &root);
+    start_a_year_later(&mut cluster, &[1, 2], &operator, 0).await?;
+    let shop = Operator(&cluster, &operator);
     let settings = shop.run("settings show").await?;
     ensure!(settings["max_skus"] == 7 && settings["cancel_window_ms"] == DAY_MS, "{settings}");
     for id in [&anns, &bobs, &anns, &bobs] {
@@ -150,7 +151,8 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     shop.is_refused("sale retire drop --apply", "--status held").await?;
     cluster.stop_all().await?;
 
-    start_a_year_later(&mut cluster, &[1], "").await?;
+    // The offer expires only now, and its key outlasts that.
+    start_a_year_later(&mut cluster, &[1], "", 1).await?;
     let shop = Operator(&cluster, "");
     shop.run_all(&["buyer erase ann --apply", "buy gig --buyer fay --confirm"]).await?;
     prints(&shop, "order cancel --sku gig", "3 orders to cancel, 0 to release, 1 refused.").await?;
