@@ -24,8 +24,10 @@ SETTINGS = """
 idempotency_ttl_ms = 60000
 idempotency_after_end_ms = 60000
 [raft]
-election_timeout_min_ms = 1000
-election_timeout_max_ms = 2000
+election_timeout_min_ms = 500
+election_timeout_max_ms = 1000
+[stock]
+resend_after_ms = 1000
 """
 GONE, KEPT = (f"{kind}{secrets.token_hex(8)}" for kind in ("gone", "kept"))
 LEAVERS = [f"{GONE}-{number}@example.com" for number in range(6)]
