@@ -14,6 +14,8 @@ ORDERS: dict[str, str] = {}
 
 
 def a_year_passes(stage: Stage) -> None:
+    # The key of root ends after an hour.
+    stage.operator_key = stage.run("key", "create", "ops", "--role", "operator")
     key_of(stage, "merchant")
     for sku in ("gig", "mug"):
         stage.run("sku", "create", sku, "--stock", 9, "--hold-ttl-ms", 0)
