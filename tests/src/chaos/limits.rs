@@ -227,8 +227,11 @@ pub const PLAIN_EVERY_ROUNDS: u64 = 5;
 /// How long a cluster that forgets keeps keys and orders: the least that a node accepts for keys.
 pub const REMEMBERED_MS: u64 = 60_000;
 
-/// From its confirmation until such a cluster has forgotten an order.
-pub const FORGOTTEN_AFTER_MS: u64 = REMEMBERED_MS + 2_000;
+/// It forgets them when this period of cluster time ends.
+pub const FORGETS_EVERY_MS: u64 = 60_000;
+
+/// From then until it has swept them all.
+pub const SWEPT_WITHIN_MS: u64 = 2_000;
 
 /// How long a key is repeated there. Cluster time may run fast.
 pub const KEY_USED_FOR: Duration = Duration::from_secs(25);
@@ -254,8 +257,8 @@ pub const SEASON_BUYERS: u32 = 4;
 /// How long it is open.
 pub const SEASON_MS: u64 = 2_000;
 
-/// Pause between two buyers that are erased, in milliseconds.
-pub const BETWEEN_GUESTS_MS: Range<u64> = 500..4_000;
+/// Pause between two buyers that are erased, in milliseconds. A node cleans its log only in a pause of three seconds.
+pub const BETWEEN_GUESTS_MS: Range<u64> = 500..6_000;
 
 /// From the start of a scrub's copy until it is killed, in milliseconds.
 pub const SCRUB_STRUCK_AFTER_MS: Range<u64> = 0..150;

@@ -67,10 +67,11 @@ impl Nemesis {
         Nemesis { ends_early: false, often, drawn, kinds, deck, postponed: None, random, faults: 0, made: Vec::new() }
     }
 
-    /// Begins with these kinds, and among them with those that need this round's proxies or cables.
+    /// Begins with these kinds, and among them with those that need this round's proxies or cables. A scrub is drawn before all, because
+    /// it waits for an erasure and would otherwise often miss the round.
     pub fn prefer(&mut self, first: &[FaultKind]) {
-        let needs_this_round = |kind: FaultKind| faults::needs_proxies(kind) || matches!(kind, FaultKind::F27 | FaultKind::F40);
-        self.deck.sort_by_key(|kind| first.contains(kind).then(|| needs_this_round(*kind)));
+        let needs_this_round = |kind: FaultKind| faults::needs_proxies(kind) || kind == FaultKind::F27;
+        self.deck.sort_by_key(|kind| (*kind == FaultKind::F40, first.contains(kind).then(|| needs_this_round(*kind))));
     }
 
     /// The faults since the last call.
@@ -249,8 +250,8 @@ mod tests {
         for seed in 0..20 {
             let mut nemesis = Nemesis::new(Plan::of(FaultKind::ALL, 2).unwrap().faults(), seed, 2);
             nemesis.prefer(&[FaultKind::F5, FaultKind::F27]);
-            let draws: Vec<_> = std::iter::from_fn(|| nemesis.draw()).filter(|kind| !faults::is_often(*kind)).take(2).collect();
-            assert_eq!(draws, [FaultKind::F27, FaultKind::F5]);
+            let draws: Vec<_> = std::iter::from_fn(|| nemesis.draw()).filter(|kind| !faults::is_often(*kind)).take(3).collect();
+            assert_eq!(draws, [FaultKind::F40, FaultKind::F27, FaultKind::F5]);
         }
     }
 

@@ -11,10 +11,10 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::backups::Operator;
-use super::{Routines, admin, api, lines};
+use super::{Routines, admin, api, forgotten_ms, lines};
 use crate::chaos::buyer::{Bought, Buyer, Question};
 use crate::chaos::fault::Made;
-use crate::chaos::limits::{BETWEEN_GUESTS_MS, FORGOTTEN_AFTER_MS, KEY_USED_FOR};
+use crate::chaos::limits::{BETWEEN_GUESTS_MS, KEY_USED_FOR};
 use crate::chaos::shop::{Ware, ware};
 use crate::chaos::traces::{self, PREFIX};
 use crate::http::{self, Answer, Call, Connection};
@@ -50,12 +50,12 @@ pub(super) async fn erase(routines: &Routines) -> Result<Vec<Guest>> {
         let name = traces::name(waiting.len() + erased.len());
         let guest = Guest::come(routines, &mut buyer, name.clone()).await.context(name)?;
         let now_ms = routines.now_ms().await?;
-        waiting.push_back((now_ms + FORGOTTEN_AFTER_MS, guest));
-        let Some((_, guest)) = waiting.pop_front_if(|(forgotten_ms, _)| *forgotten_ms <= now_ms) else { continue };
+        waiting.push_back((forgotten_ms(now_ms), guest));
+        let Some((_, guest)) = waiting.pop_front_if(|(due_ms, _)| *due_ms <= now_ms) else { continue };
         if guest.go(routines, &mut buyer).await.context(guest.name.clone())? {
             erased.push(guest);
         } else {
-            waiting.push_back((now_ms + FORGOTTEN_AFTER_MS, guest));
+            waiting.push_back((forgotten_ms(now_ms), guest));
         }
     }
     Ok(erased)

@@ -32,7 +32,7 @@ use tokio::time::{Instant, sleep};
 use super::authority::Authority;
 use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
-use super::limits::INSISTED_FOR;
+use super::limits::{FORGETS_EVERY_MS, INSISTED_FOR, REMEMBERED_MS, SWEPT_WITHIN_MS};
 use super::plan::Plan;
 use super::recorder::Recorder;
 use super::shop::Ware;
@@ -189,6 +189,11 @@ pub fn is_of_a_routine(event: &Event) -> bool {
 pub fn placed_by_routines(events: &[Event], node: u64) -> u64 {
     events.iter().filter(|event| matches!(&event.change, Change::OrderHeld { order } if order.node == node && is_payment(order))).count()
         as u64
+}
+
+/// The cluster time by which an order is forgotten that was confirmed by `now_ms`.
+fn forgotten_ms(now_ms: u64) -> u64 {
+    (now_ms + REMEMBERED_MS + 1).next_multiple_of(FORGETS_EVERY_MS) + SWEPT_WITHIN_MS
 }
 
 fn is_payment(order: &Order) -> bool {

@@ -8,10 +8,10 @@ use holdfast_client::oracle::{Asked, Deed, Heard, Line, Step};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-use super::{Routines, api};
+use super::{Routines, api, forgotten_ms};
 use crate::chaos::buyer::{Bought, Buyer};
 use crate::chaos::fault::Made;
-use crate::chaos::limits::{BETWEEN_OLD_ORDERS_MS, FORGOTTEN_AFTER_MS, INSISTED_FOR, KEY_USED_FOR};
+use crate::chaos::limits::{BETWEEN_OLD_ORDERS_MS, INSISTED_FOR, KEY_USED_FOR};
 use crate::chaos::recorder::Attempted;
 use crate::chaos::shop::{Ware, ware};
 use crate::http::{Answer, Call, Connection};
@@ -32,8 +32,8 @@ pub(super) async fn cancel(routines: &Routines) -> Result<Vec<Made>> {
         let wish = buyer.wish(None, &[(OLD.sku, UNITS)], true);
         let bought = buyer.place(&wish).await;
         let now_ms = routines.now_ms().await?;
-        sold.extend(bought.map(|order| (now_ms + FORGOTTEN_AFTER_MS, order)));
-        if let Some((_, order)) = sold.pop_front_if(|(forgotten_ms, _)| *forgotten_ms <= now_ms) {
+        sold.extend(bought.map(|order| (forgotten_ms(now_ms), order)));
+        if let Some((_, order)) = sold.pop_front_if(|(due_ms, _)| *due_ms <= now_ms) {
             made.push(race(routines, &mut buyer, &order, made.len()).await.context(order.id)?);
         }
     }
