@@ -146,28 +146,15 @@ fn stock(config: &Config) -> Checked {
     at_least("stock.reconcile_every_ms", stock.reconcile_every_ms.0, 1)?;
     at_least("stock.report_every_ms", stock.report_every_ms.0, 1)?;
     above("stock.reclaim_after_ms", stock.reclaim_after_ms.0, "stock.report_every_ms", stock.report_every_ms.0)?;
-    at_least("stock.fresh_for_ms", stock.fresh_for_ms.0, 1)?;
-    let (below, above_units) = (stock.pooled_below_per_node, stock.sliced_above_per_node);
-    above("stock.sliced_above_per_node", above_units, "stock.pooled_below_per_node", below)?;
-    at_least("stock.max_skus", stock.max_skus.into(), 1)?;
-    within("stock.max_stock", stock.max_stock, 1, 1_000_000_000_000)
+    at_least("stock.fresh_for_ms", stock.fresh_for_ms.0, 1)
 }
 
 fn orders(config: &Config) -> Checked {
     let orders = &config.orders;
     within("orders.request_ttl_ms", orders.request_ttl_ms.0, 10, 60_000)?;
     at_least("orders.max_waiting", orders.max_waiting.into(), 1)?;
-    at_least("orders.max_hold_ttl_ms", orders.max_hold_ttl_ms.0, 1)?;
-    not_above("orders.default_hold_ttl_ms", orders.default_hold_ttl_ms.0, "orders.max_hold_ttl_ms", orders.max_hold_ttl_ms.0)?;
-    at_least("orders.idempotency_ttl_ms", orders.idempotency_ttl_ms.0, 60_000)?;
-    at_least("orders.max_orders", orders.max_orders, 1)?;
-    within("orders.max_orders_per_buyer", orders.max_orders_per_buyer.into(), 1, orders.max_orders)?;
-    within("orders.max_line_units", orders.max_line_units.into(), 1, 1_000)?;
-    within("orders.max_lines", orders.max_lines.into(), 1, 16)?;
-    within("orders.max_batch_requests", orders.max_batch_requests.into(), 1, 8_192)?;
-    within("orders.max_entry_bytes", orders.max_entry_bytes.into(), 64 << 10, 4 << 20)?;
-    at_least("orders.sweep_per_entry", orders.sweep_per_entry.into(), 1)?;
-    at_least("orders.state_hash_every", orders.state_hash_every, 1)
+    // Also those of [stock]. The state judges a change of them by the same bounds.
+    config.params().check().map_err(|flaw| Flaw::new(flaw.key(), flaw.to_string()))
 }
 
 fn http(config: &Config) -> Checked {
