@@ -22,6 +22,11 @@ impl Inventory {
         Ok(sku)
     }
 
+    /// The last SKU that was retired with this name. The keys of its orders may still be remembered.
+    pub fn retired_sku_id(&self, name: &str) -> Option<SkuId> {
+        self.skus.retired_id(name)
+    }
+
     /// The retired SKUs, by number.
     pub fn retired_skus(&self) -> impl Iterator<Item = &Sku> {
         self.skus.records().filter(|sku| sku.retired)

@@ -31,12 +31,14 @@ pub(in crate::state) struct SkuTable {
     chunks: Vec<Arc<Vec<Sku>>>,
     /// Of the SKUs that are not removed.
     names: GradualMap<NameHash, SkuId>,
+    /// The last retired SKU of each name.
+    retired: GradualMap<NameHash, SkuId>,
     secret: Secret,
 }
 
 impl SkuTable {
     pub(in crate::state) fn new(secret: Secret) -> Self {
-        Self { chunks: Vec::new(), names: GradualMap::new(secret), secret }
+        Self { chunks: Vec::new(), names: GradualMap::new(secret), retired: GradualMap::new(secret), secret }
     }
 
     pub(in crate::state) fn len(&self) -> usize {
@@ -45,6 +47,10 @@ impl SkuTable {
 
     pub(in crate::state) fn id(&self, name: &str) -> Option<SkuId> {
         self.names.get(self.name_hash(name)).copied()
+    }
+
+    pub(in crate::state) fn retired_id(&self, name: &str) -> Option<SkuId> {
+        self.retired.get(self.name_hash(name)).copied()
     }
 
     pub(in crate::state) fn get(&self, id: SkuId) -> Option<&Sku> {
@@ -66,7 +72,11 @@ impl SkuTable {
 
     /// Marks a removed SKU of a snapshot as retired; false if there is no such SKU.
     pub(in crate::state) fn mark_retired(&mut self, id: SkuId) -> bool {
-        self.record_mut(id).filter(|sku| sku.removed && !sku.retired).map(|sku| sku.retired = true).is_some()
+        let Some(sku) = self.record_mut(id).filter(|sku| sku.removed && !sku.retired) else { return false };
+        sku.retired = true;
+        let name = Arc::clone(&sku.name);
+        self.retired.insert(self.name_hash(name.as_str()), id);
+        true
     }
 
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = &Sku> {
@@ -109,8 +119,12 @@ impl SkuTable {
     pub(in crate::state) fn remove(&mut self, id: SkuId) {
         let Some(sku) = self.get_mut(id) else { return };
         sku.removed = true;
-        let name = Arc::clone(&sku.name);
-        self.names.remove(self.name_hash(name.as_str()));
+        let (name, is_retired) = (Arc::clone(&sku.name), sku.retired);
+        let name = self.name_hash(name.as_str());
+        self.names.remove(name);
+        if is_retired {
+            self.retired.insert(name, id);
+        }
     }
 
     pub(in crate::state) fn chunk(&self, at: usize) -> Option<&Arc<Vec<Sku>>> {

@@ -44,6 +44,11 @@ impl SkuNames {
         inventory().sku_id(&normal(name).ok()?)
     }
 
+    /// Like [`id`](Self::id), but also finds a retired SKU. The Desk refuses an order of it, unless that repeats one that stands.
+    pub(crate) fn ordered<'a>(&self, name: &str, inventory: impl Fn() -> RwLockReadGuard<'a, Inventory>) -> Option<SkuId> {
+        self.id(name, &inventory).or_else(|| inventory().retired_sku_id(&normal(name).ok()?))
+    }
+
     /// Locks the cache after adding the SKUs of `lines` to it.
     pub(crate) fn covering<'a>(&self, lines: &[Line], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
         self.with(lines, false, inventory)

@@ -73,7 +73,7 @@ fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(
     let (mut skus, mut kept) = (Vec::new(), 0);
     for (place, piece) in pieces.into_iter().enumerate() {
         skus.clear();
-        let find = |name: &str| app.names.id(name, || app.port.inventory()).inspect(|sku| skus.push(*sku));
+        let find = |name: &str| app.names.ordered(name, || app.port.inventory()).inspect(|sku| skus.push(*sku));
         match batch_pieces::check(place, piece, bounds, find) {
             Ok(order) => drafts.push(draft(app, bytes, order, apply_before)),
             Err(reply) if kept >= MAX_KEPT_REFUSALS && piece.len() <= MAX_POSTPONED_BYTES => {

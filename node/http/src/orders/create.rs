@@ -94,7 +94,7 @@ pub(crate) struct Content {
 /// Parses and checks a request's body. Has no side effects.
 pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
     let order: ReceivedOrder<'_> = json::parse(body)?;
-    let find = |name: &str| app.names.id(name, || app.port.inventory());
+    let find = |name: &str| app.names.ordered(name, || app.port.inventory());
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
     let mut terms = Terms::of("", &order)?;
     terms.entitlement.settle(app, app.presale_of_token(), &mut terms.options);

@@ -29,7 +29,7 @@ impl Purchase {
         let hashes = &caller.seal()?.hashes;
         let is_first = |terms: &Terms| terms.fingerprint(hashes, buyer, accepted) == owned.fingerprint;
         let is_same = is_first(&self.terms) || self.spelled_otherwise(caller, &found).iter().any(is_first);
-        Ok((is_same && sorted(lines) == sorted(accepted)).then_some(found))
+        Ok((is_same && by_name(caller, lines) == by_name(caller, accepted)).then_some(found))
     }
 
     /// The same terms with and without their hold time, if that is what the order got and what it would get without saying so.
@@ -41,8 +41,10 @@ impl Purchase {
     }
 }
 
-fn sorted(lines: &[Line]) -> Vec<Line> {
-    let mut lines = lines.to_vec();
+/// Sorted, and by name: the order's SKU may be retired by now, and a new one have its name.
+fn by_name<P: Port>(app: &App<P>, lines: &[Line]) -> Vec<(String, u32)> {
+    let names = app.names.covering(lines, || app.port.inventory());
+    let mut lines: Vec<_> = lines.iter().map(|line| (names.name(line.sku).to_owned(), line.units)).collect();
     lines.sort_unstable();
     lines
 }

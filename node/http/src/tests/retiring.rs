@@ -85,3 +85,23 @@ async fn a_sale_goes_after_its_skus_and_adds_up_meanwhile() {
     assert_eq!(rows(&shop.get("/v1/orders?sku=tour").await.body["orders"], "buyer"), value!([["bob"], ["ann"]]));
     assert_eq!(shop.get("/v1/overview/skus?sale=tour").await.status, 200);
 }
+
+#[tokio::test]
+async fn a_repeated_order_gets_its_order_after_its_sku_is_retired_or_replaced() {
+    let shop = Shop::selling(9);
+    let first = bought(&shop, "ann", "tee", 2).await;
+    let batch =
+        value!({ "orders": [{ "idempotency_key": "tee", "buyer": "ann", "lines": [{ "sku": "tee", "quantity": 2 }], "confirm": true }] });
+    for _ in 0..2 {
+        close(&shop, "tee").await;
+        assert_eq!(retire(&shop, "tee", "").await.status, 200);
+        // This also takes the name out of the node's cache.
+        assert_eq!(shop.buy("k", &one("bob")).await.problem(), "unknown-sku");
+        assert_eq!(bought(&shop, "ann", "tee", 2).await, first);
+        let repeated = shop.api(json("POST", "/v1/orders/batch", &[], &batch.to_string())).await;
+        assert_eq!(repeated.body["results"][0]["order"]["id"], first, "{repeated:?}");
+        assert_eq!(shop.admin(create(&value!({ "sku": "tee", "stock": 5 }))).await.status, 201);
+        assert_eq!(bought(&shop, "ann", "tee", 2).await, first);
+        assert_eq!(shop.buy("tee", &one("ann")).await.problem(), "idempotency-key-reused");
+    }
+}
