@@ -1,20 +1,30 @@
-//! Adding and removing stock. The answer is the [`Sku`](crate::Sku).
+//! Adding and removing stock, and blocking seats. The answer is the [`SkuInfo`](crate::SkuInfo).
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{ObjectBuilder, OneOfBuilder, Schema, Type};
 
-use crate::limits::MAX_STOCK;
-use crate::whole;
+use crate::limits::{MAX_BLOCK_SEATS, MAX_STOCK};
+use crate::{names, whole};
 
-/// Body of `POST /v1/skus/{sku}/adjustments`. The call requires an `Idempotency-Key`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+/// Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `block` and `unblock`. The call requires an `Idempotency-Key`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct AdjustStock {
-    /// Units to add; negative to remove units. Never 0. Either all of them are applied or none.
-    #[serde(deserialize_with = "whole::number")]
+#[schema(as = AdjustStock)]
+#[non_exhaustive]
+pub struct NewAdjustment {
+    /// Units to add; negative to remove units. Never 0. Either all of them are applied or none. Not for a SKU with a plan.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(schema_with = delta)]
-    pub delta: i64,
+    pub delta: Option<i64>,
+    /// The full names of seats to take off sale, all or none. Each must be free on all legs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "seats")]
+    #[schema(min_items = 1, max_items = 1000)]
+    pub block: Vec<String>,
+    /// The full names of blocked seats to put on sale again, all or none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "seats")]
+    #[schema(min_items = 1, max_items = 1000)]
+    pub unblock: Vec<String>,
     /// Why the stock changes: 1–200 characters, and not only blanks.
     #[schema(max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]*[^\x00-\x20\x7f-\xa0][^\x00-\x1f\x7f-\x9f]*$")]
     pub reason: String,
@@ -24,8 +34,24 @@ pub struct AdjustStock {
     pub reference: Option<String>,
 }
 
+impl NewAdjustment {
+    /// Takes these seats off sale.
+    pub fn block(seats: Vec<String>, reason: impl Into<String>) -> Self {
+        Self { block: seats, reason: reason.into(), ..Self::default() }
+    }
+
+    /// Puts these blocked seats on sale again.
+    pub fn unblock(seats: Vec<String>, reason: impl Into<String>) -> Self {
+        Self { unblock: seats, reason: reason.into(), ..Self::default() }
+    }
+}
+
+fn seats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    names::deserialize(deserializer, MAX_BLOCK_SEATS)
+}
+
 /// Every whole number of units within the bound except 0.
-fn delta() -> Schema {
+pub(crate) fn delta() -> Schema {
     let most = i64::try_from(MAX_STOCK).unwrap_or(i64::MAX);
     let range = |from: i64, to: i64| ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(from)).maximum(Some(to));
     OneOfBuilder::new().item(range(-most, -1)).item(range(1, most)).build().into()

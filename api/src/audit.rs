@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::SkuKind;
 use crate::order::is_false;
+use crate::{Seating, SkuKind};
 
 /// Answer to `GET /v1/skus/{sku}/audit`. It is linearizable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -35,9 +35,12 @@ pub struct AuditInfo {
     /// The sale directly above it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sale: Option<String>,
-    /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
+    /// Whether its stock is "no limit", which only a train, a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
+    /// Its seats, if it has a plan itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seating: Option<Seating>,
     /// Of a sale: every SKU under it, in order of creation, and then the retired ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skus: Vec<SkuUnits>,
@@ -54,7 +57,7 @@ pub struct SkuUnits {
     pub kind: SkuKind,
     /// The sale directly above it.
     pub sale: String,
-    /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
+    /// Whether its stock is "no limit", which only a train, a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
     /// All units ever added, minus those removed.

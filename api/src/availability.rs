@@ -4,16 +4,23 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{PresaleAvailability, SaleState, SkuKind, Time};
+use crate::{PresaleAvailability, SaleState, Seating, SkuKind, Time};
 
 /// Query of `GET /v1/skus/{sku}/availability`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub struct AvailabilityQuery {
+#[non_exhaustive]
+pub struct JourneyQuery {
     /// How fresh the answer must be. Default: `local`.
     #[serde(default)]
     pub consistency: Consistency,
+    /// For a train, the stop where the journey begins. Default: the first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// For a train, the stop where the journey ends. Default: the last.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<String>,
 }
 
 /// How fresh an answer must be.
@@ -87,6 +94,15 @@ pub struct AvailabilityInfo {
     /// Earlier openings for entitled buyers. `state` is `not_open` while one of them runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presales: Vec<PresaleAvailability>,
+    /// Its seats, if it or a sale above it has a plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seating: Option<Seating>,
+    /// Of a train: the stop where the journey begins that the numbers are about.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// Of a train: the stop where that journey ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<String>,
     /// Of a sale: every SKU under it, in order of creation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skus: Vec<SkuAvailability>,
@@ -136,13 +152,16 @@ pub struct SkuAvailability {
     /// How long an order is held, in milliseconds. Absent for a sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_ttl_ms: Option<u64>,
+    /// Its seats, if it or a sale above it has a plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seating: Option<Seating>,
 }
 
 impl From<AvailabilityInfo> for SkuAvailability {
     /// The entry of a SKU in the availability of a sale above it.
     fn from(whole: AvailabilityInfo) -> Self {
         let AvailabilityInfo { sku, kind, sale, title, available, unlimited, held, sold_out, is_final, state, .. } = whole;
-        let AvailabilityInfo { opens_at, closes_at, stopped, per_buyer_limit, hold_ttl_ms, .. } = whole;
+        let AvailabilityInfo { opens_at, closes_at, stopped, per_buyer_limit, hold_ttl_ms, seating, .. } = whole;
         Self {
             sku,
             kind,
@@ -159,6 +178,7 @@ impl From<AvailabilityInfo> for SkuAvailability {
             stopped,
             per_buyer_limit,
             hold_ttl_ms,
+            seating,
         }
     }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::{is_false, metadata};
-use crate::{CreateLine, Metadata, Order, Problem, whole};
+use crate::{Metadata, NewLine, OrderInfo, Problem, whole};
 
 /// Body of `POST /v1/orders/batch`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -44,7 +44,7 @@ pub struct NewKeyedOrder<'a> {
     /// 1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units.
     #[serde(borrow)]
     #[schema(min_items = 1, max_items = 16)]
-    pub lines: Vec<CreateLine<'a>>,
+    pub lines: Vec<NewLine<'a>>,
     /// Confirm the order immediately instead of holding the units.
     #[serde(default, skip_serializing_if = "is_false")]
     pub confirm: bool,
@@ -69,18 +69,21 @@ pub struct NewKeyedOrder<'a> {
 
 /// Answer to a batch. The status is 200 even if every order was refused.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct BatchAnswer {
+#[schema(as = BatchAnswer)]
+#[non_exhaustive]
+pub struct BatchResults {
     /// One result for each order, in the order of the request.
-    pub results: Vec<BatchResult>,
+    pub results: Vec<OrderResult>,
 }
 
 /// Result of one order of a batch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum BatchResult {
+#[schema(as = BatchResult)]
+#[allow(clippy::large_enum_variant, reason = "most results are orders")]
+pub enum OrderResult {
     /// The order was accepted, by this request or by an earlier one with the same key.
-    #[schema(value_type = crate::OrderInfo)]
-    Order(Order),
+    Order(OrderInfo),
     /// The order was refused, or its outcome is unknown.
     Problem(Box<Problem>),
 }
@@ -88,7 +91,7 @@ pub enum BatchResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{BatchResult, ProblemType, limits};
+    use crate::{BatchAnswer, BatchResult, ProblemType, limits};
 
     #[test]
     fn each_result_says_which_it_is() {
@@ -101,7 +104,7 @@ mod tests {
     #[test]
     fn an_order_with_names_and_a_key_of_64_bytes_is_not_longer_than_its_bound() {
         let name = |of: &str| Cow::<'static, str>::Owned(of.repeat(limits::MAX_NAME_BYTES));
-        let line = CreateLine { sku: name("x"), quantity: limits::MAX_QUANTITY };
+        let line = NewLine::new(name("x"), limits::MAX_QUANTITY);
         let lines = vec![line; limits::MAX_LINES];
         let order = NewKeyedOrder {
             idempotency_key: name("\\"),

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{Line, OrderInfo, OrderStatus, SaleState, Time, whole};
+use crate::{LineInfo, OrderInfo, OrderStatus, SaleState, Time, whole};
 
 /// Query of `GET /v1/events`. The api listener requires `buyer`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -94,14 +94,14 @@ pub enum FeedChange {
         /// The order after the event.
         order: OrderInfo,
         /// The units that were returned.
-        returned: Vec<Line>,
+        returned: Vec<LineInfo>,
     },
-    /// Stock was added or removed.
+    /// Stock was added or removed, or seats were blocked or unblocked.
     #[non_exhaustive]
     StockAdjusted {
         /// The SKU's name.
         sku: String,
-        /// Units added; negative if units were removed.
+        /// Units added; negative if units were removed. 0 for the seats of a train, whose stock has no limit.
         delta: i64,
         /// Stock after the adjustment.
         stock: u64,
@@ -110,6 +110,12 @@ pub enum FeedChange {
         /// The operator's own reference.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reference: Option<String>,
+        /// The seats that were blocked.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        blocked: Vec<String>,
+        /// The seats that were unblocked.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        unblocked: Vec<String>,
     },
     /// The SKU has no units left to sell.
     #[non_exhaustive]
@@ -205,7 +211,7 @@ impl FeedChange {
     }
 
     /// See [`OrderReduced`](Self::OrderReduced).
-    pub fn order_reduced(order: OrderInfo, returned: Vec<Line>) -> Self {
+    pub fn order_reduced(order: OrderInfo, returned: Vec<LineInfo>) -> Self {
         Self::OrderReduced { order, returned }
     }
 
@@ -216,7 +222,16 @@ impl FeedChange {
 
     /// See [`StockAdjusted`](Self::StockAdjusted).
     pub fn stock_adjusted(sku: String, delta: i64, stock: u64, reason: String, reference: Option<String>) -> Self {
-        Self::StockAdjusted { sku, delta, stock, reason, reference }
+        Self::StockAdjusted { sku, delta, stock, reason, reference, blocked: Vec::new(), unblocked: Vec::new() }
+    }
+
+    /// A [`StockAdjusted`](Self::StockAdjusted) that blocked or unblocked these seats. Other events stay as they are.
+    #[must_use]
+    pub fn with_seats(mut self, seats: Vec<String>, are_blocked: bool) -> Self {
+        if let Self::StockAdjusted { blocked, unblocked, .. } = &mut self {
+            *(if are_blocked { blocked } else { unblocked }) = seats;
+        }
+        self
     }
 
     /// See [`SoldOut`](Self::SoldOut).

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::{is_false, metadata};
-use crate::{ChangeEvent, Event, EventId, FeedChange, Line, Metadata, OrderInfo, OrderStatus, Time};
+use crate::{ChangeEvent, Event, EventId, FeedChange, LineInfo, Metadata, OrderInfo, OrderStatus, Time};
 
 /// Log entries whose events are missing: orders, changes of their status, and acts of operators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -38,7 +38,7 @@ pub struct UnknownOrder {
     /// The shop's identifier of the buyer.
     pub buyer: String,
     /// The last lines that are known.
-    pub lines: Vec<Line>,
+    pub lines: Vec<LineInfo>,
     /// Cluster time at which the order was accepted.
     pub created_at: Time,
     /// The shop's own number of the order.

@@ -16,10 +16,11 @@
 //! | `problem_type`, `problem_kind`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability`, `retirement` | stock |
 //! | `sale` | sales over several SKUs, and presales |
-//! | `order`, `batch`, `order_list`, `order_history`, `event` | orders |
+//! | `plan`, `seat_map` | seating plans, and which of their seats are free |
+//! | `order`, `order_line`, `batch`, `order_list`, `order_history`, `event` | orders |
 //! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
-//! | `time`, `idempotency_key`, `whole` | text formats of times, of the key header and of whole numbers |
+//! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `node_facts` | the replicated settings; what each node reports of its set-up |
@@ -61,15 +62,18 @@ pub mod limits;
 mod line;
 mod line_record;
 mod members;
+mod names;
 mod node_facts;
 mod order;
 mod order_history;
 mod order_limits;
+mod order_line;
 mod order_list;
 mod overview;
 pub mod paths;
 mod place;
 mod place_list;
+mod plan;
 mod problem;
 mod problem_kind;
 mod problem_reference;
@@ -77,6 +81,7 @@ mod problem_type;
 mod retirement;
 mod role;
 mod sale;
+mod seat_map;
 mod settings;
 mod sku;
 mod sku_table;
@@ -108,10 +113,12 @@ pub use node_facts::*;
 pub use order::*;
 pub use order_history::*;
 pub use order_limits::*;
+pub use order_line::*;
 pub use order_list::*;
 pub use overview::*;
 pub use place::*;
 pub use place_list::*;
+pub use plan::*;
 pub use problem::*;
 pub use problem_kind::*;
 pub use problem_reference::*;
@@ -119,6 +126,7 @@ pub use problem_type::*;
 pub use retirement::*;
 pub use role::*;
 pub use sale::*;
+pub use seat_map::*;
 pub use settings::*;
 pub use sku::*;
 pub use sku_table::*;

@@ -32,6 +32,18 @@ pub const MAX_LINE_SKUS: usize = 64;
 pub const MAX_PRESALES: usize = 8;
 /// Longest name of a presale, in bytes; the shortest is 1.
 pub const MAX_PRESALE_NAME_BYTES: usize = 64;
+/// Most seats of one party: the lines of an order that share a map.
+pub const MAX_PARTY_SEATS: usize = 16;
+/// Most seats of one row of a plan; the fewest is 1.
+pub const MAX_ROW_SEATS: usize = 64;
+/// Most seats of one plan.
+pub const MAX_PLAN_SEATS: usize = 65_536;
+/// Longest body with a plan, in bytes.
+pub const MAX_PLAN_BYTES: usize = 4 << 20;
+/// Most stops of a train; the fewest is 2.
+pub const MAX_STOPS: usize = 65;
+/// Most seats that one adjustment blocks or unblocks.
+pub const MAX_BLOCK_SEATS: usize = 1_000;
 /// Longest wait of one read of a place, in milliseconds.
 pub const MAX_WAIT_MS: u64 = 30_000;
 /// Longest beacon of a draw, and longest number, in bytes.

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 pub use self::metadata::parse_metadata;
 pub use crate::whole::optional_whole;
-use crate::{NewKeyedOrder, Time, whole};
+use crate::{LineInfo, NewKeyedOrder, NewLine, ReturnLine, Time, whole};
 
 /// What a shop notes on an order: the fields of a JSON object.
 pub type Metadata = serde_json::Map<String, serde_json::Value>;
@@ -28,7 +28,7 @@ pub struct NewOrder<'a> {
     /// 1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units.
     #[serde(borrow)]
     #[schema(min_items = 1, max_items = 16)]
-    pub lines: Vec<CreateLine<'a>>,
+    pub lines: Vec<NewLine<'a>>,
     /// Confirm the order immediately instead of holding the units.
     #[serde(default, skip_serializing_if = "is_false")]
     pub confirm: bool,
@@ -53,7 +53,7 @@ pub struct NewOrder<'a> {
 
 impl<'a> NewOrder<'a> {
     /// An order that holds these units.
-    pub fn new(buyer: impl Into<Cow<'a, str>>, lines: Vec<CreateLine<'a>>) -> Self {
+    pub fn new(buyer: impl Into<Cow<'a, str>>, lines: Vec<NewLine<'a>>) -> Self {
         Self { buyer: buyer.into(), lines, confirm: false, hold_ttl_ms: None, reference: None, metadata: None, presale: None }
     }
 
@@ -62,20 +62,6 @@ impl<'a> NewOrder<'a> {
         let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale } = self;
         NewKeyedOrder { idempotency_key: key.into(), buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale }
     }
-}
-
-/// One line of a new order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CreateLine<'a> {
-    /// The SKU's name.
-    #[serde(borrow)]
-    #[schema(value_type = String, example = "tee-m", max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
-    pub sku: Cow<'a, str>,
-    /// Number of units: 1–1,000.
-    #[serde(deserialize_with = "whole::number")]
-    #[schema(minimum = 1, maximum = 1000)]
-    pub quantity: u32,
 }
 
 /// Body of `POST /v1/orders/{id}/confirm`, which may also have none.
@@ -99,11 +85,13 @@ impl ConfirmOrder {
 /// Body of `POST /v1/orders/{id}/release`, which may also have none. With lines it requires an `Idempotency-Key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ReturnUnits<'a> {
+#[schema(as = ReturnUnits)]
+#[non_exhaustive]
+pub struct ReleaseOrder<'a> {
     /// The units to return; the order goes on with the rest. Default: all of them.
     #[serde(borrow, default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
-    #[schema(value_type = Vec<CreateLine<'a>>, min_items = 1, max_items = 16)]
-    pub lines: Option<Vec<CreateLine<'a>>>,
+    #[schema(value_type = Vec<ReturnLine<'a>>, min_items = 1, max_items = 16)]
+    pub lines: Option<Vec<ReturnLine<'a>>>,
 }
 
 /// Body of `POST /v1/orders/{id}/cancel`, which may also have none. With lines it requires an `Idempotency-Key`.
@@ -113,38 +101,36 @@ pub struct ReturnUnits<'a> {
 pub struct CancelOrder<'a> {
     /// The units to return; the order goes on with the rest. Default: all of them.
     #[serde(borrow, default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
-    #[schema(value_type = Vec<CreateLine<'a>>, min_items = 1, max_items = 16)]
-    pub lines: Option<Vec<CreateLine<'a>>>,
+    #[schema(value_type = Vec<ReturnLine<'a>>, min_items = 1, max_items = 16)]
+    pub lines: Option<Vec<ReturnLine<'a>>>,
     /// Also cancel an order that was confirmed before the cluster's `cancel_window_ms`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_age: bool,
 }
 
+impl<'a> ReleaseOrder<'a> {
+    /// A release of these units, or of all.
+    pub fn new(lines: Option<Vec<ReturnLine<'a>>>) -> Self {
+        Self { lines }
+    }
+}
+
 impl<'a> CancelOrder<'a> {
     /// A cancel of these units, or of all, however old the order is.
-    pub fn any_age(lines: Option<Vec<CreateLine<'a>>>) -> Self {
+    pub fn any_age(lines: Option<Vec<ReturnLine<'a>>>) -> Self {
         Self { lines, any_age: true }
     }
 }
 
-impl<'a> From<ReturnUnits<'a>> for CancelOrder<'a> {
-    fn from(units: ReturnUnits<'a>) -> Self {
+impl<'a> From<ReleaseOrder<'a>> for CancelOrder<'a> {
+    fn from(units: ReleaseOrder<'a>) -> Self {
         Self { lines: units.lines, any_age: false }
     }
 }
 
 /// Reads a field that may be absent but not `null`: that would return the whole order.
-fn present<'de: 'a, 'a, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<CreateLine<'a>>>, D::Error> {
+pub(crate) fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<T>>, D::Error> {
     Vec::deserialize(deserializer).map(Some)
-}
-
-/// One line of an order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Line {
-    /// The SKU's name.
-    pub sku: String,
-    /// Number of units.
-    pub quantity: u32,
 }
 
 /// An order, as it was at log index `index`.
@@ -159,7 +145,7 @@ pub struct OrderInfo {
     /// The shop's identifier of the buyer. Empty if the buyer was erased.
     pub buyer: String,
     /// The lines in the order of the request, with every SKU once, and without units that were returned since.
-    pub lines: Vec<Line>,
+    pub lines: Vec<LineInfo>,
     /// Cluster time at which the order was accepted.
     pub created_at: Time,
     /// Cluster time at which the hold expires. Present only while the order is held.
@@ -190,7 +176,7 @@ pub struct OrderInfo {
 
 impl OrderInfo {
     /// An order without its optional fields.
-    pub fn new(id: String, status: OrderStatus, buyer: String, lines: Vec<Line>, created_at: Time, node: u64, index: u64) -> Self {
+    pub fn new(id: String, status: OrderStatus, buyer: String, lines: Vec<LineInfo>, created_at: Time, node: u64, index: u64) -> Self {
         let (expires_at, reference, metadata, payment) = (None, None, None, None);
         Self {
             id,
@@ -280,7 +266,7 @@ mod tests {
             id: "ord1".into(),
             status: OrderStatus::Held,
             buyer: "b".into(),
-            lines: vec![Line { sku: "tee-m".into(), quantity: 2 }],
+            lines: vec![LineInfo::new("tee-m", 2)],
             created_at: Time(0),
             expires_at: Some(Time(600_000)),
             node: 1,
@@ -302,11 +288,11 @@ mod tests {
 
     #[test]
     fn only_an_absent_list_returns_the_whole_order() {
-        assert_eq!(serde_json::from_str::<ReturnUnits<'_>>("{}").unwrap().lines, None);
-        let one: ReturnUnits<'_> = serde_json::from_str(r#"{"lines":[{"sku":"s","quantity":1.0}]}"#).unwrap();
+        assert_eq!(serde_json::from_str::<ReleaseOrder<'_>>("{}").unwrap().lines, None);
+        let one: ReleaseOrder<'_> = serde_json::from_str(r#"{"lines":[{"sku":"s","quantity":1.0}]}"#).unwrap();
         assert_eq!(one.lines.unwrap()[0].quantity, 1);
         for bad in [r#"{"lines":null}"#, r#"{"line":[]}"#, r#"{"lines":{}}"#] {
-            assert!(serde_json::from_str::<ReturnUnits<'_>>(bad).is_err(), "{bad}");
+            assert!(serde_json::from_str::<ReleaseOrder<'_>>(bad).is_err(), "{bad}");
         }
     }
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::is_false;
-use crate::{Line, Time};
+use crate::{LineInfo, Time};
 
 /// Answer to `GET /v1/orders/{id}/history`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -29,7 +29,7 @@ pub struct HistoryEvent {
     /// Log index.
     pub index: u64,
     /// The units that `order-reduced` returned. Otherwise those that the order had.
-    pub lines: Vec<Line>,
+    pub lines: Vec<LineInfo>,
     /// The payment that the order got by this event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
@@ -43,7 +43,7 @@ pub struct HistoryEvent {
 
 impl HistoryEvent {
     /// An event without its optional fields.
-    pub fn new(kind: String, at: Time, index: u64, lines: Vec<Line>) -> Self {
+    pub fn new(kind: String, at: Time, index: u64, lines: Vec<LineInfo>) -> Self {
         Self { kind, at, index, lines, payment: None, by: None, by_line: false }
     }
 }

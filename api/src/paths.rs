@@ -6,7 +6,7 @@ use std::borrow::Cow;
 pub const SKUS: &str = "/v1/skus";
 /// Read, patch and remove a SKU.
 pub const SKU: &str = "/v1/skus/{sku}";
-/// Add or remove stock.
+/// Add or remove stock, and block or unblock seats.
 pub const ADJUSTMENTS: &str = "/v1/skus/{sku}/adjustments";
 /// Stop the sale of a SKU.
 pub const CLOSE: &str = "/v1/skus/{sku}/close";
@@ -18,6 +18,12 @@ pub const RETIRE: &str = "/v1/skus/{sku}/retire";
 pub const AUDIT: &str = "/v1/skus/{sku}/audit";
 /// Read how many units of a SKU are left.
 pub const AVAILABILITY: &str = "/v1/skus/{sku}/availability";
+/// Read which seats of a SKU are free.
+pub const MAP: &str = "/v1/skus/{sku}/map";
+/// Add a seating plan.
+pub const PLANS: &str = "/v1/plans";
+/// Read a seating plan.
+pub const PLAN: &str = "/v1/plans/{id}";
 /// Set, read and join the line of a SKU.
 pub const LINE: &str = "/v1/skus/{sku}/line";
 /// Read the receipts of a line.

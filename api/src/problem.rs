@@ -44,7 +44,7 @@ pub struct Problem {
     /// Cluster time in milliseconds at which the refusal was true. Only in a batch; other answers carry it in the `Holdfast-Stamp` header.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stamp_ms: Option<u64>,
-    /// `insufficient-stock`: units that are available.
+    /// `insufficient-stock`: units that are available. `not-together`: most seats that are free side by side.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub available: Option<u64>,
     /// `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that the
@@ -84,6 +84,7 @@ pub struct Problem {
     pub version: Option<u64>,
     /// `malformed`, `idempotency-key-required`, `overloaded`: the part of the request that is wrong. A JSON pointer into the body, empty for the whole
     /// body; or `header/<name>`, `path`, `query` or `query/<name>`. `unknown-order`: `/any_age` if the cancel would succeed with that field.
+    /// `seat-taken`, `unknown-seat`, `unknown-stop`, `no-plan`: the seat or stop in the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
     /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.

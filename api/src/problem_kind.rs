@@ -25,6 +25,18 @@ pub enum ProblemKind {
     BuyerActive,
     /// The order's buyer was erased, so it can only be cancelled whole.
     OrderErased,
+    /// A named seat is not free, or a seat to unblock is not blocked.
+    SeatTaken,
+    /// Enough seats are free, but not side by side.
+    NotTogether,
+    /// The plan, or the line to return from, has no seat of this name.
+    UnknownSeat,
+    /// The route has no stop of this name.
+    UnknownStop,
+    /// No plan has this id.
+    UnknownPlan,
+    /// The request is about seats, and the SKU has none.
+    NoPlan,
 }
 
 impl ProblemKind {
@@ -32,7 +44,8 @@ impl ProblemKind {
     pub fn all() -> impl Iterator<Item = Self> + Clone {
         let later =
             [Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule, Self::SkuActive, Self::BuyerActive, Self::OrderErased];
-        ProblemType::ALL.into_iter().map(Self::Released).chain(later)
+        let of_seats = [Self::SeatTaken, Self::NotTogether, Self::UnknownSeat, Self::UnknownStop, Self::UnknownPlan, Self::NoPlan];
+        ProblemType::ALL.into_iter().map(Self::Released).chain(later).chain(of_seats)
     }
 
     /// The type with this URN; `None` if this build does not know it.
@@ -88,6 +101,12 @@ impl ProblemKind {
             Self::SkuActive => conflict("urn:holdfast:problem:sku-active", "The sale of the SKU is not over"),
             Self::BuyerActive => conflict("urn:holdfast:problem:buyer-active", "The buyer has a recent order"),
             Self::OrderErased => conflict("urn:holdfast:problem:order-erased", "The buyer of the order was erased"),
+            Self::SeatTaken => conflict("urn:holdfast:problem:seat-taken", "The seat is taken"),
+            Self::NotTogether => conflict("urn:holdfast:problem:not-together", "Too few seats are free side by side"),
+            Self::UnknownSeat => Facts { status: 422, ..conflict("urn:holdfast:problem:unknown-seat", "No such seat") },
+            Self::UnknownStop => Facts { status: 422, ..conflict("urn:holdfast:problem:unknown-stop", "No such stop") },
+            Self::UnknownPlan => Facts { status: 404, ..conflict("urn:holdfast:problem:unknown-plan", "No such plan") },
+            Self::NoPlan => conflict("urn:holdfast:problem:no-plan", "The SKU has no seating plan"),
         }
     }
 }

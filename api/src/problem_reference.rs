@@ -23,6 +23,16 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
             ("the buyer to erase has an order that is held, or whose idempotency key is still remembered", "`index`")
         }
         ProblemKind::OrderErased => ("the request returns a part of an order whose buyer was erased: cancel it whole", "`index`"),
+        ProblemKind::SeatTaken => {
+            ("a seat to order or to block is held, sold or blocked; or a seat to unblock is not blocked", "`sku`, `pointer`, `index`")
+        }
+        ProblemKind::NotTogether => {
+            ("enough seats are free, but at most `available` side by side; `apart` accepts that", "`sku`, `available`, `index`")
+        }
+        ProblemKind::UnknownSeat => ("the plan has no such seat, or a return names one that the order's line lacks", "`sku`, `pointer`"),
+        ProblemKind::UnknownStop => ("the SKU's route has no such stop; a hall has none", "`sku`, `pointer`"),
+        ProblemKind::UnknownPlan => ("no plan has this id", ""),
+        ProblemKind::NoPlan => ("the request is about seats or a journey, and the SKU has no plan", "`sku`, `pointer`"),
     }
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{Presale, PresaleInfo, SkuKind, Time, whole};
+use crate::{Presale, PresaleInfo, Seating, SkuKind, Time, whole};
 
 /// Body of `POST /v1/skus`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -17,7 +17,8 @@ pub struct NewSku {
     /// The SKU's name: visible text of 1–128 bytes, which may have spaces inside, but is not `.` or `..`. No other SKU may have it.
     #[schema(example = "tee-m", max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: String,
-    /// Initial stock: 0–10^12 units. Required, except for a sale or a SKU in one: there the default is no limit.
+    /// Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale or a SKU in one: there the
+    /// default is no limit.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 0, maximum = 1_000_000_000_000_u64)]
     pub stock: Option<u64>,
@@ -61,6 +62,13 @@ pub struct NewSku {
     /// Allows a new presale outside mode `keys`, where anybody can order in it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_name: bool,
+    /// The id of its seating plan, for good. Each unit is then a seat. The SKUs under a sale with a plan share its seats, and have no plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<String>,
+    /// Makes it a train with these 2–65 stops, for good. A seat is then sold leg by leg. Requires `plan`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "stops")]
+    #[schema(min_items = 2, max_items = 65)]
+    pub stops: Vec<String>,
 }
 
 /// Body of `PATCH /v1/skus/{sku}`. An absent field leaves the setting unchanged; `null` removes it.
@@ -111,7 +119,7 @@ pub struct SkuPatch {
 }
 
 impl NewSku {
-    /// Goods with this name. They need a `stock` or a `sale`.
+    /// Goods with this name. They need a `stock`, a `plan` or a `sale`.
     pub fn goods(name: impl Into<String>) -> Self {
         Self { sku: name.into(), ..Self::default() }
     }
@@ -120,6 +128,10 @@ impl NewSku {
     pub fn sale(name: impl Into<String>) -> Self {
         Self { kind: SkuKind::Sale, ..Self::goods(name) }
     }
+}
+
+fn stops<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    crate::names::deserialize(deserializer, crate::limits::MAX_STOPS)
 }
 
 /// Reads a list of which `null` removes all entries.
@@ -186,7 +198,7 @@ pub struct SkuInfo {
     /// The sale directly above it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sale: Option<String>,
-    /// Whether its stock is "no limit", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
+    /// Whether its stock is "no limit", which only a train, a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
     /// Whether an operator has closed this SKU itself.
@@ -195,6 +207,9 @@ pub struct SkuInfo {
     /// Earlier openings for entitled buyers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presales: Vec<PresaleInfo>,
+    /// Its seats, if it has a plan itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seating: Option<Seating>,
 }
 
 /// A page of SKUs, in order of creation.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{LineOrder, SkuOverview, Time, whole};
+use crate::{LineOrder, Seating, SkuOverview, Time, whole};
 
 /// Query of `GET /v1/overview/skus`. Without `sale` and `sku`, the rows are the SKUs that lie in no sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -118,12 +118,15 @@ pub struct SkuRow {
     /// The order of its line, if it has one that is not ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<LineOrder>,
+    /// Its seats, if it has a plan itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seating: Option<Seating>,
 }
 
 impl SkuRow {
     /// The row of goods that lie in no sale, of which `left` units can be bought.
     pub fn new(own: SkuOverview, left: Option<u64>) -> Self {
         let total = left.map(|left| left.saturating_add(own.held).saturating_add(own.confirmed));
-        Self { own, is_sale: false, sale: None, goods: 1, closes_at: None, left, total, presale: None, line: None }
+        Self { own, is_sale: false, sale: None, goods: 1, closes_at: None, left, total, presale: None, line: None, seating: None }
     }
 }

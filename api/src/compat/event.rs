@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::order_line::each;
 use crate::{ChangeEvent, EventId, FeedChange, Line, Order, Time};
 
 /// One event of the change feed, without the fields and types that only [`ChangeEvent`] has.
@@ -141,8 +142,8 @@ impl From<FeedChange> for Change {
             FeedChange::OrderReleased { order } => Self::OrderReleased { order: order.into() },
             FeedChange::OrderExpired { order } => Self::OrderExpired { order: order.into() },
             FeedChange::OrderCancelled { order } => Self::OrderCancelled { order: order.into() },
-            FeedChange::OrderReduced { order, returned } => Self::OrderReduced { order: order.into(), returned },
-            FeedChange::StockAdjusted { sku, delta, stock, reason, reference } => {
+            FeedChange::OrderReduced { order, returned } => Self::OrderReduced { order: order.into(), returned: each(returned) },
+            FeedChange::StockAdjusted { sku, delta, stock, reason, reference, .. } => {
                 Self::StockAdjusted { sku, delta, stock, reason, reference }
             }
             FeedChange::SoldOut { sku } => Self::SoldOut { sku },
@@ -162,8 +163,8 @@ impl From<Change> for FeedChange {
             Change::OrderReleased { order } => Self::OrderReleased { order: order.into() },
             Change::OrderExpired { order } => Self::OrderExpired { order: order.into() },
             Change::OrderCancelled { order } => Self::OrderCancelled { order: order.into() },
-            Change::OrderReduced { order, returned } => Self::OrderReduced { order: order.into(), returned },
-            Change::StockAdjusted { sku, delta, stock, reason, reference } => Self::StockAdjusted { sku, delta, stock, reason, reference },
+            Change::OrderReduced { order, returned } => Self::OrderReduced { order: order.into(), returned: each(returned) },
+            Change::StockAdjusted { sku, delta, stock, reason, reference } => Self::stock_adjusted(sku, delta, stock, reason, reference),
             Change::SoldOut { sku } => Self::SoldOut { sku },
             Change::PlaceServed { sku, place, ticket, order_id } => Self::PlaceServed { sku, place, ticket, order_id },
             Change::LineDrawn { sku, drawn, seed } => Self::LineDrawn { sku, drawn, seed },

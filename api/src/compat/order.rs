@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::order_line::each;
 use crate::order::metadata;
 use crate::{Line, Metadata, OrderInfo, OrderStatus, Time};
 
-/// An order, as it was at log index `index`, without the payment that [`OrderInfo`] has.
+/// An order, as it was at log index `index`, without the payment and the seats that [`OrderInfo`] has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Order {
     /// The order's id: an opaque token.
@@ -38,12 +39,12 @@ pub struct Order {
 
 impl From<OrderInfo> for Order {
     fn from(OrderInfo { id, status, buyer, lines, created_at, expires_at, node, index, reference, metadata, .. }: OrderInfo) -> Self {
-        Self { id, status, buyer, lines, created_at, expires_at, node, index, reference, metadata }
+        Self { id, status, buyer, lines: each(lines), created_at, expires_at, node, index, reference, metadata }
     }
 }
 
 impl From<Order> for OrderInfo {
     fn from(Order { id, status, buyer, lines, created_at, expires_at, node, index, reference, metadata }: Order) -> Self {
-        Self { expires_at, reference, metadata, ..Self::new(id, status, buyer, lines, created_at, node, index) }
+        Self { expires_at, reference, metadata, ..Self::new(id, status, buyer, each(lines), created_at, node, index) }
     }
 }

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::order_line::each;
 use crate::order::{is_false, metadata};
 use crate::place::one;
 use crate::{CreateLine, Metadata, NewKeyedOrder, NewOrder, NewOrders, NewPlace, whole};
@@ -106,13 +107,13 @@ impl JoinLine {
 
 impl<'a> From<CreateOrder<'a>> for NewOrder<'a> {
     fn from(CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata }: CreateOrder<'a>) -> Self {
-        Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale: None }
+        Self { buyer, lines: each(lines), confirm, hold_ttl_ms, reference, metadata, presale: None }
     }
 }
 
 impl<'a> From<KeyedOrder<'a>> for NewKeyedOrder<'a> {
     fn from(KeyedOrder { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata }: KeyedOrder<'a>) -> Self {
-        Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale: None }
+        Self { idempotency_key, buyer, lines: each(lines), confirm, hold_ttl_ms, reference, metadata, presale: None }
     }
 }
 

@@ -197,6 +197,7 @@ impl From<Sku> for SkuInfo {
             unlimited: false,
             stopped: false,
             presales: Vec::new(),
+            seating: None,
         }
     }
 }

@@ -1,9 +1,37 @@
-//! The released availability and audit of a SKU, which know no sales.
+//! The released adjustment, availability and audit of a SKU, which know no sales and no seats.
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
-use crate::{AuditInfo, AvailabilityInfo, SaleState, SkuKind, SliceUnits, Time};
+use crate::adjustment::delta;
+use crate::{AuditInfo, AvailabilityInfo, Consistency, NewAdjustment, SaleState, SkuKind, SliceUnits, Time, whole};
+
+/// Body of `POST /v1/skus/{sku}/adjustments`, without the seats of [`NewAdjustment`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AdjustStock {
+    /// Units to add; negative to remove units. Never 0. Either all of them are applied or none.
+    #[serde(deserialize_with = "whole::number")]
+    #[schema(schema_with = delta)]
+    pub delta: i64,
+    /// Why the stock changes: 1–200 characters, and not only blanks.
+    #[schema(max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]*[^\x00-\x20\x7f-\xa0][^\x00-\x1f\x7f-\x9f]*$")]
+    pub reason: String,
+    /// The operator's own reference, such as a delivery note: at most 200 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
+    pub reference: Option<String>,
+}
+
+/// Query of `GET /v1/skus/{sku}/availability`, without the journey of [`JourneyQuery`](crate::JourneyQuery).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct AvailabilityQuery {
+    /// How fresh the answer must be. Default: `local`.
+    #[serde(default)]
+    pub consistency: Consistency,
+}
 
 /// Answer to `GET /v1/skus/{sku}/availability`, without the sales of [`AvailabilityInfo`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -72,6 +100,12 @@ impl Audit {
     }
 }
 
+impl From<AdjustStock> for NewAdjustment {
+    fn from(released: AdjustStock) -> Self {
+        Self { delta: Some(released.delta), reason: released.reason, reference: released.reference, ..Self::default() }
+    }
+}
+
 impl From<Availability> for AvailabilityInfo {
     fn from(released: Availability) -> Self {
         let Availability {
@@ -110,6 +144,9 @@ impl From<Availability> for AvailabilityInfo {
             closes_at: None,
             stopped: false,
             presales: Vec::new(),
+            seating: None,
+            from: None,
+            to: None,
             skus: Vec::new(),
         }
     }
@@ -153,6 +190,7 @@ impl From<Audit> for AuditInfo {
             kind: SkuKind::Goods,
             sale: None,
             unlimited: false,
+            seating: None,
             skus: Vec::new(),
         }
     }
