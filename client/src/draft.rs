@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use holdfast_api::{CreateLine, KeyError, Metadata, NewKeyedOrder, NewOrder, key_header, parse_key};
+use holdfast_api::{KeyError, Metadata, NewKeyedOrder, NewLine, NewOrder, key_header, parse_key};
 use thiserror::Error;
 
 use crate::cluster_clock::millis;
@@ -56,7 +56,7 @@ impl fmt::Display for IdempotencyKey {
 pub struct OrderDraft {
     pub(crate) key: IdempotencyKey,
     pub(crate) buyer: String,
-    pub(crate) lines: Vec<(String, u32)>,
+    pub(crate) lines: Vec<NewLine<'static>>,
     pub(crate) confirm: bool,
     pub(crate) hold_ttl_ms: Option<u64>,
     pub(crate) reference: Option<String>,
@@ -81,10 +81,18 @@ impl OrderDraft {
         }
     }
 
-    /// Adds a line.
+    /// Adds a line. If the SKU has a plan, it gets the best seats side by side, for the whole route.
     #[must_use]
-    pub fn line(mut self, sku: impl Into<String>, quantity: u32) -> Self {
-        self.lines.push((sku.into(), quantity));
+    pub fn line(self, sku: impl Into<String>, quantity: u32) -> Self {
+        let sku: String = sku.into();
+        self.with_line(NewLine::new(sku, quantity))
+    }
+
+    /// Adds a line that may name seats or a journey, or accept seats apart. [`Client::place_info`](crate::Client::place_info) returns the
+    /// seats.
+    #[must_use]
+    pub fn with_line(mut self, line: NewLine<'static>) -> Self {
+        self.lines.push(line);
         self
     }
 
@@ -146,7 +154,7 @@ impl OrderDraft {
     }
 
     pub(crate) fn body(&self) -> NewOrder<'_> {
-        let mut order = NewOrder::new(self.buyer.as_str(), create_lines(&self.lines));
+        let mut order = NewOrder::new(self.buyer.as_str(), self.lines.clone());
         order.confirm = self.confirm;
         order.hold_ttl_ms = self.hold_ttl_ms;
         order.reference = self.reference.as_deref().map(Into::into);
@@ -158,11 +166,6 @@ impl OrderDraft {
     pub(crate) fn keyed_body(&self) -> NewKeyedOrder<'_> {
         self.body().keyed(self.key.as_str())
     }
-}
-
-/// SKUs and units as the contract writes them.
-pub(crate) fn create_lines<S: AsRef<str>>(lines: &[(S, u32)]) -> Vec<CreateLine<'_>> {
-    lines.iter().map(|(sku, quantity)| CreateLine { sku: sku.as_ref().into(), quantity: *quantity }).collect()
 }
 
 #[cfg(test)]

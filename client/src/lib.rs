@@ -99,7 +99,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
-//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
+//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
 //! | `call`, `verdict`, `fate`, `successes`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
@@ -133,6 +133,7 @@ mod pace;
 mod place;
 mod place_many;
 mod sales;
+mod seats;
 mod settings;
 mod skus;
 mod sse;
@@ -147,7 +148,7 @@ pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::ClientError;
 pub use events::EventStream;
-pub use place::Placed;
+pub use place::{Placed, PlacedInfo};
 pub use trust::Trust;
 
 pub use holdfast_api as api;

@@ -1,11 +1,11 @@
 //! Orders after they were placed: read, list, confirm, release, cancel, extend.
 
 use holdfast_api::{
-    Availability, CancelOrder, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, ReturnUnits, headers, paths,
+    Availability, CancelOrder, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, ReleaseOrder, ReturnLine,
+    headers, paths,
 };
 
 use crate::call::Call;
-use crate::draft::create_lines;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
 use crate::{Client, ClientError, IdempotencyKey};
@@ -26,7 +26,12 @@ impl Client {
     /// After [`ClientError::Unknown`] call again. A refusal before its `until_ms` is not final, because an earlier attempt may still
     /// succeed.
     pub async fn confirm(&self, id: &str) -> Result<Order, ClientError> {
-        self.transition(paths::CONFIRM, id).await
+        self.confirm_info(id).await.map(Order::from)
+    }
+
+    /// Like [`confirm`](Self::confirm), with the order's seats.
+    pub async fn confirm_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.answer(&step(paths::CONFIRM, id)).await
     }
 
     /// Like [`confirm`](Self::confirm), and names the payment. The order keeps its first payment and refuses any other. Refund a payment if,
@@ -37,13 +42,23 @@ impl Client {
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm`].
     pub async fn release(&self, id: &str) -> Result<Order, ClientError> {
-        self.transition(paths::RELEASE, id).await
+        self.release_info(id).await.map(Order::from)
+    }
+
+    /// Like [`release`](Self::release), with the order's seats.
+    pub async fn release_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.answer(&step(paths::RELEASE, id)).await
     }
 
     /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm`]. One that is older than the cluster's cancel window is
     /// refused as [too old](ClientError::is_too_old), and needs [`cancel_any_age`](Self::cancel_any_age).
     pub async fn cancel(&self, id: &str) -> Result<Order, ClientError> {
-        self.transition(paths::CANCEL, id).await
+        self.cancel_info(id).await.map(Order::from)
+    }
+
+    /// Like [`cancel`](Self::cancel), with the order's seats.
+    pub async fn cancel_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.answer(&step(paths::CANCEL, id)).await
     }
 
     /// Like [`cancel`](Self::cancel), however long ago the order was confirmed.
@@ -54,23 +69,48 @@ impl Client {
     /// Returns some units of a held order, at most once per `key`: they go back on sale, and the order goes on with the rest. `lines` are
     /// SKUs and units.
     pub async fn release_units(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
-        self.return_units(paths::RELEASE, id, key, lines).await
+        self.release_lines(id, key, return_lines(lines)).await.map(Order::from)
     }
 
     /// Returns some units of a confirmed order. See [`Client::release_units`].
     pub async fn cancel_units(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
-        self.return_units(paths::CANCEL, id, key, lines).await
+        self.cancel_lines(id, key, return_lines(lines), false).await.map(Order::from)
     }
 
     /// Like [`cancel_units`](Self::cancel_units), however long ago the order was confirmed. An order whose buyer was erased can only be
     /// cancelled whole.
     pub async fn cancel_units_any_age(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<OrderInfo, ClientError> {
-        self.answer(&keyed_step(paths::CANCEL, id, key).with_body(&CancelOrder::any_age(Some(create_lines(lines))))?).await
+        self.cancel_lines(id, key, return_lines(lines), true).await
+    }
+
+    /// Like [`release_units`](Self::release_units), and a line may name the seats to return. Otherwise its last ones go back.
+    pub async fn release_lines(&self, id: &str, key: &IdempotencyKey, lines: Vec<ReturnLine<'_>>) -> Result<OrderInfo, ClientError> {
+        let mut body = ReleaseOrder::default();
+        body.lines = Some(lines);
+        self.answer(&keyed_step(paths::RELEASE, id, key).with_body(&body)?).await
+    }
+
+    /// Like [`release_lines`](Self::release_lines), for a confirmed order. With `any_age` it may be older than the cancel window.
+    pub async fn cancel_lines(
+        &self,
+        id: &str,
+        key: &IdempotencyKey,
+        lines: Vec<ReturnLine<'_>>,
+        any_age: bool,
+    ) -> Result<OrderInfo, ClientError> {
+        let mut body = CancelOrder::any_age(Some(lines));
+        body.any_age = any_age;
+        self.answer(&keyed_step(paths::CANCEL, id, key).with_body(&body)?).await
     }
 
     /// Extends a hold, once. See [`Client::confirm`].
     pub async fn extend(&self, id: &str) -> Result<Order, ClientError> {
-        self.transition(paths::EXTEND, id).await
+        self.extend_info(id).await.map(Order::from)
+    }
+
+    /// Like [`extend`](Self::extend), with the order's seats.
+    pub async fn extend_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.answer(&step(paths::EXTEND, id)).await
     }
 
     /// One page of orders. Pass the answer's `next` as the cursor of the next page. Without a buyer this needs the admin listener.
@@ -104,14 +144,10 @@ impl Client {
     pub async fn availability(&self, sku: &str, consistency: Consistency) -> Result<Availability, ClientError> {
         self.availability_info(sku, consistency).await.map(Availability::from)
     }
+}
 
-    async fn return_units(&self, pattern: &str, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
-        self.answer(&keyed_step(pattern, id, key).with_body(&ReturnUnits { lines: Some(create_lines(lines)) })?).await
-    }
-
-    async fn transition(&self, pattern: &str, id: &str) -> Result<Order, ClientError> {
-        self.answer(&step(pattern, id)).await
-    }
+fn return_lines<'a>(lines: &[(&'a str, u32)]) -> Vec<ReturnLine<'a>> {
+    lines.iter().map(|(sku, quantity)| ReturnLine::new(*sku, *quantity)).collect()
 }
 
 fn step(pattern: &str, id: &str) -> Call {

@@ -1,6 +1,6 @@
 //! Places one order.
 
-use holdfast_api::{Order, headers, paths};
+use holdfast_api::{Order, OrderInfo, headers, paths};
 
 use crate::call::{Call, read_body};
 use crate::endpoints::Listener;
@@ -16,12 +16,27 @@ pub struct Placed {
     pub replayed: bool,
 }
 
+/// Like [`Placed`], with the order's seats and journeys.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PlacedInfo {
+    /// The order.
+    pub order: OrderInfo,
+    /// Whether an earlier attempt or call with the same key had already placed it.
+    pub replayed: bool,
+}
+
 impl Client {
     /// Places `draft`, at most once, however often this is called.
     ///
     /// Returns [`ClientError::Refused`] only if no attempt of this draft, in this call or an earlier one, can still take effect. After
     /// [`ClientError::Unknown`], or if the call was dropped, place the same draft again.
     pub async fn place(&self, draft: &mut OrderDraft) -> Result<Placed, ClientError> {
+        self.place_info(draft).await.map(|placed| Placed { order: placed.order.into(), replayed: placed.replayed })
+    }
+
+    /// Like [`place`](Self::place), with the seats that the order got.
+    pub async fn place_info(&self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
         let mut call = Call::write(Listener::Api, Effect::Bounded, paths::ORDERS.to_owned())
             .with_body(&draft.body())?
             .with_header(headers::IDEMPOTENCY_KEY, draft.key.header());
@@ -29,6 +44,6 @@ impl Client {
         call.identity = Some(draft.identity(&self.shared.successes));
         let reply = self.reply(&call, &mut draft.fate).await?;
         let replayed = reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true");
-        Ok(Placed { order: read_body(&reply)?, replayed })
+        Ok(PlacedInfo { order: read_body(&reply)?, replayed })
     }
 }

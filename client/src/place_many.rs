@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use holdfast_api::limits::MAX_BATCH_ORDERS;
-use holdfast_api::{BatchAnswer, BatchResult, NewOrders, Order, Problem, paths};
+use holdfast_api::{BatchResults, NewOrders, Order, OrderInfo, OrderResult, Problem, paths};
 
 use crate::call::{Attempt, Call, give_up, read_body, read_problem};
 use crate::endpoints::Listener;
@@ -19,7 +19,7 @@ struct DraftState {
     /// Its open attempts before the current one.
     before: Fate,
     /// The final answer, once there is one.
-    result: Option<Result<Order, ClientError>>,
+    result: Option<Result<OrderInfo, ClientError>>,
     /// The last failure.
     last: (Option<Problem>, String),
     /// The log index at which another call has just placed it.
@@ -42,6 +42,11 @@ impl Client {
     ///
     /// Fails as a whole only with [`ClientError::Usage`].
     pub async fn place_many(&self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<Order, ClientError>>, ClientError> {
+        Ok(self.place_many_info(drafts).await?.into_iter().map(|result| result.map(Order::from)).collect())
+    }
+
+    /// Like [`place_many`](Self::place_many), with the seats that the orders got.
+    pub async fn place_many_info(&self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<OrderInfo, ClientError>>, ClientError> {
         if drafts.is_empty() || drafts.len() > MAX_BATCH_ORDERS {
             let detail = format!("a batch has 1 to {MAX_BATCH_ORDERS} orders, not {}", drafts.len());
             return Err(ClientError::Usage { detail });
@@ -113,7 +118,7 @@ impl<'a> Batch<'a> {
 
     fn take_results(&mut self, reply: &Reply, apply_before: Option<u64>) {
         let asked = self.open().count();
-        let mut results = match read_body::<BatchAnswer>(reply) {
+        let mut results = match read_body::<BatchResults>(reply) {
             Ok(answer) if answer.results.len() == asked => answer.results.into_iter(),
             Ok(answer) => {
                 let detail = format!("{} results for {asked} orders", answer.results.len());
@@ -125,11 +130,11 @@ impl<'a> Batch<'a> {
             }
         };
         self.take_problems(reply, apply_before, |state| match results.next() {
-            Some(BatchResult::Order(order)) => {
+            Some(OrderResult::Order(order)) => {
                 state.result = Some(Ok(order));
                 None
             }
-            Some(BatchResult::Problem(problem)) => Some(*problem),
+            Some(OrderResult::Problem(problem)) => Some(*problem),
             None => None,
         });
     }
@@ -165,7 +170,7 @@ impl<'a> Batch<'a> {
     }
 
     /// The results. A draft without a final answer is unavailable or unknown.
-    fn finish(self, call: &Call) -> Vec<Result<Order, ClientError>> {
+    fn finish(self, call: &Call) -> Vec<Result<OrderInfo, ClientError>> {
         let finished = self.drafts.iter().zip(self.states).map(|(draft, state)| {
             state.result.unwrap_or_else(|| {
                 let (problem, detail) = state.last;

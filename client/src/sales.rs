@@ -2,14 +2,14 @@
 //!
 //! A sale is a SKU with other SKUs under it, so it has no calls of its own. The methods of `skus` send the same requests in the released types.
 
-use holdfast_api::{AdjustStock, AuditInfo, AvailabilityInfo, Consistency, NewSku, SkuInfo, SkuPage, SkuPatch, SkuQuery, headers, paths};
+use holdfast_api::{AdjustStock, AuditInfo, AvailabilityInfo, Consistency, NewSku, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths};
 use http::Method;
 
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
 use crate::orders::with_query;
-use crate::{Client, ClientError, IdempotencyKey};
+use crate::{Client, ClientError, IdempotencyKey, seats};
 
 impl Client {
     /// Like [`create_sku`](Self::create_sku), and also creates a sale, goods in a sale, or a SKU with presales.
@@ -58,11 +58,7 @@ impl Client {
 
     /// Like [`adjust_stock`](Self::adjust_stock). The stock of a sale is its capacity.
     pub async fn adjust_sku(&self, sku: &str, key: &IdempotencyKey, adjustment: &AdjustStock) -> Result<SkuInfo, ClientError> {
-        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ADJUSTMENTS, sku))
-            .with_body(adjustment)?
-            .with_header(headers::IDEMPOTENCY_KEY, key.header());
-        call.key = Some(key.as_str().to_owned());
-        self.answer(&call).await
+        self.answer(&seats::adjustment_call(sku, key).with_body(adjustment)?).await
     }
 
     /// Like [`close_sku`](Self::close_sku). Stopping a sale stops everything under it, and its presales.
@@ -82,11 +78,7 @@ impl Client {
 
     /// Like [`availability`](Self::availability), with the presales. That of a sale also has everything under it, at the same log index.
     pub async fn availability_info(&self, sku: &str, consistency: Consistency) -> Result<AvailabilityInfo, ClientError> {
-        let word = match consistency {
-            Consistency::Local => "local",
-            Consistency::Linearizable => "linearizable",
-        };
-        let target = with_query(&paths::fill(paths::AVAILABILITY, sku), &[("consistency", Some(word.to_owned()))]);
+        let target = with_query(&paths::fill(paths::AVAILABILITY, sku), &[seats::consistency(consistency)]);
         self.answer(&Call::read(Listener::Api, target)).await
     }
 }

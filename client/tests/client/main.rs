@@ -17,6 +17,7 @@ mod orders;
 mod sales;
 mod scenarios;
 mod script;
+mod seats;
 
 use std::time::Duration;
 

@@ -1,0 +1,81 @@
+//! Seats: plans, maps, the availability of a journey, and blocking. An order asks for seats with [`OrderDraft::with_line`].
+//!
+//! [`OrderDraft::with_line`]: crate::OrderDraft::with_line
+
+use holdfast_api::{
+    AvailabilityInfo, Consistency, JourneyQuery, MapQuery, NewAdjustment, NewPlan, Plan, PlanSummary, SeatMap, SkuInfo, headers, paths,
+};
+
+use crate::call::Call;
+use crate::endpoints::Listener;
+use crate::fate::Effect;
+use crate::orders::with_query;
+use crate::{Client, ClientError, IdempotencyKey};
+
+impl Client {
+    /// Stores a plan, whose id [`add_sku`](Self::add_sku) then takes instead of a stock. The same rows always get the same id, so after
+    /// [`ClientError::Unknown`] call again.
+    ///
+    /// ```no_run
+    /// # async fn sell(client: holdfast_client::Client, rows: holdfast_client::api::NewPlan) -> Result<(), holdfast_client::ClientError> {
+    /// use holdfast_client::OrderDraft;
+    /// use holdfast_client::api::{NewLine, NewSku};
+    ///
+    /// let mut train = NewSku::goods("g1");
+    /// train.plan = Some(client.add_plan(&rows).await?.id);
+    /// train.stops = vec!["Beijing".into(), "Jinan".into(), "Nanjing".into()];
+    /// client.add_sku(&train).await?;
+    ///
+    /// let mut line = NewLine::new("g1", 2);
+    /// line.from = Some("Jinan".into());
+    /// let placed = client.place_info(&mut OrderDraft::new("ann").with_line(line)).await?;
+    /// println!("{:?}", placed.order.lines[0].seats);
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn add_plan(&self, plan: &NewPlan) -> Result<PlanSummary, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::PLANS.to_owned()).with_body(plan)?).await
+    }
+
+    /// The rows of a plan. They never change, so keep them.
+    pub async fn plan(&self, id: &str) -> Result<Plan, ClientError> {
+        self.answer(&Call::read(Listener::Api, paths::fill(paths::PLAN, id))).await
+    }
+
+    /// The seats of a SKU that are free for a whole journey, by their numbers in its [`plan`](Self::plan).
+    pub async fn seat_map(&self, sku: &str, query: &MapQuery) -> Result<SeatMap, ClientError> {
+        let values = [
+            ("from", query.from.clone()),
+            ("to", query.to.clone()),
+            ("blocked", query.blocked.then(|| "true".to_owned())),
+            consistency(query.consistency),
+        ];
+        self.answer(&Call::read(Listener::Api, with_query(&paths::fill(paths::MAP, sku), &values))).await
+    }
+
+    /// Like [`availability_info`](Self::availability_info), for a journey of a train.
+    pub async fn journey_availability(&self, sku: &str, query: &JourneyQuery) -> Result<AvailabilityInfo, ClientError> {
+        let values = [("from", query.from.clone()), ("to", query.to.clone()), consistency(query.consistency)];
+        self.answer(&Call::read(Listener::Api, with_query(&paths::fill(paths::AVAILABILITY, sku), &values))).await
+    }
+
+    /// Like [`adjust_sku`](Self::adjust_sku), and also blocks or unblocks seats: all of them or none, at most once per `key`.
+    pub async fn adjust(&self, sku: &str, key: &IdempotencyKey, adjustment: &NewAdjustment) -> Result<SkuInfo, ClientError> {
+        self.answer(&adjustment_call(sku, key).with_body(adjustment)?).await
+    }
+}
+
+/// The call of an adjustment, without its body.
+pub(crate) fn adjustment_call(sku: &str, key: &IdempotencyKey) -> Call {
+    let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ADJUSTMENTS, sku));
+    Call { key: Some(key.as_str().to_owned()), ..call }.with_header(headers::IDEMPOTENCY_KEY, key.header())
+}
+
+/// The parameter of a query.
+pub(crate) fn consistency(consistency: Consistency) -> (&'static str, Option<String>) {
+    let word = match consistency {
+        Consistency::Local => "local",
+        Consistency::Linearizable => "linearizable",
+    };
+    ("consistency", Some(word.to_owned()))
+}
