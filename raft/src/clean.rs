@@ -16,7 +16,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use holdfast_inventory::LogIndex;
-use holdfast_storage::{CleaningNote, DataDir, Renewal};
+use holdfast_storage::{CleaningNote, DataDir, Renewal, set_aside_in};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
@@ -66,6 +66,7 @@ pub(crate) struct Cleaner {
 impl Cleaner {
     pub(crate) fn open(data: DataDir, replica: Replica) -> Self {
         replica.cleaning.set_note(data.cleaning());
+        replica.cleaning.has_set_aside.store(!set_aside_in(data.path()).is_empty(), Ordering::Relaxed);
         Self { data, replica, step: Step::Clean, began: None }
     }
 
@@ -82,7 +83,9 @@ impl Cleaner {
     async fn try_advance(&mut self) -> io::Result<Option<Need>> {
         let last = self.replica.inventory.read().unwrap_or_else(PoisonError::into_inner).last_erasure();
         let Some(erasure) = last.map(|last| last.index) else { return Ok(None) };
-        let note = up_to_date(self.replica.cleaning.note(), self.replica.orders.scrubbed_index(), last);
+        let (data, cleaning) = (self.data.clone(), &self.replica.cleaning);
+        cleaning.has_set_aside.store(!blocking(move || set_aside_in(data.path())).await?.is_empty(), Ordering::Relaxed);
+        let note = up_to_date(cleaning.note(), cleaning.orders_through(self.replica.orders.scrubbed_index()), last);
         self.save(note).await?;
         let now = Instant::now();
         self.step = match self.step {

@@ -1,6 +1,6 @@
 //! Whether this node's files still have texts that were erased.
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use holdfast_inventory::{EntryAt, LogIndex, Stamp};
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub struct Cleanliness {
     /// The Raft log and the snapshots. The running node cleans them.
     pub log: Cleaned,
-    /// The order log. A [`scrub`](crate::scrub()) cleans it.
+    /// The order log, and what was set aside as damaged. A [`scrub`](crate::scrub()) cleans them.
     pub orders: Cleaned,
 }
 
@@ -32,6 +32,8 @@ pub(crate) struct Cleaning {
     note: Mutex<CleaningNote>,
     /// Whether a snapshot is needed, however little log it saves.
     pub(crate) wants_snapshot: AtomicBool,
+    /// Whether the directory has a damaged order log or snapshot that was set aside.
+    pub(crate) has_set_aside: AtomicBool,
 }
 
 impl Cleaning {
@@ -43,8 +45,14 @@ impl Cleaning {
         *self.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
     }
 
+    /// How far the order log, which is `scrubbed` up to that entry, counts as clean. What was set aside may have any text.
+    pub(crate) fn orders_through(&self, scrubbed: LogIndex) -> LogIndex {
+        if self.has_set_aside.load(Ordering::Relaxed) { LogIndex(0) } else { scrubbed }
+    }
+
     /// With an order log that is `scrubbed` up to that entry, after the `last` erasure.
     pub(crate) fn cleanliness(&self, scrubbed: LogIndex, last: Option<EntryAt>) -> Cleanliness {
+        let scrubbed = self.orders_through(scrubbed);
         let note = up_to_date(self.note(), scrubbed, last);
         let cleaned = |through, due: Option<(LogIndex, Stamp)>| Cleaned { through, due_since: due.map(|(_, stamp)| stamp) };
         Cleanliness { log: cleaned(note.log, note.log_due), orders: cleaned(scrubbed, note.orders_due) }

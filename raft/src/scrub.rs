@@ -34,8 +34,10 @@ pub enum ScrubError {
     /// The directory cannot be opened, or its log cannot be replayed.
     #[error(transparent)]
     Replay(#[from] ReplayError),
-    /// Opening found damage. A scrub would remove what may be the last copy of that history.
-    #[error("damage was found, and {0} was set aside: start the node, wait until `holdfast status` shows no gap, and scrub again")]
+    /// Damage was found now, or earlier and history is still missing. A scrub would remove what may be the last copy of that history.
+    #[error(
+        "damage was found, and {0} was set aside: start the node, wait until `holdfast status` shows no gap or accept it, and scrub again"
+    )]
     Damage(String),
     /// There is no room for the copy.
     #[error("{0}: make room on this disk, and scrub again; the order log is as it was")]
@@ -54,7 +56,11 @@ pub fn scrub(data: &DataDir, progress: &mut dyn FnMut(ScrubStep)) -> Result<Scru
     }
     let (state, orders) = replay_committed(data, stores)?;
     let (index, last_erasure, erased_orders) = (state.last_index(), state.last_erasure(), state.erased().len());
+    let awaits_history = orders.missing().iter().any(|range| state.accepted_gaps().since(range.entries()).is_none());
     drop(state);
+    if let Some(kept) = set_aside.into_iter().next().filter(|_| awaits_history && last_erasure.is_some()) {
+        return Err(ScrubError::Damage(kept));
+    }
     let explained =
         |error: io::Error| if error.kind() == io::ErrorKind::StorageFull { ScrubError::NoRoom(error) } else { ScrubError::Copy(error) };
     let orders = last_erasure.map(|_| data.scrub_orders(orders, index, progress)).transpose().map_err(explained)?.unwrap_or_default();

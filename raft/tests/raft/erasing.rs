@@ -5,7 +5,7 @@ use std::path::Path;
 
 use holdfast_inventory::*;
 use holdfast_raft::backup::BackupChunks;
-use holdfast_raft::{History, RaftNode, SnapshotPolicy, replay, scrub};
+use holdfast_raft::{History, RaftNode, ScrubError, SnapshotPolicy, replay, scrub};
 use holdfast_storage::ClusterId;
 
 use crate::harness::{Cluster, DEADLINE, eventually, opened};
@@ -136,6 +136,32 @@ fn an_erasure_that_only_the_snapshot_has_is_masked_after_a_start() {
         tick(&cluster, 1).await;
         assert!(is_masked(cluster.node(1), order), "the texts are back");
     });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_order_log_that_was_set_aside_outlasts_scrubs_while_history_is_missing_and_is_not_clean() {
+    let mut cluster = started(1, SnapshotPolicy { every_entries: 5, lag_entries: 10, ..SnapshotPolicy::default() }).await;
+    buy_and_erase(&cluster).await;
+    let erased = cluster.node(1).status().applied;
+    while cluster.node(1).status().snapshot_index < erased {
+        tick(&cluster, 1).await;
+    }
+    cluster.stop(NodeId(1)).await;
+    let data = opened(cluster.dirs[&NodeId(1)].path()).await;
+    let (orders, aside) = (data.path().join("orders"), data.path().join("orders.damaged-1"));
+    std::fs::rename(&orders, &aside).unwrap();
+    std::fs::create_dir(orders).unwrap();
+    for _ in 0..2 {
+        let refused = scrub(&data, &mut |_| ());
+        assert!(matches!(refused, Err(ScrubError::Damage(_))) && aside.exists(), "{refused:?}");
+    }
+    drop(data);
+    cluster.try_start(NodeId(1), false).await.unwrap();
+    tick(&cluster, 1).await;
+    let due = || cluster.node(1).cleanliness().orders.due_since;
+    assert!(cluster.node(1).orders().scrubbed_index() >= erased && due().is_some(), "the damaged log has the texts");
+    std::fs::remove_dir_all(aside).unwrap();
+    eventually("a clean directory", || due().is_none().then_some(())).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
