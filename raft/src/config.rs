@@ -58,6 +58,8 @@ pub struct RaftConfig {
     pub cluster_secret: String,
     /// A second secret that this node accepts and never proves with, during a rotation.
     pub other_secret: Option<String>,
+    /// With a secret, make and admit no plain connection at any level. So nobody in between can force founders to fall back.
+    pub tls_only: bool,
     /// Heartbeat and election timeouts.
     pub timing: Timing,
     /// When snapshots are made, and how much log is kept behind them.

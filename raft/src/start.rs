@@ -67,7 +67,8 @@ async fn start(
     let alarm = Alarm::new();
     let (mut identity, mut stores) = Stores::open(&data, config.node).await?;
     stores.alarm_on_fault(&alarm);
-    let gate = Gate::new(&identity, keys(&config), data.peers(&identity)?, alarm.clone());
+    let mut gate = Gate::new(&identity, keys(&config), data.peers(&identity)?, alarm.clone());
+    gate.is_tls_only = config.tls_only;
     let dialer = dialer(&config, gate, &roll)?;
     let roster = identity.cluster.as_ref().map(bootstrap::to_wire);
     let own = BootstrapInfo { members: config.members.keys().map(|id| id.0).collect(), roster };

@@ -87,6 +87,8 @@ pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> Raf
         cluster_name: config.cluster.name.clone(),
         cluster_secret: config.cluster.secret.as_ref().map(|secret| secret.reveal().to_owned()).unwrap_or_default(),
         other_secret: config.cluster.other_secret.as_ref().map(|secret| secret.reveal().to_owned()),
+        // Releases that know no TLS refuse this key, so no member that shares the configuration runs one.
+        tls_only: config.access.required,
         timing: Timing {
             heartbeat_ms: config.raft.heartbeat_ms.0,
             election_min_ms: config.raft.election_timeout_min_ms.0,

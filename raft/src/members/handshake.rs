@@ -6,7 +6,8 @@
 //! verdict stops a refused node. So a stranger can neither spoil the record nor stop a node, and learns no verdict.
 //!
 //! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The proofs cover what each side knows, so nobody
-//! in between can hide that, except by forcing the first protocol at level 0. From [`Level::YEARS`] on only such builds are admitted.
+//! in between can hide that, except by forcing the first protocol at level 0. From [`Level::YEARS`] on only such builds are admitted,
+//! and a node that is [`tls_only`](crate::RaftConfig::tls_only) admits no other at any level.
 //!
 //! **Rotation.** A node proves with its own secret and accepts two. So the two sides of a connection may use different secrets.
 //!
@@ -48,6 +49,8 @@ pub(crate) struct Gate {
     own_starts: OwnStarts,
     cluster: OnceLock<u128>,
     keys: ClusterKeys,
+    /// Whether it refuses plain connections also below [`Level::YEARS`].
+    pub(crate) is_tls_only: bool,
     peers: Peers,
     peer_starts: PeerStarts,
     levels: Arc<Levels>,
@@ -93,6 +96,7 @@ impl Gate {
             own_starts: identity.starts.clone(),
             cluster,
             keys,
+            is_tls_only: false,
             peers,
             peer_starts: PeerStarts::default(),
             levels: Arc::new(Levels::new(identity.level)),
@@ -131,7 +135,7 @@ impl Gate {
 
     /// Whether this node encrypts its connections.
     pub(crate) fn traffic(&self) -> PeerTraffic {
-        match (self.keys.is_secret, self.levels.used() >= Level::YEARS) {
+        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::YEARS) {
             (false, _) => PeerTraffic::Plain,
             (true, false) => PeerTraffic::Preferred,
             (true, true) => PeerTraffic::Encrypted,
@@ -142,10 +146,10 @@ impl Gate {
         self.keys.other.is_some()
     }
 
-    /// Refuses a peer of this protocol if it cannot follow what the cluster writes, or knows TLS and does without it.
+    /// Refuses a peer of this protocol if it cannot follow what the cluster writes, or does without TLS although it must not.
     fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
         let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
-        (self.lacks_tls(connection) && level >= Level::YEARS).then_some(Refusal::Plain)
+        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::YEARS)).then_some(Refusal::Plain)
     }
 
     fn lacks_tls(&self, connection: &Connection) -> bool {

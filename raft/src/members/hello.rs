@@ -181,7 +181,7 @@ impl Refusal {
             Refusal::NotReady => "it is still starting",
             Refusal::Fault => "this node could not record it on disk",
             Refusal::Removed => "it was removed from the cluster",
-            Refusal::Plain => "the connection is not encrypted, although both nodes can encrypt it",
+            Refusal::Plain => "the connection is not encrypted, although it must be",
         }
     }
 }

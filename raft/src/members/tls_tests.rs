@@ -1,5 +1,6 @@
 //! When nodes encrypt, when they fall back, and which secrets they accept.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -69,6 +70,22 @@ async fn a_plain_caller_is_refused_at_the_level() {
     open.gates[1].levels().raise(Level::YEARS);
     let [_, far] = open.hello(&mut plain().await, PROTOCOL).await;
     assert!(matches!(far, Err(HandshakeError::Rejected(Refusal::Plain))), "{far:?}");
+}
+
+#[tokio::test]
+async fn a_node_that_is_tls_only_neither_admits_nor_tries_a_plain_connection_at_level_0() {
+    for side in [0, 1] {
+        let mut pair = Pair::new();
+        Arc::get_mut(&mut pair.gates[side]).unwrap().is_tls_only = true;
+        assert!(pair.hello(&mut plain().await, FIRST_PROTOCOL).await.iter().all(Result::is_err), "side {side}");
+        assert!(pair.hello(&mut encrypted().await, PROTOCOL).await.iter().all(Result::is_ok));
+        if side == 0 {
+            let (dialer, listener) = pair.dialer().await;
+            let (dialled, was_tls) = tokio::join!(Box::pin(dialer.dial(2, "", Purpose::Bootstrap)), hang_up(&listener));
+            assert!(was_tls && dialled.is_err());
+            assert!(timeout(Duration::from_millis(20), listener.accept()).await.is_err(), "it fell back");
+        }
+    }
 }
 
 #[tokio::test]

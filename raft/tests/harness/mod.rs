@@ -178,6 +178,7 @@ impl Cluster {
             cluster_name: "test".into(),
             cluster_secret: self.secret.clone(),
             other_secret: self.other_secret.clone(),
+            tls_only: false,
             timing: self.timing,
             snapshots: self.snapshots,
         }
