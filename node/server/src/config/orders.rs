@@ -19,7 +19,7 @@ pub struct OrdersSection {
     pub idempotency_ttl_ms: Millis,
     /// Set at bootstrap: the key is also remembered for at least this long after the order ended.
     pub idempotency_after_end_ms: Millis,
-    /// First value: how long a confirmed order can be cancelled.
+    /// First value: how long a confirmed order can be cancelled without `any_age`.
     pub cancel_window_ms: Millis,
     /// Set at bootstrap: how long the units of each buyer are remembered after the SKU closed.
     pub buyer_retention_ms: Millis,
