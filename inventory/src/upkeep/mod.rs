@@ -30,7 +30,7 @@ use crate::{LogIndex, Millis, OrderRef, Stamp};
 /// Outcome of a command of upkeep that was not refused. Written as it is: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpkeepDone {
-    /// False if all was so before.
+    /// False if all was so before. Never for an erasure, which also makes the nodes clean their disks.
     pub changed: bool,
     /// Orders that it erased, without those that were erased before.
     pub orders: u32,

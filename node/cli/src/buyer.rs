@@ -50,14 +50,14 @@ pub(crate) async fn run(args: BuyerArgs) -> Result<(), Failure> {
 }
 
 fn report(buyer: &str, erasure: &Erasure) -> Vec<String> {
+    const NOT_FOUND: &str = "No order and no place has this name. Either the buyer is erased, or the name is spelled differently.";
+    const ON_DISKS: &str = "The disks keep the texts until `holdfast scrub` has run on each node. Older backups and exports keep them too.";
     let what = format!("{} and {}", counted(erasure.orders, "order"), counted(erasure.places, "place"));
     let mut lines = match (erasure.orders + erasure.places, erasure.applied) {
-        (0, _) => vec!["No order and no place has this name. Either the buyer is erased, or the name is spelled differently.".to_owned()],
+        (0, false) => vec![NOT_FOUND.to_owned(), "The disks may have it from a line that is gone: repeat with --apply.".to_owned()],
+        (0, true) => vec![NOT_FOUND.to_owned(), ON_DISKS.to_owned()],
         (_, false) => vec![format!("{what} to erase. Nothing was changed: repeat with --apply.")],
-        (_, true) => vec![
-            format!("{what} erased."),
-            "The disks keep the texts until `holdfast scrub` has run on each node. Older backups and exports keep them too.".to_owned(),
-        ],
+        (_, true) => vec![format!("{what} erased."), ON_DISKS.to_owned()],
     };
     lines.extend(history::passed(&erasure.gaps, "orders"));
     if erasure.is_refused {

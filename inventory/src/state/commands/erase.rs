@@ -19,7 +19,7 @@ struct Plan {
 impl Plan {
     fn done(&self) -> UpkeepDone {
         let [orders, places] = [self.orders.len(), self.places.len()].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
-        UpkeepDone { changed: orders > 0 || places > 0, orders, places }
+        UpkeepDone { changed: true, orders, places }
     }
 }
 
@@ -29,7 +29,7 @@ impl Inventory {
         &self.erased
     }
 
-    /// The last entry that erased an order or a place.
+    /// The last erasure. One that found nothing counts too: the Raft log and older snapshots may have the name from a line that is gone.
     pub fn last_erasure(&self) -> Option<EntryAt> {
         self.latest.erasure
     }
@@ -54,9 +54,7 @@ impl Inventory {
         for place in plan.places {
             self.erase_place(cx, place);
         }
-        if done.changed {
-            self.latest.erasure = Some(EntryAt { index: cx.index, stamp: cx.clock });
-        }
+        self.latest.erasure = Some(EntryAt { index: cx.index, stamp: cx.clock });
         Ok(done)
     }
 

@@ -58,9 +58,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
         (answer.orders, answer.places) = (judged.orders.into(), judged.places.into());
         return Ok(answer);
     }
-    if judged.changed {
-        carry_out(caller, erasure, &mut answer).await?;
-    }
+    carry_out(caller, erasure, &mut answer).await?;
     // A line may have served a place just before it was erased.
     let is_outdated = caller.port.inventory().buyer_latest(&buyer).is_some_and(|latest| latest.index > index);
     if is_outdated { Err(unfinished("The buyer has got a new order meanwhile.")) } else { Ok(answer) }
@@ -82,7 +80,12 @@ fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::i
 }
 
 async fn carry_out<P: Port>(caller: &Caller<P>, erasure: Erasure, answer: &mut api::Erasure) -> Result<(), Reply> {
-    for (number, piece) in erasure.pieces().into_iter().enumerate() {
+    let mut pieces = erasure.pieces();
+    if pieces.is_empty() {
+        // The disks may have the name from a line that is gone. Only a logged erasure makes the nodes clean them.
+        pieces.push(Erasure::default());
+    }
+    for (number, piece) in pieces.into_iter().enumerate() {
         // The problem of a later piece would say that the request had no effect.
         let done = caller.upkeep(OperatorCommand::Erase(piece)).await.map_err(|reply| {
             let is_partial = number > 0 || reply.kind == ProblemType::OutcomeUnknown;

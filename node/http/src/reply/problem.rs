@@ -84,9 +84,11 @@ pub(crate) fn of_refusal(
             format!("An order with {name} may be held for at most {most}. Ask for a shorter hold.")
         })
         .with(|problem| (problem.pointer, problem.limit) = (Some("/hold_ttl_ms".to_owned()), Some(most.0))),
-        Refusal::Erased => {
-            Reply::new(ProblemKind::OrderErased, "The buyer of this order was erased. Cancel it whole, with \"any_age\":true.")
-        }
+        Refusal::Erased => Reply::new(
+            ProblemKind::OrderErased,
+            "The buyer of this order was erased, so it can only be cancelled whole, with \"any_age\":true. If you repeat a request \
+                 from before the erasure, that one may have succeeded: read the order.",
+        ),
         Refusal::OrderChanged => Reply::new(ProblemType::Stale, "Units of the order were returned at the same time. Repeat the request."),
         Refusal::MoreThanLeft { sku, left } => {
             about(ProblemType::MoreThanLeft, sku, &|name| format!("The order has {left} of {name} left. Return no more than that."))

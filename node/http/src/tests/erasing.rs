@@ -30,7 +30,7 @@ async fn paid(shop: &Shop) -> String {
 #[tokio::test]
 async fn an_active_buyer_and_a_dry_run_lose_nothing() {
     let shop = Shop::selling(9);
-    assert_eq!(fields(&erase(&shop, false).await.body, "applied orders places"), value!([true, 0, 0]), "nobody has this name");
+    assert_eq!(fields(&erase(&shop, true).await.body, "applied orders places"), value!([false, 0, 0]), "nobody has this name");
     let id = paid(&shop).await;
     shop.node.pass(2 * DAY);
     assert_eq!(fields(&erase(&shop, true).await.body, "applied orders places"), value!([false, 1, 0]));
@@ -45,6 +45,30 @@ async fn an_active_buyer_and_a_dry_run_lose_nothing() {
     }
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["reference"], "private-reference");
     assert!(shop.node.inventory().level() < Level::YEARS);
+}
+
+#[tokio::test]
+async fn an_erasure_that_finds_nothing_is_logged_so_that_the_disks_are_cleaned() {
+    let shop = Shop::selling(9);
+    let mut last = None;
+    for _ in 0..2 {
+        assert_eq!(fields(&erase(&shop, false).await.body, "applied orders places"), value!([true, 0, 0]));
+        let now = shop.node.inventory().last_erasure().map(|erasure| erasure.index);
+        assert!(now > last);
+        last = now;
+    }
+}
+
+#[tokio::test]
+async fn a_partial_cancel_that_is_repeated_after_an_erasure_returns_nothing_and_warns() {
+    let shop = Shop::selling(9);
+    let id = paid(&shop).await;
+    shop.node.pass(2 * DAY);
+    assert_eq!(cancel(&shop, &id, "r", ONE_UNIT).await.status, 200);
+    assert_eq!(erase(&shop, false).await.body["orders"], 1);
+    let again = cancel(&shop, &id, "r", ONE_UNIT).await;
+    assert!(again.problem() == "order-erased" && again.body["detail"].as_str().unwrap().contains("may have succeeded"), "{again:?}");
+    assert_eq!(shop.get("/v1/skus/tee").await.body["available"], 8);
 }
 
 #[tokio::test]
@@ -74,7 +98,7 @@ async fn no_answer_and_no_backup_has_an_erased_text() {
         told.push_str(std::str::from_utf8(feed.frame().await.unwrap().unwrap().data_ref().unwrap()).unwrap());
     }
     assert!(told.matches(r#""erased":true"#).count() == 2 && !told.contains("private"), "{told}");
-    assert_eq!(shop.get("/v1/access/log").await.body["acts"][0]["act"], "buyer erase: orders=1, places=0");
+    assert_eq!(shop.get("/v1/access/log").await.body["acts"][1]["act"], "buyer erase: orders=1, places=0");
     assert!(shop.get("/v1/cluster/health").await.body["last_erasure"]["at"].is_string());
     let file = shop.raw(json("POST", "/v1/backup", &[], "")).await.into_body().collect().await.unwrap().to_bytes();
     assert!(!file.windows(7).any(|bytes| bytes == b"private"));

@@ -99,7 +99,7 @@ impl Model {
             (order.gone, order.gone_after) = (true, None);
             orders += u32::from(self.years.erased.insert(*at));
         }
-        Ok(UpkeepDone { changed: orders > 0, orders, places: 0 })
+        Ok(UpkeepDone { changed: true, orders, places: 0 })
     }
 
     pub(super) fn note_backup(&mut self, now: LogIndex, index: LogIndex) -> Result<UpkeepDone, UpkeepRefusal> {
