@@ -35,9 +35,12 @@ impl Plan {
         for (create, _) in &mut self.skus {
             create.stock = create.stock.max(stock);
         }
+        if random.chance(700) {
+            self.sell_freely();
+        }
         self.most_units = self.most_units.max(random.one([1, 2, 4]));
         self.operate_every = self.operate_every.min(Millis(5));
-        self.lasts = self.lasts.min(Millis(300));
+        self.lasts = Millis(300);
         self.operations.extend([Operation::CancelOld; 3]);
         self.operations.extend([Operation::PassTime, Operation::Order, Operation::Order]);
         let rest = [Operation::SetParams, Operation::Retire, Operation::Erase, Operation::Erase, Operation::Restore, Operation::Confirm];
@@ -45,6 +48,17 @@ impl Plan {
         if !self.faults.is_empty() {
             self.faults.push(Fault::SnapshotJump);
         }
+    }
+
+    /// Few orders are refused, so that there are many to cancel.
+    fn sell_freely(&mut self) {
+        (self.params.max_orders, self.params.max_orders_per_buyer) = (1_000, 1_000);
+        for (create, _) in &mut self.skus {
+            create.stock = create.stock.max(20);
+            create.settings.per_buyer_limit = create.settings.per_buyer_limit.map(|limit| limit.map(|units| units * 8));
+            create.settings.closes_at = None;
+        }
+        self.operations.retain(|operation| !matches!(operation, Operation::StopSale | Operation::Settings));
     }
 
     /// Whether it uses what [`Level::YEARS`](holdfast_inventory::Level::YEARS) added.

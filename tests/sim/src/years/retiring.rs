@@ -11,8 +11,8 @@ use crate::violation::{Checked, hold};
 impl World {
     /// Mostly stops the SKU first. A sale is mostly retired after the SKUs under it, in commands that may overtake each other.
     pub(crate) fn retire(&mut self) {
-        // The first third of a run sells.
-        if self.now.since(Moment(0)) < Millis(self.plan.lasts.0 / 3) {
+        // The first half of a run sells.
+        if self.now.since(Moment(0)) < Millis(self.plan.lasts.0 / 2) {
             return;
         }
         let top = if self.random.chance(400) { self.any_line() } else { self.any_sku() };
