@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditInfo, Change, Event, OrderInfo, OrderStatus, paths};
+use holdfast_client::api::{AuditInfo, ChangeEvent, FeedChange, OrderInfo, OrderStatus, paths};
 use serde_json::json;
 
 use super::{Checked, ERASED, MATINEE, POSTER, Past, SEASON};
@@ -142,11 +142,11 @@ impl Past<'_> {
     /// A node's feed has every order of the past, cancelled once at most, and no erased text.
     pub(crate) fn check_feed(&self, feed: &str) -> Checked {
         let lines = feed.lines().filter_map(|line| line.strip_prefix("data:")).filter(|data| super::is_of_the_past(data));
-        let events: Vec<Event> = lines.filter_map(|data| serde_json::from_str(data).ok()).collect();
+        let events: Vec<ChangeEvent> = lines.filter_map(|data| serde_json::from_str(data).ok()).collect();
         for order in &self.orders {
-            let own: Vec<&Event> =
+            let own: Vec<&ChangeEvent> =
                 events.iter().filter(|event| event.change.order().is_some_and(|of| of.id == order.accepted.id)).collect();
-            let cancels = own.iter().filter(|event| matches!(event.change, Change::OrderCancelled { .. })).count();
+            let cancels = own.iter().filter(|event| matches!(event.change, FeedChange::OrderCancelled { .. })).count();
             if own.is_empty() || cancels > 1 || cancels == 0 && order.whole.done.get() > 0 {
                 return Err(format!("I12: after {:?} the feed has {own:?} of {:?}", order.whole, order.accepted));
             }
