@@ -197,8 +197,7 @@ impl Cluster {
 }
 
 fn config(plan: &Plan) -> Config {
-    let mut config = Config::default();
-    config.members = (1..=plan.nodes + plan.spares())
+    let members = (1..=plan.nodes + plan.spares())
         .map(|node| Member {
             id: NodeId(node),
             api: format!("{}:{API_PORT}", host(node)),
@@ -207,6 +206,7 @@ fn config(plan: &Plan) -> Config {
             weight: 1,
         })
         .collect();
+    let mut config = Config { members, ..Config::default() };
     config.raft.snapshot_every_entries = plan.snapshot_every;
     config.raft.log_keep_entries = plan.keep_entries;
     config.orders.default_hold_ttl_ms = Millis(600_000);

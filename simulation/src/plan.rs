@@ -148,8 +148,8 @@ pub(crate) struct Plan {
     pub(crate) wrong_clocks: Option<WrongClocks>,
     pub(crate) years: Option<Years>,
     pub(crate) secrets: Secrets,
-    /// Whether the only act adds a drained member without a vote, at another site.
-    pub(crate) has_standby: bool,
+    /// The node that joins as a drained member without a vote, at another site. Then the acts do nothing else.
+    pub(crate) standby: Option<u64>,
 }
 
 /// Whether members change. Never with seeds that leave 2 or 3 when divided by four: see [`Plan::notes`].
@@ -190,7 +190,7 @@ impl Plan {
             wrong_clocks: WrongClocks::of(seed, nodes, load),
             years: None,
             secrets: if seed % 17 == 8 { Secrets::None } else { Secrets::Fixed },
-            has_standby: false,
+            standby: None,
         };
         if is_among(seed, YEARS_FROM) {
             (plan.slowness, plan.wrong_clocks) = (None, None);
@@ -225,7 +225,7 @@ impl Plan {
             self.secrets = Secrets::Rotated { pause: (self.load / restarts).mul_f64(random.random_range(0.6..1.3)) };
         }
         if matches!(seed % 17, 12..=15) && seed % 4 >= 2 && self.wrong_clocks.is_none() {
-            (self.has_standby, self.acts) = (true, acts::for_standby(self.nodes + 1));
+            (self.standby, self.acts) = (Some(self.nodes + 1), acts::for_standby(self.nodes + 1));
             self.load = self.load.max(Duration::from_secs(3));
         }
     }

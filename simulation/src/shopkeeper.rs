@@ -49,7 +49,7 @@ impl Shopkeeper {
     /// Runs the whole sale.
     pub(crate) async fn run(self) {
         network::name_host("shop");
-        if let Err(late) = self.keep().await {
+        if let Err(late) = Box::pin(self.keep()).await {
             self.progress.violation(late);
         }
         for oddity in self.recorder.oddities.borrow().iter() {

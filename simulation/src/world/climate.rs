@@ -28,9 +28,9 @@ impl World {
             self.set_speeds(&slowness.first);
             self.undo.push((LONGEST, Undo::Slowness));
         }
-        if self.plan.has_standby {
+        if let Some(standby) = self.plan.standby {
             counts.fired("standby");
-            (1..=self.plan.nodes).for_each(|node| self.set_round_trip(node, self.plan.nodes + 1, STANDBY_ROUND_TRIP));
+            (1..=self.plan.nodes).for_each(|node| self.set_round_trip(node, standby, STANDBY_ROUND_TRIP));
         }
         if self.plan.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_none()) {
             counts.fired("wrong-clock-at-bootstrap");

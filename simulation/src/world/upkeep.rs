@@ -65,7 +65,9 @@ impl World {
 fn scrub(disk: &SimulatedDisk, cut: Option<u32>, counts: &mut Counts) -> Result<(), String> {
     let before = as_process(disk, extent)?;
     let scrubbed = as_process(disk, |data| {
-        cut.into_iter().for_each(|syncs| disk.break_after_syncs(syncs, Broken::PowerCut));
+        if let Some(syncs) = cut {
+            disk.break_after_syncs(syncs, Broken::PowerCut);
+        }
         holdfast_raft::scrub(data, &mut drop).map_err(|error| error.to_string())
     });
     trace::log(format_args!("a scrub comes to {scrubbed:?}"));

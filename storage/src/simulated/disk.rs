@@ -205,7 +205,9 @@ impl MemoryDisk {
 
     /// The paths of the files that have these bytes.
     pub(crate) fn files_with(&self, bytes: &[u8]) -> Vec<PathBuf> {
-        let has_them = |file: u64| self.bytes(file).windows(bytes.len()).any(|window| window == bytes);
+        // The first byte alone rules out nearly every place, and a segment has a million.
+        let is_in = |all: &[u8]| (0..all.len()).any(|at| all[at] == bytes[0] && all[at..].starts_with(bytes));
+        let has_them = |file: u64| is_in(self.bytes(file));
         self.names.iter().filter(|(_, entry)| entry.file().is_some_and(has_them)).map(|(path, _)| path.clone()).collect()
     }
 
