@@ -65,6 +65,7 @@ const FILES: &[(&str, &str)] = files![
     "ui/forms.js",
     "ui/parts.css",
     "ui/parts.js",
+    "ui/seat-plan.js",
     "ui/times.js",
     "ui/words.js",
     "ui/zones.js",
