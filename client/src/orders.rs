@@ -85,9 +85,7 @@ impl Client {
 
     /// Like [`release_units`](Self::release_units), and a line may name the seats to return. Otherwise its last ones go back.
     pub async fn release_lines(&self, id: &str, key: &IdempotencyKey, lines: Vec<ReturnLine<'_>>) -> Result<OrderInfo, ClientError> {
-        let mut body = ReleaseOrder::default();
-        body.lines = Some(lines);
-        self.answer(&keyed_step(paths::RELEASE, id, key).with_body(&body)?).await
+        self.answer(&keyed_step(paths::RELEASE, id, key).with_body(&ReleaseOrder::new(Some(lines)))?).await
     }
 
     /// Like [`release_lines`](Self::release_lines), for a confirmed order. With `any_age` it may be older than the cancel window.

@@ -59,6 +59,7 @@ async fn paste(turn: &Turn, steps: &[Step], base: u16) -> Result<()> {
     // `cargo run --release` has left the program here. A newcomer has none on the path.
     std::fs::create_dir_all(room.path().join("target/release"))?;
     std::os::unix::fs::symlink(program!(), room.path().join("target/release/holdfast"))?;
+    std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/../examples"), room.path().join("examples"))?;
     let dev = Dev::start(turn, program!(), &room.path().join("shop"), base).await?;
     // The pages print the ports from 7110 on; every base is a multiple of 100.
     let port = Regex::new(r"\b71([1-5][0-2])\b")?;

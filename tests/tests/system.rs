@@ -43,6 +43,7 @@ mod readme;
 mod refused_start;
 mod released_data;
 mod sales;
+mod seats;
 mod sellout;
 mod sheets;
 mod space;

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use clap::Args;
-use holdfast_client::api::{Metadata, ProblemType, parse_metadata};
-use holdfast_client::{ClientError, IdempotencyKey, OrderDraft};
+use holdfast_client::api::{Consistency, Metadata, NewLine, ProblemType, Seating, parse_metadata};
+use holdfast_client::{Client, ClientError, IdempotencyKey, OrderDraft};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::seats::{self, Journey, Names, read_names};
 use crate::values::{read_key, read_line, read_millis};
 use crate::{order, output};
 
@@ -16,10 +17,19 @@ use crate::{order, output};
 pub(crate) struct BuyArgs {
     /// What to buy: one or more SKUs, each with a number of units (1 if omitted).
     #[arg(required = true, value_name = "SKU[:UNITS]", value_parser = read_line)]
-    lines: Vec<(String, u32)>,
+    lines: Vec<(String, Option<u32>)>,
     /// Id of the buyer.
     #[arg(long)]
     buyer: String,
+    /// These seats, all or none, separated by commas. Several SKUs get them in turn, so name those with seats first. Default: the best
+    /// seats side by side.
+    #[arg(long, value_name = "SEATS", value_parser = read_names)]
+    seats: Vec<Names>,
+    /// Accept seats that are not side by side, if there are no others.
+    #[arg(long, conflicts_with = "seats")]
+    apart: bool,
+    #[command(flatten)]
+    journey: Journey,
     /// Confirm the order at once instead of holding it.
     #[arg(long)]
     confirm: bool,
@@ -53,7 +63,9 @@ impl BuyArgs {
 pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     let endpoints = args.endpoints.clone();
     let advice = args.presale.as_ref().map(|name| format!("`holdfast presale list` shows whether the presale {name} runs."));
-    let placed = endpoints.client()?.place(&mut draft(args)).await.map_err(|mut error| {
+    let client = endpoints.client()?;
+    let lines = lines(&client, &args).await?;
+    let placed = client.place_info(&mut draft(args, lines)).await.map_err(|mut error| {
         if let (ClientError::Refused(problem), Some(advice), false) = (&mut error, advice, endpoints.json)
             && problem.kind() == Some(ProblemType::NotOpen)
         {
@@ -61,11 +73,36 @@ pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
         }
         error
     })?;
-    if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order.into()) }
+    if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order) }
 }
 
-fn draft(args: BuyArgs) -> OrderDraft {
-    let mut draft = args.lines.into_iter().fold(OrderDraft::new(args.buyer), |draft, (sku, units)| draft.line(sku, units));
+/// In a basket the journey is for its trains, and `--apart` for its SKUs with seats. If it has none, all lines get the flag, and the cluster
+/// refuses it.
+async fn lines(client: &Client, args: &BuyArgs) -> Result<Vec<NewLine<'static>>, Failure> {
+    let Journey { from, to } = &args.journey;
+    let must_ask = args.lines.len() > 1 && (args.apart || from.is_some() || to.is_some());
+    let mut lines = Vec::new();
+    for line in seats::deal(&args.lines, &args.seats)? {
+        let seating = if must_ask { client.availability_info(&line.sku, Consistency::Local).await?.seating } else { None };
+        lines.push((line, seating));
+    }
+    let is_train = |seating: Option<&Seating>| seating.is_some_and(|seating| !seating.stops.is_empty());
+    let has_train = lines.iter().any(|(_, seating)| is_train(seating.as_ref()));
+    let has_seats = lines.iter().any(|(_, seating)| seating.is_some());
+    let lines = lines.into_iter().map(|(dealt, seating)| {
+        let mut line = NewLine::new(dealt.sku, dealt.quantity);
+        line.seats = dealt.seats.into_iter().map(Into::into).collect();
+        line.apart = args.apart && (seating.is_some() || !has_seats);
+        if is_train(seating.as_ref()) || !has_train {
+            (line.from, line.to) = (from.clone().map(Into::into), to.clone().map(Into::into));
+        }
+        line
+    });
+    Ok(lines.collect())
+}
+
+fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
+    let mut draft = lines.into_iter().fold(OrderDraft::new(args.buyer), OrderDraft::with_line);
     if args.confirm {
         draft = draft.confirmed();
     }

@@ -29,10 +29,12 @@ pub mod list;
 mod member;
 pub mod order;
 pub mod output;
+mod plan;
 mod presale;
 pub mod progress;
 mod sale;
 mod screen;
+mod seats;
 mod settings;
 pub mod sku;
 mod spreadsheet;
@@ -78,6 +80,7 @@ commands! {
     Sku(sku::SkuArgs),
     Sale(sale::SaleArgs),
     Presale(presale::PresaleArgs),
+    Plan(plan::PlanArgs),
     Buy(buy::BuyArgs),
     Line(line::LineArgs),
     Order(order::OrderArgs),

@@ -10,11 +10,12 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_PLACES;
 use crate::output::{self, or_dash};
+use crate::seats;
 use crate::spreadsheet::{Cell, Target};
 use crate::values::read_word;
 
-const HEADINGS: [&str; 13] =
-    ["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "result", "choices", "goods"];
+const HEADINGS: [&str; 14] =
+    ["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "result", "choices", "goods", "seats"];
 
 #[derive(Debug, Args)]
 struct Which {
@@ -102,14 +103,15 @@ impl ExportArgs {
                 let (place, status) = (&shown.place, shown.place.status.to_string());
                 let (fate, by) = (shown.fate.map(|fate| fate.to_string()), shown.by.map(|by| by.to_string()));
                 let choices = (!shown.choices.is_empty()).then(|| shown.choices.join(", "));
-                let [fate, by, order, choices, goods] =
-                    [&fate, &by, &shown.order_id, &choices, &shown.goods].map(|text| text.as_deref().map_or(Cell::Empty, Cell::Text));
+                let seats = (!shown.seats.is_empty()).then(|| seats::list(&shown.seats));
+                let [fate, by, order, choices, goods, seats] = [&fate, &by, &shown.order_id, &choices, &shown.goods, &seats]
+                    .map(|text| text.as_deref().map_or(Cell::Empty, Cell::Text));
                 let [id, status, buyer, sku] = [&place.id, &status, &place.buyer, &place.sku].map(|text| Cell::Text(text));
                 let numbers = [Some(place.quantity), Some(place.ticket), place.rank];
                 let [units, ticket, rank] = numbers.map(|number| number.map_or(Cell::Empty, |number| Cell::Number(number.into())));
                 export.record(
                     &shown,
-                    [[id, status, buyer, sku, units, ticket, rank, fate, by, order, Cell::Text(result(&shown)), choices, goods]],
+                    [[id, status, buyer, sku, units, ticket, rank, fate, by, order, Cell::Text(result(&shown)), choices, goods, seats]],
                 )?;
             }
             if query.from.is_none() || export.is_unread() {

@@ -3,7 +3,7 @@
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{Line, OrderPage, OrderQuery, OrderStatus, Time, UnknownOrder};
+use holdfast_client::api::{LineInfo, OrderPage, OrderQuery, OrderStatus, Time, UnknownOrder};
 use serde::Serialize;
 
 use super::list::{UNKNOWN, read_status};
@@ -11,9 +11,10 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::spreadsheet::{Cell, Export, Target};
 use crate::values::read_time;
-use crate::{history, output};
+use crate::{history, output, seats};
 
-const HEADINGS: [&str; 9] = ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment"];
+const HEADINGS: [&str; 12] =
+    ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment", "seats", "from", "to"];
 
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
@@ -91,11 +92,14 @@ fn write(export: &mut Export<'_, { HEADINGS.len() }>, page: &OrderPage, period: 
     }
     for order in page.orders.iter().filter(|order| period.contains(order.created_at)) {
         let texts = [&order.id, order.status.word(), &order.buyer, text(order.reference.as_ref()), text(order.payment.as_ref())];
-        export.record(order, order.lines.iter().map(|line| row(texts, line, order.created_at, order.expires_at)))?;
+        export.record(order, with_seats(&order.lines).iter().map(|line| row(texts, line, order.created_at, order.expires_at)))?;
     }
     for order in page.unknown.iter().filter(|order| period.contains(order.created_at)) {
         let texts = [&order.id, UNKNOWN, &order.buyer, text(order.reference.as_ref()), text(order.payment.as_ref())];
-        export.record(&Unknown { order, status: UNKNOWN }, order.lines.iter().map(|line| row(texts, line, order.created_at, None)))?;
+        export.record(
+            &Unknown { order, status: UNKNOWN },
+            with_seats(&order.lines).iter().map(|line| row(texts, line, order.created_at, None)),
+        )?;
     }
     Ok(())
 }
@@ -104,10 +108,20 @@ fn text(field: Option<&String>) -> &str {
     field.map_or("", String::as_str)
 }
 
-fn row<'a>(texts: [&'a str; 5], line: &'a Line, created: Time, expires: Option<Time>) -> [Cell<'a>; HEADINGS.len()] {
+fn with_seats(lines: &[LineInfo]) -> Vec<(&LineInfo, String)> {
+    lines.iter().map(|line| (line, seats::list(&line.seats))).collect()
+}
+
+fn row<'a>(
+    texts: [&'a str; 5],
+    (line, seats): &'a (&LineInfo, String),
+    created: Time,
+    expires: Option<Time>,
+) -> [Cell<'a>; HEADINGS.len()] {
     let [id, status, buyer, reference, payment] = texts.map(Cell::Text);
     let (sku, units) = (Cell::Text(&line.sku), Cell::Number(line.quantity.into()));
-    [id, status, buyer, reference, sku, units, Cell::Time(created), expires.map_or(Cell::Empty, Cell::Time), payment]
+    let [seats, from, to] = [seats.as_str(), text(line.from.as_ref()), text(line.to.as_ref())].map(Cell::Text);
+    [id, status, buyer, reference, sku, units, Cell::Time(created), expires.map_or(Cell::Empty, Cell::Time), payment, seats, from, to]
 }
 
 #[cfg(test)]
@@ -141,9 +155,10 @@ mod tests {
     }
 
     #[test]
-    fn the_payment_is_the_last_column() {
-        let page = serde_json::from_str(&format!(r#"{{"orders":[{ORDER},"status":"confirmed","node":1,"index":2,"payment":"pay-1"}}]}}"#));
-        assert!(written(&page.unwrap(), &Period::default(), false).trim_end().ends_with(r#"Z","","pay-1""#));
+    fn payment_seats_and_journey_are_the_last_columns() {
+        let order = ORDER.replace(":2}", r#":2,"seats":["1-A","1-B"],"from":"Jinan","to":"Nanjing"}"#);
+        let page = serde_json::from_str(&format!(r#"{{"orders":[{order},"status":"confirmed","node":1,"index":2,"payment":"pay-1"}}]}}"#));
+        assert!(written(&page.unwrap(), &Period::default(), false).trim_end().ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing""#));
     }
 
     #[test]

@@ -1,11 +1,13 @@
 //! `holdfast order release` and `cancel`: return an order, or some of its units.
 
 use clap::Args;
-use holdfast_client::api::{Order, OrderInfo};
+use holdfast_client::api::{LineInfo, OrderInfo, ReturnLine};
 use holdfast_client::{Client, ClientError, IdempotencyKey};
 
 use super::cancel_all::AllOrders;
 use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::seats::{self, Names, read_names};
 use crate::values::{read_key, read_line};
 
 #[derive(Debug, Args)]
@@ -34,52 +36,58 @@ pub(super) struct CancelArgs {
     pub(super) endpoints: Endpoints,
 }
 
-// What to return of one order.
+// The arguments of a partial return.
 #[derive(Debug, Args)]
 pub(super) struct Part {
     /// The units to return: one or more SKUs, each with a number of units (1 if omitted). The order goes on with the rest. Default: the whole
     /// order.
     #[arg(value_name = "SKU[:UNITS]", value_parser = read_line)]
-    lines: Vec<(String, u32)>,
+    lines: Vec<(String, Option<u32>)>,
+    /// The seats to return, separated by commas, only together with their SKU. Several SKUs get them in turn. Default: its last seats.
+    #[arg(long, value_name = "SEATS", value_parser = read_names, requires = "lines")]
+    seats: Vec<Names>,
     /// Idempotency key, only together with units. Repeating the command with the same key returns them only once. Random if omitted.
     // Without units it is refused: a user who repeats a command and forgets them must not return the whole order.
     #[arg(long, value_name = "KEY", value_parser = read_key, requires = "lines")]
     key: Option<IdempotencyKey>,
 }
 
+/// What to return of one order. Without lines, all of it.
+pub(super) struct Return {
+    key: IdempotencyKey,
+    lines: Vec<LineInfo>,
+}
+
 impl Part {
-    /// These units, under a random key. Without any, the whole order.
-    pub(super) fn of(lines: Vec<(String, u32)>) -> Self {
-        Self { lines, key: None }
+    pub(super) fn read(self) -> Result<Return, Failure> {
+        Ok(Return { lines: seats::deal(&self.lines, &self.seats)?, key: self.key.unwrap_or_else(IdempotencyKey::random) })
+    }
+}
+
+impl Return {
+    /// These lines, under a random key.
+    pub(super) fn of(lines: Vec<LineInfo>) -> Self {
+        Self { key: IdempotencyKey::random(), lines }
     }
 
-    pub(super) async fn release(&self, client: &Client, id: &str) -> Result<Order, ClientError> {
-        match self.units() {
-            None => client.release(id).await,
-            Some((key, lines)) => client.release_units(id, &key, &lines).await,
+    pub(super) async fn release(&self, client: &Client, id: &str) -> Result<OrderInfo, ClientError> {
+        if self.lines.is_empty() { client.release_info(id).await } else { client.release_lines(id, &self.key, self.lines()).await }
+    }
+
+    pub(super) async fn cancel(&self, client: &Client, id: &str, any_age: bool) -> Result<OrderInfo, ClientError> {
+        match (self.lines.is_empty(), any_age) {
+            (true, false) => client.cancel_info(id).await,
+            (true, true) => client.cancel_any_age(id).await,
+            (false, _) => client.cancel_lines(id, &self.key, self.lines(), any_age).await,
         }
     }
 
-    pub(super) async fn cancel(&self, client: &Client, id: &str) -> Result<Order, ClientError> {
-        match self.units() {
-            None => client.cancel(id).await,
-            Some((key, lines)) => client.cancel_units(id, &key, &lines).await,
-        }
-    }
-
-    pub(super) async fn cancel_any_age(&self, client: &Client, id: &str) -> Result<OrderInfo, ClientError> {
-        match self.units() {
-            None => client.cancel_any_age(id).await,
-            Some((key, lines)) => client.cancel_units_any_age(id, &key, &lines).await,
-        }
-    }
-
-    /// The key and the units of a partial return. None for the whole order.
-    fn units(&self) -> Option<(IdempotencyKey, Vec<(&str, u32)>)> {
-        if self.lines.is_empty() {
-            return None;
-        }
-        let key = self.key.clone().unwrap_or_else(IdempotencyKey::random);
-        Some((key, self.lines.iter().map(|(sku, units)| (sku.as_str(), *units)).collect()))
+    fn lines(&self) -> Vec<ReturnLine<'_>> {
+        let lines = self.lines.iter().map(|line| {
+            let mut returned = ReturnLine::new(line.sku.as_str(), line.quantity);
+            returned.seats = line.seats.iter().map(|seat| seat.as_str().into()).collect();
+            returned
+        });
+        lines.collect()
     }
 }

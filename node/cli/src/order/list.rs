@@ -1,10 +1,10 @@
 //! `holdfast order list`: finds orders.
 
 use clap::Args;
-use holdfast_client::api::{OrderInfo, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
+use holdfast_client::api::{LineInfo, OrderInfo, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
 use holdfast_client::{Client, IdempotencyKey};
 
-use super::show::lines;
+use super::show::{lines, seated};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_ORDERS;
@@ -74,16 +74,18 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     if json {
         return output::json(list);
     }
+    let seats = |lines: &[LineInfo]| seated(lines).collect::<Vec<_>>().join("; ");
     let row = |order: &OrderInfo| {
         let (id, status, buyer) = (order.id.clone(), order.status.to_string(), output::buyer(&order.buyer));
         let sold = order.lines.chunks(1).map(|one| lines(one) + if order.retired.contains(&one[0].sku) { " (retired)" } else { "" });
-        [id, status, buyer, sold.collect::<Vec<_>>().join(" "), order.created_at.to_string()]
+        [id, status, buyer, sold.collect::<Vec<_>>().join(" "), order.created_at.to_string(), seats(&order.lines)]
     };
     let unknown = |order: &UnknownOrder| {
-        [order.id.clone(), UNKNOWN.to_owned(), output::buyer(&order.buyer), lines(&order.lines), order.created_at.to_string()]
+        let (id, buyer) = (order.id.clone(), output::buyer(&order.buyer));
+        [id, UNKNOWN.to_owned(), buyer, lines(&order.lines), order.created_at.to_string(), seats(&order.lines)]
     };
     let rows: Vec<_> = list.orders.iter().map(row).chain(list.unknown.iter().map(unknown)).collect();
-    output::table(["ORDER", "STATUS", "BUYER", "LINES", "CREATED"], &rows)?;
+    output::lines(&output::trimmed_table_lines(["ORDER", "STATUS", "BUYER", "LINES", "CREATED", "SEATS"], &rows))?;
     history::passed(&list.gaps, "orders").map_or(Ok(()), |passed| output::line(&passed))?;
     match &list.next {
         Some(next) => output::line(&format!("There may be more orders: continue with --cursor {next}")),

@@ -77,19 +77,16 @@ impl OrderCommand {
 pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
     let json = args.json();
     let client = args.command.endpoints().client()?;
-    let mut order = match args.command {
+    let order = match args.command {
         OrderCommand::Show(one) => client.order_info(&one.id).await?,
         OrderCommand::Confirm { order, payment: Some(payment) } => client.confirm_payment(&order.id, &payment).await?,
-        OrderCommand::Confirm { order, payment: None } => client.confirm(&order.id).await?.into(),
-        OrderCommand::Release(args) => args.part.release(&client, &args.id).await?.into(),
-        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age: true, .. }) => part.cancel_any_age(&client, &id).await?,
-        OrderCommand::Cancel(CancelArgs { id: Some(id), part, .. }) => part.cancel(&client, &id).await?.into(),
+        OrderCommand::Confirm { order, payment: None } => client.confirm_info(&order.id).await?,
+        OrderCommand::Release(args) => args.part.read()?.release(&client, &args.id).await?,
+        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, .. }) => part.read()?.cancel(&client, &id, any_age).await?,
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
-        OrderCommand::Extend(one) => client.extend(&one.id).await?.into(),
+        OrderCommand::Extend(one) => client.extend_info(&one.id).await?,
         OrderCommand::Export(args) => return args.run(&client).await,
         OrderCommand::List(args) => return list::show(&list::collect(&client, args).await?, json),
     };
-    // The released methods of the client drop this field.
-    order.erased |= order.buyer.is_empty();
     if json { output::json(&order) } else { show(&order) }
 }

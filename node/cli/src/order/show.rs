@@ -1,10 +1,10 @@
 //! Prints an order as text.
 
-use holdfast_client::api::{Line, OrderInfo};
+use holdfast_client::api::{LineInfo, OrderInfo};
 use serde_json::Value;
 
 use crate::failure::Failure;
-use crate::output;
+use crate::{output, seats};
 
 /// Prints an order as text.
 pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
@@ -13,11 +13,14 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
         ("status", order.status.to_string()),
         ("buyer", output::buyer(&order.buyer)),
         ("lines", lines(&order.lines)),
+    ];
+    fields.extend(seated(&order.lines).map(|seats| ("seats", seats)));
+    fields.extend([
         ("created", order.created_at.to_string()),
         ("expires", output::or_dash(order.expires_at)),
         ("node", order.node.to_string()),
         ("index", order.index.to_string()),
-    ];
+    ]);
     let retired: Vec<_> = order.retired.iter().map(|sku| output::word(sku)).collect();
     fields.extend((!retired.is_empty()).then(|| ("retired", retired.join(" "))));
     fields.extend(order.reference.clone().map(|reference| ("reference", reference)));
@@ -27,6 +30,15 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
 }
 
 /// The lines as `holdfast buy` takes them.
-pub(super) fn lines(lines: &[Line]) -> String {
+pub(super) fn lines(lines: &[LineInfo]) -> String {
     lines.iter().map(|line| format!("{}:{}", output::word(&line.sku), line.quantity)).collect::<Vec<_>>().join(" ")
+}
+
+/// The seats and the journey of each line that has seats. Among several lines it is named by its SKU.
+pub(super) fn seated(lines: &[LineInfo]) -> impl Iterator<Item = String> {
+    lines.iter().filter(|line| !line.seats.is_empty()).map(|line| {
+        let sku = if lines.len() > 1 { format!("{}: ", output::word(&line.sku)) } else { String::new() };
+        let journey = line.from.as_ref().zip(line.to.as_ref()).map(|(from, to)| format!(" from {from} to {to}"));
+        format!("{sku}{}{}", seats::list(&line.seats), journey.unwrap_or_default())
+    })
 }

@@ -11,6 +11,7 @@ use self::goods::GoodsArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
+use crate::seats::PlanFlags;
 use crate::sku::{self, Change, RetireArgs, Rules};
 use crate::values::{OrNone, read_limit, read_stock, read_time};
 
@@ -52,8 +53,10 @@ struct CreateArgs {
     #[arg(long, value_name = "SALE")]
     sale: Option<String>,
     /// Its capacity: most units of all its SKUs together. Default: `none`, no limit.
-    #[arg(long, value_name = "UNITS", value_parser = read_stock)]
+    #[arg(long, value_name = "UNITS", value_parser = read_stock, conflicts_with = "plan")]
     stock: Option<OrNone<u64>>,
+    #[command(flatten)]
+    seats: PlanFlags,
     /// Most units that one buyer may order of all its SKUs together. Default: `none`, no limit.
     #[arg(long, value_name = "UNITS", value_parser = read_limit)]
     per_buyer_limit: Option<OrNone<u32>>,
@@ -145,6 +148,6 @@ impl From<CreateArgs> for NewSku {
         (sale.sale, sale.title) = (args.sale, args.title);
         (sale.stock, sale.per_buyer_limit) = (args.stock.and_then(|stock| stock.0), args.per_buyer_limit.and_then(|limit| limit.0));
         (sale.opens_at, sale.closes_at) = (args.opens_at, args.closes_at);
-        sale
+        args.seats.add_to(sale)
     }
 }

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units, word};
-use crate::{presale, sku};
+use crate::{presale, seats, sku};
 
 /// The output of `--json`.
 #[derive(Serialize)]
@@ -72,6 +72,7 @@ pub(super) async fn all(client: &Client, json: bool) -> Result<(), Failure> {
 pub(super) fn fields(sale: &SkuInfo, availability: Option<&AvailabilityInfo>) -> Vec<(&'static str, String)> {
     let mut fields = vec![("sale", sale.sku.clone()), ("title", or_dash(sale.title.as_ref()))];
     fields.extend(sale.sale.clone().map(|above| ("in sale", above)));
+    fields.extend(seats::fields(sale.seating.as_ref()));
     fields.extend([("state", sku::state(sale)), ("capacity", units(sale.stock, sale.unlimited))]);
     if let Some(now) = availability {
         fields.push(("available", units(now.available, now.unlimited)));

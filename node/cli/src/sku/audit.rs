@@ -8,6 +8,7 @@ use super::list::all;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units};
+use crate::seats;
 
 #[derive(Debug, Args)]
 pub(super) struct AuditArgs {
@@ -57,6 +58,7 @@ fn show(audit: &AuditInfo) -> Result<(), Failure> {
     let slices = audit.slices.iter().map(|slice| format!("node {} has {} (session {})", slice.node, slice.units, slice.session));
     let mut fields = vec![("sku", audit.sku.clone())];
     fields.extend(audit.sale.clone().map(|sale| ("in sale", sale)));
+    fields.extend(seats::fields(audit.seating.as_ref()));
     fields.extend([
         ("stock", units(audit.stock, audit.unlimited)),
         ("pool", units(audit.pool, audit.unlimited)),

@@ -4,6 +4,7 @@ use clap::Args;
 use holdfast_client::api::{LateConfirm, NewSku, Time};
 
 use crate::endpoints::Endpoints;
+use crate::seats::PlanFlags;
 use crate::values::{OrNone, read_limit, read_millis, read_time};
 
 #[derive(Debug, Args)]
@@ -11,8 +12,10 @@ pub(super) struct CreateArgs {
     /// Name of the SKU: visible text of 1 to 128 bytes, which may have spaces inside, but is not . or .. by itself. No other SKU may have it.
     sku: String,
     /// Number of units on sale. With --sale you may leave it out: then only the sale's capacity limits them.
-    #[arg(long, required_unless_present = "sale")]
+    #[arg(long, required_unless_present_any = ["sale", "plan"], conflicts_with = "plan")]
     stock: Option<u64>,
+    #[command(flatten)]
+    seats: PlanFlags,
     /// Put it into this sale, whose capacity, limit per buyer and hours then apply too.
     #[arg(long)]
     sale: Option<String>,
@@ -27,7 +30,7 @@ pub(super) struct CreateArgs {
 
 // The settings that an import gives to all its new SKUs alike.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
-pub(super) struct Terms {
+pub(crate) struct Terms {
     /// Most units that one buyer may order. Default: `none`, no limit.
     #[arg(long, value_name = "UNITS", value_parser = read_limit)]
     per_buyer_limit: Option<OrNone<u32>>,
@@ -51,7 +54,7 @@ pub(super) struct Terms {
 }
 
 impl Terms {
-    pub(super) fn of(&self, name: String, stock: Option<u64>, title: Option<String>, sale: Option<String>) -> NewSku {
+    pub(crate) fn of(&self, name: String, stock: Option<u64>, title: Option<String>, sale: Option<String>) -> NewSku {
         let mut sku = NewSku::goods(name);
         (sku.stock, sku.title, sku.sale) = (stock, title, sale);
         sku.per_buyer_limit = self.per_buyer_limit.and_then(|limit| limit.0);
@@ -64,6 +67,6 @@ impl Terms {
 
 impl From<CreateArgs> for NewSku {
     fn from(args: CreateArgs) -> Self {
-        args.terms.of(args.sku, args.stock, args.title, args.sale)
+        args.seats.add_to(args.terms.of(args.sku, args.stock, args.title, args.sale))
     }
 }

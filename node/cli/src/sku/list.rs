@@ -43,7 +43,7 @@ pub(super) fn show(skus: &[SkuInfo], json: bool) -> Result<(), Failure> {
         return output::json(&skus);
     }
     let row = |sku: &SkuInfo| {
-        let [stock, available] = [sku.stock, sku.available].map(|number| units(number, sku.unlimited));
+        let (stock, available) = (units(sku.stock, sku.unlimited), super::available(sku));
         let (held, confirmed, part) = (sku.held.to_string(), sku.confirmed.to_string(), super::part(sku.kind, sku.sale.as_deref()));
         [sku.sku.clone(), super::state(sku), sku.mode.to_string(), stock, available, held, confirmed, part]
     };

@@ -2,9 +2,11 @@
 
 mod adjust;
 mod audit;
+mod block;
 mod create;
-mod import;
+pub(crate) mod import;
 mod list;
+mod map;
 mod open;
 mod remove;
 mod retire;
@@ -17,11 +19,14 @@ use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
 use self::adjust::AdjustArgs;
 use self::audit::AuditArgs;
 pub(crate) use self::audit::{audits, conserved};
+use self::block::BlockArgs;
 use self::create::CreateArgs;
+pub(crate) use self::create::Terms;
 use self::import::ImportArgs;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use self::import::fuzz;
 pub(crate) use self::list::{all, matching, path};
+use self::map::MapArgs;
 use self::remove::RemoveSkuArgs;
 pub(crate) use self::retire::RetireArgs;
 use self::set::SetArgs;
@@ -29,6 +34,7 @@ pub(crate) use self::set::{Change, Rules, patch, patch_by};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units};
+use crate::seats;
 
 /// Create, show, change, remove and retire SKUs.
 #[derive(Debug, Args)]
@@ -52,6 +58,12 @@ enum SkuCommand {
     Set(SetArgs),
     /// Add or remove stock.
     Adjust(AdjustArgs),
+    /// Show which seats are free, taken and blocked.
+    Map(MapArgs),
+    /// Take free seats off sale, all of them or none. In a train they must be free on every leg.
+    Block(BlockArgs),
+    /// Put blocked seats on sale again, all of them or none.
+    Unblock(BlockArgs),
     /// Stop the sale of a SKU, or of everything in a sale, at once. Held orders can still be confirmed.
     Close(OneSku),
     /// Resume the sale of a SKU. Its opening hours still apply.
@@ -97,6 +109,8 @@ impl SkuCommand {
             Self::Retire(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
             Self::Adjust(args) => &args.endpoints,
+            Self::Map(args) => &args.endpoints,
+            Self::Block(args) | Self::Unblock(args) => &args.endpoints,
             Self::Audit(args) => &args.endpoints,
         }
     }
@@ -118,6 +132,9 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         }
         SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
+        SkuCommand::Map(args) => return args.run().await,
+        SkuCommand::Block(args) => args.send(true).await?,
+        SkuCommand::Unblock(args) => args.send(false).await?,
         SkuCommand::Remove(args) => return args.run(&client).await,
         SkuCommand::Retire(args) => return args.run(&client).await,
         SkuCommand::Import(args) => return args.run(&client).await,
@@ -142,6 +159,12 @@ pub(crate) fn state(sku: &SkuInfo) -> String {
     if sku.stopped && sku.state != SaleState::Closed { format!("{} and closed", sku.state) } else { sku.state.to_string() }
 }
 
+/// The units in the pool. A train has no such number.
+fn available(sku: &SkuInfo) -> String {
+    let is_train = sku.seating.as_ref().is_some_and(|seating| !seating.stops.is_empty());
+    if is_train { "by journey".to_owned() } else { units(sku.available, sku.unlimited) }
+}
+
 fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
     if json {
         return output::json(sku);
@@ -149,6 +172,7 @@ fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
     let longest = sku.max_hold_ttl_ms.map(|ms| format!("; orders may ask for up to {ms} ms"));
     let is_sale = sku.kind == SkuKind::Sale;
     let presales: Vec<_> = sku.presales.iter().map(|presale| presale.name.as_str()).collect();
+    let stops = sku.seating.as_ref().and_then(seats::stops);
     let fields = [
         ("sku", Some(sku.sku.clone())),
         ("title", Some(or_dash(sku.title.as_ref()))),
@@ -156,8 +180,10 @@ fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
         ("in sale", sku.sale.as_ref().map(|sale| format!("{sale}, whose capacity, limit and hours apply too"))),
         ("state", Some(state(sku))),
         ("mode", Some(sku.mode.to_string())),
-        ("stock", Some(units(sku.stock, sku.unlimited))),
-        ("available", Some(units(sku.available, sku.unlimited))),
+        ("plan", sku.seating.as_ref().map(seats::plan)),
+        ("stops", stops.clone()),
+        ("stock", stops.is_none().then(|| units(sku.stock, sku.unlimited))),
+        ("available", Some(available(sku))),
         ("held", Some(sku.held.to_string())),
         ("confirmed", Some(sku.confirmed.to_string())),
         ("per buyer", Some(or_dash(sku.per_buyer_limit))),

@@ -94,6 +94,7 @@ async fn set_stock(client: &Client, sku: &str, stock: Option<u64>) -> Result<(),
     let (to, ordered) = (stock.unwrap_or(MAX_STOCK), read.held + read.confirmed);
     let refused = |reason: String| Err(Failure::Failed(format!("{reason}. Nothing was changed")));
     match stock {
+        _ if read.seating.is_some() => return refused(format!("the stock of {sku} is its seats: use `holdfast sku block` or `unblock`")),
         None if read.unlimited => return Ok(()),
         None if read.kind != SkuKind::Sale && read.sale.is_none() => return refused(format!("{sku} is in no sale, so it needs a stock")),
         _ if to < ordered => return refused(format!("orders have {} of {sku}, and --stock must include them", counted(ordered, "unit"))),

@@ -15,14 +15,14 @@ use clap::Args;
 use futures_util::{StreamExt as _, future, stream};
 use holdfast_client::api::limits::MAX_PAGE;
 use holdfast_client::api::{
-    LateConfirm, Line, Order, OrderQuery, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuPatch, SkuUnits,
+    LateConfirm, LineInfo, OrderInfo, OrderQuery, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuPatch, SkuUnits,
 };
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use tokio_util::sync::CancellationToken;
 
 use self::report::{Action, Entry, Report};
-use super::give_back::Part;
+use super::give_back::Return;
 use crate::failure::Failure;
 use crate::limits::{CANCEL_ATTEMPTS, CANCELS_AT_ONCE, MAX_CANCELLED_ORDERS};
 use crate::output::counted;
@@ -128,8 +128,8 @@ impl Job<'_> {
     }
 
     /// Notes what to return of an order. False if there is nothing.
-    fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[Line], retired: &[String]) -> bool {
-        let is_ours = |line: &Line| {
+    fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[LineInfo], retired: &[String]) -> bool {
+        let is_ours = |line: &LineInfo| {
             if retired.contains(&line.sku) {
                 self.retired.iter().any(|sku| sku.sku == line.sku)
             } else {
@@ -191,8 +191,8 @@ impl Job<'_> {
     /// of the SKU, so a repetition is refused and needs no stable key.
     async fn return_units(&self, entry: &mut Entry) -> Result<(), ClientError> {
         for _ in 0..CANCEL_ATTEMPTS {
-            let units = entry.returns.iter().filter(|_| !entry.keeps.is_empty()).map(|line| (line.sku.clone(), line.quantity));
-            let part = Part::of(units.collect());
+            let units = entry.returns.iter().filter(|_| !entry.keeps.is_empty()).map(|line| LineInfo::new(line.sku.clone(), line.quantity));
+            let part = Return::of(units.collect());
             let (outcome, done) = match entry.action {
                 Action::Release => (part.release(self.client, &entry.order).await, Action::Released),
                 Action::Cancel => (self.cancel(&part, &entry.order).await, Action::Cancelled),
@@ -227,14 +227,14 @@ impl Job<'_> {
         Ok(())
     }
 
-    async fn cancel(&self, part: &Part, id: &str) -> Result<Order, ClientError> {
+    async fn cancel(&self, part: &Return, id: &str) -> Result<OrderInfo, ClientError> {
         if !self.met_old_order.get() {
-            match part.cancel(self.client, id).await {
+            match part.cancel(self.client, id, false).await {
                 Err(error) if error.is_too_old() => self.met_old_order.set(true),
                 outcome => return outcome,
             }
         }
-        part.cancel_any_age(self.client, id).await.map(Order::from)
+        part.cancel(self.client, id, true).await
     }
 }
 

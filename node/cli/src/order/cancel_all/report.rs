@@ -1,6 +1,6 @@
 //! What `order cancel --sku` does with each order. With `--json` this is its output.
 
-use holdfast_client::api::{HistoryGap, LateConfirm, Line, SaleState, SkuInfo};
+use holdfast_client::api::{HistoryGap, LateConfirm, LineInfo, SaleState, SkuInfo};
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -30,8 +30,8 @@ pub(super) struct Entry {
     reference: Option<String>,
     /// What the shop has to refund.
     pub(super) payment: Option<String>,
-    pub(super) returns: Vec<Line>,
-    pub(super) keeps: Vec<Line>,
+    pub(super) returns: Vec<LineInfo>,
+    pub(super) keeps: Vec<LineInfo>,
     pub(super) note: String,
 }
 

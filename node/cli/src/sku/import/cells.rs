@@ -53,7 +53,7 @@ const FORMULA_ERRORS: [&str; 16] = [
 ];
 
 /// The name of a SKU, as the cluster keeps it. It stays text: `00123` keeps its zeros.
-pub(super) fn name(cell: &str) -> Result<String, String> {
+pub(crate) fn name(cell: &str) -> Result<String, String> {
     let name: String = unguarded(cell).nfc().map(|c| if c == '\u{a0}' { ' ' } else { c }).collect();
     if is_rounded(&name) {
         return Err(format!("{} is a number that the spreadsheet has rounded: format the column as text and enter it again", shown(cell)));
@@ -119,13 +119,13 @@ pub(super) fn flag(cell: &str) -> String {
 }
 
 /// Text of the file for a message: short, in quotes, and harmless to a terminal.
-pub(super) fn shown(text: &str) -> String {
+pub(crate) fn shown(text: &str) -> String {
     let start: String = text.chars().take(MAX_SHOWN_CHARS).collect();
     format!("{start:?}{}", if start.len() < text.len() { "…" } else { "" })
 }
 
 /// Like [`shown`], for several texts.
-pub(super) fn shown_list(texts: &[String], between: &str) -> String {
+pub(crate) fn shown_list(texts: &[String], between: &str) -> String {
     shown(&texts[..texts.len().min(MAX_SHOWN_CHARS + 1)].join(between))
 }
 
@@ -139,7 +139,7 @@ fn may_be_thousands(digits: &str) -> bool {
     is_digits(digits) && digits.len() <= 3 && !digits.starts_with('0')
 }
 
-pub(super) fn is_digits(text: &str) -> bool {
+pub(crate) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 

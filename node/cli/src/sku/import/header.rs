@@ -175,7 +175,7 @@ fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
 }
 
 /// Headings are equal whatever their case, blanks and punctuation.
-fn folded(heading: &str) -> String {
+pub(crate) fn folded(heading: &str) -> String {
     let letters: String = heading.nfc().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
     if letters.is_empty() { heading.to_owned() } else { letters }
 }

@@ -7,14 +7,14 @@ use super::plan::{Action, Entry, Plan};
 use crate::output::{counted, word};
 
 /// The sale that gets the new SKUs.
-pub(super) struct Target<'a> {
+pub(crate) struct Target<'a> {
     sale: &'a SkuInfo,
     /// All SKUs of the cluster.
     existing: &'a [SkuInfo],
 }
 
 impl<'a> Target<'a> {
-    pub(super) fn find(name: &str, existing: &'a [SkuInfo]) -> Result<Self, String> {
+    pub(crate) fn find(name: &str, existing: &'a [SkuInfo]) -> Result<Self, String> {
         match existing.iter().find(|sku| sku.sku == name) {
             Some(sale) if sale.kind == SkuKind::Sale => Ok(Self { sale, existing }),
             Some(_) => Err(format!("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales")),
@@ -34,13 +34,8 @@ impl<'a> Target<'a> {
     pub(super) fn remarks(&self, plan: &Plan) -> Vec<String> {
         let (name, inside) = (&self.sale.sku, self.under(self.sale));
         let outside = plan.entries.iter().filter(|entry| is_outside(entry, &inside)).count() as u64;
-        let when = match self.sale.state {
-            SaleState::Open => "is open",
-            SaleState::NotOpen => "has not opened yet",
-            SaleState::Closed => "is closed",
-        };
         let remarks = [
-            (plan.count(Action::New) > 0).then(|| format!("New SKUs go into the sale {name}, which {when}.")),
+            (plan.count(Action::New) > 0).then(|| self.hours()),
             (outside > 0).then(|| {
                 format!("Not moved into {name}: {}. Use `holdfast sale add {} SKU`.", counted(outside, "existing SKU"), word(name))
             }),
@@ -48,11 +43,30 @@ impl<'a> Target<'a> {
         remarks.into_iter().flatten().collect()
     }
 
-    /// Why the new SKUs do not fit, in words that follow the name of the file.
+    /// Says whether new SKUs are on sale at once.
+    pub(crate) fn hours(&self) -> String {
+        let when = match self.sale.state {
+            SaleState::Open => "is open",
+            SaleState::NotOpen => "has not opened yet",
+            SaleState::Closed => "is closed",
+        };
+        format!("New SKUs go into the sale {}, which {when}.", self.sale.sku)
+    }
+
+    /// The sale, or the one above it, that has a plan of seats.
+    pub(crate) fn seated(&self) -> Option<&'a SkuInfo> {
+        self.path(self.sale).find(|sale| sale.seating.is_some())
+    }
+
     pub(super) fn fault(&self, plan: &Plan) -> Option<String> {
+        self.lack_of_room(plan.count(Action::New)).map(|reason| reason + "; nothing was changed")
+    }
+
+    /// Why `new` SKUs do not fit, in words that follow the name of the file.
+    pub(crate) fn lack_of_room(&self, new: u64) -> Option<String> {
         let top = self.path(self.sale).last()?;
-        let (new, room) = (plan.count(Action::New), MAX_SALE_SKUS.saturating_sub(self.under(top).len()) as u64);
-        (new > room).then(|| format!("has {}, but the sale {} has room for {room}; nothing was changed", counted(new, "new SKU"), top.sku))
+        let room = MAX_SALE_SKUS.saturating_sub(self.under(top).len()) as u64;
+        (new > room).then(|| format!("has {}, but the sale {} has room for {room}", counted(new, "new SKU"), top.sku))
     }
 
     fn under(&self, sale: &SkuInfo) -> Vec<&'a SkuInfo> {

@@ -3,7 +3,7 @@
 /// Largest sheet. It is read into memory whole, so that a wrong last line is found before the first change.
 pub(super) const MAX_SHEET_BYTES: usize = 64 << 20;
 /// Most rows below the header.
-pub(super) const MAX_SHEET_ROWS: usize = 1_000_000;
+pub(crate) const MAX_SHEET_ROWS: usize = 1_000_000;
 /// Most cells of a row up to the last one that is not empty. Spreadsheets have no more columns.
 pub(super) const MAX_COLUMNS: usize = 16_384;
 /// Most bytes that are kept of a cell. Names, numbers and titles are much shorter; descriptions are not used.
@@ -11,7 +11,7 @@ pub(super) const MAX_CELL_BYTES: usize = 8 << 10;
 /// Most bytes of all names, titles and notes of an import. An export may give one long title to a million short rows.
 pub(super) const MAX_PLAN_TEXT_BYTES: usize = 128 << 20;
 /// The header must be among this many first rows.
-pub(super) const HEADER_WITHIN_ROWS: usize = 20;
+pub(crate) const HEADER_WITHIN_ROWS: usize = 20;
 /// Most characters of a cell, or of a list of cells, that a message repeats.
 pub(super) const MAX_SHOWN_CHARS: usize = 200;
 /// Most bytes of all parts of a workbook when they are unpacked, and of the rows of its sheet.

@@ -11,15 +11,15 @@
 //! | entries to changes | `plan`, `into_sale`, `apply` |
 
 mod apply;
-mod cells;
+pub(crate) mod cells;
 mod draft;
-mod file;
+pub(crate) mod file;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
-mod header;
+pub(crate) mod header;
 mod hints;
-mod into_sale;
-mod limits;
+pub(crate) mod into_sale;
+pub(crate) mod limits;
 mod plan;
 mod settle;
 mod shape;
@@ -103,7 +103,7 @@ impl ImportArgs {
     }
 }
 
-fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
     let read = if path == Path::new("-") {
         bounded_file::read_from(io::stdin(), MAX_SHEET_BYTES)
     } else {

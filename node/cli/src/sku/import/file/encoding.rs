@@ -91,7 +91,7 @@ impl Guess {
         if looks_garbled(name) || !looks_western(name) || WINDOWS_1252.decode(&bytes).0 != name {
             let (name, encoding) = (shown(name), self.encoding.name());
             return Err(format!(
-                "the file is not UTF-8, and its encoding is uncertain. As {encoding}, line {line} has the SKU {name}. If that is right, \
+                "the file is not UTF-8, and its encoding is uncertain. As {encoding}, line {line} has the name {name}. If that is right, \
                  add --encoding {encoding}. If not, {WAY_OUT}"
             ));
         }

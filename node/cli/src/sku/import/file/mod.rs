@@ -6,41 +6,41 @@
 //! | `archive`, `workbook`, `hidden` | bounds an `.xlsx` file, reads its cells, and finds its hidden rows |
 
 mod archive;
-pub(super) mod encoding;
+pub(crate) mod encoding;
 mod hidden;
-pub(super) mod text;
-pub(super) mod workbook;
+pub(crate) mod text;
+pub(crate) mod workbook;
 
 use super::limits::MAX_CELL_BYTES;
 
 /// A row that is not empty.
 #[derive(Debug, Default)]
-pub(super) struct Row<'a> {
+pub(crate) struct Row<'a> {
     /// The line of the file on which it begins, or its number in a worksheet.
-    pub(super) line: u64,
+    pub(crate) line: u64,
     /// Without blanks around them.
-    pub(super) cells: Vec<String>,
+    pub(crate) cells: Vec<String>,
     /// It has text beyond [`MAX_COLUMNS`](super::limits::MAX_COLUMNS), which `cells` lacks.
-    pub(super) is_too_wide: bool,
+    pub(crate) is_too_wide: bool,
     /// How it is written in a text file.
-    pub(super) written: Option<Written<'a>>,
+    pub(crate) written: Option<Written<'a>>,
     /// The cells of a worksheet whose value may not be what somebody entered, by column.
-    pub(super) doubts: Vec<(usize, Doubt)>,
+    pub(crate) doubts: Vec<(usize, Doubt)>,
 }
 
 /// A row in a text file.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Written<'a> {
+pub(crate) struct Written<'a> {
     /// With its line feed, if it has one.
-    pub(super) text: &'a str,
-    pub(super) separator: u8,
+    pub(crate) text: &'a str,
+    pub(crate) separator: u8,
     /// The file ends inside a quotation.
-    pub(super) ends_in_quote: bool,
+    pub(crate) ends_in_quote: bool,
 }
 
 /// What is suspect about the value of a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doubt {
+pub(crate) enum Doubt {
     /// A spreadsheet turns `3-12` and `MAR1` into dates.
     Date,
     /// A number that lost digits, or is shown with more than its digits.
@@ -53,16 +53,16 @@ pub(super) enum Doubt {
 
 impl Row<'_> {
     /// Empty if the sheet has no such column, or the row ends before it.
-    pub(super) fn cell(&self, column: impl Into<Option<usize>>) -> &str {
+    pub(crate) fn cell(&self, column: impl Into<Option<usize>>) -> &str {
         column.into().and_then(|column| self.cells.get(column)).map_or("", String::as_str)
     }
 
     /// Whether only the start of the cell is [`kept`].
-    pub(super) fn is_cut(&self, column: usize) -> bool {
+    pub(crate) fn is_cut(&self, column: usize) -> bool {
         self.cell(column).ends_with('\0')
     }
 
-    pub(super) fn doubt(&self, column: usize) -> Option<Doubt> {
+    pub(crate) fn doubt(&self, column: usize) -> Option<Doubt> {
         self.doubts.iter().find(|(of, _)| *of == column).map(|(_, doubt)| *doubt)
     }
 

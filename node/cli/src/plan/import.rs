@@ -1,0 +1,190 @@
+//! `holdfast plan import`: creates a SKU for each category of a file. An import that broke off can be repeated.
+//!
+//! Each SKU has a map of its own, so nothing in the cluster keeps two of them from selling one seat. That is why a file is refused if the sale
+//! has its seats under another name, or with another plan.
+
+use std::collections::HashSet;
+
+use clap::Args;
+use holdfast_api::SkuInfo;
+use holdfast_client::Client;
+use holdfast_inventory::{MAX_LEGS, MAX_MAP_WORDS};
+use serde::Serialize;
+
+use super::file::PlanFile;
+use super::venue::{self, Category, Venue};
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::{self, counted, word};
+use crate::seats::{self, Names, read_names};
+use crate::sku::import::cells::{self, shown};
+use crate::sku::import::into_sale::Target;
+use crate::sku::{self, Terms};
+
+#[derive(Debug, Args)]
+pub(super) struct ImportArgs {
+    #[command(flatten)]
+    file: PlanFile,
+    /// The sale of this date or this train, which must exist. The SKUs are named SALE-CATEGORY.
+    #[arg(long)]
+    sale: String,
+    /// Make the changes. Without it the command only shows them.
+    #[arg(long)]
+    apply: bool,
+    /// Make it a train with these stations, in order and separated by commas.
+    #[arg(long, value_name = "STOPS", value_parser = read_names)]
+    stops: Vec<Names>,
+    #[command(flatten)]
+    terms: Terms,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+#[derive(Serialize)]
+struct Report<'a> {
+    skus: Vec<Entry<'a>>,
+    notes: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Entry<'a> {
+    sku: String,
+    category: &'a str,
+    plan: &'a str,
+    seats: u32,
+    action: Action,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Action {
+    New,
+    Created,
+    Exists,
+}
+
+impl ImportArgs {
+    pub(super) async fn run(&self) -> Result<(), Failure> {
+        let (venue, client) = (self.file.read()?, self.endpoints.admin_client()?);
+        let existing = sku::all(&client).await?;
+        let target = Target::find(&self.sale, &existing).map_err(Failure::Failed)?;
+        let mut report = self.report(&venue, &target, &existing).map_err(|reason| self.file.wrong(&reason))?;
+        self.refuse_sold_seats(&client, &venue, &report, &existing).await?;
+        let outcome = if self.apply { self.carry_out(&client, &venue, &mut report).await } else { Ok(()) };
+        if self.endpoints.json { output::json(&report) } else { output::lines(&report.shown(&venue, outcome.is_ok())) }.and(outcome)
+    }
+
+    fn report<'a>(&self, venue: &'a Venue, target: &Target<'_>, existing: &[SkuInfo]) -> Result<Report<'a>, String> {
+        if let Some(sale) = target.seated() {
+            return Err(format!("the sale {} has a plan itself, so no SKU in it can have one", sale.sku));
+        }
+        let stops = seats::all(&self.stops);
+        check_stops(&stops)?;
+        let skus = venue.categories.iter().map(|category| self.entry(category, &stops, existing));
+        let mut report = Report { skus: skus.collect::<Result<_, _>>()?, notes: venue.notes.clone() };
+        if let Some(reason) = target.lack_of_room(report.count(Action::New)) {
+            return Err(format!("it {reason}"));
+        }
+        if report.count(Action::New) > 0 {
+            let has_positions = venue.categories.iter().all(|category| !category.plan.rows[0].at.is_empty());
+            let order = "Rows are sold in the order of the file. To begin near the stage, add --focus X,Y.";
+            report.notes.extend((has_positions && self.file.focus.is_none()).then(|| order.to_owned()));
+            report.notes.push(target.hours());
+        }
+        Ok(report)
+    }
+
+    fn entry<'a>(&self, category: &'a Category, stops: &[String], existing: &[SkuInfo]) -> Result<Entry<'a>, String> {
+        let name = cells::name(&format!("{}-{}", self.sale, category.name))?;
+        if category.checked.words() * stops.len().saturating_sub(1) > MAX_MAP_WORDS {
+            return Err(format!("the category {} has too many seats for {} stops: split it", shown(&category.name), stops.len()));
+        }
+        let is_same = |sku: &SkuInfo| {
+            sku.sale.as_ref() == Some(&self.sale) && sku.seating.as_ref().is_some_and(|its| its.plan == category.id && its.stops == stops)
+        };
+        let action = match existing.iter().find(|sku| sku.sku == name) {
+            None => Action::New,
+            Some(sku) if is_same(sku) => Action::Exists,
+            Some(_) => {
+                let way_out = format!("import into another sale, or first run `holdfast sku remove {}`", word(&name));
+                return Err(format!("{name} exists with other seats, another --focus, other stops or in another sale: {way_out}"));
+            }
+        };
+        Ok(Entry { sku: name, category: &category.name, plan: &category.id, seats: category.seats, action })
+    }
+
+    /// Finds a category that was renamed since an earlier import.
+    async fn refuse_sold_seats(&self, client: &Client, venue: &Venue, report: &Report<'_>, existing: &[SkuInfo]) -> Result<(), Failure> {
+        let new = venue.categories.iter().zip(&report.skus).filter(|(_, entry)| entry.action == Action::New);
+        let rows = new.flat_map(|(category, _)| &category.plan.rows);
+        let names: HashSet<String> = rows.flat_map(|row| row.seats.iter().map(|seat| row.full_name(seat))).collect();
+        for other in existing.iter().filter(|sku| !names.is_empty() && sku.sale.as_ref() == Some(&self.sale)) {
+            let Some(seating) = &other.seating else { continue };
+            let plan = client.plan(&seating.plan).await?;
+            if let Some(seat) = plan.seat_names().find(|seat| names.contains(seat)) {
+                let way_out = "give each date a sale of its own";
+                return Err(self.file.wrong(&format!("{} in the sale {} sells the seat {seat} already: {way_out}", other.sku, self.sale)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores all plans first, so that a cluster without room for them gets no SKU.
+    async fn carry_out(&self, client: &Client, venue: &Venue, report: &mut Report<'_>) -> Result<(), Failure> {
+        let broken_off = |sku: &str, failure: Failure| {
+            Failure::Failed(format!(
+                "{sku}: {}. Repeat the command to continue: it does nothing twice",
+                failure.detail().trim_end_matches('.')
+            ))
+        };
+        let mut new: Vec<_> = venue.categories.iter().zip(&mut report.skus).filter(|(_, entry)| entry.action == Action::New).collect();
+        for (category, entry) in &new {
+            client.add_plan(&category.plan).await.map_err(|error| broken_off(&entry.sku, Failure::of_newer_call(error)))?;
+        }
+        for (category, entry) in &mut new {
+            let mut sku = self.terms.of(entry.sku.clone(), None, Some(category.name.clone()), Some(self.sale.clone()));
+            (sku.plan, sku.stops) = (Some(category.id.clone()), seats::all(&self.stops));
+            client.add_sku(&sku).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
+            entry.action = Action::Created;
+        }
+        Ok(())
+    }
+}
+
+fn check_stops(stops: &[String]) -> Result<(), String> {
+    if stops.len() == 1 || stops.len() > MAX_LEGS + 1 {
+        return Err(format!("--stops needs 2 to {} stops", MAX_LEGS + 1));
+    }
+    for (number, stop) in stops.iter().enumerate() {
+        venue::name("stop", stop)?;
+        if stops[..number].contains(stop) {
+            return Err(format!("--stops has {stop} twice"));
+        }
+    }
+    Ok(())
+}
+
+impl Report<'_> {
+    fn count(&self, action: Action) -> u64 {
+        self.skus.iter().filter(|entry| entry.action == action).count() as u64
+    }
+
+    fn shown(&self, venue: &Venue, is_complete: bool) -> Vec<String> {
+        let row = |(category, entry): (&Category, &Entry<'_>)| {
+            let action = match entry.action {
+                Action::New => "new",
+                Action::Created => "created",
+                Action::Exists => "exists",
+            };
+            let best = &category.plan.rows[..1];
+            [entry.sku.clone(), entry.seats.to_string(), format!("{}: {}", best[0].name, seats::ends(best)), action.to_owned()]
+        };
+        let rows: Vec<_> = venue.categories.iter().zip(&self.skus).map(row).collect();
+        let summary = match (self.count(Action::New), self.count(Action::Created)) {
+            (0, 0) => "All SKUs exist. Their settings stay as they are.".to_owned(),
+            (new @ 1.., _) if is_complete => format!("{} to create. Nothing was changed: repeat with --apply.", counted(new, "SKU")),
+            (_, created) => format!("{} created.", counted(created, "SKU")),
+        };
+        [output::table_lines(["SKU", "SEATS", "BEST ROW", "ACTION"], &rows), self.notes.clone(), vec![summary]].concat()
+    }
+}

@@ -1,0 +1,136 @@
+//! Reads a plan in JSON: that of the HTTP API here, and pretix's in `pretix`.
+//!
+//! A list is first split into the texts of its entries. So each entry knows its place in the file, and no list grows beyond its bound.
+
+use std::fmt;
+
+use serde::de::{Error as _, IgnoredAny, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+
+use super::limits::MAX_FILE_SEATS;
+use super::pretix;
+use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Seat};
+use crate::sku::import::cells::shown;
+
+/// The text of a file.
+#[derive(Clone, Copy)]
+pub(super) struct Json<'a>(&'a str);
+
+/// The entries of a list, not parsed yet.
+#[derive(Default)]
+pub(super) struct List<'a>(pub(super) Vec<&'a RawValue>);
+
+#[derive(Deserialize)]
+struct Format {
+    zones: Option<IgnoredAny>,
+    rows: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a plan")]
+struct Plan<'a> {
+    /// What the API answers can be read again.
+    #[serde(rename = "id")]
+    _id: Option<IgnoredAny>,
+    #[serde(borrow)]
+    rows: List<'a>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a row")]
+struct Row<'a> {
+    #[serde(borrow)]
+    name: &'a RawValue,
+    #[serde(borrow)]
+    seats: List<'a>,
+    #[serde(borrow, default)]
+    at: List<'a>,
+}
+
+pub(super) fn read(text: &str, draft: &mut Draft) -> Result<(), Fault> {
+    let json = Json(text);
+    match json.whole()? {
+        Format { zones: Some(_), .. } => pretix::read(json, draft),
+        Format { rows: Some(_), .. } => json.whole::<Plan<'_>>()?.rows.0.into_iter().try_for_each(|row| read_row(json, row, draft)),
+        Format { .. } => Err("this JSON is no plan: that of pretix has `zones`, and that of Holdfast `rows`".to_owned().into()),
+    }
+}
+
+fn read_row<'a>(json: Json<'a>, text: &'a RawValue, draft: &mut Draft) -> Result<(), Fault> {
+    let Row { name, seats: List(names), at: List(positions) } = json.parse(text)?;
+    if names.is_empty() || (!positions.is_empty() && positions.len() != names.len()) {
+        return Err(json.place(text).fault("a row needs seats, and `at` needs one position for each"));
+    }
+    let mut seats = Vec::new();
+    for (number, seat) in names.into_iter().enumerate() {
+        let at = positions.get(number).map(|at| json.parse(at)).transpose()?;
+        seats.push(Seat { name: json.name("seat", seat)?, at, place: json.place(seat) });
+    }
+    draft.add(&json.name("row", name)?, NO_CATEGORY, seats)
+}
+
+impl<'a> Json<'a> {
+    pub(super) fn whole<T: Deserialize<'a>>(self) -> Result<T, Fault> {
+        self.parse_text(self.0)
+    }
+
+    pub(super) fn parse<T: Deserialize<'a>>(self, part: &'a RawValue) -> Result<T, Fault> {
+        self.parse_text(part.get())
+    }
+
+    /// A string, or a whole number as a script writes it.
+    pub(super) fn text(self, part: &'a RawValue) -> Result<String, Fault> {
+        if part.get().bytes().all(|byte| byte.is_ascii_digit()) { Ok(part.get().to_owned()) } else { self.parse(part) }
+    }
+
+    pub(super) fn name(self, what: &str, part: &'a RawValue) -> Result<String, Fault> {
+        venue::name(what, &self.text(part)?).map_err(|reason| self.place(part).fault(reason))
+    }
+
+    pub(super) fn place(self, part: &RawValue) -> Place {
+        Place::Byte(self.offset(part.get()))
+    }
+
+    /// `part` is a slice of the text.
+    fn offset(self, part: &str) -> usize {
+        part.as_ptr().addr() - self.0.as_ptr().addr()
+    }
+
+    fn parse_text<T: Deserialize<'a>>(self, part: &'a str) -> Result<T, Fault> {
+        serde_json::from_str(part).map_err(|error| {
+            let lines_before: usize = part.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
+            let place = Place::Byte(self.offset(part) + lines_before + error.column().saturating_sub(1));
+            let said = error.to_string();
+            let cause = said.rsplit_once(" at line ").map_or(said.as_str(), |(cause, _)| cause);
+            place.fault(if error.is_eof() { "the file is cut off".to_owned() } else { format!("the JSON is wrong, {}", shown(cause)) })
+        })
+    }
+}
+
+impl<'de: 'a, 'a> Deserialize<'de> for List<'a> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_seq(Entries).map(Self)
+    }
+}
+
+struct Entries;
+
+impl<'de> Visitor<'de> for Entries {
+    type Value = Vec<&'de RawValue>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Self::Value, A::Error> {
+        let mut entries = Vec::new();
+        while let Some(entry) = list.next_element()? {
+            if entries.len() == MAX_FILE_SEATS {
+                return Err(A::Error::custom(format!("a list has more than {MAX_FILE_SEATS} entries")));
+            }
+            entries.push(entry);
+        }
+        Ok(entries)
+    }
+}

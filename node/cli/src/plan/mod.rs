@@ -1,0 +1,116 @@
+//! `holdfast plan`: reads plans of seats from files.
+//!
+//! A plan never changes and a SKU keeps its plan, so a file is checked whole, by the cluster's own rules, before the first request.
+//!
+//! | step | files |
+//! |---|---|
+//! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet` and `ranges` |
+//! | runs to a plan for each category | `venue` |
+//! | plans to SKUs | `import` |
+
+mod file;
+mod import;
+mod json;
+mod limits;
+mod pretix;
+mod ranges;
+mod sheet;
+#[cfg(test)]
+mod tests;
+mod venue;
+
+use clap::{Args, Subcommand};
+
+use self::file::PlanFile;
+use self::import::ImportArgs;
+use self::venue::Venue;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::{self, counted};
+use crate::seats;
+
+/// Read plans of seats: pretix's seating JSON, or a CSV or .xlsx sheet with the columns row and seats.
+#[derive(Debug, Args)]
+pub(crate) struct PlanArgs {
+    #[command(subcommand)]
+    command: PlanCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum PlanCommand {
+    /// Show the rows that a file has, best first. Needs no cluster.
+    Check(CheckArgs),
+    /// Store a file as one plan, and print its id for `holdfast sku create --plan`. It puts nothing on sale.
+    Add(AddArgs),
+    /// Create a SKU for each category of a file, in a sale. Shows what it would do until you add --apply.
+    Import(Box<ImportArgs>),
+}
+
+#[derive(Debug, Args)]
+struct CheckArgs {
+    #[command(flatten)]
+    file: PlanFile,
+    /// Print JSON: the plan of each category, as the HTTP API takes it.
+    #[arg(long)]
+    json: bool,
+}
+
+#[derive(Debug, Args)]
+struct AddArgs {
+    #[command(flatten)]
+    file: PlanFile,
+    /// Take only the seats of this category. Required if the file has several.
+    #[arg(long, value_name = "NAME")]
+    category: Option<String>,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+impl PlanArgs {
+    pub(crate) fn json(&self) -> bool {
+        match &self.command {
+            PlanCommand::Check(args) => args.json,
+            PlanCommand::Add(args) => args.endpoints.json,
+            PlanCommand::Import(args) => args.endpoints.json,
+        }
+    }
+}
+
+pub(crate) async fn run(args: PlanArgs) -> Result<(), Failure> {
+    match args.command {
+        PlanCommand::Check(args) if args.json => output::json(&args.file.read()?),
+        PlanCommand::Check(args) => output::lines(&shown(&args.file.read()?)),
+        PlanCommand::Add(args) => args.run().await,
+        PlanCommand::Import(args) => args.run().await,
+    }
+}
+
+impl AddArgs {
+    /// Standard output has only the id, for `$(holdfast plan add FILE)`.
+    async fn run(self) -> Result<(), Failure> {
+        let venue = self.file.read()?;
+        let category = venue.one(self.category.as_deref()).map_err(|reason| self.file.wrong(&reason))?;
+        let added = self.endpoints.client()?.add_plan(&category.plan).await;
+        let added = added.map_err(|error| Failure::of_newer_change(error, "Repeat the command: a plan is stored only once"))?;
+        if self.endpoints.json {
+            return output::json(&added);
+        }
+        for note in &venue.notes {
+            output::warning(note);
+        }
+        output::line(&added.id)
+    }
+}
+
+fn shown(venue: &Venue) -> Vec<String> {
+    let mut table = Vec::new();
+    for category in &venue.categories {
+        for rows in category.plan.rows.chunk_by(|one, next| one.name == next.name) {
+            let count: usize = rows.iter().map(|row| row.seats.len()).sum();
+            table.push([rows[0].name.clone(), seats::ends(rows), count.to_string(), category.name.clone()]);
+        }
+    }
+    let total = counted(venue.categories.iter().map(|category| u64::from(category.seats)).sum(), "seat");
+    let summary = format!("{total}. A party is not seated across a |.");
+    [output::table_lines(["ROW", "SEATS", "COUNT", "CATEGORY"], &table), venue.notes.clone(), vec![summary]].concat()
+}

@@ -1,0 +1,179 @@
+//! Reads a seating plan of pretix.
+//!
+//! Seats are named by zone, row and number, because `seat_guid` repeats even in pretix's own example. An aisle is only a wider gap there.
+//! Areas, colours and labels are for drawing, and are not read.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use super::json::{Json, List};
+use super::limits::{MAX_CATEGORIES, MAX_FILE_SEATS};
+use super::venue::{Draft, Fault, Point, Seat, distance, row_name};
+use crate::sku::import::cells::{shown, shown_list};
+
+/// A gap of this many times the usual one is an aisle.
+const AISLE: f64 = 1.5;
+
+#[derive(Deserialize)]
+struct File<'a> {
+    #[serde(borrow)]
+    categories: List<'a>,
+    #[serde(borrow)]
+    zones: List<'a>,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "a category")]
+struct Category<'a> {
+    #[serde(borrow)]
+    name: &'a RawValue,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "a zone")]
+struct Zone<'a> {
+    name: Option<String>,
+    #[serde(default)]
+    position: Position,
+    #[serde(borrow)]
+    rows: List<'a>,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "a row")]
+struct WrittenRow<'a> {
+    #[serde(borrow)]
+    row_number: &'a RawValue,
+    #[serde(default)]
+    position: Position,
+    #[serde(borrow)]
+    seats: List<'a>,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "a seat")]
+struct WrittenSeat<'a> {
+    #[serde(borrow)]
+    seat_number: &'a RawValue,
+    position: Position,
+    #[serde(borrow)]
+    category: &'a RawValue,
+}
+
+/// Relative to that of the row or the zone around it.
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(expecting = "a position")]
+struct Position {
+    x: f64,
+    y: f64,
+}
+
+struct Row {
+    name: String,
+    /// From one end to the other.
+    seats: Vec<Placed>,
+}
+
+struct Placed {
+    seat: Seat,
+    at: Point,
+    category: String,
+}
+
+pub(super) fn read(json: Json<'_>, draft: &mut Draft) -> Result<(), Fault> {
+    let file: File<'_> = json.whole()?;
+    if let Some(surplus) = file.categories.0.get(MAX_CATEGORIES) {
+        return Err(json.place(surplus).fault(format!("the file has more than {MAX_CATEGORIES} categories")));
+    }
+    let categories = file.categories.0.into_iter().map(|text| json.name("category", json.parse::<Category<'_>>(text)?.name));
+    let mut categories: BTreeSet<String> = categories.collect::<Result<_, _>>()?;
+    let (mut rows, mut count) = (Vec::new(), 0);
+    for zone in file.zones.0 {
+        let zone: Zone<'_> = json.parse(zone)?;
+        for text in &zone.rows.0 {
+            let row: WrittenRow<'_> = json.parse(text)?;
+            count += row.seats.0.len();
+            if count > MAX_FILE_SEATS {
+                return Err(json.place(text).fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
+            }
+            if !row.seats.0.is_empty() {
+                rows.push(Row::read(json, &zone, &row, &categories)?);
+            }
+        }
+    }
+    let usual = median(rows.iter().flat_map(|row| gaps(row.seats.iter())).collect());
+    for placed in rows.iter().flat_map(|row| &row.seats) {
+        categories.remove(&placed.category);
+    }
+    let unused: Vec<String> = categories.into_iter().collect();
+    draft.notes.extend((!unused.is_empty()).then(|| format!("Categories without seats: {}.", shown_list(&unused, "; "))));
+    rows.into_iter().try_for_each(|row| row.cut(usual, draft))
+}
+
+impl Row {
+    fn read<'a>(json: Json<'a>, zone: &Zone<'_>, row: &WrittenRow<'a>, categories: &BTreeSet<String>) -> Result<Self, Fault> {
+        let number = json.name("row", row.row_number)?;
+        let name =
+            row_name(zone.name.as_deref().unwrap_or_default(), &number).map_err(|reason| json.place(row.row_number).fault(reason))?;
+        let mut seats = Vec::new();
+        for text in &row.seats.0 {
+            let written: WrittenSeat<'_> = json.parse(text)?;
+            let category = json.name("category", written.category)?;
+            if !categories.contains(&category) {
+                return Err(json.place(written.category).fault(format!("{} is not among the plan's `categories`", shown(&category))));
+            }
+            let at = [zone.position, row.position, written.position].iter().fold([0.0; 2], |sum, step| [sum[0] + step.x, sum[1] + step.y]);
+            let seat = Seat { name: json.name("seat", written.seat_number)?, at: Some(at), place: json.place(written.seat_number) };
+            seats.push(Placed { seat, at, category });
+        }
+        // Some plans repeat the row in the number of each seat.
+        let prefix = format!("{number}-");
+        if seats.iter().all(|placed| placed.seat.name.strip_prefix(&prefix).is_some_and(|rest| rest.starts_with(char::is_alphanumeric))) {
+            for placed in &mut seats {
+                placed.seat.name.replace_range(..prefix.len(), "");
+            }
+        }
+        Ok(Self { name, seats: lined_up(seats) })
+    }
+
+    /// Cuts it at its aisles, and where the category changes. A row of two seats is judged by the `usual` gap of the whole plan.
+    fn cut(self, usual: f64, draft: &mut Draft) -> Result<(), Fault> {
+        let usual = if self.seats.len() > 2 { median(gaps(self.seats.iter()).collect()) } else { usual };
+        let (mut seats, mut run) = (self.seats.into_iter().peekable(), Vec::new());
+        while let Some(Placed { seat, at, category }) = seats.next() {
+            run.push(seat);
+            let is_aisle = |gap: f64| gap > 0.0 && gap >= AISLE * usual;
+            if seats.peek().is_none_or(|next| next.category != category || is_aisle(distance(at, next.at))) {
+                draft.add(&self.name, &category, std::mem::take(&mut run))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A file may list the seats of a row by number, or with later ones at its end. They are sorted along an axis if that makes the row shorter.
+/// Those of a round table stay as they are.
+fn lined_up(mut seats: Vec<Placed>) -> Vec<Placed> {
+    for axis in 0..2 {
+        let by_axis = |one: &Placed, other: &Placed| one.at[axis].total_cmp(&other.at[axis]);
+        let mut sorted: Vec<&Placed> = seats.iter().collect();
+        sorted.sort_by(|one, other| by_axis(one, other));
+        // The margin keeps a row as it is if sorting would only reverse it.
+        if gaps(sorted.into_iter()).sum::<f64>() < 0.999 * gaps(seats.iter()).sum::<f64>() {
+            seats.sort_by(by_axis);
+        }
+    }
+    seats
+}
+
+fn gaps<'a>(seats: impl Iterator<Item = &'a Placed> + Clone) -> impl Iterator<Item = f64> {
+    seats.clone().zip(seats.skip(1)).map(|(one, next)| distance(one.at, next.at))
+}
+
+/// Of two in the middle the smaller one, because the larger may be an aisle.
+fn median(mut gaps: Vec<f64>) -> f64 {
+    gaps.sort_by(f64::total_cmp);
+    gaps.get(gaps.len().saturating_sub(1) / 2).copied().unwrap_or(0.0)
+}

@@ -1,0 +1,95 @@
+//! Reads the cells of a sheet that name many seats or rows. What a spreadsheet has made a date, or what has two meanings, is refused.
+
+use super::limits::MAX_RANGE;
+use crate::sku::import::cells::{is_digits, shown};
+
+const AS_TEXT: &str = "A spreadsheet turns 1-12 into a date, but not 1..12";
+
+/// The runs of `1-4 | 5-9 odd, 8-6 even, W1`: `|` is an aisle.
+pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, String> {
+    let text = with_hyphens(cell);
+    if text.is_empty() {
+        return Err("the seats are missing".into());
+    }
+    if text != "1" && text.chars().all(char::is_alphanumeric) {
+        let rule = format!("write a range such as 1-12, or for one seat {}", shown(&format!("{text}-{text}")));
+        return Err(format!("{} may be a seat, a number of seats or a date: {rule}. {AS_TEXT}", shown(cell)));
+    }
+    let wrong = || format!("{} is no list of seats like 1-12, A-C | D-F or 1-9 odd. {AS_TEXT}", shown(cell));
+    let (mut runs, mut count) = (Vec::new(), 0);
+    for part in text.split('|') {
+        let (mut run, mut words) = (Vec::new(), part.split([' ', ',', ';']).filter(|word| !word.is_empty()).peekable());
+        while let Some(word) = words.next() {
+            let parity = words.next_if(|next| ["odd", "even"].iter().any(|parity| next.eq_ignore_ascii_case(parity)));
+            let names = match word.split_once('-') {
+                Some((first, last)) => range(first, last, parity)?,
+                None => (parity.is_none() && is_seat(word)).then(|| vec![word.to_owned()]),
+            };
+            run.extend(names.ok_or_else(wrong)?);
+            if count + run.len() > MAX_RANGE {
+                return Err(format!("{} has more than {MAX_RANGE} seats", shown(cell)));
+            }
+        }
+        count += run.len();
+        runs.push(Some(run).filter(|run| !run.is_empty()).ok_or_else(wrong)?);
+    }
+    Ok(runs)
+}
+
+/// The rows of `1..20` or `A to F`. Any other cell is the name of one row.
+pub(super) fn rows(cell: &str) -> Result<Vec<String>, String> {
+    let text = with_hyphens(cell);
+    let names = text.split_once('-').map(|(first, last)| range(first, last, None)).transpose()?.flatten();
+    let is_range = cell.contains("..") || cell.contains('…') || cell.contains(" to ");
+    match names {
+        Some(names) if is_range => Ok(names),
+        Some(_) => Err(format!("{} may be one row or many: write {}, or use the column zone", shown(cell), text.replace('-', ".."))),
+        None if cell.contains("..") => Err(format!("{} is no range of rows like 1..20 or A..F", shown(cell))),
+        None => Ok(vec![cell.to_owned()]),
+    }
+}
+
+/// With single spaces, and with `-` for every way to write a range.
+fn with_hyphens(cell: &str) -> String {
+    let spaced = cell.split_whitespace().collect::<Vec<_>>().join(" ");
+    let text = spaced.replace(" to ", "-").replace("..", "-").replace(['‐', '‑', '–', '—', '−', '…'], "-");
+    text.replace(" -", "-").replace("- ", "-")
+}
+
+/// A longer word without a digit is a month, or a remark.
+fn is_seat(word: &str) -> bool {
+    let has_digit = word.contains(|c: char| c.is_ascii_digit());
+    word.chars().all(char::is_alphanumeric) && (has_digit || (1..=2).contains(&word.chars().count()))
+}
+
+/// The names from one to the other, up or down: letters, or numbers behind the same letters. `None` if these are no such ends.
+fn range(first: &str, last: &str, parity: Option<&str>) -> Result<Option<Vec<String>>, String> {
+    let is_letter = |text: &str| text.len() == 1 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
+    let between = |from: u32, to: u32| (0..=from.abs_diff(to)).map(move |step| if from <= to { from + step } else { from - step });
+    if first == last && parity.is_none() {
+        return Ok(is_seat(first).then(|| vec![first.to_owned()]));
+    }
+    if is_letter(first) && is_letter(last) {
+        let [from, to] = [first, last].map(|letter| letter.as_bytes()[0]);
+        let letters = between(from.into(), to.into()).filter_map(char::from_u32).map(String::from);
+        return Ok((parity.is_none() && from.is_ascii_uppercase() == to.is_ascii_uppercase()).then(|| letters.collect()));
+    }
+    let (Some((prefix, from, width)), Some((other, to, other_width))) = (numbered(first), numbered(last)) else { return Ok(None) };
+    if prefix != other {
+        return Ok(None);
+    }
+    if from.abs_diff(to) as usize >= MAX_RANGE {
+        return Err(format!("the range from {from} to {to} has more than {MAX_RANGE} numbers"));
+    }
+    let is_wanted = |number: &u32| parity.is_none_or(|parity| parity.eq_ignore_ascii_case("even") == number.is_multiple_of(2));
+    let width = width.max(other_width);
+    let names: Vec<String> = between(from, to).filter(is_wanted).map(|number| format!("{prefix}{number:0width$}")).collect();
+    Ok(Some(names).filter(|names| !names.is_empty()))
+}
+
+/// The letters of `W07`, its number, and the width to which zeros fill it.
+fn numbered(name: &str) -> Option<(&str, u32, usize)> {
+    let digits = name.trim_start_matches(char::is_alphabetic);
+    let number = Some(digits).filter(|digits| is_digits(digits))?.parse().ok()?;
+    Some((&name[..name.len() - digits.len()], number, if digits.starts_with('0') { digits.len() } else { 0 }))
+}

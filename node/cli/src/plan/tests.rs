@@ -1,0 +1,166 @@
+//! What the readers make of files, and where they say that one is wrong.
+
+use proptest::prelude::*;
+use rust_xlsxwriter::{ExcelDateTime, Format, Workbook};
+use serde_json::{Value, json};
+
+use super::file::PlanFile;
+use super::limits::MAX_FILE_SEATS;
+use super::venue::{Point, Venue};
+
+fn parse(bytes: impl AsRef<[u8]>, focus: Option<Point>) -> Result<Venue, String> {
+    let mut file = PlanFile::default();
+    file.focus = focus;
+    file.parse(bytes.as_ref())
+}
+
+/// `category/row:seat seat` for each run.
+fn runs(venue: &Venue) -> Vec<String> {
+    let rows = venue.categories.iter().flat_map(|category| category.plan.rows.iter().map(move |row| (&category.name, row)));
+    rows.map(|(category, row)| format!("{category}/{}:{}", row.name, row.seats.join(" "))).collect()
+}
+
+fn read(bytes: impl AsRef<[u8]>) -> Vec<String> {
+    runs(&parse(bytes, None).unwrap())
+}
+
+fn refused(bytes: impl AsRef<[u8]>) -> String {
+    parse(bytes, None).unwrap_err()
+}
+
+/// A row at `y`, with the number, the `x` and the category of each seat.
+fn row(number: &str, y: i32, seats: &[(&str, f64, &str)]) -> Value {
+    let seat = |(number, x, category): &(&str, f64, &str)| json!({ "seat_guid": "same", "seat_number": number, "position": { "x": x, "y": 0 }, "category": category });
+    json!({ "row_number": number, "position": { "x": 10, "y": y }, "seats": seats.iter().map(seat).collect::<Vec<_>>() })
+}
+
+fn pretix(rows: &[Value]) -> String {
+    let zone = json!({ "name": "Z", "position": { "x": 100, "y": 200 }, "rows": rows, "areas": [{ "shape": "text" }] });
+    serde_json::to_string_pretty(&json!({ "name": "Hall", "categories": [{ "name": "a" }, { "name": "b" }], "zones": [zone] })).unwrap()
+}
+
+#[test]
+fn a_row_of_pretix_is_cut_at_aisles_and_categories_and_its_positions_add_up() {
+    let seats = [("1-1", 0.0, "b"), ("1-2", 30.0, "a"), ("1-3", 60.0, "a"), ("1-4", 105.0, "a"), ("1-5", 149.4, "a"), ("1-6", 179.4, "a")];
+    let venue = parse(pretix(&[row("1", 5, &seats), row("2", 35, &[("1", 0.0, "a"), ("2", 90.0, "a")]), row("3", 65, &[])]), None).unwrap();
+    assert_eq!(runs(&venue), ["b/Z-1:1", "a/Z-1:2 3", "a/Z-1:4 5 6", "a/Z-2:1", "a/Z-2:2"]);
+    assert_eq!(venue.categories[1].plan.rows[1].at, [[215, 205], [259, 205], [289, 205]]);
+}
+
+#[test]
+fn seats_that_are_listed_by_number_are_neighbours_by_position() {
+    let seats = [("1", 30.0, "a"), ("2", 60.0, "a"), ("3", 0.0, "a"), ("4", 90.0, "a")];
+    assert_eq!(read(pretix(&[row("A", 0, &seats)])), ["a/Z-A:3 1 2 4"]);
+    assert_eq!(read(pretix(&[row("A", 0, &[("1", 60.0, "a"), ("2", 30.0, "a"), ("3", 0.0, "a")])])), ["a/Z-A:1 2 3"]);
+}
+
+#[test]
+fn rows_are_sorted_by_their_distance_from_the_focus() {
+    let file = pretix(&[row("1", 0, &[("1", 0.0, "a")]), row("2", 30, &[("1", 0.0, "a")]), row("3", 60, &[("1", 0.0, "a")])]);
+    let venue = parse(file, Some([110.0, 240.0])).unwrap();
+    assert_eq!(runs(&venue), ["a/Z-2:1", "a/Z-3:1", "a/Z-1:1"]);
+    assert_eq!(venue.notes, ["Categories without seats: \"b\"."]);
+    assert!(parse("row,seats\nA,1-2", Some([0.0; 2])).unwrap_err().starts_with("line 2: these seats have no positions"));
+}
+
+#[test]
+fn a_wrong_plan_of_pretix_is_refused_with_its_line() {
+    let file = pretix(&[row("1", 0, &[("7", 0.0, "a"), ("8", 33.5, "b")])]);
+    let line_of = |text: &str| file.lines().position(|line| line.contains(text)).unwrap() + 1;
+    for (right, wrong, reason) in [
+        (r#""8""#, r#""7""#, format!("the seat \"Z-1-7\" is there twice, first in line {}", line_of(r#""7""#))),
+        (r#""8""#, r#""""#, "the seat is missing".into()),
+        (r#""8""#, r#""8\n9""#, "the seat \"8\\n9\"".into()),
+        (r#""8""#, "[8]", "expected a string".into()),
+        (r#""category": "b""#, r#""category": "c""#, "not among".into()),
+        ("33.5", r#""left""#, "expected f64".into()),
+        ("33.5", "3 3", "the JSON is wrong".into()),
+    ] {
+        let said = refused(file.replace(right, wrong));
+        assert!(said.starts_with(&format!("line {}, column ", line_of(right))) && said.contains(&reason), "{wrong}: {said}");
+    }
+    assert!(refused(file.replace("33.5", "1e308")).contains("a position is beyond"));
+    assert!(refused(&file[..file.len() / 2]).ends_with("the file is cut off"));
+    assert_eq!(refused(pretix(&[])), "the file has no seats");
+}
+
+#[test]
+fn the_plan_of_the_api_is_read_as_it_is() {
+    let venue = parse(r#"{"id":"x","rows":[{"name":"A","seats":["1",2],"at":[[0,0],[900,0]]}]}"#, None).unwrap();
+    assert_eq!(runs(&venue), ["seats/A:1 2"]);
+    assert_eq!(parse(serde_json::to_string(&venue.categories[0].plan).unwrap(), None).unwrap().categories[0].id, venue.categories[0].id);
+    assert!(refused(r#"{"rows":[{"name":"A","seats":["1","2"],"at":[[0,0]]}]}"#).starts_with("line 1, column 10: a row needs"));
+    assert!(refused(r#"{"rows":[{"name":"A","seats":["1"],"price":3}]}"#).contains("unknown field"));
+}
+
+#[test]
+fn a_sheet_has_ranges_of_seats_and_of_rows() {
+    let sheet =
+        "Our hall\n\nSection;Row;Seats;Category;Note\nS;A;5-1 odd, 2 – 4 even | W1;x;wheelchair\nS;1..2;C-A;y\nT;3 to 3;08..10 12a;x\n";
+    assert_eq!(read(sheet), ["x/S-A:5 3 1 2 4", "x/S-A:W1", "x/T-3:08 09 10 12a", "y/S-1:C B A", "y/S-2:C B A"]);
+    assert_eq!(parse(sheet, None).unwrap().notes, ["Columns that were not read: \"Note\"."]);
+    assert_eq!(read("row,from,to\nA-1,1,3\nrow,from,to\nB,7,7"), ["seats/A-1:1 2 3", "seats/B:7"]);
+}
+
+#[test]
+fn a_long_row_is_cut_into_equal_parts() {
+    for (seats, parts) in [(64, vec![64]), (65, vec![33, 32]), (130, vec![44, 43, 43])] {
+        let venue = parse(format!("row,seats\nA,1-{seats}"), None).unwrap();
+        assert_eq!(venue.categories[0].plan.rows.iter().map(|row| row.seats.len()).collect::<Vec<_>>(), parts);
+    }
+}
+
+#[test]
+fn every_wrong_line_of_a_sheet_is_named() {
+    let wrong = [
+        ("B,12,x", "a number of seats"),
+        ("C,12-Jan,x", "into a date"),
+        ("D,2026-01-12,x", "into a date"),
+        ("E,1 Dec,x", "into a date"),
+        ("F,1-4,7-9", "quotation marks"),
+        ("G,1-4,x,y", "quotation marks"),
+        ("H,1-4,", "the category is missing"),
+        (",1-4,x", "the row is missing"),
+        ("I,,x", "the seats are missing"),
+        ("J,1-4 |,x", "no list of seats"),
+        ("1-9,1-4,x", "write 1..9"),
+        ("A,4-6,y", "\"A-4\" is there twice, first in line 2"),
+        ("K,1-4000000000,x", "more than 1000"),
+        ("L,\"1-4,x", "not closed"),
+    ];
+    let said = refused(format!("row,seats,category\nA,1-4,x\n{}", wrong.map(|(line, _)| line).join("\n")));
+    assert_eq!(said.lines().count(), wrong.len(), "{said}");
+    for ((said, (_, reason)), line) in said.lines().zip(wrong).zip(3..) {
+        assert!(said.starts_with(&format!("line {line}: ")) && said.contains(reason), "{said}");
+    }
+    assert!(refused("sku,stock\ncap,5").contains("headings row and seats"));
+    assert!(refused("row,seats,zone,block\nA,1-2,a,b").starts_with("line 1: the column \"block\""));
+}
+
+#[test]
+fn a_workbook_is_read_and_a_range_that_became_a_date_is_refused() {
+    let mut book = Workbook::new();
+    book.add_worksheet().write(0, 0, "Read me").unwrap();
+    book.add_worksheet().write_row(0, 0, ["Row", "Seats"]).unwrap().write(1, 0, 7).unwrap().write(1, 1, "1-2").unwrap();
+    assert_eq!(read(book.save_to_buffer().unwrap()), ["seats/7:1 2"]);
+    let (date, format) = (ExcelDateTime::from_ymd(2026, 1, 12).unwrap(), Format::new().set_num_format("d-mmm"));
+    book.worksheet_from_index(1).unwrap().write(2, 0, 8).unwrap().write_with_format(2, 1, &date, &format).unwrap();
+    assert!(refused(book.save_to_buffer().unwrap()).starts_with("line 3: the spreadsheet has made the date"));
+}
+
+#[test]
+fn a_small_file_cannot_make_more_than_the_bounds() {
+    assert!(refused("row,seats\n1..1000,1-1000").starts_with("line 2: the file has more than 250000 seats"));
+    assert!(refused("row,seats\n1..700,1-200").starts_with("line 2: in the category \"seats\""));
+    assert!(refused(format!(r#"{{"rows":[{}0]}}"#, "0,".repeat(MAX_FILE_SEATS))).contains("a list has more than"));
+    assert!(refused(format!(r#"{{"zones":{}"#, "[".repeat(100_000))).starts_with("line 1, column "));
+}
+
+proptest! {
+    #[test]
+    fn no_cell_makes_the_reader_panic(row in "[0-9A-Cé .|–-]{0,8}", seats in "([0-9A-Cé ,.|–-]|odd| to ){0,12}") {
+        if let Ok(venue) = parse(format!("row\tseats\n{row}\t{seats}"), None) {
+            prop_assert!(venue.categories[0].seats > 0);
+        }
+    }
+}

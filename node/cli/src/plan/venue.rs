@@ -1,0 +1,233 @@
+//! The seats of a file, whatever its format: checks their names, and makes a plan of each category.
+
+use std::collections::HashMap;
+
+use holdfast_api::{NewPlan, PlanRow};
+use holdfast_inventory::{MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, Row, check_sku_text};
+use serde::Serialize;
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS};
+use crate::sku::import::cells::{shown, shown_list};
+use crate::sku::import::file::encoding::is_decoded_twice;
+
+/// The category of a file that has none.
+pub(super) const NO_CATEGORY: &str = "seats";
+
+pub(super) type Point = [f64; 2];
+
+/// A place in a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Place {
+    Line(u64),
+    /// Of the decoded text. Its line is only counted for a message.
+    Byte(usize),
+}
+
+/// What is wrong with a file.
+#[derive(Debug)]
+pub(super) struct Fault {
+    place: Option<Place>,
+    reason: String,
+    /// Where a repeated seat was first.
+    first: Option<Place>,
+}
+
+#[derive(Debug)]
+pub(super) struct Seat {
+    pub(super) name: String,
+    pub(super) at: Option<Point>,
+    pub(super) place: Place,
+}
+
+/// Seats side by side.
+#[derive(Debug)]
+struct Run {
+    row: String,
+    category: String,
+    seats: Vec<Seat>,
+}
+
+/// What has been read of a file.
+#[derive(Debug, Default)]
+pub(super) struct Draft {
+    runs: Vec<Run>,
+    /// By full name, over all categories: two SKUs must not sell one seat.
+    places: HashMap<String, Place>,
+    pub(super) notes: Vec<String>,
+}
+
+/// A file that is right.
+#[derive(Debug, Serialize)]
+pub(super) struct Venue {
+    /// That of the best row first.
+    pub(super) categories: Vec<Category>,
+    /// What the user may not expect.
+    pub(super) notes: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Category {
+    pub(super) name: String,
+    /// The id that the cluster gives the plan.
+    pub(super) id: String,
+    pub(super) seats: u32,
+    pub(super) plan: NewPlan,
+    #[serde(skip)]
+    pub(super) checked: Plan,
+}
+
+impl Place {
+    pub(super) fn fault(self, reason: impl Into<String>) -> Fault {
+        Fault { place: Some(self), reason: reason.into(), first: None }
+    }
+
+    fn shown(self, text: &str) -> String {
+        match self {
+            Self::Line(line) => format!("line {line}"),
+            Self::Byte(at) => {
+                let before = &text[..text.floor_char_boundary(at)];
+                let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
+                format!("line {}, column {column}", before.matches('\n').count() + 1)
+            }
+        }
+    }
+}
+
+impl From<String> for Fault {
+    fn from(reason: String) -> Self {
+        Self { place: None, reason, first: None }
+    }
+}
+
+impl Fault {
+    pub(super) fn shown(&self, text: &str) -> String {
+        let place = self.place.map(|place| place.shown(text) + ": ").unwrap_or_default();
+        let first = self.first.map(|place| format!(", first in {}", place.shown(text))).unwrap_or_default();
+        format!("{place}{}{first}", self.reason)
+    }
+}
+
+/// The name of a row, a seat or a category, as the cluster keeps it.
+pub(super) fn name(what: &str, text: &str) -> Result<String, String> {
+    let name: String = text.trim().nfc().map(|c| if c == '\u{a0}' { ' ' } else { c }).take(MAX_SEAT_NAME_BYTES + 1).collect();
+    if name.is_empty() {
+        return Err(format!("the {what} is missing"));
+    }
+    if name.len() > MAX_SEAT_NAME_BYTES {
+        return Err(format!("the {what} {} is longer than {MAX_SEAT_NAME_BYTES} bytes", shown(text)));
+    }
+    if name.contains(char::REPLACEMENT_CHARACTER) || is_decoded_twice(&name) {
+        return Err(format!("the {what} {} is garbled by a wrong encoding: enter it again, or try another --encoding", shown(text)));
+    }
+    check_sku_text(&name).map_err(|error| format!("the {what} {} {error}", shown(text)))?;
+    Ok(name)
+}
+
+/// The name of a row in its zone, which may be empty.
+pub(super) fn row_name(zone: &str, row: &str) -> Result<String, String> {
+    let row = name("row", row)?;
+    if zone.trim().is_empty() { Ok(row) } else { name("row with its zone", &format!("{}-{row}", name("zone", zone)?)) }
+}
+
+pub(super) fn distance(one: Point, other: Point) -> f64 {
+    (one[0] - other[0]).hypot(one[1] - other[1])
+}
+
+impl Draft {
+    /// Adds seats that are side by side, with names that [`name`] has made. More than a row can have are cut into equal parts.
+    pub(super) fn add(&mut self, row: &str, category: &str, seats: Vec<Seat>) -> Result<(), Fault> {
+        for seat in &seats {
+            if self.places.len() == MAX_FILE_SEATS {
+                return Err(seat.place.fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
+            }
+            if seat.at.iter().flatten().any(|coordinate| coordinate.abs() > MAX_COORDINATE) {
+                return Err(seat.place.fault(format!("a position is beyond {MAX_COORDINATE}")));
+            }
+            let full_name = format!("{row}-{}", seat.name);
+            if let Some(first) = self.places.get(&full_name) {
+                return Err(Fault { first: Some(*first), ..seat.place.fault(format!("the seat {} is there twice", shown(&full_name))) });
+            }
+            self.places.insert(full_name, seat.place);
+        }
+        let mut seats = seats.into_iter();
+        for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS)).rev() {
+            let length = seats.len().div_ceil(parts);
+            self.runs.push(Run { row: row.to_owned(), category: category.to_owned(), seats: seats.by_ref().take(length).collect() });
+        }
+        Ok(())
+    }
+
+    pub(super) fn finish(mut self, focus: Option<Point>) -> Result<Venue, Fault> {
+        let without_position = self.runs.iter().flat_map(|run| &run.seats).find(|seat| seat.at.is_none());
+        match (focus, without_position) {
+            (Some(_), Some(seat)) => {
+                return Err(seat.place.fault("these seats have no positions: leave out --focus, and put the best rows first"));
+            }
+            // The bits of numbers from 0 on are in their order.
+            (Some(focus), None) => self.runs.sort_by_cached_key(|run| run.distance_from(focus).to_bits()),
+            (None, _) => {}
+        }
+        let mut groups: Vec<Vec<Run>> = Vec::new();
+        for run in self.runs {
+            match groups.iter().position(|group| group[0].category == run.category) {
+                Some(at) => groups[at].push(run),
+                None if groups.len() == MAX_CATEGORIES => {
+                    return Err(run.seats[0].place.fault(format!("the file has more than {MAX_CATEGORIES} categories")));
+                }
+                None => groups.push(vec![run]),
+            }
+        }
+        let categories: Vec<Category> = groups.iter().map(|runs| Category::of(runs)).collect::<Result<_, _>>()?;
+        if categories.is_empty() {
+            Err(Fault::from("the file has no seats".to_owned()))
+        } else {
+            Ok(Venue { categories, notes: self.notes })
+        }
+    }
+}
+
+impl Run {
+    /// The mean of its seats: the middle of a bent row is nearer than any of them.
+    fn distance_from(&self, focus: Point) -> f64 {
+        self.seats.iter().filter_map(|seat| seat.at).map(|at| distance(at, focus)).sum::<f64>() / self.seats.len() as f64
+    }
+
+    #[allow(clippy::cast_possible_truncation, reason = "`add` has bounded the coordinates")]
+    fn row(&self) -> PlanRow {
+        let mut row = PlanRow::new(self.row.as_str(), self.seats.iter().map(|seat| seat.name.clone()).collect());
+        row.at = self.seats.iter().filter_map(|seat| seat.at).map(|at| at.map(|coordinate| coordinate.round() as i32)).collect();
+        row
+    }
+}
+
+impl Category {
+    fn of(runs: &[Run]) -> Result<Self, Fault> {
+        let (name, plan) = (runs[0].category.clone(), NewPlan::new(runs.iter().map(Run::row).collect()));
+        let written = |row: &PlanRow| Row {
+            name: row.name.as_str().into(),
+            seats: row.seats.iter().map(|seat| seat.as_str().into()).collect(),
+            at: row.at.clone(),
+        };
+        let checked = Plan::new(plan.rows.iter().map(written).collect::<Vec<_>>()).map_err(|error| {
+            let seat = runs.get(error.row.unwrap_or(0)).and_then(|run| run.seats.get(error.seat.unwrap_or(0)));
+            Fault { place: seat.map(|seat| seat.place), reason: format!("in the category {}, {}", shown(&name), error.fault), first: None }
+        })?;
+        Ok(Self { name, id: checked.id().to_string(), seats: checked.seat_count(), plan, checked })
+    }
+}
+
+impl Venue {
+    /// The `wanted` category, or the only one.
+    pub(super) fn one(&self, wanted: Option<&str>) -> Result<&Category, String> {
+        let all = shown_list(&self.categories.iter().map(|category| category.name.clone()).collect::<Vec<_>>(), "; ");
+        match (wanted, self.categories.as_slice()) {
+            (None, [only]) => Ok(only),
+            (None, _) => Err(format!("it has the categories {all}: choose one with --category, or use `holdfast plan import`")),
+            (Some(wanted), categories) => {
+                let found = categories.iter().find(|category| category.name.chars().eq(wanted.nfc()));
+                found.ok_or_else(|| format!("no seat has the category {}. The categories are {all}", shown(wanted)))
+            }
+        }
+    }
+}
