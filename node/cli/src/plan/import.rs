@@ -96,7 +96,7 @@ impl ImportArgs {
 
     fn entry<'a>(&self, category: &'a Category, stops: &[String], existing: &[SkuInfo]) -> Result<Entry<'a>, String> {
         let name = cells::name(&format!("{}-{}", self.sale, category.name))?;
-        if category.checked.words() * stops.len().saturating_sub(1) > MAX_MAP_WORDS {
+        if category.checked.word_count() * stops.len().saturating_sub(1) > MAX_MAP_WORDS {
             return Err(format!("the category {} has too many seats for {} stops: split it", shown(&category.name), stops.len()));
         }
         let is_same = |sku: &SkuInfo| {

@@ -142,6 +142,10 @@ impl Plan {
                 entry.leave_out(Action::Wrong, "this is the name of a sale: `holdfast sale set` changes its capacity");
                 continue;
             }
+            if sku.seating.is_some() {
+                entry.leave_out(Action::Wrong, "its stock is the seats of its plan: `holdfast sku block` takes some off sale");
+                continue;
+            }
             let (here, ordered) = (sku.stock, sku.held + sku.confirmed);
             let change = match (sku.unlimited, wanted > here) {
                 (true, _) => format!("sets {wanted}"),
