@@ -44,3 +44,6 @@ pub(crate) const CERTIFICATE_BACKDATED: Duration = Duration::from_hours(24);
 pub(crate) const MAX_HOST_BYTES: usize = 253;
 /// Most bytes between two dots of a host name.
 pub(crate) const MAX_LABEL_BYTES: usize = 63;
+
+/// SKUs with a plan that the text of a restore names.
+pub(crate) const RESTORE_NAMED_SKUS: usize = 20;

@@ -281,6 +281,7 @@ pub const REPLAY_BYTES: usize = 4 << 20;
 
 // Whatever may be proposed or called fits into a frame, and whatever fits into a frame can be decoded.
 const _: () = assert!(MAX_ENTRY_BYTES + APPEND_BYTES < MAX_FRAME_BYTES && MAX_CALL_BYTES < MAX_FRAME_BYTES);
+const _: () = assert!(holdfast_inventory::MAX_PLAN_BYTES < APPEND_BYTES && APPEND_BYTES < MAX_ENTRY_BYTES);
 const _: () = assert!(MAX_FRAME_BYTES < holdfast_inventory::codec::MAX_DECODED_BYTES);
 
 /// Bytes of order pages in one part of a backup.

@@ -157,8 +157,12 @@ pub enum Heard {
 }
 
 /// Newer problems, and the released type that stands in for each. It has `available` 0 then, which it never has by itself.
-const STAND_INS: [(ProblemKind, ProblemType); 2] =
-    [(ProblemKind::PresaleFull, ProblemType::NotOpen), (ProblemKind::NotGoods, ProblemType::UnknownSku)];
+const STAND_INS: [(ProblemKind, ProblemType); 4] = [
+    (ProblemKind::PresaleFull, ProblemType::NotOpen),
+    (ProblemKind::NotGoods, ProblemType::UnknownSku),
+    (ProblemKind::SeatTaken, ProblemType::BuyerLimit),
+    (ProblemKind::NotTogether, ProblemType::Closed),
+];
 
 impl Heard {
     /// A refusal. `None` for a newer problem that no recorded call can get.
@@ -170,7 +174,8 @@ impl Heard {
         Some(Self::Refused { problem, sku, index, available, is_final })
     }
 
-    /// The problem of a refusal. [`Heard::Refused`] holds `presale-full` as `not-open`, and `not-goods` as `unknown-sku`, with `available` 0.
+    /// The problem of a refusal. [`Heard::Refused`] holds `presale-full` as `not-open`, `not-goods` as `unknown-sku`, `seat-taken` as
+    /// `buyer-limit` and `not-together` as `closed`, each with `available` 0.
     pub fn problem(self) -> Option<ProblemKind> {
         let Self::Refused { problem, available, .. } = self else { return None };
         let newer = STAND_INS.iter().find(|(_, stand_in)| *stand_in == problem && available == Some(0));

@@ -24,6 +24,7 @@
 //! | `case`, `known`, `hold_terms`, `terms` | the checks' input; which index was known when; how long orders are held; the SKUs' terms |
 //! | `sales`, `presales`, `offers` | sales and the lines that they imply; orders before an opening; availability in a sale |
 //! | `choices` | a line over a sale, which is judged by itself |
+//! | `seats` | the owner of each seat and leg, which a [`SeatBook`] judges by itself |
 //! | `settle`, `keys` | calls against orders: nothing lost (I5, I6), nothing invented (I7), one order for a key (I8) |
 //! | `adjustments` | the same for adjustments of stock |
 //! | `steps` | confirm, release, cancel, extend and reads against the order's life cycle (I5, I7, I16) |
@@ -65,6 +66,7 @@ mod refusals;
 mod replay;
 mod retirements;
 mod sales;
+mod seats;
 mod settings;
 mod settle;
 mod steps;
@@ -85,4 +87,5 @@ pub use names::{Name, Names};
 pub use presales::PresaleTerms;
 pub use reductions::Reduction;
 pub use sales::Sales;
+pub use seats::SeatBook;
 pub use terms::Terms;

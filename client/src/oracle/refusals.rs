@@ -35,6 +35,12 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
         _ if call.heard.problem() == Some(ProblemKind::NotGoods) => {
             written(case, call).iter().any(|line| Some(line.sku) == sku && !case.sales.under(line.sku).is_empty())
         }
+        _ if matches!(call.heard.problem(), Some(ProblemKind::SeatTaken | ProblemKind::NotTogether)) => {
+            matches!(call.asked, Asked::Adjust { .. }) || is_of_a_map(case, call, sku, index)
+        }
+        (ProblemType::SoldOut | ProblemType::InsufficientStock, Some(train), _) if case.sales.is_train(train) => {
+            is_of_a_map(case, call, sku, index)
+        }
         (ProblemType::BuyerLimit, _, _) => return check_limit(case, call, sku, index, judgement),
         (ProblemType::SoldOut, Some(sku), Some(index)) => {
             is_fresh(case, call, index)
@@ -65,6 +71,12 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
             format!("{}; the ledger has {moments:?} there, and a client had seen index {known} a second before", case.history.tell(call))
         });
     }
+}
+
+/// Whether a refusal is recent, and names an ordered SKU with a plan. A [`SeatBook`](super::SeatBook) judges whether it is true.
+fn is_of_a_map(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u64>) -> bool {
+    sku.zip(index)
+        .is_some_and(|(sku, index)| case.sales.has_plan(sku) && asked_units(case, call, sku).is_some() && is_fresh(case, call, index))
 }
 
 /// The units the buyer had at that index plus the requested ones exceed the limit.

@@ -19,6 +19,8 @@ pub struct Sales {
     openings: HashMap<Name, Opening>,
     /// The presale that each buyer's orders name.
     entitled: HashMap<Name, Name>,
+    /// The SKUs with a plan, and whether they have stops.
+    plans: HashMap<Name, bool>,
 }
 
 impl Sales {
@@ -40,6 +42,25 @@ impl Sales {
     /// States that every order of `buyer` names this presale.
     pub fn entitle(&mut self, buyer: Name, presale: Name) {
         self.entitled.insert(buyer, presale);
+    }
+
+    /// States that `sku` has a plan. Its stock is its unblocked seats. A [`SeatBook`](super::SeatBook) judges the seats themselves.
+    pub fn put_hall(&mut self, sku: Name) {
+        self.plans.insert(sku, false);
+    }
+
+    /// States that `sku` has a plan and stops. Its stock has no limit, so only a [`SeatBook`](super::SeatBook) knows whether a journey was
+    /// sold out. Its availability must not be in the history.
+    pub fn put_train(&mut self, sku: Name) {
+        self.plans.insert(sku, true);
+    }
+
+    pub(super) fn has_plan(&self, sku: Name) -> bool {
+        self.plans.contains_key(&sku)
+    }
+
+    pub(super) fn is_train(&self, sku: Name) -> bool {
+        self.plans.get(&sku) == Some(&true)
     }
 
     /// The SKU itself, then the sales above it.

@@ -4,11 +4,12 @@
 //! |---|---|
 //! | `take` | writes a backup of a running cluster or a stopped node |
 //! | `restore`, `keys` | writes the data directories of a new cluster; decides about its access policy |
-//! | `lines` | the sales that a restore stops, and the draws that it may change |
+//! | `lines`, `seats` | the sales that a restore stops, and the draws that it may change |
 //! | `summary` | what both print about a backup |
 
 mod keys;
 mod lines;
 pub(crate) mod restore;
+mod seats;
 mod summary;
 pub(crate) mod take;

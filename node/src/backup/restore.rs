@@ -23,6 +23,7 @@ use tempfile::TempDir;
 
 use super::keys::Keys;
 use super::lines::Lines;
+use super::seats::Seats;
 use super::summary::Summary;
 use crate::failure::of_node;
 use crate::limits::{RESTORE_ROOM_FACTOR, RESTORE_SPARE_BYTES};
@@ -68,6 +69,7 @@ struct Report {
     time_note: Option<String>,
     access: Keys,
     lines: Lines,
+    seats: Seats,
     warning: &'static str,
 }
 
@@ -89,7 +91,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     let summary = Summary::of(&args.file, &backup.manifest)?;
     let now = Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or(u64::MAX)));
     let access = Keys::restored(&backup.state, &config, now)?;
-    let lines = Lines::of(&backup.state);
+    let (lines, seats) = (Lines::of(&backup.state), Seats::of(&backup.state));
     let (ahead, reset_time) = (backup.manifest.clock - now, args.reset_time);
     let time_reset = reset_time && ahead > Millis(0);
     if time_reset {
@@ -110,6 +112,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         time_note,
         access,
         lines,
+        seats,
         warning: WARNING,
     };
     if args.json { output::json(&report) } else { report.show() }
@@ -193,7 +196,7 @@ impl Report {
         let mut new =
             vec![("new cluster", format!("{}, from index {}", self.cluster_id, self.index)), ("written", self.directories.join(", "))];
         new.extend(self.time_note.clone().map(|note| ("time", note)));
-        output::fields(&[self.backup.fields(), new, self.access.fields(), self.lines.fields()].concat())?;
+        output::fields(&[self.backup.fields(), new, self.access.fields(), self.lines.fields(), self.seats.fields()].concat())?;
         output::line(&format!("\n{WARNING}"))?;
         output::line("Units that were sold after the backup are for sale again.")?;
         output::line("Move each directory to its machine, and start `holdfast serve` on it, without --bootstrap.")

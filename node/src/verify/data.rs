@@ -82,7 +82,8 @@ fn report(node: Option<NodeId>, replay: &Replay) -> Report {
             sku: sku.name.as_str().to_owned(),
             kind: if sku.is_sale() { SkuKind::Sale } else { SkuKind::Goods },
             sale: sku.sale().and_then(|sale| inventory.sku(sale)).map(|sale| sale.name.as_str().to_owned()),
-            is_unlimited: (sku.is_sale() || sku.sale().is_some()) && sku.stock == inventory.params().max_stock,
+            is_unlimited: (sku.is_sale() || sku.sale().is_some() || inventory.seating(sku.id).is_some())
+                && sku.stock == inventory.params().max_stock,
             index,
             stock: sku.stock,
             confirmed: sku.confirmed,
@@ -127,7 +128,9 @@ fn result(replay: &Replay) -> String {
     let without_orders = |why: String| format!("sound as far as it goes: {units}; the orders were not checked, because {why}");
     match &replay.history {
         History::Whole(ledger) => {
-            format!("sound: {units}, by the state and by {} in the order log", counted(ledger.orders.values().sum(), "order"))
+            let seats = (ledger.tickets > 0).then(|| format!("; they have {}, and none twice", counted(ledger.tickets, "seat")));
+            let orders = counted(ledger.orders.values().sum(), "order");
+            format!("sound: {units}, by the state and by {orders} in the order log{}", seats.unwrap_or_default())
         }
         History::Missing { from, through, is_accepted: true } => {
             without_orders(format!("the order log has gaps between index {from} and {through}, whose loss an operator has accepted"))

@@ -7,7 +7,7 @@ use tempfile::{TempDir, tempdir};
 use super::*;
 use crate::limits::{RESTORE_LEAP_ENTRIES, RESTORE_ORIGIN_MS};
 use crate::log::to_record;
-use crate::testing::history;
+use crate::testing::{HALL, Seller, TRAIN, history};
 use crate::{History, PeerNode, replay};
 
 const NOW: Stamp = Stamp(1_000);
@@ -77,6 +77,23 @@ fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
         }
         assert_eq!(digests[0], digests[1]);
     }
+}
+
+#[test]
+fn a_restore_keeps_seats_and_blocks_and_stops_every_sku_with_a_plan() {
+    let mut old = Seller::open();
+    let sold = old.order(TRAIN, (1, 3), &[0, 1]);
+    old.step(Request::Confirm, &sold);
+    old.order(HALL, (0, 1), &[2]);
+    old.block(HALL, &[5], true);
+    let root = tempdir().unwrap();
+    let new = new_cluster(&root, &[1], NOW);
+    restore(&file_of(&old.state, &old.events), &new).unwrap();
+    let replayed = replay(&new.founders[0].data).unwrap();
+    assert_eq!(replayed.history.ledger().unwrap().tickets, 3);
+    assert_eq!([SkuId(0), HALL, TRAIN].map(|sku| replayed.inventory.sku(sku).unwrap().stopped.is_some()), [false, true, true]);
+    let hall = replayed.inventory.seat_map(HALL, Journey::HALL).unwrap();
+    assert!(hall.is_held(Seat(2)) && hall.is_blocked(Seat(5)) && hall.count == 4);
 }
 
 #[test]

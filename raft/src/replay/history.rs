@@ -102,8 +102,8 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
         if !agrees && is_level {
             return Err(ReplayError::OrderLog(format!("{place} is {} in it, and has another status in the state", recorded.word())));
         }
-        if is_level && inventory.is_current(&stored.order) == Some(false) {
-            return Err(ReplayError::OrderLog(format!("{place} has another buyer or other lines in it than in the state")));
+        if is_level && inventory.is_current(&stored.order, stored.options.seats()) == Some(false) {
+            return Err(ReplayError::OrderLog(format!("{place} has another buyer or other lines or seats in it than in the state")));
         }
         if is_level && !stored.order.is_erased() && inventory.has_payment(at) != stored.options.payment().is_some() {
             return Err(ReplayError::OrderLog(format!("{place} has a payment either in it or in the state, and not in both")));

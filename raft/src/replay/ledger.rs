@@ -9,6 +9,7 @@ use std::io;
 use holdfast_inventory::{Board, EventKind, Inventory, Line, LogIndex, MAX_PATH, Order, Sku, SkuId, Status};
 use holdfast_storage::OrderLog;
 
+use super::owners::Owners;
 use crate::limits::REPLAY_BYTES;
 
 /// Number of orders by name of their latest status.
@@ -21,6 +22,8 @@ pub struct Ledger {
     pub orders: OrdersByStatus,
     /// The sums of each SKU that has events.
     pub skus: BTreeMap<SkuId, SkuLedger>,
+    /// Seats in held and confirmed orders, without those of retired SKUs.
+    pub tickets: u64,
 }
 
 /// The sums of one SKU.
@@ -45,15 +48,19 @@ pub struct SkuLedger {
 }
 
 impl Ledger {
-    /// Reads the whole order log. Blocks; uses memory for each SKU, not for each order. The error is a sentence for the operator.
+    /// Reads the whole order log, and compares its seats with the state's maps. Blocks; uses memory for each SKU and each seat that is taken,
+    /// not for each order. The error is a sentence for the operator.
     pub(crate) fn read(orders: &OrderLog, inventory: &Inventory) -> Result<Self, String> {
         let text = |error: io::Error| error.to_string();
         let (mut ledger, mut from, mut changes) = (Self::default(), (LogIndex(0), 0_u16), orders.changes());
+        let (mut owners, mut annotated) = (Owners::default(), None);
         loop {
             let events = orders.events(from, REPLAY_BYTES).map_err(text)?;
-            let Some((index, _, last)) = events.last() else { return Ok(ledger) };
+            let Some((index, _, last)) = events.last() else { return Ok(Self { tickets: owners.compare(inventory)?, ..ledger }) };
             from = last.position.checked_add(1).map_or((LogIndex(index.0 + 1), 0), |position| (*index, position));
             for (index, _, event) in events {
+                owners.follow(inventory, &event.kind).map_err(|fault| format!("at index {index}, {fault}"))?;
+                let follows_annotation = annotated.take();
                 match event.kind {
                     EventKind::Accepted { order, status } => {
                         let now = changes.of(order.at).map_err(text)?;
@@ -64,8 +71,13 @@ impl Ledger {
                         ledger.subtract(inventory, &returned, now.map_or(status, |now| now.status))
                     }
                     EventKind::Adjusted { sku, delta, stock, .. } => ledger.skus.entry(sku).or_default().adjust(delta, stock),
+                    EventKind::Annotated { order, .. } => {
+                        annotated = Some(order);
+                        Some(())
+                    }
                     EventKind::Served { place, order, .. } => {
-                        let follows_its_order = order.index == index && order.position.checked_add(1) == Some(event.position);
+                        let distance = 1 + u16::from(follows_annotation == Some(order));
+                        let follows_its_order = order.index == index && order.position.checked_add(distance) == Some(event.position);
                         follows_its_order.then(|| ledger.skus.entry(place.sku).or_default().served += 1)
                     }
                     EventKind::Drawn { sku, count, seed } => {
@@ -175,7 +187,7 @@ impl SkuLedger {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use holdfast_inventory::{
         Applied, Batch, Command, Content, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Join, Level, LineCommand, LineOrder,
         LineTerms, Lines, NodeId, OrderRef, OrderRequest, Part, Request, Seq, SessionId, SettingsPatch, SkuName, SkuOption, Stamp,
@@ -187,7 +199,7 @@ mod tests {
     use crate::testing::history;
 
     /// The ledger of an order log with these events.
-    fn ledger_of(history: &[Applied], state: &Inventory) -> Result<Ledger, String> {
+    pub(in crate::replay) fn ledger_of(history: &[Applied], state: &Inventory) -> Result<Ledger, String> {
         let dir = tempfile::tempdir().unwrap();
         let orders = DataDir::open(&dir.path().join("data"), OpenMode::Create).unwrap().orders().unwrap();
         for applied in history {
@@ -211,7 +223,7 @@ mod tests {
             stock: Some(11),
             ..SkuLedger::default()
         };
-        assert_eq!(ledger, Ledger { orders: counts, skus: [(SkuId(0), tee)].into() });
+        assert_eq!(ledger, Ledger { orders: counts, skus: [(SkuId(0), tee)].into(), tickets: 0 });
     }
 
     #[test]

@@ -13,6 +13,7 @@ mod links;
 mod lost_members;
 mod member_storm;
 mod members;
+mod plans;
 mod replication;
 mod restarts;
 mod snapshots;

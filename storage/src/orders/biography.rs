@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use holdfast_inventory::{Act, EventKind, Lines, OrderOptions, OrderRef, Stamp, Status};
+use holdfast_inventory::{Act, EventKind, Lines, OrderOptions, OrderRef, Seats, Stamp, Status};
 
 use super::core::OrderCore;
 use super::keys::{Later, page_key, statuses_range};
@@ -16,6 +16,7 @@ use super::later::LaterReader;
 use super::order_log::OrderLog;
 use super::pages::Page;
 use super::place::{END, Place, after};
+use super::seats::without_seats;
 use super::statuses::{self, ByOrder, group_of};
 use crate::limits::BIOGRAPHY_SCAN;
 
@@ -39,9 +40,11 @@ pub struct OrderEvent {
     pub change: OrderChange,
     /// The units that it is about: those that a reduction returned, otherwise those that the order had.
     pub lines: Lines,
-    /// The options that the order got by it.
+    /// The seats of those units.
+    pub seats: Seats,
+    /// The other options that the order got by it.
     pub options: OrderOptions,
-    /// The act directly behind it, which may be about something else.
+    /// The act directly behind it and its annotation, which may be about something else.
     pub act: Option<Act>,
 }
 
@@ -73,11 +76,12 @@ impl OrderCore {
         for kind in [Later::Reduction, Later::Options] {
             places.extend(LaterReader::new(kind).places(self, order, END)?);
         }
-        let (mut events, mut lines) = (Vec::new(), content.lines);
+        let (mut events, mut lines, mut seats) = (Vec::new(), content.lines, Seats::default());
         for place in places {
             let Some((stamp, kind)) = self.event(place)? else { continue };
             let next = self.event(after(place))?.map(|(_, next)| next);
             let annotation = next.as_ref().map(EventKind::annotation).unwrap_or_default();
+            let next = if annotation.is_empty() { next } else { self.event(after(after(place)))?.map(|(_, next)| next) };
             let (change, lines, options) = match kind {
                 EventKind::Changed { status: Status::Held { .. }, .. } => continue,
                 EventKind::Accepted { status, .. } | EventKind::Changed { status, .. } => {
@@ -91,7 +95,11 @@ impl OrderCore {
                 _ => continue,
             };
             let act = if let Some(EventKind::Acted(act)) = next { Some(*act) } else { None };
-            events.push(OrderEvent { place, stamp, change, lines, options, act });
+            if change != OrderChange::Amended {
+                seats = options.seats().into();
+            }
+            let seats = if change == OrderChange::Reduced { options.seats_back().into() } else { Seats::clone(&seats) };
+            events.push(OrderEvent { place, stamp, change, lines, seats, options: without_seats(&options), act });
         }
         Ok(Some(Biography { events, is_complete }))
     }

@@ -2,16 +2,17 @@
 
 use std::io;
 
-use holdfast_inventory::{LogIndex, SkuId};
+use holdfast_inventory::{EventKind, LogIndex, SkuId};
 
 use super::core::OrderCore;
 use super::keys::{
-    ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, list_begins, mark_lists_from,
-    page_begins, page_key, place_of, sku_key, sku_of,
+    ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
+    mark_lists_from, page_begins, page_key, place_of, sku_key, sku_of,
 };
 use super::marks;
 use super::pages::{Page, Puts, derive};
 use super::place::{Place, after};
+use super::seats::are_only_seats;
 use super::statuses;
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
@@ -105,23 +106,31 @@ impl OrderCore {
                 all += 1;
             }
         }
-        if all != known && all != known + self.masked_references()? {
+        if all != known && all != known + self.masked_keys()? {
             return Err(damaged("a key names a partial return, an option, a reference or an act that does not exist"));
         }
         Ok(())
     }
 
-    /// The number of keys whose reference is masked in the stored page. After a crash, a page may be written again when its order is erased.
-    fn masked_references(&self) -> io::Result<u64> {
+    /// The number of keys that follow from a stored page no more, because it is masked: it lacks a reference, or has only seats where it had
+    /// a payment too. A scrub masks pages, and after a crash a page may be written again when its order is erased.
+    fn masked_keys(&self) -> io::Result<u64> {
         let mut masked = 0;
         for item in self.engine.range(ALL_REFERENCES.0, ALL_REFERENCES.1) {
-            let noted = after(place_of(&item?.0)?);
-            let Some((key, value)) = self.last_in(&page_key((noted.0, 0)), &page_key(after(noted)))? else { continue };
-            let page = Page::read_raw(&key, &value)?;
-            let options = page.number_of(noted).and_then(|at| page.events[at].kind.options());
-            masked += u64::from(options.is_some_and(|(_, options)| options.is_empty()));
+            let options = self.stored_event(after(place_of(&item?.0)?))?.and_then(|event| event.options());
+            masked += u64::from(options.is_some_and(|(_, options)| options.is_empty() || are_only_seats(&options)));
+        }
+        for item in self.engine.range(ALL_OPTIONS.0, ALL_OPTIONS.1) {
+            let event = self.stored_event(later_in(&item?.0)?.1)?;
+            masked += u64::from(event.is_some_and(|event| are_only_seats(&event.annotation())));
         }
         Ok(masked)
+    }
+
+    /// An event as it is stored.
+    fn stored_event(&self, at: Place) -> io::Result<Option<EventKind>> {
+        let Some((key, value)) = self.last_in(&page_key((at.0, 0)), &page_key(after(at)))? else { return Ok(None) };
+        Ok(Page::read_raw(&key, &value)?.events.into_iter().find(|event| event.position == at.1).map(|event| event.kind))
     }
 
     /// Whether the log claims to have the page with all its marks. Later pages may be written in part after a crash.

@@ -8,6 +8,7 @@
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
 //! | `order_reader`, `biography` | an order, put together from all that the log has of it; its events |
 //! | `status_reader`, `later`, `options`, `marked_pages` | looking up statuses, partial returns, options, and a SKU's pages |
+//! | `seats` | which events have the seats of an order |
 //! | `page_writer`, `worker` | the thread that writes |
 //! | `history` | events in order |
 //! | `listing`, `references`, `acts` | lists of orders; the acts of operators |
@@ -44,6 +45,7 @@ pub(crate) mod pages;
 pub(crate) mod place;
 pub(crate) mod references;
 pub(crate) mod scrub;
+mod seats;
 mod segments;
 pub(crate) mod sku_counts;
 pub(crate) mod status_reader;

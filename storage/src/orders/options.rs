@@ -1,7 +1,7 @@
 //! The options that history keeps of orders.
 //!
-//! Those of the order's own request are in the event directly behind its acceptance. For each later event with options the database has an
-//! empty item, under the order's place and that of the event.
+//! Those of the order's own request are in the event directly behind its acceptance. For each later event with options other than seats the
+//! database has an empty item, under the order's place and that of the event.
 
 use std::collections::BTreeMap;
 use std::io;

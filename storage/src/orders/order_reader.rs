@@ -3,13 +3,14 @@
 
 use std::io;
 
-use holdfast_inventory::{Event, EventKind, Lines, Order, OrderOptions, OrderRef, Stamp, Status, StatusAt};
+use holdfast_inventory::{Event, EventKind, Lines, Order, OrderOptions, OrderRef, Seats, Stamp, Status, StatusAt};
 
 use super::core::OrderCore;
 use super::keys::Later;
 use super::later::LaterReader;
 use super::pages::Page;
 use super::place::Place;
+use super::seats::without_seats;
 use super::status_reader::StatusReader;
 
 /// An order as the log has it.
@@ -25,7 +26,9 @@ pub struct StoredOrder {
     pub accepted_status: Status,
     /// The lines that were accepted.
     pub accepted_lines: Lines,
-    /// The options that it has kept of its request and of its steps.
+    /// The seats of those lines.
+    pub accepted_seats: Seats,
+    /// The options that it has kept of its request and of its steps. Their seats are those of the lines that are left.
     pub options: OrderOptions,
 }
 
@@ -55,8 +58,18 @@ impl OrderReader {
         let latest = self.statuses.status(core, order.at)?.map(|latest| latest.status);
         let now = latest.unwrap_or(StatusAt { status: *status, since: page.stamp });
         let (mut order, mut changed) = (order.clone(), now.since);
-        let accepted_lines = order.lines.clone();
-        if let Some(last) = self.reductions.places(core, order.at, until)?.last() {
+        let (accepted_lines, accepted_seats) = (order.lines.clone(), Seats::from(options.seats()));
+        let returns = self.reductions.places(core, order.at, until)?;
+        let last = if accepted_seats.is_empty() {
+            returns.last()
+        } else {
+            core.last_return_with_seats(&returns.collect::<Vec<_>>())?.map(|(last, behind)| {
+                options = without_seats(&options);
+                options.set_seats(behind.seats());
+                last
+            })
+        };
+        if let Some(last) = last {
             let (left, since) = core.event_at(last, |kind| match kind {
                 EventKind::Reduced { order: of, left, .. } if of == order.at => Some(left),
                 _ => None,
@@ -65,10 +78,10 @@ impl OrderReader {
         }
         for place in self.options.places(core, order.at, until)? {
             let ((_, later), since) = core.event_at(place, |kind| kind.options().filter(|(of, _)| *of == order.at))?;
-            options.extend(later.iter().cloned());
+            options.extend(without_seats(&later).iter().cloned());
             changed = changed.max(since);
         }
-        Ok(Some(StoredOrder { order, status: now, changed, accepted_status: *status, accepted_lines, options }))
+        Ok(Some(StoredOrder { order, status: now, changed, accepted_status: *status, accepted_lines, accepted_seats, options }))
     }
 }
 

@@ -11,6 +11,7 @@ use super::engine::Slice;
 use super::keys::{Later, Put, act_key, buyer_key, later_key, page_key, place_of, reference_key};
 use super::options::follows_acceptance;
 use super::place::Place;
+use super::seats::are_only_seats;
 use super::statuses::StatusV1;
 use crate::disk::frame::{FRAME_BYTES, close, damaged, unseal};
 use crate::limits::{MAX_VALUE_BYTES, PAGE_BYTES};
@@ -141,7 +142,7 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
             EventKind::Annotated { order, options } | EventKind::Amended { order, options, .. } => {
                 let at = (first.0, event.position);
                 puts.items.extend(by_reference(*order, options.reference()));
-                if matches!(event.kind, EventKind::Amended { .. }) || !follows_acceptance(*order, at) {
+                if matches!(event.kind, EventKind::Amended { .. }) || !(follows_acceptance(*order, at) || are_only_seats(options)) {
                     puts.items.push((later_key(Later::Options, *order, at), Slice::default()));
                 }
             }

@@ -13,5 +13,6 @@ mod log_model;
 mod log_store;
 mod order_log;
 mod order_terms;
+mod seats;
 mod snapshots;
 mod stalled_disk;

@@ -11,5 +11,6 @@ mod refuses_keys;
 mod refuses_ledgers;
 mod refuses_refusals;
 mod sales;
+mod seats;
 mod world;
 mod years;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use holdfast_client::api::{AuditInfo, HistoryGap, SkuKind};
+use holdfast_client::api::{AuditInfo, HistoryGap, OrderInfo, SkuKind};
 
 use super::report::{SkuReport, by_status, in_words};
 
@@ -74,17 +74,21 @@ impl fmt::Display for Units {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Orders {
     pub(super) counts: BTreeMap<&'static str, u64>,
-    /// Hash of all ids and statuses in their order.
+    /// Hash of all ids, statuses and lines in their order.
     pub(super) hash: u64,
     /// The accepted gaps among them. Orders of unknown status are not counted.
     pub(super) gaps: Vec<HistoryGap>,
 }
 
 impl Orders {
-    pub(super) fn count(&mut self, id: &str, status: &'static str) {
+    pub(super) fn count(&mut self, order: &OrderInfo) {
+        let status = order.status.word();
         *self.counts.entry(status).or_default() += 1;
         let mut hash = DefaultHasher::new();
-        (self.hash, id, status).hash(&mut hash);
+        (self.hash, &order.id, status).hash(&mut hash);
+        for line in &order.lines {
+            (&line.sku, line.quantity, &line.seats, &line.from, &line.to).hash(&mut hash);
+        }
         self.hash = hash.finish();
     }
 

@@ -3,12 +3,14 @@
 //! | file | purpose |
 //! |---|---|
 //! | `nodes`, `comparison`, `counts` | asks running nodes; compares their answers for each log index |
+//! | `seats` | one owner for each seat and leg among the listed orders |
 //! | `report` | prints the result as text or JSON, also that of `verify --data` |
 
 mod comparison;
 mod counts;
 mod nodes;
 pub mod report;
+mod seats;
 
 use futures_util::future::LocalBoxFuture;
 use holdfast_client::Trust;

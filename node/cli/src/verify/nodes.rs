@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 use super::comparison::{Comparison, named};
 use super::counts::{Orders, Units};
 use super::report::{Report, by_status};
+use super::seats::{Owners, Seatings};
 use crate::endpoints::credential;
 use crate::failure::Failure;
 use crate::limits::{MAX_LISTED_ORDERS, VERIFY_ORDERS_WITHIN, VERIFY_PAUSE, VERIFY_WITHIN};
@@ -64,10 +65,10 @@ impl Node {
         Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up{sums}: {units}", self.id)))
     }
 
-    /// Counts the newest orders. They belong to one log index only if no entry was applied meanwhile.
-    async fn orders(&self) -> Result<Listed, Failure> {
+    /// Counts the newest orders. They belong to one log index only if no entry was applied meanwhile. Fails if they have a seat twice then.
+    async fn orders(&self, seatings: &Seatings) -> Result<Listed, Failure> {
         let before = self.index().await?;
-        let mut orders = Orders::default();
+        let (mut orders, mut owners) = (Orders::default(), Owners::new(seatings));
         let mut page = OrderQuery { limit: Some(MAX_PAGE), ..OrderQuery::default() };
         loop {
             let answer = match self.client.order_page(&page).await {
@@ -76,7 +77,8 @@ impl Node {
                 answer => answer?,
             };
             for order in &answer.orders {
-                orders.count(&order.id, order.status.word());
+                orders.count(order);
+                owners.add(order);
             }
             history::gather(&mut orders.gaps, answer.gaps);
             page.cursor = answer.next;
@@ -84,7 +86,12 @@ impl Node {
                 break;
             }
         }
-        Ok(if self.index().await? == before { Listed::At(before, orders) } else { Listed::Moved })
+        if self.index().await? != before {
+            return Ok(Listed::Moved);
+        }
+        owners
+            .twice
+            .map_or(Ok(Listed::At(before, orders)), |twice| Err(Failure::Unsound(format!("node {}: at index {before} {twice}", self.id))))
     }
 }
 
@@ -167,9 +174,10 @@ impl Reports {
     /// Asks until all nodes have listed their orders for a common index. Gives up without an error: during a sale the log grows
     /// while a node lists its orders, and a node may still be fetching them.
     async fn compare_orders(&mut self, nodes: &[Node]) -> Result<(), Failure> {
+        let seatings = Seatings::of(&try_join_all(nodes.iter().take(1).map(|node| sku::all(&node.client))).await?.concat());
         let deadline = Instant::now() + VERIFY_ORDERS_WITHIN;
         while self.orders.agreed().is_none() && Instant::now() < deadline {
-            for (node, answer) in nodes.iter().zip(try_join_all(nodes.iter().map(Node::orders)).await?) {
+            for (node, answer) in nodes.iter().zip(try_join_all(nodes.iter().map(|node| node.orders(&seatings))).await?) {
                 match answer {
                     Listed::At(index, orders) => self.orders.record(node.id, index, orders),
                     Listed::Unavailable => self.without_orders = Some(node.id),
@@ -327,6 +335,6 @@ mod tests {
         tokio::spawn(async move { axum::serve(listener, router).await.unwrap() });
         let config = ClientConfig { retry_for: Duration::from_millis(500), ..ClientConfig::default() }.and_admin([url.as_str()]);
         let node = Node { id: 2, cluster: "c".into(), client: Client::new(config).unwrap() };
-        assert!(matches!(node.orders().await.unwrap(), Listed::Unavailable));
+        assert!(matches!(node.orders(&Seatings::default()).await.unwrap(), Listed::Unavailable));
     }
 }

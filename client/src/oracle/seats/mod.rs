@@ -1,0 +1,169 @@
+//! Judges seats by what buyers asked for and heard, and by the change feed. [`judge_with_sales`](super::judge_with_sales) counts the same
+//! orders as units.
+//!
+//! On each leg a seat has one live order at most, and none if it is blocked (I2). An order has one seat for each unit, and returns its own
+//! (I12). It gets what was asked for, and a party sits together (I7). Every answer shows the seats of its order (I5, I8). Maps are true at
+//! their index (I16), and so are refusals (I17). It does not judge *which* free seats are the best ones.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `map` | the owner of each seat and leg |
+//! | `replay` | the feed by itself, and against what was asked for |
+//! | `answers` | orders, maps and refusals in answers |
+
+mod answers;
+mod map;
+mod replay;
+
+use std::collections::BTreeMap;
+
+use holdfast_api::{
+    AvailabilityInfo, ChangeEvent, FeedChange, NewLine, OrderInfo, PlanRow, Problem, ProblemKind, ProblemType, ReturnLine, SeatMap,
+};
+
+use self::answers::{Claim, Said};
+use self::map::Map;
+use self::replay::Replay;
+use super::answer::Answer;
+use super::judgement::Judgement;
+
+/// The SKUs with a plan, and what their buyers asked for and heard. No other SKU may take the name of one of them.
+#[derive(Clone, Debug, Default)]
+pub struct SeatBook {
+    /// Empty maps, by the SKU that has the plan.
+    maps: BTreeMap<String, Map>,
+    /// The SKU with the plan, for itself and for all goods under it.
+    map_of: BTreeMap<String, String>,
+    /// By key.
+    wishes: BTreeMap<String, Wish>,
+    /// The lines of each partial return, by the id of its order.
+    returns: BTreeMap<String, Vec<Vec<Asked>>>,
+    /// Orders in answers, with the key if the call was an order.
+    shown: Vec<(Option<String>, OrderInfo)>,
+    claims: Vec<Claim>,
+}
+
+/// What all attempts of one key ask for.
+#[derive(Clone, Debug)]
+struct Wish {
+    buyer: String,
+    lines: Vec<Asked>,
+}
+
+/// A line of an order or a partial return.
+#[derive(Clone, Debug, Default)]
+struct Asked {
+    sku: String,
+    quantity: u32,
+    seats: Vec<String>,
+    apart: bool,
+    from: Option<String>,
+    to: Option<String>,
+}
+
+impl SeatBook {
+    /// Adds a SKU that has a plan: goods or a sale. A hall has no `stops`.
+    pub fn map(&mut self, sku: &str, rows: &[PlanRow], stops: &[&str]) {
+        self.maps.insert(sku.to_owned(), Map::new(rows, stops));
+        self.goods(sku, sku);
+    }
+
+    /// Adds goods that lie under a sale with a plan.
+    pub fn goods(&mut self, sku: &str, sale: &str) {
+        self.map_of.insert(sku.to_owned(), sale.to_owned());
+    }
+
+    /// Notes what every attempt of `key` asks for, with every SKU once. If one order of a buyer is noted, all must be. Orders that a line
+    /// places need no note.
+    pub fn ask(&mut self, key: &str, buyer: &str, lines: &[NewLine<'_>]) {
+        let asked = |line: &NewLine<'_>| Asked {
+            sku: line.sku.to_string(),
+            quantity: line.quantity,
+            seats: line.seats.iter().map(ToString::to_string).collect(),
+            apart: line.apart,
+            from: line.from.as_deref().map(str::to_owned),
+            to: line.to.as_deref().map(str::to_owned),
+        };
+        self.wishes.insert(key.to_owned(), Wish { buyer: buyer.to_owned(), lines: lines.iter().map(asked).collect() });
+    }
+
+    /// Notes a partial return, once for all attempts of its key. If one of an order is noted, all must be.
+    pub fn ask_return(&mut self, order: &str, lines: &[ReturnLine<'_>]) {
+        let asked = |line: &ReturnLine<'_>| {
+            let seats = line.seats.iter().map(ToString::to_string).collect();
+            Asked { sku: line.sku.to_string(), quantity: line.quantity, seats, ..Asked::default() }
+        };
+        self.returns.entry(order.to_owned()).or_default().push(lines.iter().map(asked).collect());
+    }
+
+    /// Notes the answer to an attempt of `key`. Problems that say nothing about seats are skipped.
+    pub fn answered(&mut self, key: &str, answer: Answer<'_>) {
+        if matches!(answer.status, 200 | 201) {
+            self.shown.extend(serde_json::from_slice(answer.body).ok().map(|order| (Some(key.to_owned()), order)));
+            return;
+        }
+        let Ok(problem) = serde_json::from_slice::<Problem>(answer.body) else { return };
+        let is_about_seats = matches!(
+            problem.any_kind(),
+            Some(
+                ProblemKind::SeatTaken
+                    | ProblemKind::NotTogether
+                    | ProblemKind::Released(ProblemType::SoldOut | ProblemType::InsufficientStock)
+            )
+        );
+        if let Some(map) = problem.sku.clone().filter(|sku| is_about_seats && self.maps.contains_key(sku)) {
+            self.claims.push(Claim { index: problem.index.unwrap_or(0), map, said: Said::Refusal(key.to_owned(), Box::new(problem)) });
+        }
+    }
+
+    /// Notes an order in the answer to a step, a partial return or a read.
+    pub fn shown(&mut self, order: OrderInfo) {
+        self.shown.push((None, order));
+    }
+
+    /// Notes a map that was read.
+    pub fn looked(&mut self, map: SeatMap) {
+        self.claims.push(Claim { index: map.index, map: map.sku.clone(), said: Said::Map(Box::new(map)) });
+    }
+
+    /// Notes the availability of a SKU with a plan that is on sale, has no line, and that no other stock limits.
+    pub fn counted(&mut self, availability: AvailabilityInfo) {
+        self.claims.push(Claim { index: availability.index, map: availability.sku.clone(), said: Said::Count(Box::new(availability)) });
+    }
+
+    /// Whether an event is about one of its SKUs. [`judge`](Self::judge) needs no others.
+    pub fn concerns(&self, event: &ChangeEvent) -> bool {
+        match &event.change {
+            FeedChange::StockAdjusted { sku, .. } => self.maps.contains_key(sku),
+            change => change.order().is_some_and(|order| order.lines.iter().any(|line| self.map_of.contains_key(&line.sku))),
+        }
+    }
+
+    /// Replays the feed, which must begin before the first order and end after the last answer. Of the counts it fills in `orders`, and
+    /// `calls` with the number of answers that were judged.
+    pub fn judge(&self, feed: &[ChangeEvent]) -> Judgement {
+        let mut replay = Replay::new(self);
+        let mut claims: Vec<&Claim> = self.claims.iter().collect();
+        claims.sort_by_key(|claim| claim.index);
+        let mut claims = claims.into_iter().peekable();
+        for entry in feed.chunk_by(|one, next| one.index == next.index) {
+            let index = entry[0].index;
+            while let Some(claim) = claims.next_if(|claim| claim.index < index) {
+                replay.check_claim(claim);
+            }
+            // A refusal may be true at any moment within its entry.
+            let mut open: Vec<&Claim> = std::iter::from_fn(|| claims.next_if(|claim| claim.index == index)).collect();
+            for event in entry {
+                open.retain(|claim| !(matches!(claim.said, Said::Refusal(..)) && replay.is_true(claim)));
+                replay.take(event);
+            }
+            for claim in open {
+                replay.check_claim(claim);
+            }
+        }
+        claims.for_each(|claim| replay.check_claim(claim));
+        replay.check_shown();
+        (replay.judgement.counts.orders, replay.judgement.counts.calls) = (replay.orders.len(), self.shown.len() + self.claims.len());
+        replay.judgement
+    }
+}

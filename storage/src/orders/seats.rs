@@ -1,0 +1,39 @@
+//! The seats of orders in history.
+//!
+//! Every event of an order with seats is followed by an annotation that has them. Only a partial return changes them, so an order's seats are
+//! read beside the event that has its lines, and the two always agree. The other annotations of seats need no key, and a confirm writes no
+//! more items than it does without seats.
+
+use std::io;
+
+use holdfast_inventory::{OrderOption, OrderOptions};
+
+use super::core::OrderCore;
+use super::place::Place;
+
+/// Whether these options are seats and nothing else.
+pub(crate) fn are_only_seats(options: &OrderOptions) -> bool {
+    !options.is_empty() && options.iter().all(is_of_seats)
+}
+
+/// These options without those of seats.
+pub(crate) fn without_seats(options: &OrderOptions) -> OrderOptions {
+    options.only(|option| !is_of_seats(option))
+}
+
+fn is_of_seats(option: &OrderOption) -> bool {
+    matches!(option, OrderOption::Seats(_) | OrderOption::SeatsBack(_))
+}
+
+impl OrderCore {
+    /// The latest of an order's partial `returns` whose annotation is not in a missing page, and that annotation.
+    pub(crate) fn last_return_with_seats(&self, returns: &[Place]) -> io::Result<Option<(Place, OrderOptions)>> {
+        for &place in returns.iter().rev() {
+            let Some(page) = self.page_of(place)? else { continue };
+            if let Some(options) = page.number_of(place).map_or(Ok(None), |at| self.options_behind(&page, at))? {
+                return Ok(Some((place, options)));
+            }
+        }
+        Ok(None)
+    }
+}
