@@ -1,7 +1,7 @@
 """A rolling upgrade under load from a released program, with killed leaders halfway; back, and forward again. Then the level rises.
 
 The cluster has a secret, so its traffic ends up encrypted. The upgrade without kills must not pause sales for more than a second.
-A sale is refused while an old member is there. Afterwards SKUs of the old release enter one.
+A sale and a plan are refused while an old member is there. Afterwards SKUs of the old release enter a sale, and a train sells seats.
 """
 
 import secrets
@@ -25,6 +25,7 @@ DIRECTORY_REFUSED = 4
 SALE = {"sku": "drop", "kind": "sale", "stock": 3, "per_buyer_limit": 2}
 # The old release creates them, with ample stock.
 SIZES = ("size-41", "size-42")
+PLAN = {"rows": [{"name": "1", "seats": ["A", "B", "C"]}]}
 
 
 def knows(program: Path, command: str) -> bool:
@@ -117,6 +118,8 @@ class Upgrade:
             answer = self.send(node, "admin", "POST", "/v1/skus", SALE)
             is_absent = self.send(node, "admin", "GET", "/v1/skus/drop").status == 404
             self.checks.that(outcome(answer) == "older-member" and is_absent, f"node {node} refuses a sale: {answer.body.get('detail')}")
+            answer = self.send(node, "admin", "POST", "/v1/plans", PLAN)
+            self.checks.that(outcome(answer) == "older-member", f"node {node} refuses a plan: {outcome(answer)}")
 
     def old_skus_enter_a_sale(self) -> None:
         created = self.send(1, "admin", "POST", "/v1/skus", SALE)
@@ -137,6 +140,23 @@ class Upgrade:
         audit = self.send(1, "admin", "GET", "/v1/skus/drop/audit").body
         held = [sku["held"] for sku in audit["skus"]]
         self.checks.that(audit["conserved"] and audit["held"] == 3 and held == [1, 2], f"the sale holds the sum of {held}")
+
+    def train_sells_seats(self) -> None:
+        plan = self.send(1, "admin", "POST", "/v1/plans", PLAN).body.get("id")
+        created = self.send(2, "admin", "POST", "/v1/skus", {"sku": "train", "plan": plan, "stops": ["X", "Y", "Z"]})
+        self.checks.that(created.status == 201, f"a train is created with the plan {plan}")
+        wanted: list[tuple[dict[str, object], object]] = [
+            ({"quantity": 1, "seats": ["1-C"], "to": "Y"}, ["1-C"]),
+            ({"quantity": 1, "seats": ["1-C"]}, "seat-taken train"),
+            ({"quantity": 2, "to": "Y"}, ["1-A", "1-B"]),
+            ({"quantity": 3, "from": "Y"}, ["1-A", "1-B", "1-C"]),
+            ({"quantity": 1}, "sold-out train"),
+        ]
+        for number, (wish, due) in enumerate(wanted):
+            node = NODES[number % len(NODES)]
+            answer = self.send(node, "api", "POST", "/v1/orders", {"buyer": f"rider-{number}", "lines": [{"sku": "train", **wish}]})
+            got = answer.body["lines"][0].get("seats") if "lines" in answer.body else outcome(answer)
+            self.checks.that(got == due, f"{wish} at node {node}: {got}")
 
     def forward_with_faults(self) -> None:
         for killed in ("old", "new"):
@@ -196,6 +216,7 @@ def main() -> None:
             buyers.check_gap(checks, began, "from the first restart until all traffic is encrypted")
             upgrade.old_build_is_refused()
             upgrade.old_skus_enter_a_sale()
+            upgrade.train_sells_seats()
         checks.that(not load.done(), "all this came while it sold")
         print(load.result())
         buyers.check_none_lost(checks)

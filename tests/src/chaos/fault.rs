@@ -81,6 +81,7 @@ kinds! {
     F40 => "a stopped node scrubbed after an erasure",
     F41 => "the cluster secret rotated",
     F42 => "a standby that follows, lags and gives a backup",
+    F43 => "halls and trains meanwhile",
 }
 
 impl fmt::Display for FaultKind {
@@ -125,6 +126,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 42);
+        assert_eq!(FaultKind::ALL.len(), 43);
     }
 }

@@ -271,3 +271,27 @@ pub const STANDBY_FOLLOWS_FOR: Duration = Duration::from_secs(2);
 
 /// The lag that the leader must report afterwards.
 pub const STANDBY_LAGS_SECONDS: f64 = 1.0;
+
+/// Buyers of seats.
+pub const VISITORS: u32 = 8;
+
+/// Pause between two orders of such a buyer, in milliseconds.
+pub const BETWEEN_VISITS_MS: Range<u64> = 0..300;
+
+/// Confirmed orders that such a buyer keeps, beside an old one.
+pub const KEPT_BY_VISITOR: usize = 2;
+
+/// Most seats of an order.
+pub const LARGEST_PARTY: u32 = 4;
+
+/// Length of a hold of seats.
+pub const SEAT_HOLD_MS: u64 = 700;
+
+/// Pause between two blocks of seats, in milliseconds.
+pub const BETWEEN_BLOCKS_MS: Range<u64> = 0..1_000;
+
+/// Most seats of a block.
+pub const BLOCKED_AT_ONCE: usize = 2;
+
+/// Places in a line for seats.
+pub const PARTIES_IN_LINE: usize = 9;

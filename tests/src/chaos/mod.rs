@@ -13,7 +13,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `fault`, `faults` | the kinds of faults; how each is caused and proved |
-//! | `routines` | keys, certificates, lines, presales, backups, old cancels, settings, retiring and erasing, beside the faults |
+//! | `routines` | keys, certificates, lines, presales, backups, old cancels, settings, retiring, erasing and seats, beside the faults |
 //! | `machine`, `plan` | which faults this machine allows; which of them a round has |
 //! | `site`, `links`, `proxy`, `slowness` | nodes, disks and network |
 //! | `protection`, `authority` | keys and TLS of a cluster |

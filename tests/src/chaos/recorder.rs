@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use holdfast_client::api::{BatchAnswer, BatchResult, ProblemType, headers};
-use holdfast_client::oracle::{self, Act, Asked, Call as Recorded, Deed, Heard, History, Name, Outcome};
+use holdfast_client::oracle::{self, Act, Asked, Call as Recorded, Deed, Heard, History, Name, Outcome, Step};
 
 use crate::http::{Answer, Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, CALL_WITHIN};
@@ -129,12 +129,21 @@ impl Recorder {
     /// Sends one call to `node` and records it. Not cancel safe: a dropped call is not recorded, and the oracle would report its order as
     /// never requested.
     pub async fn attempt(&self, connection: &mut Connection, node: u64, asked: Asked, call: &Call, within: Duration) -> Attempted {
-        self.send(connection, (node, asked, call), within, History::record).await
+        self.send(connection, (node, asked, call), within, History::record).await.0
     }
 
     /// The same for a cancel of a whole order with `any_age`.
     pub async fn attempt_any_age(&self, connection: &mut Connection, node: u64, asked: Asked, call: &Call) -> Attempted {
-        self.send(connection, (node, asked, call), ATTEMPT_WITHIN, History::record_any_age).await
+        self.send(connection, (node, asked, call), ATTEMPT_WITHIN, History::record_any_age).await.0
+    }
+
+    /// The same for any call, with the whole answer if there is one. A cancel must have `any_age`.
+    pub async fn attempt_for_answer(&self, connection: &mut Connection, node: u64, asked: Asked, call: &Call) -> Option<(Heard, Answer)> {
+        let record = if matches!(asked, Asked::Step { step: Step::Cancel, .. }) { History::record_any_age } else { History::record };
+        match self.send(connection, (node, asked, call), ATTEMPT_WITHIN, record).await {
+            (Attempted::Heard(heard, _), Some(answer)) => Some((heard, answer)),
+            _ => None,
+        }
     }
 
     /// Sends one call to a listener, and records an act for each of its deeds. Not cancel safe.
@@ -169,9 +178,9 @@ impl Recorder {
         (node, asked, call): (u64, Asked, &Call),
         within: Duration,
         record: fn(&mut History, Recorded),
-    ) -> Attempted {
+    ) -> (Attempted, Option<Answer>) {
         if connection.ready(within).await.is_err() {
-            return Attempted::NotSent;
+            return (Attempted::NotSent, None);
         }
         let began_us = self.now_us();
         let answer = connection.send(call, within).await.ok();
@@ -182,7 +191,7 @@ impl Recorder {
             oracle::Answer { status: answer.status, replayed, body: &answer.body }
         });
         let (heard, id) = kept.keep(asked, heard);
-        Attempted::Heard(heard, id)
+        (Attempted::Heard(heard, id), answer)
     }
 
     /// Sends many orders in one call to `node`, and records each as a call with the same start and end. Returns the answer to each, or

@@ -135,6 +135,7 @@ impl SeatBook {
     pub fn concerns(&self, event: &ChangeEvent) -> bool {
         match &event.change {
             FeedChange::StockAdjusted { sku, .. } => self.maps.contains_key(sku),
+            FeedChange::OrderReduced { returned, .. } if returned.iter().any(|line| self.map_of.contains_key(&line.sku)) => true,
             change => change.order().is_some_and(|order| order.lines.iter().any(|line| self.map_of.contains_key(&line.sku))),
         }
     }

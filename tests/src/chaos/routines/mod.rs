@@ -1,4 +1,4 @@
-//! F28 to F31 and F33 to F39: what operators and shops do all the time, beside the faults of a round.
+//! F28 to F31, F33 to F39 and F43: what operators and shops do all the time, beside the faults of a round.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
 //! the round. Only then does it count as fired.
@@ -15,6 +15,7 @@ mod payments;
 mod presales;
 mod restores;
 mod seasons;
+mod seats;
 mod settings;
 
 use std::net::SocketAddr;
@@ -71,6 +72,7 @@ pub struct Done {
     settings: Option<Result<Vec<Made>>>,
     seasons: Option<(Vec<seasons::Season>, Result<Vec<Made>>)>,
     erasures: Option<Result<Vec<erasures::Guest>>>,
+    seats: Option<Result<seats::Record>>,
 }
 
 impl Routines {
@@ -82,7 +84,7 @@ impl Routines {
 
     /// Returns when each has completed its last act.
     pub async fn run(&self) -> Done {
-        let (keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures) = tokio::join!(
+        let (keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures, seats) = tokio::join!(
             self.if_planned(FaultKind::F28, keys::come_and_go(self)),
             self.if_planned(FaultKind::F29, certificates::renew(self)),
             self.if_planned(FaultKind::F30, lines::sell(self)),
@@ -94,8 +96,9 @@ impl Routines {
             self.if_planned(FaultKind::F37, settings::change(self)),
             self.if_planned(FaultKind::F38, seasons::retire(self)),
             self.if_planned(FaultKind::F39, erasures::erase(self)),
+            self.if_planned(FaultKind::F43, seats::sell(self)),
         );
-        Done { keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures }
+        Done { keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures, seats }
     }
 
     /// Boxed, because all routines together would not fit on a stack.
@@ -221,7 +224,8 @@ impl Done {
     }
 
     fn wares(&self) -> impl Iterator<Item = Ware> {
-        self.old_orders.iter().map(|_| old_orders::OLD).chain(self.erasures.iter().map(|_| erasures::KEEPSAKE))
+        let seated = self.seats.iter().flat_map(|_| seats::wares());
+        self.old_orders.iter().map(|_| old_orders::OLD).chain(self.erasures.iter().map(|_| erasures::KEEPSAKE)).chain(seated)
     }
 
     fn seasons(&self) -> impl Iterator<Item = &seasons::Season> {
@@ -236,6 +240,9 @@ impl Done {
     /// Adds the SKUs of routines to what the oracle judges.
     pub fn add_terms(&self, terms: &mut Vec<Terms>, sales: &mut Sales, recorder: &Recorder) {
         terms.extend(self.wares().map(|ware| ware.terms(recorder)));
+        if self.seats.is_some() {
+            seats::add_sales(sales, recorder);
+        }
         for season in self.seasons() {
             season.add_to(terms, sales, &mut recorder.book().history.names);
         }
@@ -271,6 +278,9 @@ impl Done {
                 FaultKind::F39,
                 async { erasures::check(&site.nodes.all(), &backups::Operator::new(site), &erased?).await }.await,
             );
+        }
+        if let Some(record) = self.seats {
+            seats::check(&site.nodes.all(), record, tally).await;
         }
         if let Some(taken) = self.backups {
             tally.note_all(FaultKind::F31, async { restores::check(turn, site, &crowd.recorder, &taken?, (ledger, events)).await }.await);

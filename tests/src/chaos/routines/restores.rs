@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::backups::Taken;
 use super::old_orders::OLD;
-use super::{is_definite, seasons, settings};
+use super::{is_definite, seasons, seats, settings};
 use crate::chaos::fault::Made;
 use crate::chaos::limits::RESTORED;
 use crate::chaos::protection::run_in;
@@ -47,7 +47,8 @@ pub(super) async fn check(turn: &Turn, site: &Site, recorder: &Recorder, taken: 
             Made::not_run("a backup came before the first order")
         } else if chosen.contains(&backup.began_us) {
             let restored = restore(turn, site, recorder, (file, backup.index), &promised, feed).await;
-            Made::fired("restored", format!("{told}; {}", restored.with_context(|| format!("I25: {backup:?}"))?))
+            let (variant, restored) = restored.with_context(|| format!("I25: {backup:?}"))?;
+            Made::fired(variant, format!("{told}; {restored}"))
         } else {
             Made::fired("checked", told)
         });
@@ -63,7 +64,8 @@ fn acknowledged_before(history: &History, until_us: u64) -> Vec<(Name, u64)> {
         .collect()
 }
 
-/// Starts a new cluster from the file. It must have the history, the stock and the sales of the old one at `index`, and sell.
+/// Starts a new cluster from the file. It must have the history, the stock and the sales of the old one at `index`, and sell. Returns the
+/// variant and the evidence.
 async fn restore(
     turn: &Turn,
     site: &Site,
@@ -71,7 +73,7 @@ async fn restore(
     (file, index): (&str, u64),
     promised: &[(Name, u64)],
     (old, old_events): Feed<'_>,
-) -> Result<String> {
+) -> Result<(&'static str, String)> {
     let program = &site.cluster.options().program;
     let mut options = ClusterOptions::new(program.to_str().context("a path that is not text")?);
     if site.protection.keys.is_some() {
@@ -93,6 +95,7 @@ async fn restore(
     check_sales(site, &cluster).await?;
     settings::check_restored(cluster.admin(2), recorder, index).await?;
     seasons::check_restored(cluster.admin(2), recorder, index).await?;
+    let seat_book = seats::reopen(&cluster).await?;
     let end = json!({ "delta": 1, "reason": "delivery", "reference": closing::THE_END });
     let end = Call::post(format!("/v1/skus/{}/adjustments", HOT.sku), &end).header("idempotency-key", closing::THE_END);
     let order = json!({ "buyer": "restored", "lines": [{ "sku": HOT.sku, "quantity": 1 }] });
@@ -110,10 +113,14 @@ async fn restore(
     if let Some(order) = new.orders().iter().find(|order| order.index > index && old.number(order.id).is_some()) {
         bail!("the id {} is given again", recorder.book().history.names.text(order.id));
     }
+    if let Some(book) = &seat_book {
+        seats::check_restored(book, [site.nodes.pick().admin, cluster.admin(3)], index).await?;
+    }
     let cancelled = cancel_old(&cluster, recorder, &new).await?;
     checks::replicas_agree(&cluster.ids().into_iter().map(|id| cluster.admin(id)).collect::<Vec<_>>()).await?;
     cluster.end().await?;
-    Ok(format!("the restored cluster has the same {entries} changes, sells, and cancels {cancelled} old orders"))
+    let variant = if seat_book.is_some() { "restored, with seats" } else { "restored" };
+    Ok((variant, format!("the restored cluster has the same {entries} changes, sells, and cancels {cancelled} old orders")))
 }
 
 /// Cancels all old orders, also those that were cancelled before the backup. Exactly their stock must be back. Returns their number.
