@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Act, Level, Lines, Order, OrderOptions, OrderRef, PlaceRef, SaleState, SkuId, Stamp, Status};
+use crate::{Act, Level, Lines, Order, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status};
 
 /// One event of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +94,7 @@ pub enum EventKind {
     },
     /// An operator's command was applied, or an operator returned units of an order. Behind the events that it caused itself.
     Acted(Box<Act>),
-    /// A place in a line got its order. Directly behind the event of that order's acceptance.
+    /// A place in a line got its order. Directly behind the event of that order's acceptance, or of its seats.
     Served {
         /// The place.
         place: PlaceRef,
@@ -112,7 +112,7 @@ pub enum EventKind {
         /// The seed of their [`Shuffle`](crate::Shuffle).
         seed: [u8; 32],
     },
-    /// The options that an order keeps of a request. Directly behind the event of that request.
+    /// The options that an order keeps of a request, and its seats. Directly behind the event of that request, or of an expiry.
     Annotated {
         /// The order.
         order: OrderRef,
@@ -134,6 +134,15 @@ pub enum EventKind {
         sku: SkuId,
         /// Whether they are on sale.
         state: SaleState,
+    },
+    /// Seats were blocked or unblocked. Directly behind an [`Adjusted`](Self::Adjusted) with the reason, whose `delta` is zero for a train.
+    Blocked {
+        /// The SKU that has the plan.
+        sku: SkuId,
+        /// The seats, ascending.
+        seats: Vec<Seat>,
+        /// `false` if they were unblocked.
+        blocked: bool,
     },
 }
 

@@ -53,8 +53,11 @@ impl Level {
     /// Nodes with a cluster secret refuse plain connections of their peers.
     pub const YEARS: Self = Self(9);
 
+    /// A SKU may have a [plan](crate::Plan) of seats, and stops. Its orders get seats, and operators block some.
+    pub const SEATS: Self = Self(10);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::YEARS;
+    pub const NEWEST: Self = Self::SEATS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

@@ -23,6 +23,7 @@
 //! | `gaps` | lost history that an operator has accepted |
 //! | `access` | the policy of who may ask what; the acts of operators |
 //! | `sale` | SKUs above others: implied lines, presales, bounds |
+//! | `seat` | plans, journeys and the seats of orders |
 //! | `line` | the line of a SKU: its terms, places and board; the draw |
 //! | `upkeep` | changes of parameters and their bounds; erasures and what history shows after them |
 //! | `state` | the replicated state, with one file for each command |
@@ -62,6 +63,7 @@ pub mod reconcile;
 mod refusal;
 mod request;
 mod sale;
+mod seat;
 mod state;
 pub mod steward;
 mod time;
@@ -88,6 +90,7 @@ pub use reconcile::{Action, ReconcileConfig, Reconciler, Report, SkuStock, Stock
 pub use refusal::*;
 pub use request::*;
 pub use sale::*;
+pub use seat::*;
 pub use state::*;
 pub use time::*;
 pub use token::*;

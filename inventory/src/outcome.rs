@@ -53,7 +53,7 @@ pub enum CommandOutcome {
     Member(Result<MemberDone, MemberRefusal>),
     /// Outcome of a change of the policy.
     Policy(Result<PolicySet, PolicyRefusal>),
-    /// Outcome of a change of the parameters, an erasure, or the note of a backup.
+    /// Outcome of a change of the parameters, an erasure, the note of a backup, or a new plan.
     Upkeep(Result<UpkeepDone, UpkeepRefusal>),
 }
 

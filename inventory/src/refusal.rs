@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{BeaconFormat, Millis, PlaceRef, SaleRefusal, SkuId, Stamp, Status, Version};
+use crate::{BeaconFormat, MapRefusal, Millis, PlaceRef, SaleRefusal, SeatRefusal, SkuId, Stamp, Status, Version};
 
 /// Why a buyer's request was refused. Of several reasons the one with the lowest [`precedence`](Refusal::precedence) is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ pub enum Refusal {
         /// Units that the buyer has, held and confirmed.
         bought: u32,
     },
-    /// Enough units exist, but other nodes have them. A refill takes milliseconds.
+    /// Enough units exist, but other nodes have them. A refill takes milliseconds. Or the entry has scanned all the seats that it may.
     Refilling {
         /// The SKU.
         sku: SkuId,
@@ -57,7 +57,7 @@ pub enum Refusal {
         /// Units in pool and slices.
         available: u64,
     },
-    /// Pool and slices are empty.
+    /// Pool and slices are empty, or no seat is free for the whole journey.
     SoldOut {
         /// The SKU.
         sku: SkuId,
@@ -169,6 +169,13 @@ pub enum Refusal {
     },
     /// The order's buyer was erased, so it can only be cancelled whole: the key of a partial return depends on the name.
     Erased,
+    /// The order does not get its seats, or cannot return them.
+    Seats {
+        /// The SKU that has the map; without one, that of the line.
+        sku: SkuId,
+        /// The reason.
+        why: SeatRefusal,
+    },
 }
 
 impl Refusal {
@@ -199,6 +206,7 @@ impl Refusal {
             Refusal::HoldExpired { .. } => 15,
             Refusal::Erased => 16,
             Refusal::MoreThanLeft { .. } => 17,
+            Refusal::Seats { why, .. } => why.precedence(),
         }
     }
 }
@@ -297,4 +305,7 @@ pub enum SkuRefusal {
         /// Units of held orders.
         held: u64,
     },
+    /// The command would break a rule of maps.
+    #[error(transparent)]
+    Map(#[from] MapRefusal),
 }

@@ -6,6 +6,7 @@ use crate::{Fingerprint, LateConfirm, Millis, Mode, OrderRef, SkuId, Stamp, Vers
 
 /// The numbers of one SKU at one applied index, as one session sees them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct SkuView {
     /// The SKU.
     pub sku: SkuId,
@@ -45,6 +46,8 @@ pub struct SkuView {
     pub sale: Option<SkuId>,
     /// Whether it has presales, past or to come.
     pub has_presales: bool,
+    /// Whether it has a plan of seats itself.
+    pub has_plan: bool,
 }
 
 /// Whether a SKU sells at a stamp. Written as it is: append variants, never fields.
@@ -112,6 +115,7 @@ mod tests {
             is_sale: false,
             sale: None,
             has_presales: false,
+            has_plan: false,
         }
     }
 

@@ -109,7 +109,7 @@ pub enum ActRefusal {
     /// A change of the policy.
     #[error(transparent)]
     Policy(PolicyRefusal),
-    /// A change of the parameters, an erasure, or the note of a backup.
+    /// A change of the parameters, an erasure, the note of a backup, or a new plan.
     #[error(transparent)]
     Upkeep(UpkeepRefusal),
 }

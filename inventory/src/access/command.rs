@@ -2,13 +2,15 @@
 //!
 //! A new one is a variant of [`OperatorCommand`] only. The variants of [`Command`] that operators give are older, and convert to these.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::words::{of_member, of_params, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
 use crate::{
-    AdjustStock, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreSettings, ParamsPatch, PatchSku, SkuId,
-    SkuOptions, Version,
+    AdjustStock, Block, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreSettings, ParamsPatch, PatchSku,
+    PlanId, Row, SkuId, SkuOptions, Version, codec,
 };
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
@@ -89,6 +91,10 @@ pub enum OperatorCommand {
         /// The last entry that the backup has.
         index: LogIndex,
     },
+    /// Make a [plan](crate::Plan) of seats known.
+    AddPlan(Arc<[Row]>),
+    /// Block or unblock seats.
+    Block(Block),
 }
 
 impl OperatorCommand {
@@ -109,6 +115,7 @@ impl OperatorCommand {
             Self::AcceptGaps(_) => Level::REPAIRS,
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
             Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::YEARS,
+            Self::AddPlan(_) | Self::Block(_) => Level::SEATS,
         }
     }
 
@@ -116,7 +123,8 @@ impl OperatorCommand {
     /// needs a new level.
     pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
         let created = |create: &CreateSku, options: &SkuOptions| {
-            let said = [vec![format!("stock={}", create.stock)], settings(&create.settings, options, &name)].concat();
+            let stock = (options.plan().is_none() || create.stock > 0).then(|| format!("stock={}", create.stock));
+            let said = [Vec::from_iter(stock), settings(&create.settings, options, &name)].concat();
             Deed::new("sku create", create.name.as_str(), &said.join(", "))
         };
         let patched = |patch: &PatchSku, options: &SkuOptions| {
@@ -149,6 +157,13 @@ impl OperatorCommand {
                 Deed::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
             }
             Self::NoteBackup { index } => Deed::new("backup", "", &format!("index={}", index.0)),
+            Self::AddPlan(rows) => {
+                let seats: usize = rows.iter().map(|row| row.seats.len()).sum();
+                Deed::new("plan add", &PlanId::of(&codec::encode(rows)).to_string(), &format!("seats={seats}"))
+            }
+            Self::Block(Block { sku, seats, blocked, reason, .. }) => {
+                Deed::new(if *blocked { "sku block" } else { "sku unblock" }, &name(*sku), &format!("seats={}, {reason}", seats.len()))
+            }
         }
     }
 }

@@ -76,6 +76,8 @@ fn of_option(option: &SkuOption, name: impl Fn(SkuId) -> String) -> (&'static st
         SkuOption::MaxHoldTtl(ttl) => ("max_hold_ttl_ms", ttl.map(|ttl| ttl.0.to_string())),
         SkuOption::IsSale => ("kind", Some("sale".into())),
         SkuOption::InSale(sale) => ("sale", sale.map(name)),
+        SkuOption::Plan(id) => ("plan", Some(id.to_string())),
+        SkuOption::Stops(stops) => ("stops", Some(format!("[{}]", stops.join("; ")))),
         SkuOption::Presales(presales) => {
             ("presales", Some(format!("[{}]", presales.iter().take(MAX_PRESALES).map(of_presale).collect::<Vec<_>>().join("; "))))
         }

@@ -31,7 +31,7 @@ impl Ask {
             )),
             Request::ReleasePart(part) | Request::CancelPart(part) => part.step.content.as_ref().map(|content| {
                 let cancels = matches!(request.bare(), Request::CancelPart(_));
-                let fingerprint = hashes.part_fingerprint(part.step.order, cancels, &part.lines);
+                let fingerprint = hashes.part_fingerprint_with(part.step.order, cancels, &part.lines, request.options());
                 (hashes.part_key(&part.caller, &content.buyer, &part.key), fingerprint, hashes.buyer(&content.buyer))
             }),
             _ => None,

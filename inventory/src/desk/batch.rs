@@ -12,7 +12,7 @@ use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, DeskConfig, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{LogIndex, Moment, NodeId, OrderRef, Seq, Status};
+use crate::{LogIndex, MAX_SCAN_WORDS, Moment, NodeId, OrderRef, Seq, Status};
 
 /// How many requests a batch waits for, and how long.
 #[derive(Clone, Copy, Debug)]
@@ -127,12 +127,14 @@ impl<W> Desk<W> {
         }
     }
 
-    /// How many of the forming requests fit one entry. One always fits: names, keys and lines are bounded.
+    /// How many of the forming requests fit one entry. One always fits: names, keys, lines and maps are bounded.
     pub(super) fn cut(&self) -> usize {
         let mut room = self.config.max_entry_bytes.saturating_sub(ENTRY_HEADER_BYTES);
+        let mut scanned = 0;
         let fitting = self.forming.iter().take(self.config.max_batch_requests).take_while(|pending| {
             let bytes = flight::most_bytes(&pending.ask.request);
-            let fits = bytes <= room;
+            scanned += pending.scan_words();
+            let fits = bytes <= room && scanned <= MAX_SCAN_WORDS;
             room = room.saturating_sub(bytes);
             fits
         });

@@ -16,6 +16,8 @@ pub const ENTRY_HEADER_BYTES: usize = 64;
 pub const GATHER_PER_CENT: usize = 90;
 /// Proofs of freshness that wait until their index is applied.
 pub const MAX_UNREACHED_PROOFS: usize = 4;
+/// Journeys whose room a Desk remembers. With more it forgets them all.
+pub const MAX_KNOWN_ROOMS: usize = 32_768;
 /// A node draws one part in this many of a sliced SKU's pool without asking first.
 pub const POOL_SHARE: u64 = 8;
 /// Length of the windows over which the sale rate is measured.

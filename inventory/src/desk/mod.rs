@@ -20,6 +20,7 @@
 //! | `admit` | a new request: early refusals, bounds |
 //! | `place` | where a request goes: batch, queue of a SKU, lobby, or refused |
 //! | `sales` | orders in a sale or a presale |
+//! | `seats` | orders for seats |
 //! | `batch` | when a batch is sent, and when it is proposed again |
 //! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their answers, in pieces |
 //! | `session` | opening and losing the session; snapshots |
@@ -46,6 +47,7 @@ mod rate;
 mod records;
 mod refill;
 mod sales;
+mod seats;
 mod session;
 mod settle;
 mod shelf;
@@ -66,6 +68,7 @@ use keys::KeysInProgress;
 use pending::Pending;
 use proofs::Proofs;
 use refill::Drain;
+use seats::KnownRooms;
 use session::Standing;
 use settle::Settling;
 use shelf::Shelves;
@@ -84,6 +87,7 @@ pub struct Desk<W> {
     standing: Standing,
     keys: KeysInProgress,
     shelves: Shelves<W>,
+    rooms: KnownRooms,
     /// Counts how often all shelves became outdated: with each session and snapshot.
     generation: u64,
     /// SKUs with waiting requests.
@@ -123,6 +127,7 @@ impl<W> Desk<W> {
             standing: Standing::new(),
             keys: KeysInProgress::default(),
             shelves: Shelves::new(),
+            rooms: KnownRooms::default(),
             generation: 0,
             hungry: BTreeSet::new(),
             active: BTreeSet::new(),

@@ -17,7 +17,7 @@ pub(super) struct Pending<W> {
     pub(super) waits_for_proof: bool,
     /// Whether it takes units: an order does, a late confirm once apply refused it for lack of units in the slice.
     pub(super) draws: bool,
-    /// Of an order in a sale or a presale.
+    /// Of an order in a sale or a presale, or for seats.
     pub(super) in_sale: Option<Box<InSale>>,
 }
 
@@ -45,6 +45,12 @@ impl<W> Pending<W> {
             _ => &[],
         };
         written.iter().chain(self.in_sale.as_ref().map_or(&[][..], |in_sale| &in_sale.implied))
+    }
+
+    /// The words of the maps from which it takes seats.
+    #[inline]
+    pub(super) fn scan_words(&self) -> usize {
+        self.in_sale.as_ref().map_or(0, |in_sale| in_sale.scan_words)
     }
 
     pub(super) fn units_of(&self, sku: SkuId) -> u64 {

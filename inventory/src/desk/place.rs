@@ -24,7 +24,11 @@ impl<W> Desk<W> {
     /// Decides where `pending` goes.
     pub(super) fn judge(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
         let placement = self.judge_by_mirror(now, pending, records);
-        if pending.in_sale.is_some() { self.judge_in_sale(now, pending, placement, records) } else { placement }
+        if pending.in_sale.is_none() {
+            return placement;
+        }
+        let placement = self.judge_in_sale(now, pending, placement, records);
+        if pending.scan_words() > 0 { self.judge_seats(now, pending, placement, records) } else { placement }
     }
 
     /// A refusal of any line outranks a wait for an earlier line. Of several refusals it gives the one that apply would give.

@@ -1,4 +1,4 @@
-//! Orders in a sale or a presale.
+//! Orders in a sale or a presale, or for seats.
 //!
 //! The mirror admits them like a basket of their written and implied lines. But it never refuses one: its shelves may be of different ages,
 //! so that they show a path which never existed. When the mirror does not admit one, the state gives the refusal, or none.
@@ -13,6 +13,8 @@ use crate::{Line, Lines, Moment, Refusal, SkuId, Stamp, sale};
 pub(super) struct InSale {
     /// The implied lines. They change only while the order claims nothing, so that it frees exactly the units that it claimed.
     pub(super) implied: Lines,
+    /// The words of the maps on their paths.
+    pub(super) scan_words: usize,
     /// The interval that held the leader's clock.
     between: (Stamp, Stamp),
 }
@@ -25,11 +27,12 @@ impl<W> Desk<W> {
         let mut is_of_sale = false;
         let all = sale::with_implied(written, |sku| {
             let view = &self.shelves.load(sku, self.generation, records)?.view;
-            is_of_sale |= view.has_presales || view.is_sale;
+            is_of_sale |= view.has_presales || view.is_sale || view.has_plan;
             view.sale
         });
         let implied = &all[written.len()..];
-        (is_of_sale || !implied.is_empty()).then(|| Box::new(InSale { implied: implied.into(), between: time.interval() }))
+        (is_of_sale || !implied.is_empty())
+            .then(|| Box::new(InSale { implied: implied.into(), scan_words: scan_words(&all, records), between: time.interval() }))
     }
 
     /// Corrects the mirror's judgement of such an order.
@@ -79,12 +82,13 @@ impl<W> Pending<W> {
     /// Reads the paths of an order again, before it is judged again: its goods may have entered or left a sale while it waited.
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
         let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
-        let implied = Lines::from_slice(&records.state().with_implied(&order.lines)[order.lines.len()..]);
+        let all = records.state().with_implied(&order.lines);
+        let (implied, scan_words) = (Lines::from_slice(&all[order.lines.len()..]), scan_words(&all, records));
         match &mut self.in_sale {
-            Some(in_sale) => in_sale.implied = implied,
-            None if implied.is_empty() => {}
+            Some(in_sale) => (in_sale.implied, in_sale.scan_words) = (implied, scan_words),
+            None if implied.is_empty() && scan_words == 0 => {}
             // Plain orders do not keep the time of their arrival.
-            None => self.in_sale = Some(Box::new(InSale { implied, between: (Stamp(0), Stamp(u64::MAX)) })),
+            None => self.in_sale = Some(Box::new(InSale { implied, scan_words, between: (Stamp(0), Stamp(u64::MAX)) })),
         }
     }
 }
@@ -93,6 +97,10 @@ impl<W> Pending<W> {
 pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
     let presale = pending.ask.request.options().presale();
     records.state().certain_refusal(&pending.order()?.lines, presale, pending.ask.buyer, between(pending, records)?)
+}
+
+fn scan_words(all: &[Line], records: &impl Records) -> usize {
+    all.iter().map(|line| records.state().words_of_map(line.sku)).sum()
 }
 
 /// The state's clock may have passed the interval while the order waited.

@@ -125,7 +125,14 @@ mod tests {
         {
             assert_eq!(codec::encode(&option)[0], option.rank());
         }
-        for option in [SkuOption::MaxHoldTtl(None), SkuOption::IsSale, SkuOption::InSale(None), SkuOption::Presales(Vec::new())] {
+        for option in [OrderOption::SeatWish(Vec::new()), OrderOption::Seats([].into()), OrderOption::SeatsBack([].into())] {
+            assert_eq!(codec::encode(&option)[0], option.rank());
+        }
+        let of_seats = [SkuOption::Plan(crate::PlanId([0; 16])), SkuOption::Stops([].into())];
+        for option in [SkuOption::MaxHoldTtl(None), SkuOption::IsSale, SkuOption::InSale(None), SkuOption::Presales(Vec::new())]
+            .into_iter()
+            .chain(of_seats)
+        {
             assert_eq!(codec::encode(&option)[0], option.rank());
         }
     }

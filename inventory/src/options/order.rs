@@ -5,7 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
-use crate::{Choices, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, Request, SkuId, Status, Who, is_presale_name};
+use crate::{
+    Choices, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, Request, Seated, Seats, SkuId, Status, Who, Wish, is_presale_name,
+};
 
 /// Longest [`OrderOption::Reference`], in characters.
 pub const MAX_REFERENCE_CHARS: usize = 200;
@@ -42,6 +44,15 @@ pub enum OrderOption {
         /// The status that it read.
         status: Status,
     },
+    /// What the lines of an order ask of their maps, or which seats a partial return gives back. Never empty.
+    SeatWish(Vec<Wish>),
+    /// The seats of an order. A step that has the order's content must have them too.
+    ///
+    /// Each event of an order with seats is followed by an annotation with this option, which replaces the earlier one. It is empty if a
+    /// partial return has left only lines without seats.
+    Seats(Seats),
+    /// The seats that a partial return gave back. Only in the annotation of its event.
+    SeatsBack(Seats),
 }
 
 /// The options of a request or an event.
@@ -69,6 +80,9 @@ impl Optional for OrderOption {
             Self::Presale(_) => 5,
             Self::Choices(_) => 6,
             Self::Forgotten { .. } => 7,
+            Self::SeatWish(_) => 8,
+            Self::Seats(_) => 9,
+            Self::SeatsBack(_) => 10,
         }
     }
 
@@ -78,6 +92,7 @@ impl Optional for OrderOption {
             Self::Payment(_) | Self::By(_) => Level::SAFEGUARDS,
             Self::Presale(_) | Self::Choices(_) => Level::SALES,
             Self::Forgotten { .. } => Level::YEARS,
+            Self::SeatWish(_) | Self::Seats(_) | Self::SeatsBack(_) => Level::SEATS,
         }
     }
 
@@ -91,7 +106,8 @@ impl Optional for OrderOption {
             Self::Choices(goods) => {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
-            Self::HoldTtl(_) | Self::By(_) | Self::Forgotten { .. } => true,
+            Self::SeatWish(wishes) => !wishes.is_empty(),
+            Self::HoldTtl(_) | Self::By(_) | Self::Forgotten { .. } | Self::Seats(_) | Self::SeatsBack(_) => true,
         }
     }
 }
@@ -100,8 +116,14 @@ impl OrderOption {
     /// Whether history keeps it with the order. The state does not: a kilobyte for each of ten million orders would not fit in memory.
     pub fn is_kept(&self) -> bool {
         match self {
-            Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) => true,
-            Self::HoldTtl(_) | Self::By(_) | Self::Presale(_) | Self::Choices(_) | Self::Forgotten { .. } => false,
+            Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) | Self::Seats(_) => true,
+            Self::HoldTtl(_)
+            | Self::By(_)
+            | Self::Presale(_)
+            | Self::Choices(_)
+            | Self::Forgotten { .. }
+            | Self::SeatWish(_)
+            | Self::SeatsBack(_) => false,
         }
     }
 
@@ -112,6 +134,17 @@ impl OrderOption {
             Self::Choices(_) => matches!(request, Request::Join(_)),
             Self::Payment(_) => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
+            Self::SeatWish(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
+            Self::Seats(_) => matches!(
+                request,
+                Request::Confirm(_)
+                    | Request::Release(_)
+                    | Request::Cancel(_)
+                    | Request::Extend(_)
+                    | Request::ReleasePart(_)
+                    | Request::CancelPart(_)
+            ),
+            Self::SeatsBack(_) => false,
             Self::By(_) => true,
         }
     }
@@ -163,6 +196,44 @@ impl OrderOptions {
     /// See [`OrderOption::Forgotten`].
     pub fn forgotten(&self) -> Option<(LogIndex, Status)> {
         self.iter().find_map(|option| if let OrderOption::Forgotten { read_at, status } = *option { Some((read_at, status)) } else { None })
+    }
+
+    /// See [`OrderOption::SeatWish`]. Empty without that option, like the next two.
+    #[inline]
+    pub fn wishes(&self) -> &[Wish] {
+        self.iter().find_map(|option| if let OrderOption::SeatWish(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::Seats`].
+    #[inline]
+    pub fn seats(&self) -> &[Seated] {
+        self.iter().find_map(|option| if let OrderOption::Seats(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::SeatsBack`].
+    pub fn seats_back(&self) -> &[Seated] {
+        self.iter().find_map(|option| if let OrderOption::SeatsBack(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// Sets [`OrderOption::SeatWish`], unless there is no wish. Their order does not count.
+    pub fn set_wishes(&mut self, wishes: impl IntoIterator<Item = Wish>) {
+        let mut wishes: Vec<Wish> = wishes.into_iter().collect();
+        wishes.sort_by_key(|wish| wish.sku);
+        if !wishes.is_empty() {
+            self.set(OrderOption::SeatWish(wishes));
+        }
+    }
+
+    /// Sets [`OrderOption::Seats`], unless there are no seats.
+    pub fn set_seats(&mut self, seats: &[Seated]) {
+        if !seats.is_empty() {
+            self.set(OrderOption::Seats(seats.into()));
+        }
+    }
+
+    /// What history keeps of a request's options. It gets the seats from `apply`, not from the request.
+    pub(crate) fn kept_of_request(&self) -> Self {
+        self.only(|option| option.is_kept() && !matches!(option, OrderOption::Seats(_)))
     }
 
     /// Whether `request` may have these options.

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
 use crate::sale::are_presales_in_bounds;
-use crate::{Level, Millis, Presale, SkuId};
+use crate::seat::are_stops_in_bounds;
+use crate::{Level, Millis, PlanId, Presale, SkuId, Stops};
 
 /// A setting, or in a command its change: `None` removes it. Written as it is: append variants, never fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +18,10 @@ pub enum SkuOption {
     InSale(Option<SkuId>),
     /// All presales of the SKU. An empty list removes them.
     Presales(Vec<Presale>),
+    /// The plan of its seats. Only at its creation, with a stock of zero: the stock follows from the plan.
+    Plan(PlanId),
+    /// The stops of a train: 2 or more. Only at its creation, and with a plan.
+    Stops(Stops),
 }
 
 /// The options of a SKU, or changes of them.
@@ -36,6 +41,8 @@ impl Optional for SkuOption {
             Self::IsSale => 1,
             Self::InSale(_) => 2,
             Self::Presales(_) => 3,
+            Self::Plan(_) => 4,
+            Self::Stops(_) => 5,
         }
     }
 
@@ -43,13 +50,15 @@ impl Optional for SkuOption {
         match self {
             Self::MaxHoldTtl(_) => Level::SHOPS,
             Self::IsSale | Self::InSale(_) | Self::Presales(_) => Level::SALES,
+            Self::Plan(_) | Self::Stops(_) => Level::SEATS,
         }
     }
 
     fn is_in_bounds(&self) -> bool {
         match self {
             // Only the state can judge these.
-            Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) => true,
+            Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) | Self::Plan(_) => true,
+            Self::Stops(stops) => are_stops_in_bounds(stops),
             Self::Presales(presales) => are_presales_in_bounds(presales),
         }
     }
@@ -59,7 +68,7 @@ impl SkuOption {
     fn is_removal(&self) -> bool {
         match self {
             Self::MaxHoldTtl(ttl) => ttl.is_none(),
-            Self::IsSale => false,
+            Self::IsSale | Self::Plan(_) | Self::Stops(_) => false,
             Self::InSale(sale) => sale.is_none(),
             Self::Presales(presales) => presales.is_empty(),
         }
@@ -88,6 +97,17 @@ impl SkuOptions {
     #[inline]
     pub fn presales(&self) -> &[Presale] {
         self.iter().find_map(|option| if let SkuOption::Presales(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`SkuOption::Plan`].
+    #[inline]
+    pub fn plan(&self) -> Option<PlanId> {
+        self.iter().find_map(|option| if let SkuOption::Plan(id) = option { Some(*id) } else { None })
+    }
+
+    /// See [`SkuOption::Stops`]. Empty without that option.
+    pub fn stops(&self) -> &[Box<str>] {
+        self.iter().find_map(|option| if let SkuOption::Stops(stops) = option { Some(&**stops) } else { None }).unwrap_or_default()
     }
 
     /// These settings after `changes`.

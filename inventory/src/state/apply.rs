@@ -97,8 +97,9 @@ impl Inventory {
                 "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}",
                 cx.index
             );
+            assert!(self.maps.adds_up(sku), "conservation of the seats of SKU {id} is broken at {}: they differ from {sku:?}", cx.index);
             match (*available_before, sku.available()) {
-                _ if sku.retired => {}
+                _ if sku.retired || sku.is_train() => {}
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),
                 (Some(0), 1..) if self.level >= Level::SAFEGUARDS => {
                     let state = self.offer(*id).unwrap_or_else(|| sku.view(None)).sale_state(cx.clock);

@@ -6,7 +6,7 @@
 use super::Inventory;
 use super::entry::EntryContext;
 use super::hashing::{Domain, Keyed, StateHash};
-use crate::{BatchResult, CommandOutcome, EventKind, Level, SkuId, codec};
+use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec};
 
 /// Usual bytes of encoded batch outcomes, without the outcomes themselves.
 const BATCH_BYTES: usize = 32;
@@ -28,6 +28,9 @@ impl Inventory {
                 if sku.waiting.is_some() {
                     self.lines.hash_into(id, &mut hash);
                 }
+                if let Some(map) = self.maps.get(id) {
+                    hash.u64(map.sum());
+                }
                 if matches!(outcome, CommandOutcome::Sku(_)) {
                     hash.bytes(&codec::encode(&*sku.settings));
                     if self.level >= Level::SAFEGUARDS {
@@ -46,6 +49,7 @@ impl Inventory {
         }
         if matches!(outcome, CommandOutcome::Upkeep(_)) {
             hash.bytes(&codec::encode(&(self.params(), self.latest))).u128(self.erased.pages().sum());
+            self.maps.hash_into(&mut hash);
         }
         self.digest = hash.wide();
         if cx.index.0.is_multiple_of(self.params().state_hash_every.max(1)) {
@@ -81,6 +85,7 @@ impl Inventory {
         if self.level >= Level::YEARS {
             hash.bytes(&codec::encode(&(&self.slots, self.latest)));
         }
+        self.maps.hash_into(&mut hash);
         hash.wide()
     }
 }
@@ -127,7 +132,12 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind) {
         EventKind::Noted { .. } => hash.u64(6).bytes(&codec::encode(kind)),
         EventKind::Acted(_) => hash.u64(8).bytes(&codec::encode(kind)),
         EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(&codec::encode(kind)),
+        // The fingerprint in the order's record covers its seats, and the map those that are taken.
+        EventKind::Annotated { order, options } if options.iter().all(|option| matches!(option, OrderOption::Seats(_))) => {
+            hash.u64(12).u64(order.index.0).u64(u64::from(order.position))
+        }
         EventKind::Annotated { .. } | EventKind::Amended { .. } | EventKind::Restocked { .. } => hash.u64(10).bytes(&codec::encode(kind)),
+        EventKind::Blocked { .. } => hash.u64(11).bytes(&codec::encode(kind)),
         EventKind::Reduced { order, returned, left, .. } => {
             hash.u64(7).u64(order.index.0).u64(u64::from(order.position)).lines(returned).lines(left)
         }

@@ -2,7 +2,7 @@
 
 use super::Sku;
 use crate::planted::{self, Planted};
-use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, SkuId, Stamp};
+use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
 
 /// Collects events and touched SKUs while an entry is applied.
 pub(super) struct EntryContext {
@@ -12,6 +12,8 @@ pub(super) struct EntryContext {
     pub(super) clock: Stamp,
     pub(super) events: Vec<Event>,
     pub(super) touched: Vec<Touched>,
+    /// Words of maps that it has scanned.
+    pub(super) scanned: usize,
 }
 
 /// A SKU that this entry changed.
@@ -23,7 +25,7 @@ pub(super) struct Touched {
 
 impl EntryContext {
     pub(super) fn new(index: LogIndex, clock: Stamp) -> Self {
-        Self { index, clock, events: Vec::new(), touched: Vec::new() }
+        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0 }
     }
 
     /// Marks a SKU as touched, before it changes.
@@ -55,9 +57,20 @@ impl EntryContext {
 
     /// Records what an order keeps of the options of the request that caused the last event.
     pub(super) fn annotate(&mut self, order: OrderRef, options: &OrderOptions) {
-        let kept = options.only(OrderOption::is_kept);
-        if !kept.is_empty() {
-            self.record(EventKind::annotated(order, kept));
+        let kept = options.kept_of_request();
+        match self.events.last_mut().map(|last| &mut last.kind) {
+            _ if kept.is_empty() => {}
+            // The order's seats: an event has one annotation.
+            Some(EventKind::Annotated { options, .. }) => options.extend(kept.iter().cloned()),
+            _ => self.record(EventKind::annotated(order, kept)),
+        }
+    }
+
+    /// Records the seats of the order of the last event, if it has any.
+    #[inline]
+    pub(super) fn annotate_seats(&mut self, order: OrderRef, seats: Option<Seats>) {
+        if let Some(seats) = seats {
+            self.record(EventKind::Annotated { order, options: OrderOption::Seats(seats).into() });
         }
     }
 

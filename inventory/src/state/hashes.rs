@@ -63,10 +63,18 @@ impl Hashes {
 
     /// Fingerprint of a partial return. `cancels` tells a confirmed order from a held one. The order of the lines does not count.
     pub fn part_fingerprint(&self, order: OrderRef, cancels: bool, lines: &[Line]) -> Fingerprint {
+        self.part_fingerprint_with(order, cancels, lines, &OrderOptions::NONE)
+    }
+
+    /// Fingerprint of a partial return that may name seats. No other option counts.
+    pub fn part_fingerprint_with(&self, order: OrderRef, cancels: bool, lines: &[Line], options: &OrderOptions) -> Fingerprint {
         let mut sorted = Lines::from(lines);
         sorted.sort_unstable();
         let mut hash = Keyed::new(&self.0, Domain::Part);
         hash.u64(order.index.0).u64(order.position.into()).u64(cancels.into()).lines(&sorted);
+        for wish in options.wishes() {
+            hash.bytes(&codec::encode(wish));
+        }
         Fingerprint(hash.narrow())
     }
 

@@ -9,7 +9,7 @@ use std::hash::Hasher;
 
 use siphasher::sip128::{Hash128, Hasher128, SipHasher13};
 
-use crate::{Content, Fingerprint, Line, Order, Secret};
+use crate::{Content, Fingerprint, Line, Order, Seated, Secret};
 
 /// A value that replicas compare by hash.
 pub(super) trait StateHash {
@@ -44,6 +44,7 @@ pub(super) enum Domain {
     Payment = 16,
     PartShare = 17,
     Slot = 18,
+    Block = 19,
 }
 
 /// Size of the buffer. Few hashes have more bytes.
@@ -84,6 +85,18 @@ impl Keyed {
         self.u64(lines.len() as u64);
         for line in lines {
             self.u64(u64::from(line.sku.0) << 32 | u64::from(line.units));
+        }
+        self
+    }
+
+    /// Adds nothing for an order without seats.
+    #[inline]
+    pub(super) fn seats(&mut self, seats: &[Seated]) -> &mut Self {
+        for Seated { sku, map, journey, seats } in seats {
+            self.u64(u64::from(sku.0) << 32 | u64::from(map.0)).gather(&[journey.from, journey.to]).u64(seats.len() as u64);
+            for seat in seats {
+                self.gather(&seat.0.to_le_bytes());
+            }
         }
         self
     }
@@ -138,18 +151,18 @@ pub(super) fn record_hash(secret: &Secret, hash_key: impl FnOnce(&mut Keyed), re
     hash.wide()
 }
 
-/// Fingerprint of an accepted order's content. The state keeps it and forgets the content.
-pub(super) fn order_fingerprint(secret: &Secret, order: &Order) -> u64 {
-    content_hash(secret, &order.buyer, &order.lines, order.created.0, order.node.0)
+/// Fingerprint of an accepted order's content and seats. The state keeps it and forgets the content.
+pub(super) fn order_fingerprint(secret: &Secret, order: &Order, seats: &[Seated]) -> u64 {
+    content_hash(secret, &order.buyer, &order.lines, order.created.0, order.node.0, seats)
 }
 
 /// The same fingerprint of a content that a command brings back from an order log.
-pub(super) fn content_fingerprint(secret: &Secret, content: &Content<'_>) -> u64 {
-    content_hash(secret, &content.buyer, &content.lines, content.created.0, content.node.0)
+pub(super) fn content_fingerprint(secret: &Secret, content: &Content<'_>, seats: &[Seated]) -> u64 {
+    content_hash(secret, &content.buyer, &content.lines, content.created.0, content.node.0, seats)
 }
 
-fn content_hash(secret: &Secret, buyer: &str, lines: &[Line], created: u64, node: u64) -> u64 {
-    Keyed::new(secret, Domain::Content).bytes(buyer.as_bytes()).lines(lines).u64(created).u64(node).narrow()
+fn content_hash(secret: &Secret, buyer: &str, lines: &[Line], created: u64, node: u64, seats: &[Seated]) -> u64 {
+    Keyed::new(secret, Domain::Content).bytes(buyer.as_bytes()).lines(lines).u64(created).u64(node).seats(seats).narrow()
 }
 
 #[cfg(test)]

@@ -24,6 +24,8 @@ pub const MAX_PARTS_OF_BUYER: u32 = 32;
 pub(super) const CANCEL_SLOTS: u64 = 4_096;
 /// Most requests that one entry judges, whatever the parameters allow: each may take three of an entry's 65,536 event positions.
 pub(super) const MAX_JUDGED: usize = 16_384;
+/// The same once the cluster has a plan: with their seats, a request may take four positions and an expiry two. Nodes allow no larger batches.
+pub(super) const MAX_JUDGED_WITH_SEATS: usize = 8_192;
 /// Most records of a kind that one entry sweeps, whatever the parameters allow: each may take one event position.
 pub(super) const MAX_SWEPT: u32 = 8_192;
 /// A line with a pace catches up on turns that are at most this old. Longer than the time between two ticks, so that it keeps its pace.

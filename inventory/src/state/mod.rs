@@ -19,6 +19,7 @@
 //! | `requests` | one file for each request of a batch |
 //! | `sales` | SKUs above others: paths, the rules of changes, presales, availability |
 //! | `lines` | the lines of SKUs: places, draw, serving |
+//! | `maps` | plans, and the maps of seats: search, parties, steps |
 //! | `sweep` | expiry of holds, keys and other records |
 //! | `tables` | the records, and the collections that hold them |
 //! | `snapshot` | writing and reading snapshots |
@@ -34,6 +35,7 @@ mod hashes;
 mod hashing;
 mod limits;
 mod lines;
+mod maps;
 mod read;
 mod requests;
 mod restore;
@@ -46,6 +48,7 @@ use std::sync::Arc;
 
 pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
+pub(crate) use maps::{Room, SeatParty, stricter};
 pub use read::{Gauges, OrderNow};
 pub use snapshot::reader::{SnapshotError, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
@@ -56,6 +59,7 @@ pub use tables::sku::{Sku, Slice};
 use crate::{AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogIndex, MemberRecords, NodeId, Params, Policy, Secret, Stamp};
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
+use maps::Maps;
 use sales::Sales;
 use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
@@ -122,6 +126,8 @@ pub struct Inventory {
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
+    /// Empty below [`Level::SEATS`].
+    maps: Maps,
 }
 
 impl Default for Inventory {
@@ -172,6 +178,7 @@ impl Inventory {
             slots: Slots::default(),
             erased: ErasedOrders::default(),
             latest: Latest::default(),
+            maps: Maps::new(secret),
         }
     }
 }

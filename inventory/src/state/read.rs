@@ -8,7 +8,7 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::{
     BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, NodeId, Order, OrderRef, Params,
-    Policy, Refusal, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
+    Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
 };
 
 /// An order as it is now.
@@ -18,6 +18,8 @@ pub struct OrderNow<'a> {
     pub status: StatusAt,
     /// Its content, until a held order ends or is swept. Afterwards only the order log has it.
     pub content: Option<&'a Arc<Order>>,
+    /// Its seats, for as long as `content` is here.
+    pub seats: &'a [Seated],
 }
 
 /// Numbers of records.
@@ -45,6 +47,10 @@ pub struct Gauges {
     pub lines: u64,
     /// Places in all lines, whatever their status.
     pub places: u64,
+    /// Plans of seats.
+    pub plans: u64,
+    /// Maps of seats.
+    pub maps: u64,
 }
 
 impl Inventory {
@@ -197,12 +203,12 @@ impl Inventory {
         self.shortest_hold(lines).unwrap_or(Millis(0))
     }
 
-    /// Whether `order` has the content that the state knows of it. It has not if a part was returned since, for example because the order
+    /// Whether `order` has the content and the seats that the state knows of it. It has not if a part was returned since, for example because the order
     /// log it comes from is still behind. None if the state has forgotten the order, or is about to: a peer's masked page can arrive
     /// before the erasure is applied here.
-    pub fn is_current(&self, order: &Order) -> Option<bool> {
+    pub fn is_current(&self, order: &Order, seats: &[Seated]) -> Option<bool> {
         let record = self.orders.get(Packed::try_new(order.at)?).filter(|_| !order.is_erased())?;
-        Some(order_fingerprint(self.secret(), order) == record.content)
+        Some(order_fingerprint(self.secret(), order, seats) == record.content)
     }
 
     /// Whether the state remembers a payment of the order. Only the order log has its id.
@@ -231,9 +237,9 @@ impl Inventory {
             } else {
                 StatusAt { status: held.status(), since: record.since }
             };
-            return Some(OrderNow { status: now, content: Some(&held.order) });
+            return Some(OrderNow { status: now, content: Some(&held.order), seats: self.maps.holds.get(at).map_or(&[], |seats| seats) });
         };
-        Some(OrderNow { status: StatusAt { status, since: record.since }, content: None })
+        Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[] })
     }
 
     /// All orders with a status, held and finished, oldest first.
@@ -273,6 +279,7 @@ impl Inventory {
 
     /// Numbers of records.
     pub fn gauges(&self) -> Gauges {
+        let (plans, maps) = self.maps.counts();
         Gauges {
             skus: self.skus.len() as u64,
             keys: self.keys.len() as u64,
@@ -285,6 +292,8 @@ impl Inventory {
             open_sessions: self.sessions.iter().filter(|session| session.open).count() as u64,
             lines: self.lines.len() as u64,
             places: self.lines.places(),
+            plans,
+            maps,
         }
     }
 }

@@ -49,7 +49,7 @@ impl Inventory {
     /// The slots of cancels stay too. They name entries of the backup, so they are below every index that the new cluster reads at.
     ///
     /// The sale of every SKU with a running line is stopped. A line needs no buyer to go on: the first tick would offer it the units that were
-    /// paid for after the backup.
+    /// paid for after the backup. So is that of every SKU with a map, which would sell the very seats that were paid for since.
     ///
     /// # Panics
     /// If there is no index between the last one and `at`.
@@ -68,6 +68,7 @@ impl Inventory {
             self.policy = Policy { version: self.policy.version.saturating_add(1), bytes: bytes.into() };
         }
         self.stop_lines();
+        self.stop_maps();
         self.apply(at, &Entry::Membership(membership))
     }
 }

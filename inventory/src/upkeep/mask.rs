@@ -33,6 +33,7 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
         | EventKind::SoldOut { sku: _ }
         | EventKind::BackInStock { sku: _ }
         | EventKind::Acted(_)
+        | EventKind::Blocked { sku: _, seats: _, blocked: _ }
         | EventKind::Drawn { sku: _, count: _, seed: _ }
         | EventKind::Restocked { sku: _, state: _ } => false,
     }
@@ -63,6 +64,9 @@ fn is_personal(option: &OrderOption) -> bool {
         | OrderOption::By(_)
         | OrderOption::Presale(_)
         | OrderOption::Choices(_)
+        | OrderOption::SeatWish(_)
+        | OrderOption::Seats(_)
+        | OrderOption::SeatsBack(_)
         | OrderOption::Forgotten { read_at: _, status: _ } => false,
     }
 }

@@ -65,6 +65,12 @@ pub enum UpkeepRefusal {
     /// The command is too long, or names an entry that is still to come.
     #[error("the command is too long, or names an entry that does not exist yet")]
     OutOfBounds,
+    /// The rows are no plan. [`Plan::new`](crate::Plan::new) says why.
+    #[error("the plan is not valid")]
+    BadPlan,
+    /// All plans together would exceed [`MAX_PLANS_BYTES`](crate::MAX_PLANS_BYTES).
+    #[error("the cluster has no room for another plan")]
+    PlansFull,
 }
 
 /// An index and a stamp. Written as it is: never add a field.

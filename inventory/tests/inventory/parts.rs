@@ -59,7 +59,7 @@ fn a_held_order_keeps_the_rest_until_nothing_is_left() {
     assert_eq!((units(&world, tee), units(&world, mug)), ((18, 2, 0), (20, 0, 0)));
     assert_eq!(world.state.buyer_units(world.state.buyer_hash("ann"), tee), 2);
     let content = world.state.order(held).expect("held").content.expect("the state has it").clone();
-    assert_eq!((&content.lines, world.state.is_current(&content)), (&lines(&[(tee, 2)]), Some(true)));
+    assert_eq!((&content.lines, world.state.is_current(&content, &[])), (&lines(&[(tee, 2)]), Some(true)));
 
     assert_eq!(release(&mut world, held, "r-2", &[(mug, 1)]), Outcome::Refused(Refusal::MoreThanLeft { sku: mug, left: 0 }));
     assert_eq!(release(&mut world, held, "r-2", &[(tee, 2)]), changed(held, Status::Released));

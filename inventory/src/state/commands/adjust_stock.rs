@@ -8,68 +8,67 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::{MAX_ADJUSTMENTS, MAX_TEXT_CHARS};
 use crate::state::tables::records::Adjustment;
-use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, Level, SkuDone, SkuRefusal};
+use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, Level, MapRefusal, SkuDone, SkuId, SkuRefusal};
 
-/// The planned changes.
-struct Plan {
-    key: KeyHash,
-    fingerprint: Fingerprint,
-    pool: u64,
-    stock: u64,
-    done: SkuDone,
+/// What an adjustment and a blocking of seats share.
+pub(super) struct Change<'a> {
+    pub(super) sku: SkuId,
+    pub(super) key: &'a str,
+    pub(super) fingerprint: Fingerprint,
+    pub(super) reason: &'a str,
+    pub(super) reference: Option<&'a str>,
 }
 
 impl Inventory {
     pub(in crate::state) fn adjust_stock(&mut self, cx: &mut EntryContext, adjust: &AdjustStock) -> Result<SkuDone, SkuRefusal> {
-        let plan = self.judge_adjustment(cx, adjust)?;
-        if plan.done.replayed {
-            return Ok(plan.done);
+        let sku = self.skus.get(adjust.sku).ok_or(SkuRefusal::Unknown)?;
+        if sku.has_plan() {
+            return Err(MapRefusal::StockWithPlan.into());
+        }
+        let (fingerprint, reference) = (self.adjustment_fingerprint(adjust), adjust.reference.as_deref());
+        let change = Change { sku: sku.id, key: &adjust.key, fingerprint, reason: &adjust.reason, reference };
+        let too_much = adjust.delta > 0 && sku.stock.checked_add_signed(adjust.delta).is_none_or(|stock| stock > self.params().max_stock);
+        let done = self.judge_change_of_stock(cx, &change, adjust.delta != 0 && !too_much && texts_in_bounds(change.reason, reference))?;
+        if done.replayed {
+            return Ok(done);
+        }
+        if sku.pool.checked_add_signed(adjust.delta).is_none() {
+            return Err(SkuRefusal::AdjustmentRefused { takeable: sku.pool });
         }
         // Carry out.
-        self.touch(cx, adjust.sku, |sku| {
-            sku.pool = plan.pool;
-            sku.stock = plan.stock;
-        });
-        let record = Adjustment { fingerprint: plan.fingerprint, done: plan.done, made: cx.clock };
-        self.adjustments.insert(plan.key, record);
-        self.adjustment_deadlines.push(record.kept_until(self.params().idempotency_ttl), plan.key);
-        cx.record(EventKind::Adjusted {
-            sku: adjust.sku,
-            delta: adjust.delta,
-            stock: plan.stock,
-            reason: adjust.reason.clone(),
-            reference: adjust.reference.clone(),
-        });
-        Ok(plan.done)
+        self.change_stock(cx, &change, adjust.delta, done);
+        Ok(done)
     }
 
-    fn judge_adjustment(&self, cx: &EntryContext, adjust: &AdjustStock) -> Result<Plan, SkuRefusal> {
-        let sku = self.skus.get(adjust.sku).ok_or(SkuRefusal::Unknown)?;
-        let key = KeyHash(Keyed::new(self.secret(), Domain::AdjustmentKey).bytes(adjust.key.as_bytes()).wide());
-        let fingerprint = self.adjustment_fingerprint(adjust);
-        let known = self.adjustments.get(key);
-        if let Some(same) = known.filter(|known| known.fingerprint == fingerprint) {
-            let done = SkuDone { replayed: true, ..same.done };
-            return Ok(Plan { key, fingerprint, pool: sku.pool, stock: sku.stock, done });
-        }
-        let stock = sku.stock.checked_add_signed(adjust.delta);
-        let too_much = adjust.delta > 0 && stock.is_none_or(|stock| stock > self.params().max_stock);
+    /// Judges the key. The outcome is that of the first time if the change is repeated.
+    pub(super) fn judge_change_of_stock(&self, cx: &EntryContext, change: &Change<'_>, is_in_bounds: bool) -> Result<SkuDone, SkuRefusal> {
+        let sku = self.skus.get(change.sku).ok_or(SkuRefusal::Unknown)?;
         let most = if self.level >= Level::SHOPS { MAX_ADJUSTMENTS } else { self.params().max_skus };
-        let no_room = self.adjustments.len() as u64 >= u64::from(most);
-        if adjust.delta == 0 || too_much || !texts_in_bounds(adjust) {
-            return Err(SkuRefusal::OutOfBounds);
+        match self.adjustments.get(self.adjustment_key(change.key)) {
+            Some(same) if same.fingerprint == change.fingerprint => Ok(SkuDone { replayed: true, ..same.done }),
+            _ if !is_in_bounds => Err(SkuRefusal::OutOfBounds),
+            _ if self.adjustments.len() as u64 >= u64::from(most) => Err(SkuRefusal::Capacity),
+            Some(_) => Err(SkuRefusal::KeyReused),
+            None => Ok(SkuDone { sku: sku.id, version: sku.version, replayed: false, index: cx.index }),
         }
-        if no_room {
-            return Err(SkuRefusal::Capacity);
-        }
-        if known.is_some() {
-            return Err(SkuRefusal::KeyReused);
-        }
-        let Some((pool, stock)) = sku.pool.checked_add_signed(adjust.delta).zip(stock) else {
-            return Err(SkuRefusal::AdjustmentRefused { takeable: sku.pool });
-        };
-        let done = SkuDone { sku: adjust.sku, version: sku.version, replayed: false, index: cx.index };
-        Ok(Plan { key, fingerprint, pool, stock, done })
+    }
+
+    /// Changes pool and stock by a judged `delta`, remembers the key, and records the event.
+    pub(super) fn change_stock(&mut self, cx: &mut EntryContext, change: &Change<'_>, delta: i64, done: SkuDone) {
+        let stock = self.touch(cx, change.sku, |sku| {
+            sku.pool = sku.pool.saturating_add_signed(delta);
+            sku.stock = sku.stock.saturating_add_signed(delta);
+            sku.stock
+        });
+        let (key, record) = (self.adjustment_key(change.key), Adjustment { fingerprint: change.fingerprint, done, made: cx.clock });
+        self.adjustments.insert(key, record);
+        self.adjustment_deadlines.push(record.kept_until(self.params().idempotency_ttl), key);
+        let (reason, reference) = (change.reason.into(), change.reference.map(Into::into));
+        cx.record(EventKind::Adjusted { sku: change.sku, delta, stock: stock.unwrap_or(0), reason, reference });
+    }
+
+    fn adjustment_key(&self, key: &str) -> KeyHash {
+        KeyHash(Keyed::new(self.secret(), Domain::AdjustmentKey).bytes(key.as_bytes()).wide())
     }
 
     fn adjustment_fingerprint(&self, adjust: &AdjustStock) -> Fingerprint {
@@ -80,7 +79,6 @@ impl Inventory {
     }
 }
 
-fn texts_in_bounds(adjust: &AdjustStock) -> bool {
-    let reference = adjust.reference.as_ref().is_none_or(|reference| reference.chars().count() <= MAX_TEXT_CHARS);
-    reference && (1..=MAX_TEXT_CHARS).contains(&adjust.reason.chars().count())
+pub(super) fn texts_in_bounds(reason: &str, reference: Option<&str>) -> bool {
+    reference.is_none_or(|reference| reference.chars().count() <= MAX_TEXT_CHARS) && (1..=MAX_TEXT_CHARS).contains(&reason.chars().count())
 }

@@ -8,7 +8,7 @@ use smallvec::SmallVec;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::limits::{MAX_JUDGED, READ_AHEAD};
+use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD};
 use crate::state::tables::records::Phase;
 use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, BuyerHash, KeyHash, NodeId, Outcome, Refusal, Request, SessionId};
 
@@ -54,7 +54,8 @@ impl Inventory {
     }
 
     fn take_batch(&mut self, cx: &mut EntryContext, proposer: Proposer, batch: &Batch<'_>) -> Arc<BatchOutcomes> {
-        let most = MAX_JUDGED.min(self.params().max_batch_requests as usize).min(batch.requests.len());
+        let most = if self.maps.is_empty() { MAX_JUDGED } else { MAX_JUDGED_WITH_SEATS };
+        let most = most.min(self.params().max_batch_requests as usize).min(batch.requests.len());
         let mut outcomes: Vec<Outcome> = Vec::with_capacity(batch.requests.len());
         cx.events.reserve(most);
         for requests in batch.requests[..most].chunks(READ_AHEAD) {
@@ -95,9 +96,9 @@ impl Inventory {
             (Request::OrderWith(_) | Request::With(_), _) => unreachable!("options do not nest"),
             _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),
             (Request::Confirm(step), _) => self.confirm(cx, proposer, step, options),
-            (Request::Release(step), _) => self.release(cx, step, options.author()),
+            (Request::Release(step), _) => self.release(cx, step, options),
             (Request::Cancel(step), _) => self.cancel(cx, step, options),
-            (Request::Extend(step), _) => self.extend(cx, step),
+            (Request::Extend(step), _) => self.extend(cx, step, options),
             (Request::Return { sku, units }, _) => self.return_units(cx, proposer, *sku, *units),
             (Request::ReleasePart(part), _) => self.return_part(cx, part, Phase::Held, options),
             (Request::CancelPart(part), _) => self.return_part(cx, part, Phase::Confirmed, options),

@@ -1,4 +1,5 @@
-//! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU with little stock starts pooled, and so do a sale and its SKUs.
+//! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU with little stock starts pooled, and so do a sale, its SKUs, and
+//! a SKU with a plan.
 
 use std::sync::Arc;
 
@@ -6,6 +7,7 @@ use smallvec::SmallVec;
 
 use super::patch_sku::{patched, settings_in_bounds};
 use crate::state::entry::{EntryContext, Touched};
+use crate::state::maps::Map;
 use crate::state::{Inventory, Sku};
 use crate::{CreateSku, LateConfirm, LogIndex, Mode, Settings, SkuDone, SkuId, SkuOptions, SkuRefusal, Version};
 
@@ -16,18 +18,21 @@ impl Inventory {
         create: &CreateSku,
         options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
-        let sku = self.judge_create(cx.index, create, options)?;
+        let (sku, map) = self.judge_create(cx.index, create, options)?;
         // Carry out.
         let (id, sale) = (sku.id, sku.sale());
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let pushed = self.skus.push(sku);
         assert!(pushed, "the name and the number are new, as judged");
         self.note_in_sale(id, sale, true);
+        if let Some(map) = map {
+            self.maps.insert(id, map);
+        }
         cx.touched.push(Touched { sku: id, available_before: None });
         Ok(done)
     }
 
-    fn judge_create(&self, index: LogIndex, create: &CreateSku, options: &SkuOptions) -> Result<Sku, SkuRefusal> {
+    fn judge_create(&self, index: LogIndex, create: &CreateSku, options: &SkuOptions) -> Result<(Sku, Option<Map>), SkuRefusal> {
         if self.skus.id(create.name.as_str()).is_some() {
             return Err(SkuRefusal::Exists);
         }
@@ -48,17 +53,19 @@ impl Inventory {
             return Err(SkuRefusal::OutOfBounds);
         }
         self.judge_by_sales(None, &create.settings, &settings)?;
+        let (map, stock) =
+            self.judge_new_map(create.stock, &settings.options)?.map_or((None, create.stock), |(map, stock)| (Some(map), stock));
         let is_of_sale = settings.options.is_sale() || settings.options.sale().is_some();
         let few = params.pooled_below_per_node.saturating_mul(self.sellers().len().max(1) as u64);
-        Ok(Sku {
+        let sku = Sku {
             id: SkuId(id),
             name: Arc::new(create.name.clone()),
             settings: Arc::new(settings),
             version: Version(1),
-            mode: if create.stock < few || is_of_sale { Mode::Pooled } else { Mode::Sliced },
+            mode: if stock < few || is_of_sale || map.is_some() { Mode::Pooled } else { Mode::Sliced },
             stopped: None,
-            stock: create.stock,
-            pool: create.stock,
+            stock,
+            pool: stock,
             held: 0,
             confirmed: 0,
             slices: SmallVec::new(),
@@ -67,6 +74,7 @@ impl Inventory {
             retired: false,
             waiting: None,
             sliced: 0,
-        })
+        };
+        Ok((sku, map))
     }
 }

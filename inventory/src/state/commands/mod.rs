@@ -3,8 +3,10 @@
 //! An author changes nothing but history: with and without one, a command goes through `operate`.
 
 pub(super) mod accept_gaps;
+pub(super) mod add_plan;
 pub(super) mod adjust_stock;
 pub(super) mod batch;
+pub(super) mod block;
 pub(super) mod bootstrap;
 pub(super) mod close_session;
 pub(super) mod create_sku;
@@ -71,6 +73,8 @@ impl Inventory {
             OperatorCommand::RetireSku { sku, if_version } => CommandOutcome::Sku(self.retire_sku(cx, *sku, *if_version)),
             OperatorCommand::Erase(erasure) => CommandOutcome::Upkeep(self.erase(cx, erasure)),
             OperatorCommand::NoteBackup { index } => CommandOutcome::Upkeep(self.note_backup(cx, *index)),
+            OperatorCommand::AddPlan(rows) => CommandOutcome::Upkeep(self.add_plan(rows)),
+            OperatorCommand::Block(block) => CommandOutcome::Sku(self.block(cx, block)),
         }
     }
 
@@ -100,12 +104,13 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::AdjustStock(_)
         | OperatorCommand::SetSale { .. }
         | OperatorCommand::Line(_)
+        | OperatorCommand::Block(_)
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(of_sku)),
         OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => CommandOutcome::Done,
         OperatorCommand::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
         OperatorCommand::SetPolicy(_) => CommandOutcome::Policy(Err(PolicyRefusal::Level)),
-        OperatorCommand::SetParams(_) | OperatorCommand::Erase(_) | OperatorCommand::NoteBackup { .. } => {
+        OperatorCommand::SetParams(_) | OperatorCommand::Erase(_) | OperatorCommand::NoteBackup { .. } | OperatorCommand::AddPlan(_) => {
             CommandOutcome::Upkeep(Err(UpkeepRefusal::Level))
         }
     }

@@ -41,6 +41,7 @@ impl Inventory {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
         self.judge_by_sales(Some(sku), &patch.settings, &settings)?;
+        self.judge_change_by_maps(sku, &settings.options)?;
         self.judge_settings_by_line(sku, &settings)?;
         Ok((settings, Version(sku.version.0 + 1)))
     }

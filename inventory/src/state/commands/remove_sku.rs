@@ -31,7 +31,7 @@ impl Inventory {
         Ok(done)
     }
 
-    /// Takes a SKU out of its sale, drops its line and frees its name. `last_change` must empty its slices.
+    /// Takes a SKU out of its sale, drops its line and its map, and frees its name. `last_change` must empty its slices.
     pub(super) fn take_off(&mut self, cx: &mut EntryContext, id: SkuId, last_change: impl FnOnce(&mut Sku)) {
         let Some(sku) = self.skus.get(id) else { return };
         let slices: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
@@ -41,6 +41,7 @@ impl Inventory {
             sku.waiting = None;
         });
         self.lines.remove(id);
+        self.maps.remove(id);
         for session in slices {
             self.sessions.note_slice(session, id, false);
         }

@@ -1,5 +1,5 @@
 //! `RetireSku`: ends a closed SKU without holds for good, although orders have units of it. Its name is free for a new SKU, and its line
-//! goes with it. A sale is retired only after the SKUs under it.
+//! and its map go with it. A sale is retired only after the SKUs under it.
 //!
 //! The SKU counts as removed, so nothing finds it. But its record keeps its numbers and its sale, and its orders can still be cancelled.
 //! Their units go to its pool, where nobody can buy them, and to the sales above it as usual.

@@ -1,5 +1,5 @@
 //! `SetMode`: switches SKUs between pooled and sliced. When a SKU becomes pooled, all its slices return to the pool in this entry. No
-//! effect on an unknown SKU, or one that has the mode already. A SKU with a line, a sale, and the SKUs in a sale stay pooled.
+//! effect on an unknown SKU, or one that has the mode already. A SKU with a line or a plan, a sale, and the SKUs in a sale stay pooled.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

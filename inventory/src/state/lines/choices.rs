@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::line::WaitingLine;
 use crate::planted::{self, Planted};
-use crate::state::Inventory;
+use crate::state::{Inventory, Sku};
 use crate::{Choices, MAX_CHOICES, MAX_LINE_SKUS, MAX_PLACE_UNITS, Rank, SkuId, Stamp};
 
 /// The numbers of a place's choices, best first, filled up with zeros. The one that it got has the bit [`GOT`]. Written as it is.
@@ -29,7 +29,7 @@ pub(super) struct Rooms([u8; MAX_LINE_SKUS as usize + 1]);
 /// What the path of a choice allows.
 #[derive(Clone, Copy)]
 pub(super) struct Reach {
-    /// The least pool.
+    /// The least pool, and at most the free seats side by side.
     pub(super) free: u64,
     pub(super) opens_at: Stamp,
     /// Zero while a SKU is stopped.
@@ -113,11 +113,16 @@ impl Inventory {
         self.upwards(goods).fold(Reach { free: u64::MAX, opens_at: Stamp(0), closes_at: None }, |reach, sku| {
             let closes_at = sku.stopped.map(|_| Stamp(0)).or(sku.settings.closes_at);
             Reach {
-                free: reach.free.min(sku.pool),
+                free: reach.free.min(self.most_at_once(sku)),
                 opens_at: reach.opens_at.max(sku.settings.opens_at.unwrap_or_default()),
                 closes_at: closes_at.into_iter().chain(reach.closes_at).min(),
             }
         })
+    }
+
+    /// The most units that one place could get of a SKU now. A line seats a place side by side.
+    pub(super) fn most_at_once(&self, sku: &Sku) -> u64 {
+        self.together(sku.id).unwrap_or(sku.pool)
     }
 
     pub(super) fn rooms(&self, sku: SkuId, clock: Stamp) -> Rooms {
@@ -136,6 +141,7 @@ impl Inventory {
         let units = self.upwards(goods).map(|sku| match sku.settings.closes_at {
             Some(closes_at) if closes_at <= self.clock => 0,
             _ if planted::is(Planted::FinalDespiteHolds) => sku.pool,
+            _ if sku.held == 0 => self.most_at_once(sku),
             _ => sku.pool + sku.held,
         });
         units.min().unwrap_or(0)

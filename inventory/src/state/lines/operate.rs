@@ -63,6 +63,7 @@ impl Inventory {
             return Err(SkuRefusal::DrawPast);
         }
         self.judge_line_by_sales(sku)?;
+        self.judge_line_by_maps(sku)?;
         self.judge_together(sku, terms, &sku.settings)?;
         Ok(head.is_some_and(|head| head.terms == *terms))
     }

@@ -22,7 +22,7 @@ impl Inventory {
         let is_final = if sku.is_sale() {
             choices.iter().all(|choice| choice.is_final || waiting > 0 && choice.waiting == 0)
         } else {
-            held == 0 && (available == 0 || waiting > 0 && !line.places.any_fits(0, available))
+            held == 0 && (available == 0 || waiting > 0 && !line.places.any_fits(0, available.min(self.most_at_once(sku))))
         };
         let (shortest_offer, removed) = (line.record.shortest_offer, line.record.removed);
         Some(Board {

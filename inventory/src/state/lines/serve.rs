@@ -1,6 +1,7 @@
 //! Serves the lines at the end of every command, so that a returned unit passes on in the entry that returned it.
 //!
-//! An entry takes at most [`MAX_LOOKS`] steps. A line with work left stays due, behind the lines that were due before, and the leader's
+//! An entry takes at most [`MAX_LOOKS`] steps, and scans at most [`MAX_SCAN_WORDS`].
+//! A line with work left stays due, behind the lines that were due before, and the leader's
 //! ticks continue it. The front moves only while the free units are enough for some waiting place: one odd unit does not send it through
 //! a million buyers of pairs. But one unloved size does, if its only buyer is the last.
 
@@ -12,7 +13,7 @@ use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::limits::LINE_PAUSE;
 use crate::state::requests::basket::judge_limit;
-use crate::{EventKind, Fate, Level, Line, MAX_LOOKS, PlaceRef, PlaceStatus, SkuId, Stamp};
+use crate::{EventKind, Fate, Level, Line, MAX_LOOKS, MAX_PLAN_WORDS, MAX_SCAN_WORDS, PlaceRef, PlaceStatus, SkuId, Stamp};
 
 impl Inventory {
     pub(in crate::state) fn serve_lines(&mut self, cx: &mut EntryContext) {
@@ -25,14 +26,15 @@ impl Inventory {
                 self.schedule(touched.sku, cx.clock);
             }
         }
+        let may_scan = |cx: &EntryContext| cx.scanned + MAX_PLAN_WORDS <= MAX_SCAN_WORDS;
         for looks_left in (0..MAX_LOOKS).rev() {
-            let Some(&(_, sku)) = self.lines.due.first().filter(|(at, _)| *at <= cx.clock) else { return };
+            let Some(&(_, sku)) = self.lines.due.first().filter(|(at, _)| *at <= cx.clock && may_scan(cx)) else { return };
             // For the digest, even if the sale has closed since the line became due.
             self.touch(cx, sku, |_| ());
             if !self.freeze_if_due(cx, sku) && self.work_at(sku, cx.clock) == Some(cx.clock) {
                 self.look(cx, sku);
             }
-            if looks_left == 0 {
+            if looks_left == 0 || !may_scan(cx) {
                 self.lines.set_due(sku, None);
             }
             self.schedule(sku, cx.clock);

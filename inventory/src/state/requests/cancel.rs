@@ -4,14 +4,15 @@
 //! The state does not keep the content of a confirmed order, so the command carries it, and the remembered fingerprint must match. Without
 //! a matching content the order counts as unknown.
 
-use super::transition::{Ended, Found, transitioned, wrong_state};
+use super::transition::{Ended, Found, shared, transitioned, wrong_state};
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
+use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
-use crate::{EventKind, OrderOptions, Outcome, Refusal, Status, Transition};
+use crate::{EventKind, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 impl Inventory {
     pub(in crate::state) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
@@ -28,26 +29,33 @@ impl Inventory {
     }
 
     fn cancel_confirmed(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found, options: &OrderOptions) -> Outcome {
-        let too_old = self.is_too_old(cx, found, options);
-        let Some(order) = self.checked_content(&found.record, step).filter(|_| !too_old).map(Ended::from) else {
+        let (too_old, seats) = (self.is_too_old(cx, found, options), options.seats());
+        let Some(order) = self.checked_content(&found.record, step, seats).filter(|_| !too_old).map(Ended::from) else {
             return Outcome::Refused(Refusal::UnknownOrder);
         };
-        if let Err(refusal) = self.judge_confirmed(order.lines) {
+        if let Err(refusal) = self.judge_cancel(order.lines, seats) {
             return Outcome::Refused(refusal);
         }
         // Carry out.
-        self.return_confirmed(cx, found.at, order);
+        self.return_confirmed(cx, found.at, order, seats);
         self.record_return(cx, options.author(), Phase::Confirmed, step.order, order.lines);
         transitioned(step.order, Status::Cancelled, true)
     }
 
-    /// Returns all units of a confirmed order.
-    pub(in crate::state) fn return_confirmed(&mut self, cx: &mut EntryContext, at: Packed, order: Ended<'_>) {
+    fn judge_cancel(&self, lines: &[Line], seats: &[Seated]) -> Result<(), Refusal> {
+        self.judge_confirmed(lines)?;
+        if self.could_have(lines, seats) { self.judge_use(seats, Use::Confirmed) } else { Err(Refusal::OrderChanged) }
+    }
+
+    /// Returns all units and seats of a confirmed order.
+    pub(in crate::state) fn return_confirmed(&mut self, cx: &mut EntryContext, at: Packed, order: Ended<'_>, seats: &[Seated]) {
+        self.flip_seats(seats, Use::Confirmed, Use::Free);
         self.put_back(cx, at, order.buyer, order.lines, Taken::Confirmed);
         self.set_phase(cx, at, Phase::Cancelled, order);
         // Also without a record: only this event tells the next reader that the order is cancelled.
         if !(planted::is(Planted::CancelWithoutEvent) && self.orders.get(at).is_none()) {
             cx.record(EventKind::Changed { order: at.order(), status: Status::Cancelled, content: None });
+            cx.annotate_seats(at.order(), shared(seats));
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! After the hold has expired this is a late confirm. It is refused unless the SKU of every line allows it. Then it is judged like a new
 //! order, by the limits, the bounds of presales and the units, but not by opening hours or `max_orders`, as the order is remembered already; and it takes
-//! the units again.
+//! the units again. It gets the same seats or none, also if its goods have moved to or from a map since.
 //!
 //! An order keeps the first payment that a confirm names, and refuses any other. So does an order that was confirmed without one: the shop
 //! may have begun to name payments between two notices of the same payment, and a refusal would refund it. The state has only a fingerprint
@@ -14,14 +14,15 @@
 use std::borrow::Cow;
 
 use super::basket::{Basket, Hours};
-use super::transition::{Ended, Found, transitioned, wrong_state};
+use super::transition::{Ended, Found, shared, transitioned, wrong_state};
 use crate::planted::{self, Planted};
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
+use crate::state::maps::Use;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
-use crate::{EventKind, LateConfirm, Line, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
+use crate::{EventKind, LateConfirm, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
@@ -47,12 +48,12 @@ impl Inventory {
         step: &Transition<'_>,
         options: &OrderOptions,
     ) -> Result<bool, Refusal> {
-        let found = self.find_for_step(cx, step)?;
+        let found = self.find_for_step(cx, step, options.seats())?;
         let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id));
         match found.record.phase {
             Phase::Held => self.end_hold(cx, found.at, Phase::Confirmed),
             Phase::Expired if self.payments.get(found.at).is_some() => return Err(EXPIRED),
-            Phase::Expired => self.confirm_late(cx, proposer, step, &found).inspect_err(|refusal| {
+            Phase::Expired => self.confirm_late(cx, proposer, step, &found, options.seats()).inspect_err(|refusal| {
                 if let Some(refunded) = payment.filter(|_| *refusal == EXPIRED) {
                     self.payments.insert(found.at, refunded);
                 }
@@ -65,11 +66,7 @@ impl Inventory {
                     }
                     (Some(first), None) => {
                         self.payments.insert(found.at, first);
-                        cx.record(EventKind::Amended {
-                            order: step.order,
-                            status: Status::Confirmed,
-                            options: options.only(OrderOption::is_kept),
-                        });
+                        cx.record(EventKind::Amended { order: step.order, status: Status::Confirmed, options: options.kept_of_request() });
                     }
                     _ => {}
                 }
@@ -83,11 +80,22 @@ impl Inventory {
         Ok(true)
     }
 
-    fn confirm_late(&mut self, cx: &mut EntryContext, proposer: Proposer, step: &Transition<'_>, found: &Found) -> Result<(), Refusal> {
+    fn confirm_late(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        step: &Transition<'_>,
+        found: &Found,
+        seats: &[Seated],
+    ) -> Result<(), Refusal> {
         // If this very entry expired the order, its content is at hand. Otherwise the command must carry it.
-        let own = found.held.as_ref().map(|held| Ended::from(&*held.order));
-        let order = own.or_else(|| self.checked_content(&found.record, step).map(Ended::from));
-        let order = order.ok_or(EXPIRED)?;
+        let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
+        let order = own.or_else(|| self.checked_content(&found.record, step, seats).map(|content| (Ended::from(content), seats)));
+        let (order, seats) = order.ok_or(EXPIRED)?;
+        if !self.could_have(order.lines, seats) || self.judge_use(seats, Use::Free).is_err() && !planted::is(Planted::LateConfirmTakesSold)
+        {
+            return Err(EXPIRED);
+        }
         let all = self.judge_late(proposer, order)?;
         // Carry out.
         self.take_units(
@@ -96,11 +104,14 @@ impl Inventory {
             if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all },
             Taken::Confirmed,
         );
+        if !planted::is(Planted::LateConfirmWithoutSeats) {
+            self.flip_seats(seats, Use::Free, Use::Confirmed);
+        }
         if !planted::is(Planted::LateConfirmUncounted) {
             self.count(order.buyer, found.at, &all);
         }
         self.set_phase(cx, found.at, Phase::Confirmed, order);
-        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()));
+        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), shared(seats));
         Ok(())
     }
 

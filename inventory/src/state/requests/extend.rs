@@ -5,11 +5,11 @@ use super::transition::{Found, transitioned, wrong_state};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::tables::records::{HeldOrder, Phase};
-use crate::{Outcome, Refusal, Transition};
+use crate::{OrderOptions, Outcome, Refusal, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn extend(&mut self, cx: &mut EntryContext, step: &Transition<'_>) -> Outcome {
-        let found = match self.find_for_step(cx, step) {
+    pub(in crate::state) fn extend(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+        let found = match self.find_for_step(cx, step, options.seats()) {
             Ok(found) => found,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -28,7 +28,7 @@ impl Inventory {
         // Carry out. The old deadline stays in its bucket; the sweep finds that the order has a later one.
         self.hold_deadlines.push(extended.until, found.at);
         self.held.update(found.at, |held| *held = extended);
-        self.record_change(cx, found.at, Some(held.order.clone()));
+        self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
         transitioned(step.order, status, true)
     }
 }

@@ -12,7 +12,7 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{OrderRecord, Phase};
 use crate::state::tables::slots::slot;
 use crate::state::{Inventory, hashing};
-use crate::{Line, LogIndex, OrderOptions, OrderRef, Refusal, Status, Transition};
+use crate::{Line, LogIndex, OrderOptions, OrderRef, Refusal, Seated, Status, Transition};
 
 impl Inventory {
     /// The order has given no units back after this entry. An order log that has reached it has the last status and the last lines of an
@@ -34,8 +34,8 @@ impl Inventory {
         step: &Transition<'_>,
         options: &OrderOptions,
     ) -> Result<Found, Refusal> {
-        match (self.find_for_step(cx, step), options.forgotten()) {
-            (Err(Refusal::UnknownOrder), Some((read_at, status))) => self.recall(cx, step, read_at, status),
+        match (self.find_for_step(cx, step, options.seats()), options.forgotten()) {
+            (Err(Refusal::UnknownOrder), Some((read_at, status))) => self.recall(cx, step, options.seats(), read_at, status),
             (found, _) => found,
         }
     }
@@ -61,7 +61,14 @@ impl Inventory {
         }
     }
 
-    fn recall(&self, cx: &EntryContext, step: &Transition<'_>, read_at: LogIndex, status: Status) -> Result<Found, Refusal> {
+    fn recall(
+        &self,
+        cx: &EntryContext,
+        step: &Transition<'_>,
+        seats: &[Seated],
+        read_at: LogIndex,
+        status: Status,
+    ) -> Result<Found, Refusal> {
         let at = Packed::try_new(step.order).filter(|_| (step.order.index..cx.index).contains(&read_at));
         let is_goods = |line: &Line| self.skus.record(line.sku).is_some_and(|sku| !sku.is_sale());
         let content =
@@ -78,7 +85,12 @@ impl Inventory {
             Status::Expired => Phase::Expired,
             Status::Cancelled => Phase::Cancelled,
         };
-        let content = hashing::content_fingerprint(self.secret(), content);
-        Ok(Found { at, record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false }, held: None })
+        let content = hashing::content_fingerprint(self.secret(), content, seats);
+        Ok(Found {
+            at,
+            record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false },
+            held: None,
+            seats: None,
+        })
     }
 }

@@ -1,8 +1,8 @@
 //! `Order`: buys units or holds them; all lines or none.
 //!
 //! Refusals have the precedence of [`Refusal`]'s variants: the key first (a replay, or a reused key), then `apply_before`, the bounds on
-//! remembered orders, and the lines (`basket.rs`). A
-//! malformed request (no line, too many, a SKU twice, a quantity or an option out of bounds) never passes the HTTP interface; here it is
+//! remembered orders, the lines (`basket.rs`) and their seats (`maps/party.rs`).
+//! A malformed request (no line, too many, a SKU twice, a quantity or an option out of bounds) never passes the HTTP interface; here it is
 //! refused as "unknown SKU".
 
 use std::borrow::Cow;
@@ -12,13 +12,14 @@ use super::basket::{Basket, Hours};
 use crate::planted::{self, Planted};
 use crate::state::commands::batch::{AskHashes, Proposer};
 use crate::state::entry::EntryContext;
+use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Line, Lines, Millis, Order, OrderOptions, OrderRef, OrderRequest, Outcome,
-    PlaceRef, Refusal, SessionId, SkuId, Stamp, Status,
+    PlaceRef, Refusal, Seats, SessionId, SkuId, Status,
 };
 
 /// The records of an accepted order.
@@ -31,6 +32,7 @@ struct Plan<'a> {
     previous: Option<OrderRef>,
     /// How long it is held. None: confirmed at once.
     hold: Option<Millis>,
+    seats: Option<Seats>,
 }
 
 /// A number that no SKU has, for the refusal of a malformed request.
@@ -46,7 +48,7 @@ impl Inventory {
         (options, do_fit): (&OrderOptions, bool),
         hashes: AskHashes,
     ) -> Outcome {
-        match self.judge_order(cx.clock, proposer, ask, (options, do_fit), hashes) {
+        match self.judge_order(cx, proposer, ask, (options, do_fit), hashes) {
             Ok(plan) => {
                 let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, &plan);
                 if !options.is_empty() {
@@ -74,20 +76,20 @@ impl Inventory {
         while planted::is(Planted::ServeEachChoice) && self.keys.get(key).is_some() {
             key.0 = key.0.wrapping_add(1);
         }
-        let plan = Plan { all: self.with_implied(&lines), key, fingerprint, buyer, previous, hold };
+        let plan = Plan { all: self.with_implied(&lines), key, fingerprint, buyer, previous, hold, seats: self.seats_for_place(cx, units) };
         // No session has this number, so all units come from the pool.
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0
     }
 
     fn judge_order<'a>(
         &self,
-        clock: Stamp,
+        cx: &mut EntryContext,
         proposer: Proposer,
         ask: &'a OrderRequest<'_>,
         (options, do_fit): (&OrderOptions, bool),
         hashes: AskHashes,
     ) -> Result<Plan<'a>, Outcome> {
-        let AskHashes { key, buyer: hash } = hashes;
+        let (clock, AskHashes { key, buyer: hash }) = (cx.clock, hashes);
         let fingerprint = Hashes::new(*self.secret()).fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, options);
         if let Some(known) = self.keys.get(key) {
             let same = known.fingerprint == fingerprint;
@@ -103,13 +105,18 @@ impl Inventory {
             return Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU }));
         }
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer };
-        let all = self.judge_lines(basket, &ask.lines).map_err(Outcome::Refused)?;
+        let by_lines = self.judge_lines(basket, &ask.lines);
+        let (all, seats) = if self.maps.is_empty() && options.wishes().is_empty() {
+            (by_lines.map_err(Outcome::Refused)?, None)
+        } else {
+            self.judge_seats(&mut cx.scanned, (&ask.lines, options.wishes()), by_lines).map_err(Outcome::Refused)?
+        };
         let hold = match options.hold_ttl() {
             Some(ttl) => self.judge_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
         };
-        Ok(Plan { all, key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold })
+        Ok(Plan { all, key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold, seats })
     }
 
     pub(in crate::state) fn judge_capacity(&self, buyer: Option<&Buyer>) -> Result<(), Refusal> {
@@ -172,9 +179,13 @@ impl Inventory {
         };
         let taken = if plan.hold.is_some() { Taken::Held } else { Taken::Confirmed };
         self.take_units(cx, proposer.session, &plan.all, taken);
+        if let Some(seats) = &plan.seats {
+            self.flip_seats(seats, Use::Free, taken.into());
+        }
         let status = self.remember(cx, &order, plan);
         let at = order.at;
         cx.record(EventKind::Accepted { order, status });
+        cx.annotate_seats(at, plan.seats.clone());
         (at, status)
     }
 
@@ -196,13 +207,16 @@ impl Inventory {
     fn remember(&mut self, cx: &EntryContext, order: &Order, plan: &Plan<'_>) -> Status {
         let at = packed(order.at);
         let phase = if plan.hold.is_some() { Phase::Held } else { Phase::Confirmed };
-        let content = hashing::order_fingerprint(self.secret(), order);
+        let content = hashing::order_fingerprint(self.secret(), order, plan.seats.as_deref().unwrap_or_default());
         let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true };
         let status = if let Some(ttl) = plan.hold {
             let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: false };
             let status = held.status();
             self.hold_deadlines.push(held.until, at);
             self.held.push(at, held);
+            if let Some(seats) = &plan.seats {
+                self.maps.holds.push(at, Arc::clone(seats));
+            }
             status
         } else {
             record.keep_key_until(key_kept_until(self.params(), phase, cx.clock, cx.clock));

@@ -4,6 +4,8 @@
 //! From here on the order's record has the fingerprint of the remaining lines. A command with older lines is refused as
 //! [`Refusal::OrderChanged`], so no unit is returned twice. An order without a record has [its slot](super::forgotten) for that.
 //!
+//! A return may name its seats. Otherwise the last ones of each line go back.
+//!
 //! The key of a partial return is remembered for `idempotency_ttl`, apart from the keys of orders. A repeated return has no further effect.
 //! A bounded number of these keys is remembered at a time; more returns are refused, so none is ever made twice.
 //!
@@ -16,10 +18,16 @@ use super::transition::{Ended, Found, transitioned, wrong_state};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_PARTS, MAX_PARTS_OF_BUYER};
+use crate::state::maps::Use;
+use crate::state::maps::steps::{Divided, divide};
+use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{PartEntry, Phase};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
-use crate::{Author, Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, OrderOptions, Outcome, Part, Refusal, Status};
+use crate::{
+    Author, Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, OrderOption, OrderOptions, Outcome, Part, Refusal, Seated, Seats,
+    Status,
+};
 
 /// The planned changes.
 struct Plan<'a> {
@@ -31,6 +39,7 @@ struct Plan<'a> {
     /// The order as it is now.
     content: &'a Content<'a>,
     left: Lines,
+    seats: Divided,
 }
 
 impl Inventory {
@@ -52,13 +61,13 @@ impl Inventory {
             self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
         }
         let status = match phase {
-            _ if !plan.left.is_empty() => self.reduce(cx, part, plan),
+            _ if !plan.left.is_empty() => self.reduce(cx, part, plan, options.seats()),
             Phase::Held => {
                 self.end_hold(cx, plan.found.at, Phase::Released);
                 Status::Released
             }
             _ => {
-                self.return_confirmed(cx, plan.found.at, Ended::from(plan.content));
+                self.return_confirmed(cx, plan.found.at, Ended::from(plan.content), options.seats());
                 Status::Cancelled
             }
         };
@@ -76,15 +85,16 @@ impl Inventory {
         let Some(content) = &part.step.content else { return Err(Outcome::Refused(Refusal::UnknownOrder)) };
         let hashes = Hashes::new(*self.secret());
         let key = hashes.part_key(&part.caller, &content.buyer, &part.key);
-        let fingerprint = hashes.part_fingerprint(part.step.order, phase == Phase::Confirmed, &part.lines);
+        let fingerprint = hashes.part_fingerprint_with(part.step.order, phase == Phase::Confirmed, &part.lines, options);
         if let Some(known) = self.parts.get(key) {
             let same = known.fingerprint == fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
         let (found, left) = self.judge_rest(cx, part, content, phase, options).map_err(Outcome::Refused)?;
+        let seats = self.judge_seats_back(part, &content.lines, phase, options).map_err(Outcome::Refused)?;
         let share =
             (*options.author() == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
-        Ok(Plan { key, share, fingerprint, found, content, left })
+        Ok(Plan { key, share, fingerprint, found, content, left, seats })
     }
 
     /// A key of the buyer's share that no remembered return has.
@@ -131,23 +141,59 @@ impl Inventory {
         Ok((found, left))
     }
 
+    /// Which seats go back, of an order that has these `lines` and the returned units.
+    fn judge_seats_back(&self, part: &Part<'_>, lines: &[Line], phase: Phase, options: &OrderOptions) -> Result<Divided, Refusal> {
+        if !self.could_have(lines, options.seats()) {
+            return Err(Refusal::OrderChanged);
+        }
+        let seats = divide(options.seats(), &part.lines, options.wishes())?;
+        self.judge_use(&seats.back, if phase == Phase::Held { Use::Held } else { Use::Confirmed })?;
+        Ok(seats)
+    }
+
     /// Returns the units, and lets the order go on with the rest. Its status stays.
-    fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, plan: Plan<'_>) -> Status {
-        let Plan { found, content, left, .. } = plan;
+    fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, plan: Plan<'_>, had: &[Seated]) -> Status {
+        let Plan { found, content, left, seats: Divided { kept, back }, .. } = plan;
         let (status, from) = match &found.held {
             Some(held) => (held.status(), Taken::Held),
             None => (Status::Confirmed, Taken::Confirmed),
         };
         self.put_back(cx, found.at, &content.buyer, &part.lines, from);
-        let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() });
+        if planted::is(Planted::ReturnOtherSeat) {
+            self.flip_seats(&first_seats(had, &back), from.into(), Use::Free);
+        } else if !planted::is(Planted::ReturnUnitsOnly) {
+            self.flip_seats(&back, from.into(), Use::Free);
+        }
+        let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() }, &kept);
         self.orders.update(found.at, |record| record.content = fingerprint);
         let order = found.held.map(|held| Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }));
         if let Some(order) = &order {
             self.held.update(found.at, |held| held.order = Arc::clone(order));
         }
         cx.record(EventKind::Reduced { order: part.step.order, returned: part.lines.clone(), left, status, content: order });
+        if !had.is_empty() {
+            self.keep_seats(cx, found.at, kept.into(), back);
+        }
         status
     }
+
+    /// Notes the seats that a reduced order keeps, and records them with those that it gave back.
+    fn keep_seats(&mut self, cx: &mut EntryContext, at: Packed, kept: Seats, back: Vec<Seated>) {
+        if kept.is_empty() {
+            self.maps.holds.remove(at);
+        } else {
+            self.maps.holds.update(at, |seats| *seats = Arc::clone(&kept));
+        }
+        let back = (!back.is_empty()).then(|| OrderOption::SeatsBack(back.into()));
+        cx.record(EventKind::Annotated { order: at.order(), options: [OrderOption::Seats(kept)].into_iter().chain(back).collect() });
+    }
+}
+
+/// A planted bug: as many seats as go `back`, but the first ones of each line.
+fn first_seats(had: &[Seated], back: &[Seated]) -> Vec<Seated> {
+    let first =
+        |line: &Seated| Some(Seated { seats: line.seats[..back.iter().find(|back| back.sku == line.sku)?.seats.len()].into(), ..*line });
+    had.iter().filter_map(first).collect()
 }
 
 /// The lines of an order without the returned units.

@@ -4,18 +4,24 @@ use super::transition::{transitioned, wrong_state};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::tables::records::Phase;
-use crate::{Author, Outcome, Status, Transition};
+use crate::{OrderOptions, Outcome, Status, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn release(&mut self, cx: &mut EntryContext, step: &Transition<'_>, by: &Author) -> Outcome {
-        let found = match self.find_for_step(cx, step) {
+    pub(in crate::state) fn release(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+        let found = match self.find_for_step(cx, step, options.seats()) {
             Ok(found) => found,
             Err(refusal) => return Outcome::Refused(refusal),
         };
         match found.record.phase {
             Phase::Held => {
                 self.end_hold(cx, found.at, Phase::Released);
-                self.record_return(cx, by, Phase::Held, step.order, found.held.as_ref().map_or(&[], |held| &held.order.lines));
+                self.record_return(
+                    cx,
+                    options.author(),
+                    Phase::Held,
+                    step.order,
+                    found.held.as_ref().map_or(&[], |held| &held.order.lines),
+                );
                 transitioned(step.order, Status::Released, true)
             }
             Phase::Released => transitioned(step.order, Status::Released, false),

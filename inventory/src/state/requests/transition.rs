@@ -7,12 +7,13 @@ use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::hashing;
+use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::{
-    Act, ActResult, Author, Content, Deed, EventKind, KeyHash, Level, Line, Order, OrderRef, Outcome, Refusal, Stamp, Status, Transition,
-    Transitioned, seal,
+    Act, ActResult, Author, Content, Deed, EventKind, KeyHash, Level, Line, Order, OrderRef, Outcome, Refusal, Seated, Seats, Stamp,
+    Status, Transition, Transitioned, seal,
 };
 
 /// The order of a step.
@@ -21,6 +22,8 @@ pub(in crate::state) struct Found {
     pub(in crate::state) record: OrderRecord,
     /// Its hold, with the content: while it is held, and in the entry that expires it.
     pub(in crate::state) held: Option<HeldOrder>,
+    /// The seats of that hold.
+    pub(in crate::state) seats: Option<Seats>,
 }
 
 /// The parts of an order's content that a change of phase needs.
@@ -44,13 +47,19 @@ impl<'a> From<&'a Content<'_>> for Ended<'a> {
 }
 
 impl Inventory {
-    /// Finds the order of a step. Expires its hold first if that is due, whatever the outcome of the step.
-    pub(in crate::state) fn find_for_step(&mut self, cx: &mut EntryContext, step: &Transition<'_>) -> Result<Found, Refusal> {
+    /// Finds the order of a step that says it has these `seats`. Expires its hold first if that is due, whatever the outcome of the step.
+    pub(in crate::state) fn find_for_step(
+        &mut self,
+        cx: &mut EntryContext,
+        step: &Transition<'_>,
+        seats: &[Seated],
+    ) -> Result<Found, Refusal> {
         if cx.clock >= step.apply_before {
             return Err(Refusal::TooLate);
         }
         let at = Packed::try_new(step.order).ok_or(Refusal::UnknownOrder)?;
         let held = self.held.get(at).cloned();
+        let held_seats = self.maps.holds.get(at).cloned();
         if let Some(held) = &held
             && held.until <= cx.clock
             && !planted::is(Planted::ConfirmPastDeadline)
@@ -58,8 +67,8 @@ impl Inventory {
             self.expire(cx, at);
         }
         let record = *self.orders.get(at).ok_or(Refusal::UnknownOrder)?;
-        let found = Found { at, record, held };
-        let is_old = |content| !self.is_up_to_date(&found, content) && !planted::is(Planted::TrustOldLines);
+        let found = Found { at, record, held, seats: held_seats };
+        let is_old = |content| !self.is_up_to_date(&found, content, seats) && !planted::is(Planted::TrustOldLines);
         if self.level >= Level::SHOPS && step.content.as_ref().is_some_and(is_old) {
             return Err(Refusal::OrderChanged);
         }
@@ -68,22 +77,32 @@ impl Inventory {
 
     /// Whether a command carries the order's content as it is now. Otherwise its node read the order before a part of it was returned, and
     /// would answer with lines that are not the order's any more.
-    fn is_up_to_date(&self, found: &Found, content: &Content<'_>) -> bool {
+    fn is_up_to_date(&self, found: &Found, content: &Content<'_>, seats: &[Seated]) -> bool {
         match &found.held {
-            Some(held) => held.order.lines == content.lines,
-            None => hashing::content_fingerprint(self.secret(), content) == found.record.content,
+            Some(held) => held.order.lines == content.lines && found.seats.as_deref().unwrap_or_default() == seats,
+            None => hashing::content_fingerprint(self.secret(), content, seats) == found.record.content,
         }
     }
 
     /// The content that a step carries, if its fingerprint is that of the order.
-    pub(in crate::state) fn checked_content<'a>(&self, record: &OrderRecord, step: &'a Transition<'_>) -> Option<&'a Content<'a>> {
-        step.content.as_ref().filter(|content| hashing::content_fingerprint(self.secret(), content) == record.content)
+    pub(in crate::state) fn checked_content<'a>(
+        &self,
+        record: &OrderRecord,
+        step: &'a Transition<'_>,
+        seats: &[Seated],
+    ) -> Option<&'a Content<'a>> {
+        step.content.as_ref().filter(|content| hashing::content_fingerprint(self.secret(), content, seats) == record.content)
     }
 
-    /// Ends a hold. Its units become confirmed, or return to the pool and off the buyer's count.
+    /// Ends a hold. Its units and seats become confirmed, or return to the pool and off the buyer's count.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.held.remove(at) else { return };
-        let order = held.order;
+        let (order, seats) = (held.order, self.maps.holds.remove(at));
+        self.flip_seats(
+            seats.as_deref().unwrap_or_default(),
+            Use::Held,
+            if phase == Phase::Confirmed { Use::Confirmed } else { Use::Free },
+        );
         if phase == Phase::Confirmed {
             for line in self.with_implied(&order.lines).iter() {
                 self.touch(cx, line.sku, |sku| sku.confirm(line.units.into()));
@@ -93,7 +112,7 @@ impl Inventory {
         }
         self.set_phase(cx, at, phase, Ended::from(&*order));
         self.push_key_deadline(at, order.key);
-        self.record_change(cx, at, Some(order));
+        self.record_change(cx, at, Some(order), seats);
     }
 
     /// Changes the phase of an order, and how long its key is kept.
@@ -152,10 +171,11 @@ impl Inventory {
         self.buyers.insert(hash, buyer);
     }
 
-    /// Records an event with the order's new status.
-    pub(in crate::state) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Arc<Order>>) {
+    /// Records an event with the order's new status, and its seats.
+    pub(in crate::state) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Arc<Order>>, seats: Option<Seats>) {
         let Some(status) = self.status_of(at) else { return };
         cx.record(EventKind::Changed { order: at.order(), status, content });
+        cx.annotate_seats(at.order(), seats);
     }
 
     /// Records who has returned these units of an order in the phase `from`: for a line, and an operator in the log of acts. All replicas
@@ -178,6 +198,11 @@ impl Inventory {
             self.key_deadlines.push(record.key_until(), key);
         }
     }
+}
+
+/// The seats of a request, for an event. None if there are none.
+pub(in crate::state) fn shared(seats: &[Seated]) -> Option<Seats> {
+    (!seats.is_empty()).then(|| seats.into())
 }
 
 /// The outcome of a step: the order has the requested status.

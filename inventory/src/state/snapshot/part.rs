@@ -1,7 +1,7 @@
 //! The parts of a snapshot, each behind its length.
 //!
 //! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders, holds, payments and erased orders; chunks of deadlines; lines; one end. The order is fixed, so equal logs give equal bytes.
+//! of orders, holds, payments and erased orders; chunks of deadlines; lines; seats; one end. The order is fixed, so equal logs give equal bytes.
 //! Pages and chunks are written as they are in memory, records in their order: that order is state, because it decides the bytes of later
 //! snapshots. So nothing is sorted or looked up.
 //!
@@ -19,6 +19,7 @@ use crate::plain::{Onto, Rest};
 use crate::state::Sku;
 use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::lines::written::LinePart;
+use crate::state::maps::written::SeatPart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
 use crate::state::tables::slots::Slots;
@@ -53,6 +54,7 @@ const GAPS: u8 = 18;
 const SKUS_WITH_OPTIONS: u8 = 19;
 const YEARS: u8 = 20;
 const RETIRED: u8 = 21;
+const SEATS: u8 = 22;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -94,6 +96,7 @@ pub(in crate::state) enum Part {
     Years(Slots, Latest),
     Retired(Vec<SkuId>),
     Erased(Packed, Vec<(Packed, ())>),
+    Seats(SeatPart),
 }
 
 /// Appends parts, each behind its length.
@@ -130,6 +133,10 @@ impl PartsOnto<'_> {
 
     pub(in crate::state) fn line(&mut self, part: &LinePart) {
         self.by_serde(LINE, part);
+    }
+
+    pub(in crate::state) fn seats(&mut self, part: &SeatPart) {
+        self.by_serde(SEATS, part);
     }
 
     pub(in crate::state) fn skus(&mut self, skus: &[Sku]) {
@@ -282,6 +289,7 @@ impl Part {
             POLICY => Self::Policy(codec::decode(rest)?),
             YEARS => codec::decode(rest).map(|(slots, latest)| Self::Years(slots, latest))?,
             RETIRED => Self::Retired(codec::decode(rest)?),
+            SEATS => Self::Seats(codec::decode(rest)?),
             LINE => Self::Line(codec::decode(rest)?),
             SKUS_WITH_MORE => Self::SkusWithMore(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_more).collect()),
             SKUS_WITH_OPTIONS => Self::SkusWithOptions(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_options).collect()),

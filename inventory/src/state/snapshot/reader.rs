@@ -1,5 +1,5 @@
 //! Reads a state from the bytes of a snapshot, which may be cut anywhere. The state is checked before it is returned: no key twice, sums as
-//! written, every SKU conserved, every sale the sum of its SKUs, held units as in the holds.
+//! written, every SKU conserved, every sale the sum of its SKUs, held units and seats as in the holds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -105,6 +105,9 @@ impl SnapshotReader {
         if !state.holds_add_up() {
             return Err(SnapshotError::Damaged("a SKU's held units differ from its holds"));
         }
+        if !state.note_maps() {
+            return Err(SnapshotError::Damaged("a map of seats differs from its SKU or its holds"));
+        }
         if !state.note_waiting() {
             return Err(SnapshotError::Damaged("a line does not fit its SKU"));
         }
@@ -209,6 +212,7 @@ impl Inventory {
                 timeline.map(|timeline| self.timeline = timeline).is_some()
             }
             Part::Skus(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
+            Part::Seats(part) => self.fill_seats(part),
             Part::Line(part) => self.fill_line(part),
             Part::Keys(records) => self.keys.push_page(records),
             Part::Buyers(records) => records.iter().all(|(_, buyer)| buyer.is_normal()) && self.buyers.push_page(records),

@@ -61,6 +61,7 @@ pub(in crate::state) struct Sums {
     pub(in crate::state) adjustments: u128,
     /// Includes the payments and the erased orders.
     pub(in crate::state) orders: u128,
+    /// Includes plans, maps and the seats of holds.
     pub(in crate::state) held: u128,
     pub(in crate::state) deadlines: u64,
 }

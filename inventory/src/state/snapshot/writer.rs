@@ -8,6 +8,7 @@ use crate::Level;
 use crate::planted::{self, Planted};
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::state::lines::written::LinePart;
+use crate::state::maps::written::SeatPlace;
 use crate::state::tables::deadlines::Deadlines;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
@@ -36,6 +37,7 @@ enum Place {
     ReturnKeys(usize),
     ReturnKeysDue(u64, usize),
     Line(LinePart),
+    Seats(SeatPlace),
     End,
 }
 
@@ -100,6 +102,7 @@ impl Inventory {
         places.extend((0..self.parts.pages()).map(Place::ReturnKeys));
         places.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| Place::ReturnKeysDue(bucket, at)));
         places.extend(self.lines.parts().map(Place::Line));
+        places.extend(self.maps.places().map(Place::Seats));
         places.push(Place::End);
         places
     }
@@ -134,6 +137,7 @@ impl Inventory {
             Place::ReturnKeys(at) => parts.return_keys(self.parts.page(at)),
             Place::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
             Place::Line(part) => parts.line(&part),
+            Place::Seats(place) => self.maps.part(&place).iter().for_each(|part| parts.seats(part)),
             Place::End => parts.end(&self.sums()),
         }
     }
@@ -168,7 +172,7 @@ impl Inventory {
             buyers: self.buyers.sum().wrapping_add(self.lines_sum()),
             adjustments: self.adjustments.sum(),
             orders: self.orders_sum(),
-            held: self.held.sum(),
+            held: self.held.sum().wrapping_add(self.maps.sum()),
             deadlines: due,
         }
     }

@@ -165,6 +165,7 @@ impl Sku {
             is_sale: self.is_sale(),
             sale: self.sale(),
             has_presales: !self.settings.options.presales().is_empty(),
+            has_plan: self.has_plan(),
         }
     }
 
@@ -180,9 +181,20 @@ impl Sku {
         self.settings.options.sale()
     }
 
-    /// Whether it never gets slices: it has had a line, is a sale, or lies in one.
+    /// Whether it has a plan of seats itself.
+    #[inline]
+    pub fn has_plan(&self) -> bool {
+        self.settings.options.plan().is_some()
+    }
+
+    /// Whether it has stops itself.
+    pub fn is_train(&self) -> bool {
+        !self.settings.options.stops().is_empty()
+    }
+
+    /// Whether it never gets slices: it has had a line, has a plan, is a sale, or lies in one.
     pub fn stays_pooled(&self) -> bool {
-        self.waiting.is_some() || self.is_sale() || self.sale().is_some()
+        self.waiting.is_some() || self.has_plan() || self.is_sale() || self.sale().is_some()
     }
 
     /// Whether `stock = pool + Σ slice + held + confirmed`. Adds the slices up anew.

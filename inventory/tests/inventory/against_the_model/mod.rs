@@ -299,7 +299,7 @@ impl Run {
             assert!(unswept || now.is_none_or(|now| now == *status), "events have {status:?}, the state has {now:?}");
         }
         for order in self.contents.values() {
-            assert!(self.state.is_current(order).is_none_or(|is_current| is_current));
+            assert!(self.state.is_current(order, &[]).is_none_or(|is_current| is_current));
         }
         let gauges = self.state.gauges();
         let remembered = self.model.orders.values().filter(|order| !order.gone).count();

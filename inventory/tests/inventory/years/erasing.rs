@@ -49,7 +49,7 @@ fn an_erased_order_is_cancelled_only_whole() {
     world.pass_minutes(10);
     let mut masked = world.contents[&order].clone();
     mask_order(&mut masked, &[order].into_iter().collect());
-    assert_eq!(world.state.is_current(&masked), None, "a peer's page may be masked first");
+    assert_eq!(world.state.is_current(&masked, &[]), None, "a peer's page may be masked first");
     erase(&mut world, &[order], &[]).unwrap();
     world.contents.insert(order, masked);
     assert_eq!(world.cancel_at_any_age(order, Some(("r", 1))), Outcome::Refused(Refusal::Erased));

@@ -1,0 +1,58 @@
+//! Orders for seats.
+//!
+//! The Desk claims their units, but no seats: `apply` picks those. It asks the state whether anything fits, and refuses with a fresh proof
+//! if not. So an order that loses is logged only if it came before this node applied the winner.
+
+use std::collections::BTreeMap;
+
+use crate::desk::limits::MAX_KNOWN_ROOMS;
+use crate::desk::pending::Pending;
+use crate::desk::place::Placement;
+use crate::desk::sales::certain_refusal;
+use crate::desk::{Desk, Records};
+use crate::planted::{self, Planted};
+use crate::state::{Room, SeatParty, stricter};
+use crate::{Inventory, Journey, LogIndex, Moment, Refusal, SkuId};
+
+/// The room of journeys, each with the entry that had last changed its map. So a sold-out train is not scanned for every buyer.
+#[derive(Default)]
+pub(super) struct KnownRooms(BTreeMap<(SkuId, Journey), (LogIndex, Room)>);
+
+impl KnownRooms {
+    fn refusal(&mut self, party: &SeatParty, state: &Inventory) -> Option<Refusal> {
+        let (key, changed_at) = ((party.map, party.journey), state.sku(party.map)?.changed_at);
+        if let Some(&(read_at, room)) = self.0.get(&key)
+            && (read_at == changed_at || planted::is(Planted::KeepFailedSearch) && state.seat_refusal(party, room).is_some())
+        {
+            return state.seat_refusal(party, room);
+        }
+        if self.0.len() >= MAX_KNOWN_ROOMS {
+            self.0.clear();
+        }
+        let room = state.room_for(party);
+        self.0.insert(key, (changed_at, room));
+        state.seat_refusal(party, room)
+    }
+}
+
+impl<W> Desk<W> {
+    /// Corrects the judgement of an order by its maps. A refusal is true at [`Records::applied`].
+    pub(super) fn judge_seats(&mut self, now: Moment, pending: &Pending<W>, by_lines: Placement, records: &impl Records) -> Placement {
+        let Some((order, first)) = pending.order().and_then(|order| Some((order, order.lines.first()?))) else { return by_lines };
+        // Only `apply` judges the shape of lines.
+        if order.lines.iter().any(|line| line.units == 0) || planted::is(Planted::DeskSkipsMap) {
+            return by_lines;
+        }
+        let state = records.state();
+        let by_seats = match state.parties(&order.lines, pending.ask.request.options().wishes()) {
+            Ok(parties) => parties.iter().find_map(|party| self.rooms.refusal(party, state)),
+            Err(wrong) => Some(wrong),
+        };
+        match (by_lines, by_seats) {
+            (Placement::WaitForProof(_), _) | (_, None) => by_lines,
+            (Placement::Refuse(refusal), Some(by_seats)) => Placement::Refuse(stricter(refusal, by_seats)),
+            (_, Some(_)) if !self.is_fresh(now) => Placement::WaitForProof(first.sku),
+            (_, Some(by_seats)) => Placement::Refuse(certain_refusal(pending, records).map_or(by_seats, |first| stricter(first, by_seats))),
+        }
+    }
+}

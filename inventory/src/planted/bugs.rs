@@ -1,0 +1,244 @@
+//! The list of the bugs that can be planted in this crate.
+
+/// The bugs of this crate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Planted {
+    /// A Desk acknowledges an order when it proposes it.
+    AcknowledgeBeforeCommit,
+    /// Batches of closed sessions are judged.
+    SkipSessionCheck,
+    /// Holds end by the node's wall clock.
+    ExpireByWallClock,
+    /// A snapshot leaves the keys out.
+    ForgetKeysInSnapshot,
+    /// A returned unit also increases the stock.
+    ReturnStockTwice,
+    /// The SKUs that an entry touched are listed in an order that differs between replicas, like that of a hash map.
+    HashOrder,
+    /// A buyer gets one unit more than the limit.
+    LimitOffByOne,
+    /// An order that would reach the buyer's limit is refused.
+    LimitTooStrict,
+    /// A Desk takes its state for fresh without a proof.
+    SoldOutWhileCutOff,
+    /// Two batches are in flight, and the second is judged before the first.
+    AcceptGap,
+    /// A key is forgotten at its first deadline, although a later step extended it.
+    EvictKeysEarly,
+    /// A repeated batch is judged again if it accepted no order.
+    JudgeRepeatedAgain,
+    /// A proof of freshness counts from its answer, not from its question.
+    ProofFromItsAnswer,
+    /// Units stay provisional when apply refuses their request.
+    KeepProvisional,
+    /// A session that is closed by its node's next one keeps its slices.
+    StrandSlices,
+    /// An expired hold can be confirmed until it is swept.
+    ConfirmPastDeadline,
+    /// A late confirm does not count towards its buyer's limit.
+    LateConfirmUncounted,
+    /// An order is accepted although there are too few units, and takes what is left.
+    SellWhatIsNotThere,
+    /// A Desk admits one unit more than it has.
+    AdmitBeyondSlice,
+    /// An order is judged after its `apply_before`.
+    ApplyTooLate,
+    /// An order's id has the index of the entry before its own.
+    IdOfTheEntryBefore,
+    /// A cancelled order can be cancelled again, and returns its units again.
+    CancelTwice,
+    /// A Desk answers with the index of its session instead of the judging entry's.
+    AnswerIndexOfSession,
+    /// The snapshot reader puts the deadlines of keys one bucket too late.
+    ReadDeadlinesLate,
+    /// A Desk lets any number of requests wait.
+    QueueWithoutBound,
+    /// Requests in the forming batch are forgotten when the session closes.
+    ForgetWaitersOfSession,
+    /// A return adds one unit too many to the pool.
+    ReturnUnitTooMany,
+    /// A step is judged by the order's lines as its node knew them, although a part was returned since.
+    TrustOldLines,
+    /// The session of a removed member stays open, with its slices.
+    KeepSessionOfRemoved,
+    /// A second vote changes before the first has changed.
+    ChangeTwoVotes,
+    /// Old and new voters go on to decide together.
+    StayJoint,
+    /// A direct order is accepted while buyers wait in line.
+    SellPastTheLine,
+    /// A drawn line is served in the order of joining.
+    ServeByTicket,
+    /// A unit that returns to a sold-out SKU is not offered to its line.
+    KeepReturnedUnit,
+    /// A served place goes on waiting.
+    ServeTwice,
+    /// A place is served although its buyer left.
+    ServeLeftPlace,
+    /// The draw includes those who joined after it had closed.
+    CountLateJoiners,
+    /// A snapshot leaves out the ranks that were set aside.
+    ForgetAside,
+    /// A direct order takes units of a draw that nobody has joined yet.
+    SellBeforeTheDraw,
+    /// The time of offers falls after the draw has closed.
+    ShortenOffers,
+    /// The public record says that its buyer gave up a place or an offer, whoever did.
+    BlameTheBuyer,
+    /// A place that was set aside and lowers its quantity stays in the queue of its old quantity.
+    LowerInPlace,
+    /// A buyer gets any number of tickets.
+    TicketsWithoutShare,
+    /// History leaves out every third act of an operator.
+    ForgetActs,
+    /// A policy replaces one that its author has not seen.
+    OverwritePolicy,
+    /// A second payment for a confirmed order is accepted too.
+    KeepBothPayments,
+    /// Returned units go back to their goods, but not to the sales above.
+    ReturnSkipsSale,
+    /// A late confirm takes no units of the sales above its goods.
+    LateConfirmSkipsSale,
+    /// Goods enter or leave a sale while orders have units of them.
+    MoveSoldGoods,
+    /// The lines of an order that share a sale are not added up.
+    JudgeLinesApart,
+    /// A partial return may name the sale.
+    ReturnImpliedLine,
+    /// A late confirm before the opening need not fit a presale.
+    LateConfirmPastPresale,
+    /// A presale sells while the sale is stopped.
+    PresaleIgnoresStop,
+    /// A Desk judges an order by its written lines only.
+    DeskForgetsSale,
+    /// A place that was set aside is served once for each of its choices.
+    ServeEachChoice,
+    /// A place gets the last of its choices that has room.
+    ServeLastChoice,
+    /// A change of goods does not wake the line of their sale.
+    RestockWakesNobody,
+    /// A place is called final although a held unit could serve it.
+    FinalDespiteHolds,
+    /// A forgotten order is cancelled as it was read, although it may have been cancelled since.
+    IgnoreSlot,
+    /// The cancel of a remembered order does not write its slot.
+    SlotOnlyIfForgotten,
+    /// The cancel of a forgotten order leaves no event.
+    CancelWithoutEvent,
+    /// `max_hold_ttl` can fall.
+    LowerLongestHold,
+    /// Returned units do not reach the record of a retired SKU.
+    ReturnSkipsRetired,
+    /// Only the acceptance of an erased order is masked.
+    MaskOnlyAccepted,
+    /// An erasure begins with the newest orders.
+    EraseNewestFirst,
+    /// An erased place gets another receipt.
+    LoseReceipt,
+    /// A map leaves out the last leg of a journey.
+    SkipLastLeg,
+    /// A late confirm takes its seats although another order has them.
+    LateConfirmTakesSold,
+    /// The snapshot reader frees the blocked seats.
+    SnapshotForgetsBlocks,
+    /// A partial return frees the first seats of a line, whichever it gives back.
+    ReturnOtherSeat,
+    /// A partial return frees no seats.
+    ReturnUnitsOnly,
+    /// A party may name a seat twice.
+    SameSeatTwice,
+    /// A late confirm takes its units, but not its seats.
+    LateConfirmWithoutSeats,
+    /// The last seat of a row counts as beside the first one of the next.
+    JoinOverAisle,
+    /// The search does not care whether it leaves single seats.
+    StrandSingle,
+    /// A Desk remembers a failed search after the map has changed.
+    KeepFailedSearch,
+    /// A Desk admits orders without asking the map.
+    DeskSkipsMap,
+}
+
+#[cfg(feature = "planted-bugs")]
+impl Planted {
+    /// All of them. The simulated protocol finds each.
+    pub const ALL: [Planted; 77] = [
+        Planted::AcknowledgeBeforeCommit,
+        Planted::SkipSessionCheck,
+        Planted::ExpireByWallClock,
+        Planted::ForgetKeysInSnapshot,
+        Planted::ReturnStockTwice,
+        Planted::HashOrder,
+        Planted::LimitOffByOne,
+        Planted::LimitTooStrict,
+        Planted::SoldOutWhileCutOff,
+        Planted::AcceptGap,
+        Planted::EvictKeysEarly,
+        Planted::JudgeRepeatedAgain,
+        Planted::ProofFromItsAnswer,
+        Planted::KeepProvisional,
+        Planted::StrandSlices,
+        Planted::ConfirmPastDeadline,
+        Planted::LateConfirmUncounted,
+        Planted::SellWhatIsNotThere,
+        Planted::AdmitBeyondSlice,
+        Planted::ApplyTooLate,
+        Planted::IdOfTheEntryBefore,
+        Planted::CancelTwice,
+        Planted::AnswerIndexOfSession,
+        Planted::ReadDeadlinesLate,
+        Planted::QueueWithoutBound,
+        Planted::ForgetWaitersOfSession,
+        Planted::ReturnUnitTooMany,
+        Planted::TrustOldLines,
+        Planted::KeepSessionOfRemoved,
+        Planted::ChangeTwoVotes,
+        Planted::StayJoint,
+        Planted::SellPastTheLine,
+        Planted::ServeByTicket,
+        Planted::KeepReturnedUnit,
+        Planted::ServeTwice,
+        Planted::ServeLeftPlace,
+        Planted::CountLateJoiners,
+        Planted::ForgetAside,
+        Planted::SellBeforeTheDraw,
+        Planted::ShortenOffers,
+        Planted::BlameTheBuyer,
+        Planted::LowerInPlace,
+        Planted::TicketsWithoutShare,
+        Planted::ForgetActs,
+        Planted::OverwritePolicy,
+        Planted::KeepBothPayments,
+        Planted::ReturnSkipsSale,
+        Planted::LateConfirmSkipsSale,
+        Planted::MoveSoldGoods,
+        Planted::JudgeLinesApart,
+        Planted::ReturnImpliedLine,
+        Planted::LateConfirmPastPresale,
+        Planted::PresaleIgnoresStop,
+        Planted::DeskForgetsSale,
+        Planted::ServeEachChoice,
+        Planted::ServeLastChoice,
+        Planted::RestockWakesNobody,
+        Planted::FinalDespiteHolds,
+        Planted::IgnoreSlot,
+        Planted::SlotOnlyIfForgotten,
+        Planted::CancelWithoutEvent,
+        Planted::LowerLongestHold,
+        Planted::ReturnSkipsRetired,
+        Planted::MaskOnlyAccepted,
+        Planted::EraseNewestFirst,
+        Planted::LoseReceipt,
+        Planted::SkipLastLeg,
+        Planted::LateConfirmTakesSold,
+        Planted::SnapshotForgetsBlocks,
+        Planted::ReturnOtherSeat,
+        Planted::ReturnUnitsOnly,
+        Planted::SameSeatTwice,
+        Planted::LateConfirmWithoutSeats,
+        Planted::JoinOverAisle,
+        Planted::StrandSingle,
+        Planted::KeepFailedSearch,
+        Planted::DeskSkipsMap,
+    ];
+}

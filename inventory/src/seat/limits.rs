@@ -1,0 +1,34 @@
+//! Bounds of seats. `apply` decides by them: change one only together with a level.
+
+/// Most seats of a row: the bits of a word.
+pub const MAX_ROW_SEATS: usize = 64;
+
+/// Longest name of a row, a seat or a stop, in bytes.
+pub const MAX_SEAT_NAME_BYTES: usize = 64;
+
+/// Most seats that one order gets of one map.
+pub const MAX_PARTY: u32 = 16;
+
+/// Most legs of a route.
+pub const MAX_LEGS: usize = 64;
+
+/// Most words of a plan. No row crosses a word, so 65,536 seats always fit.
+pub const MAX_PLAN_WORDS: usize = 2_048;
+
+/// Most words of a map: those of its plan, once for each leg.
+pub const MAX_MAP_WORDS: usize = 4_096;
+
+/// Most written bytes of a plan. With its command it fits an entry of the default size.
+pub const MAX_PLAN_BYTES: usize = (1 << 20) - (1 << 10);
+
+/// Most written bytes of all plans together.
+pub const MAX_PLANS_BYTES: usize = 256 << 20;
+
+/// Most bytes of all maps together, at eight for each word of free or blocked bits.
+pub const MAX_MAPS_BYTES: usize = 256 << 20;
+
+/// Most seats that one command blocks or unblocks.
+pub const MAX_BLOCK_SEATS: usize = 1_000;
+
+/// Most words that one entry scans for seats. A party counts as its whole map.
+pub const MAX_SCAN_WORDS: usize = 1 << 19;

@@ -1,0 +1,240 @@
+//! A plan: rows of seats, their names, and the bit that each has in a map.
+//!
+//! Rows are packed into words in their order. A row that does not fit the rest of a word begins the next one, so the search for seats side
+//! by side never looks across words.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use siphasher::sip::SipHasher13;
+use thiserror::Error;
+
+use super::{MAX_PLAN_BYTES, MAX_PLAN_WORDS, MAX_ROW_SEATS, PlanId, Seat, check_seat_name};
+use crate::planted::{self, Planted};
+use crate::{Command, NameError, OperatorCommand, codec};
+
+/// Seats that count as side by side. Written as it is: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Row {
+    /// Its name. Rows may share one, such as the two sides of an aisle.
+    pub name: Box<str>,
+    /// The names of its 1 to [`MAX_ROW_SEATS`] seats, in their order. The full name of a seat is `ROW-SEAT`.
+    pub seats: Vec<Box<str>>,
+    /// Where pages draw each seat. May be empty.
+    pub at: Vec<[i32; 2]>,
+}
+
+/// Checked rows, best first. A plan never changes.
+pub struct Plan {
+    id: PlanId,
+    rows: Arc<[Row]>,
+    written_bytes: usize,
+    /// The first seat of each row, and then the number of seats.
+    firsts: Vec<u32>,
+    words: Vec<Word>,
+    /// The hash of each full name with its seat, ascending.
+    names: Vec<(u64, Seat)>,
+}
+
+/// The seats of one word.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Word {
+    /// The seat of the lowest bit.
+    pub(crate) first: u32,
+    /// The bits that are seats. They are the lowest ones.
+    pub(crate) seats: u64,
+    /// The seats whose next bit is in the same row.
+    pub(crate) joined: u64,
+}
+
+/// Why rows are no plan, and where.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub struct PlanError {
+    /// The row, from 0.
+    pub row: Option<usize>,
+    /// The seat in that row, from 0.
+    pub seat: Option<usize>,
+    /// What is wrong.
+    pub fault: PlanFault,
+}
+
+/// What is wrong with a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum PlanFault {
+    /// It is empty.
+    #[error("a plan needs at least one row")]
+    NoRows,
+    /// A row is empty or too long.
+    #[error("a row has 1 to {MAX_ROW_SEATS} seats")]
+    RowLength,
+    /// The name of a row or a seat is invalid.
+    #[error("the name {0}")]
+    Name(NameError),
+    /// A row has positions for only some of its seats, or too many.
+    #[error("a row has one position for each seat, or none")]
+    Positions,
+    /// Two seats have one full name.
+    #[error("an earlier seat has the same full name")]
+    SameName,
+    /// It exceeds [`MAX_PLAN_WORDS`] or [`MAX_PLAN_BYTES`].
+    #[error("the plan is too large: 65,536 seats fit, if their names and positions take less than 1 MB")]
+    TooLarge,
+}
+
+impl fmt::Display for PlanError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.row, self.seat) {
+            (Some(row), Some(seat)) => write!(f, "rows[{row}].seats[{seat}]: {}", self.fault),
+            (Some(row), None) => write!(f, "rows[{row}]: {}", self.fault),
+            (None, _) => self.fault.fmt(f),
+        }
+    }
+}
+
+impl Plan {
+    /// Checks the rows and indexes their names.
+    pub fn new(rows: impl Into<Arc<[Row]>>) -> Result<Self, PlanError> {
+        let rows: Arc<[Row]> = rows.into();
+        let of_all = |fault| PlanError { row: None, seat: None, fault };
+        if rows.is_empty() {
+            return Err(of_all(PlanFault::NoRows));
+        }
+        rows.iter().enumerate().try_for_each(|(at, row)| row.check(at))?;
+        let ((firsts, words), written) = (pack(&rows), codec::encode(&rows));
+        if words.len() > MAX_PLAN_WORDS || written.len() > MAX_PLAN_BYTES {
+            return Err(of_all(PlanFault::TooLarge));
+        }
+        let plan = Self { id: PlanId::of(&written), names: index(&rows), written_bytes: written.len(), rows, firsts, words };
+        match plan.first_namesake().and_then(|seat| plan.row_of(seat)) {
+            Some((row, seat)) => Err(PlanError { row: Some(row), seat: Some(seat), fault: PlanFault::SameName }),
+            None => Ok(plan),
+        }
+    }
+
+    /// The hash of its rows.
+    pub fn id(&self) -> PlanId {
+        self.id
+    }
+
+    /// Its rows, best first.
+    pub fn rows(&self) -> &Arc<[Row]> {
+        &self.rows
+    }
+
+    /// The number of its seats.
+    pub fn seat_count(&self) -> u32 {
+        self.firsts.last().copied().unwrap_or(0)
+    }
+
+    /// The full name of a seat.
+    pub fn name(&self, seat: Seat) -> Option<String> {
+        self.row_of(seat).map(|(row, at)| [&*self.rows[row].name, &self.rows[row].seats[at]].join("-"))
+    }
+
+    /// The seat with this full name.
+    pub fn find(&self, name: &str) -> Option<Seat> {
+        let hash = name_hash(name);
+        let alike = self.names[self.names.partition_point(|(other, _)| *other < hash)..].iter().take_while(|(other, _)| *other == hash);
+        alike.map(|(_, seat)| *seat).find(|seat| self.name(*seat).as_deref() == Some(name))
+    }
+
+    /// The row of a seat and its place in that row, both from 0.
+    pub fn row_of(&self, seat: Seat) -> Option<(usize, usize)> {
+        let row = self.firsts.partition_point(|first| *first <= seat.0) - 1;
+        (row < self.rows.len()).then(|| (row, (seat.0 - self.firsts[row]) as usize))
+    }
+
+    /// The command that adds it to a cluster.
+    pub fn command(&self) -> Command<'static> {
+        Command::Operate(Box::new(OperatorCommand::AddPlan(Arc::clone(&self.rows))))
+    }
+
+    pub(crate) fn written_bytes(&self) -> usize {
+        self.written_bytes
+    }
+
+    pub(crate) fn words(&self) -> &[Word] {
+        &self.words
+    }
+
+    /// The word of a seat, and a mask with its bit.
+    pub(crate) fn bit(&self, seat: Seat) -> Option<(usize, u64)> {
+        let word = self.words.partition_point(|word| word.first <= seat.0) - 1;
+        (seat.0 < self.seat_count()).then(|| (word, 1 << (seat.0 - self.words[word].first)))
+    }
+
+    /// The first seat that has the full name of an earlier one.
+    fn first_namesake(&self) -> Option<Seat> {
+        let namesake = |alike: &[(u64, Seat)]| {
+            let repeats = |at: &usize| alike[..*at].iter().any(|(_, earlier)| self.name(*earlier) == self.name(alike[*at].1));
+            (1..alike.len()).find(repeats).map(|at| alike[at].1)
+        };
+        self.names.chunk_by(|one, next| one.0 == next.0).filter_map(namesake).min()
+    }
+}
+
+impl PartialEq for Plan {
+    fn eq(&self, other: &Self) -> bool {
+        self.id == other.id
+    }
+}
+
+impl Eq for Plan {}
+
+impl fmt::Debug for Plan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Plan({}, {} seats)", self.id, self.seat_count())
+    }
+}
+
+impl Row {
+    fn check(&self, row: usize) -> Result<(), PlanError> {
+        let error = |seat, fault| PlanError { row: Some(row), seat, fault };
+        check_seat_name(&self.name).map_err(|why| error(None, PlanFault::Name(why)))?;
+        if !(1..=MAX_ROW_SEATS).contains(&self.seats.len()) {
+            return Err(error(None, PlanFault::RowLength));
+        }
+        if !self.at.is_empty() && self.at.len() != self.seats.len() {
+            return Err(error(None, PlanFault::Positions));
+        }
+        self.seats.iter().enumerate().try_for_each(|(at, seat)| check_seat_name(seat).map_err(|why| error(Some(at), PlanFault::Name(why))))
+    }
+}
+
+/// The first seat of each checked row and the number of seats; the words.
+fn pack(rows: &[Row]) -> (Vec<u32>, Vec<Word>) {
+    let (mut firsts, mut words, mut first) = (vec![0], Vec::<Word>::new(), 0_u32);
+    for row in rows {
+        let seats = u64::MAX >> (MAX_ROW_SEATS - row.seats.len());
+        let joined = if planted::is(Planted::JoinOverAisle) { seats } else { seats >> 1 };
+        match words.last_mut().filter(|word| word.seats.count_zeros() >= seats.count_ones()) {
+            Some(word) => {
+                let used = word.seats.count_ones();
+                word.seats |= seats << used;
+                word.joined |= joined << used;
+            }
+            None => words.push(Word { first, seats, joined }),
+        }
+        first = first.saturating_add(seats.count_ones());
+        firsts.push(first);
+    }
+    (firsts, words)
+}
+
+fn index(rows: &[Row]) -> Vec<(u64, Seat)> {
+    let mut full = String::new();
+    let hashes = rows.iter().flat_map(|row| row.seats.iter().map(|seat| [&*row.name, "-", seat])).map(|parts| {
+        full.clear();
+        full.extend(parts);
+        name_hash(&full)
+    });
+    let mut names: Vec<_> = hashes.zip((0..).map(Seat)).collect();
+    names.sort_unstable();
+    names
+}
+
+/// Needs no secret: only operators add plans.
+fn name_hash(name: &str) -> u64 {
+    SipHasher13::new().hash(name.as_bytes())
+}

@@ -1,0 +1,105 @@
+//! Why a request for seats, or a command on a map, is refused.
+
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+
+use super::{MAX_MAP_WORDS, MAX_PARTY, Seat};
+
+/// Why an order does not get seats, or cannot return them. Written as it is: append variants, never fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
+pub enum SeatRefusal {
+    /// A chosen seat is taken on a leg of the journey, or blocked.
+    #[error("a chosen seat is taken")]
+    Taken(Seat),
+    /// Enough seats are free, but not side by side.
+    #[error("at most {most} free seats are side by side")]
+    NotTogether {
+        /// The longest run of free seats.
+        most: u32,
+    },
+    /// A wish names a SKU without a map on its path.
+    #[error("the SKU has no seats")]
+    NoPlan,
+    /// The plan has no such seat.
+    #[error("the plan has no such seat")]
+    UnknownSeat(Seat),
+    /// The journey has no leg, or leaves the route.
+    #[error("the route has no such journey")]
+    UnknownJourney,
+    /// The party names a seat twice.
+    #[error("a seat is named twice")]
+    SameSeat(Seat),
+    /// A line names more or fewer seats than it has units.
+    #[error("a line must name as many seats as its quantity")]
+    Count,
+    /// The party exceeds [`MAX_PARTY`].
+    #[error("an order gets at most {MAX_PARTY} seats of one plan")]
+    PartyTooLarge,
+    /// The lines of a party ask for different things, or a line both chooses seats and says `apart`.
+    #[error("lines that share seats need the same journey, and must all name their seats, all say apart, or all do neither")]
+    PartyDiffers,
+    /// A return names a seat that this line of the order does not have.
+    #[error("the order does not have that seat")]
+    NotOwn(Seat),
+}
+
+impl SeatRefusal {
+    /// See [`Refusal::precedence`](crate::Refusal::precedence).
+    pub(crate) fn precedence(self) -> u8 {
+        match self {
+            Self::NoPlan
+            | Self::UnknownSeat(_)
+            | Self::UnknownJourney
+            | Self::SameSeat(_)
+            | Self::Count
+            | Self::PartyTooLarge
+            | Self::PartyDiffers => 3,
+            Self::Taken(_) | Self::NotTogether { .. } => 11,
+            Self::NotOwn(_) => 17,
+        }
+    }
+}
+
+/// Why a command on a SKU breaks a rule of maps. Written as it is: append variants, never fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
+pub enum MapRefusal {
+    /// The plan has not been added.
+    #[error("there is no such plan")]
+    UnknownPlan,
+    /// A change names another plan or other stops.
+    #[error("plan and stops are fixed when a SKU is created")]
+    Fixed,
+    /// A SKU with a plan is given a stock, or its stock is adjusted.
+    #[error("the stock of a SKU with a plan follows from its seats")]
+    StockWithPlan,
+    /// Stops are given without a plan.
+    #[error("stops need a plan")]
+    StopsWithoutPlan,
+    /// A SKU with a plan would lie under a sale with one.
+    #[error("a sale above it has a plan already")]
+    TwoMaps,
+    /// The map would exceed [`MAX_MAP_WORDS`], or sell more tickets than `max_stock`.
+    #[error("seats times legs are too many: a map has {MAX_MAP_WORDS} words of up to 64 seats, and must not exceed max_stock")]
+    TooLarge,
+    /// All maps together would exceed [`MAX_MAPS_BYTES`](super::MAX_MAPS_BYTES).
+    #[error("the cluster has no room for another map of seats; retire or remove SKUs that have one")]
+    Full,
+    /// The SKU itself has no plan.
+    #[error("it has no plan")]
+    NoPlan,
+    /// The plan has no such seat.
+    #[error("the plan has no such seat")]
+    UnknownSeat(Seat),
+    /// The command names a seat twice.
+    #[error("a seat is named twice")]
+    SameSeat(Seat),
+    /// A seat to block is taken on some leg, or blocked already.
+    #[error("a seat is not free")]
+    NotFree(Seat),
+    /// A seat to unblock is not blocked.
+    #[error("a seat is not blocked")]
+    NotBlocked(Seat),
+    /// A line would serve a train. A place names no journey.
+    #[error("a SKU with stops cannot be sold by a line")]
+    LineOnTrain,
+}

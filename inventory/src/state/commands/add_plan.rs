@@ -1,0 +1,17 @@
+//! `AddPlan`: makes a plan of seats known, so that SKUs can name it. Adding it again changes nothing.
+
+use std::sync::Arc;
+
+use crate::state::Inventory;
+use crate::{MAX_PLANS_BYTES, Plan, Row, UpkeepDone, UpkeepRefusal};
+
+impl Inventory {
+    pub(in crate::state) fn add_plan(&mut self, rows: &Arc<[Row]>) -> Result<UpkeepDone, UpkeepRefusal> {
+        let plan = Plan::new(Arc::clone(rows)).map_err(|_| UpkeepRefusal::BadPlan)?;
+        if self.plan(plan.id()).is_none() && self.maps.plans_bytes() + plan.written_bytes() > MAX_PLANS_BYTES {
+            return Err(UpkeepRefusal::PlansFull);
+        }
+        // Carry out.
+        Ok(UpkeepDone { changed: self.maps.add_plan(plan), ..UpkeepDone::default() })
+    }
+}

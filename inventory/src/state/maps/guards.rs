@@ -1,0 +1,53 @@
+//! What maps demand of the commands that create and change SKUs, and that set a line.
+
+use std::sync::Arc;
+
+use super::map::Map;
+use crate::state::{Inventory, Sku};
+use crate::{Journey, MAX_MAP_WORDS, MAX_MAPS_BYTES, MapRefusal, SkuOptions};
+
+impl Inventory {
+    /// The map and the stock of a new SKU with these options; none without a plan.
+    pub(in crate::state) fn judge_new_map(&self, stock: u64, options: &SkuOptions) -> Result<Option<(Map, u64)>, MapRefusal> {
+        let stops = options.stops().len();
+        let Some(id) = options.plan() else { return if stops > 0 { Err(MapRefusal::StopsWithoutPlan) } else { Ok(None) } };
+        let plan = self.plan(id).ok_or(MapRefusal::UnknownPlan)?;
+        if stock > 0 {
+            return Err(MapRefusal::StockWithPlan);
+        }
+        self.judge_path(options)?;
+        let (legs, most) = (Journey::route(stops).to, self.params().max_stock);
+        let tickets = u64::from(plan.seat_count()) * u64::from(legs);
+        if plan.words().len() * usize::from(legs) > MAX_MAP_WORDS || tickets > most {
+            return Err(MapRefusal::TooLarge);
+        }
+        let map = Map::new(Arc::clone(plan), stops);
+        if self.maps.bits_bytes + map.bytes() > MAX_MAPS_BYTES {
+            return Err(MapRefusal::Full);
+        }
+        Ok(Some((map, if stops > 0 { most } else { tickets })))
+    }
+
+    /// Judges the options that a change leads to.
+    pub(in crate::state) fn judge_change_by_maps(&self, sku: &Sku, after: &SkuOptions) -> Result<(), MapRefusal> {
+        let before = &sku.settings.options;
+        if (before.plan(), before.stops()) != (after.plan(), after.stops()) {
+            return Err(MapRefusal::Fixed);
+        }
+        if sku.has_plan() { self.judge_path(after) } else { Ok(()) }
+    }
+
+    /// Judges a line for a SKU.
+    pub(in crate::state) fn judge_line_by_maps(&self, sku: &Sku) -> Result<(), MapRefusal> {
+        if sku.is_train() || self.under(sku.id).any(Sku::is_train) { Err(MapRefusal::LineOnTrain) } else { Ok(()) }
+    }
+
+    /// Judges the sales above a SKU with a plan. Nothing lies under one that is new or moves.
+    fn judge_path(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
+        match options.sale() {
+            Some(sale) if self.with_plan(sale).is_some() => Err(MapRefusal::TwoMaps),
+            Some(sale) if !options.stops().is_empty() && self.has_running_line(self.top(sale)) => Err(MapRefusal::LineOnTrain),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! The bits of one map, and the only functions that flip them.
+//!
+//! The legs of a word lie side by side, so a journey is one slice. A blocked seat is free on no leg.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use smallvec::SmallVec;
+
+use super::search::longest_run;
+use crate::planted::{self, Planted};
+use crate::state::tables::sku::Taken;
+use crate::{Journey, MAX_PARTY, Plan, Seat};
+
+/// What a seat is used for on a leg.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::state) enum Use {
+    Free,
+    Held,
+    Confirmed,
+    /// Always on all legs.
+    Blocked,
+}
+
+impl From<Taken> for Use {
+    fn from(taken: Taken) -> Self {
+        match taken {
+            Taken::Held => Self::Held,
+            Taken::Confirmed => Self::Confirmed,
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(in crate::state) struct Map {
+    pub(super) plan: Arc<Plan>,
+    pub(super) route: Journey,
+    pub(in crate::state) is_train: bool,
+    /// For each word of the plan, one for each leg.
+    pub(super) free: Vec<u64>,
+    /// For each word of the plan.
+    pub(super) blocked: Vec<u64>,
+    /// Like `free`. A cancel must not free these, whatever it says. This and the fields below are not written.
+    pub(super) held: Vec<u64>,
+    /// The number of held seats on each leg.
+    pub(super) held_on: Vec<u32>,
+    pub(super) free_bits: u32,
+    /// A hall's number of words by their longest run of free seats. So a line or a Desk needs no scan to know what fits.
+    pub(super) runs: [u16; MAX_PARTY as usize + 1],
+    /// Sum of the hashes of all free and blocked words.
+    sum: u64,
+}
+
+impl Map {
+    /// A map on which all seats are free.
+    pub(super) fn new(plan: Arc<Plan>, stops: usize) -> Self {
+        let legs = Journey::route(stops).legs();
+        let free = plan.words().iter().flat_map(|word| legs.clone().map(|_| word.seats)).collect();
+        let blocked = vec![0; plan.words().len()];
+        Self::of_bits(plan, stops, free, blocked)
+    }
+
+    /// A map without holds. Ask [`is_sound`](Self::is_sound) if the bits come from outside.
+    pub(super) fn of_bits(plan: Arc<Plan>, stops: usize, free: Vec<u64>, blocked: Vec<u64>) -> Self {
+        let (route, is_train) = (Journey::route(stops), stops > 0);
+        let sum = free.iter().chain(&blocked).enumerate().map(|(at, bits)| word_hash(at, *bits)).fold(0, u64::wrapping_add);
+        let (held, held_on) = (vec![0; free.len()], vec![0; route.legs().len()]);
+        let mut map = Self { plan, route, is_train, free, blocked, held, held_on, free_bits: 0, runs: [0; _], sum };
+        map.free_bits = map.count_free_bits();
+        for (word, free) in map.plan.words().iter().zip(&map.free).filter(|_| !is_train) {
+            map.runs[longest_run(*free, word.joined) as usize] += 1;
+        }
+        map
+    }
+
+    /// Whether the bits fit the plan, and no blocked seat is free.
+    pub(super) fn is_sound(&self) -> bool {
+        let (words, legs) = (self.plan.words(), self.route.legs().len());
+        let mut all = words.iter().zip(&self.blocked).zip(self.free.chunks(legs));
+        (self.free.len(), self.blocked.len()) == (words.len() * legs, words.len())
+            && all.all(|((word, blocked), legs)| legs.iter().all(|free| (free | blocked) & !word.seats == 0 && free & blocked == 0))
+    }
+
+    /// What a search counts as.
+    pub(in crate::state) fn words(&self) -> usize {
+        self.free.len()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        (self.free.len() + self.blocked.len()) * size_of::<u64>()
+    }
+
+    pub(in crate::state) fn sum(&self) -> u64 {
+        self.sum
+    }
+
+    pub(in crate::state) fn route(&self) -> Journey {
+        self.route
+    }
+
+    pub(super) fn count_free_bits(&self) -> u32 {
+        self.free.iter().map(|bits| bits.count_ones()).sum()
+    }
+
+    pub(super) fn has_journey(&self, journey: Journey) -> bool {
+        journey.from < journey.to && journey.to <= self.route.to
+    }
+
+    /// The first of these seats that the plan does not have.
+    pub(in crate::state) fn unknown(&self, seats: &[Seat]) -> Option<Seat> {
+        seats.iter().copied().find(|seat| seat.0 >= self.plan.seat_count())
+    }
+
+    /// The first of these seats that does not have this use on all legs of a journey of this map.
+    pub(in crate::state) fn other_than(&self, wanted: Use, seats: &[Seat], journey: Journey) -> Option<Seat> {
+        let is_so = |(word, bit): (usize, u64)| self.cells(word, journey).all(|cell| self.bits(wanted, word, cell) & bit != 0);
+        seats.iter().copied().find(|seat| !self.plan.bit(*seat).is_some_and(is_so))
+    }
+
+    /// Gives seats another use on all legs of a journey.
+    ///
+    /// # Panics
+    /// If one does not have the use `from`: the request was judged wrongly, and going on would sell a seat twice.
+    pub(in crate::state) fn flip(&mut self, seats: &[Seat], journey: Journey, from: Use, to: Use) {
+        assert!(self.has_journey(journey) && self.unknown(seats).is_none(), "the map has {seats:?} and {journey:?}");
+        let changes = |one: Use| (from == one) != (to == one);
+        for (word, mask) in self.masks(seats) {
+            for (cell, leg) in self.cells(word, journey).zip(journey.legs()) {
+                assert!(self.bits(from, word, cell) & mask == mask, "a seat has one use on each leg: {seats:?} are not all {from:?}");
+                if changes(Use::Free) {
+                    self.set_free(word, cell, self.free[cell] ^ mask);
+                }
+                if changes(Use::Held) {
+                    self.held_on[leg] -= self.held[cell].count_ones();
+                    self.held[cell] ^= mask;
+                    self.held_on[leg] += self.held[cell].count_ones();
+                }
+            }
+            if changes(Use::Blocked) {
+                self.rehash(self.free.len() + word, self.blocked[word], self.blocked[word] ^ mask);
+                self.blocked[word] ^= mask;
+            }
+        }
+    }
+
+    /// Where `free` and `held` have the legs of a journey for a word of the plan.
+    #[inline]
+    pub(super) fn cells(&self, word: usize, journey: Journey) -> Range<usize> {
+        let (first, legs) = (word * usize::from(self.route.to), journey.legs());
+        first + legs.start..first + legs.end - usize::from(planted::is(Planted::SkipLastLeg) && legs.len() > 1 && journey != self.route)
+    }
+
+    fn bits(&self, of: Use, word: usize, cell: usize) -> u64 {
+        match of {
+            Use::Free => self.free[cell],
+            Use::Held => self.held[cell],
+            Use::Blocked => self.blocked[word],
+            Use::Confirmed => !(self.free[cell] | self.held[cell] | self.blocked[word]),
+        }
+    }
+
+    /// The bits of seats, by word.
+    fn masks(&self, seats: &[Seat]) -> SmallVec<[(usize, u64); 4]> {
+        let mut masks = SmallVec::<[(usize, u64); 4]>::new();
+        for (word, bit) in seats.iter().filter_map(|seat| self.plan.bit(*seat)) {
+            match masks.last_mut() {
+                Some((last, mask)) if *last == word => *mask |= bit,
+                _ => masks.push((word, bit)),
+            }
+        }
+        masks
+    }
+
+    fn set_free(&mut self, word: usize, cell: usize, bits: u64) {
+        let before = std::mem::replace(&mut self.free[cell], bits);
+        self.rehash(cell, before, bits);
+        self.free_bits = self.free_bits - before.count_ones() + bits.count_ones();
+        if !self.is_train {
+            let joined = self.plan.words()[word].joined;
+            self.runs[longest_run(before, joined) as usize] -= 1;
+            self.runs[longest_run(bits, joined) as usize] += 1;
+        }
+    }
+
+    fn rehash(&mut self, at: usize, before: u64, after: u64) {
+        self.sum = self.sum.wrapping_sub(word_hash(at, before)).wrapping_add(word_hash(at, after));
+    }
+}
+
+/// The finalizer of `SplitMix64`, over a word and its place. It only has to show that replicas differ. A keyed hash of each leg would cost
+/// more than the rest of an order.
+fn word_hash(at: usize, bits: u64) -> u64 {
+    let mixed = bits.wrapping_add((at as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    let mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    mixed ^ (mixed >> 31)
+}

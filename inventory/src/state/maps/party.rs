@@ -1,0 +1,198 @@
+//! The seats of a new order. Its lines that share a map are one party, with one journey.
+//!
+//! A wrong wish is refused like an unknown SKU, before hours and limits. The map is asked after the units. "Sold out" and "insufficient
+//! stock" are said of the journey, and come before "taken" and "not together".
+
+use std::borrow::Cow;
+
+use smallvec::SmallVec;
+
+use super::map::{Map, Use};
+use super::search::Room;
+use crate::planted::{self, Planted};
+use crate::seat::repeated;
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::{Journey, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatRefusal, Seated, Seats, SkuId, Wish};
+
+/// What an order asks of one map.
+pub(crate) struct SeatParty {
+    pub(crate) map: SkuId,
+    pub(crate) journey: Journey,
+    units: u32,
+    apart: bool,
+    /// Ascending. Empty: the best available.
+    chosen: SeatList,
+}
+
+type Parties = SmallVec<[SeatParty; 1]>;
+
+impl Inventory {
+    /// Judges the seats of an order whose lines were judged as `by_lines`.
+    pub(in crate::state) fn judge_seats<'a>(
+        &self,
+        scanned: &mut usize,
+        (lines, wishes): (&[Line], &[Wish]),
+        by_lines: Result<Cow<'a, [Line]>, Refusal>,
+    ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
+        let parties =
+            self.parties(lines, wishes).map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| stricter(*first, wrong)))?;
+        let words: usize = parties.iter().map(|party| self.words_of_map(party.map)).sum();
+        let is_affordable = *scanned + words <= MAX_SCAN_WORDS;
+        match (by_lines, parties.first()) {
+            (by_lines, None) => Ok((by_lines?, None)),
+            (Ok(_), Some(party)) if !is_affordable => Err(Refusal::Refilling { sku: party.map }),
+            (Ok(all), _) => {
+                *scanned += words;
+                let seats = parties.iter().map(|party| self.pick(party)).collect::<Result<_, _>>()?;
+                Ok((all, Some(self.hand_out(lines, wishes, &parties, seats))))
+            }
+            (Err(first @ (Refusal::InsufficientStock { .. } | Refusal::PresaleFull { .. })), _) if is_affordable => {
+                *scanned += words;
+                Err(parties.iter().find_map(|party| self.pick(party).err()).map_or(first, |by_seats| stricter(first, by_seats)))
+            }
+            (Err(first), _) => Err(first),
+        }
+    }
+
+    /// The seats of a place whose turn has come; none without a map.
+    ///
+    /// # Panics
+    /// If they are not free: the line has judged that they are.
+    #[allow(clippy::expect_used)]
+    pub(in crate::state) fn seats_for_place(&self, cx: &mut EntryContext, Line { sku, units }: Line) -> Option<Seats> {
+        let (id, map) = self.map_of(sku)?;
+        cx.scanned += map.words();
+        let seats = map.best(map.route, units).expect("a place is served only if its seats are free side by side");
+        Some([Seated { sku, map: id, journey: map.route, seats }].into())
+    }
+
+    /// The parties of an order, if its wishes make sense.
+    pub(crate) fn parties(&self, lines: &[Line], wishes: &[Wish]) -> Result<Parties, Refusal> {
+        judge_named(lines, wishes)?;
+        let mut parties = Parties::new();
+        for line in lines {
+            let wish = wishes.iter().find(|wish| wish.sku == line.sku);
+            let Some((sku, map)) = self.map_of(line.sku) else {
+                match wish {
+                    Some(_) => return Err(Refusal::Seats { sku: line.sku, why: SeatRefusal::NoPlan }),
+                    None => continue,
+                }
+            };
+            let joined = SeatParty::of(sku, map, *line, wish).and_then(|new| {
+                if let Some(party) = parties.iter_mut().find(|party| party.map == sku) {
+                    return party.join(&new);
+                }
+                parties.push(new);
+                Ok(())
+            });
+            joined.map_err(|why| Refusal::Seats { sku, why })?;
+        }
+        for party in &mut parties {
+            party.finish().map_err(|why| Refusal::Seats { sku: party.map, why })?;
+        }
+        Ok(parties)
+    }
+
+    /// The words of a SKU's own map; zero without one.
+    pub(crate) fn words_of_map(&self, sku: SkuId) -> usize {
+        self.maps.get(sku).map_or(0, Map::words)
+    }
+
+    /// What its map has for the journey of a party.
+    pub(crate) fn room_for(&self, party: &SeatParty) -> Room {
+        self.maps.get(party.map).map_or(Room { free: 0, together: 0, held: 0 }, |map| map.room(party.journey))
+    }
+
+    /// Why a party gets no seats, if its journey has this room.
+    pub(crate) fn seat_refusal(&self, party: &SeatParty, room: Room) -> Option<Refusal> {
+        let sku = party.map;
+        let why = match room.free {
+            0 => return Some(Refusal::SoldOut { sku, is_final: room.held == 0 }),
+            free if free < party.units => return Some(Refusal::InsufficientStock { sku, available: free.into() }),
+            _ if !party.chosen.is_empty() => SeatRefusal::Taken(self.maps.get(sku)?.other_than(Use::Free, &party.chosen, party.journey)?),
+            _ if room.together < party.units && !party.apart => SeatRefusal::NotTogether { most: room.together },
+            _ => return None,
+        };
+        Some(Refusal::Seats { sku, why })
+    }
+
+    /// The seats that a party gets, ascending.
+    fn pick(&self, party: &SeatParty) -> Result<SeatList, Refusal> {
+        let SeatParty { map: sku, journey, units, apart, ref chosen } = *party;
+        let seats = self.maps.get(sku).and_then(|map| {
+            if chosen.is_empty() {
+                map.best(journey, units).or_else(|| apart.then(|| map.first_free(journey, units)).flatten())
+            } else {
+                map.other_than(Use::Free, chosen, journey).is_none().then(|| chosen.clone())
+            }
+        });
+        seats.ok_or_else(|| self.seat_refusal(party, self.room_for(party)).unwrap_or(Refusal::UnknownSku { sku }))
+    }
+
+    /// Gives each line its chosen seats, or else the next ones of its party.
+    fn hand_out(&self, lines: &[Line], wishes: &[Wish], parties: &[SeatParty], mut seats: SmallVec<[SeatList; 1]>) -> Seats {
+        let seated = lines.iter().filter_map(|&Line { sku, units }| {
+            let map = self.with_plan(sku)?.id;
+            let (party, left) = parties.iter().zip(&mut seats).find(|(party, _)| party.map == map)?;
+            let seats = match wishes.iter().find(|wish| wish.sku == sku && !wish.seats.is_empty()) {
+                Some(wish) => left.iter().copied().filter(|seat| wish.seats.contains(seat)).collect(),
+                None => left.drain(..units as usize).collect(),
+            };
+            Some(Seated { sku, map, journey: party.journey, seats })
+        });
+        seated.collect::<SmallVec<[Seated; 2]>>().into_iter().collect()
+    }
+}
+
+impl SeatParty {
+    fn of(sku: SkuId, map: &Map, Line { units, .. }: Line, wish: Option<&Wish>) -> Result<Self, SeatRefusal> {
+        let Some(wish) = wish else { return Ok(Self { map: sku, journey: map.route, units, apart: false, chosen: SeatList::new() }) };
+        let journey =
+            Some(wish.journey.unwrap_or(map.route)).filter(|journey| map.has_journey(*journey)).ok_or(SeatRefusal::UnknownJourney)?;
+        match map.unknown(&wish.seats) {
+            Some(seat) => Err(SeatRefusal::UnknownSeat(seat)),
+            None if !wish.seats.is_empty() && wish.seats.len() != units as usize => Err(SeatRefusal::Count),
+            None if !wish.seats.is_empty() && wish.apart => Err(SeatRefusal::PartyDiffers),
+            None => Ok(Self { map: sku, journey, units, apart: wish.apart, chosen: wish.seats.clone() }),
+        }
+    }
+
+    fn join(&mut self, other: &Self) -> Result<(), SeatRefusal> {
+        if (self.journey, self.apart, self.chosen.is_empty()) != (other.journey, other.apart, other.chosen.is_empty()) {
+            return Err(SeatRefusal::PartyDiffers);
+        }
+        self.units = self.units.saturating_add(other.units);
+        self.chosen.extend_from_slice(&other.chosen);
+        Ok(())
+    }
+
+    fn finish(&mut self) -> Result<(), SeatRefusal> {
+        if self.units > MAX_PARTY {
+            return Err(SeatRefusal::PartyTooLarge);
+        }
+        self.chosen.sort_unstable();
+        repeated(&self.chosen).filter(|_| !planted::is(Planted::SameSeatTwice)).map_or(Ok(()), |seat| Err(SeatRefusal::SameSeat(seat)))
+    }
+}
+
+/// Each wish must be that of a line, and its only one.
+pub(super) fn judge_named(lines: &[Line], wishes: &[Wish]) -> Result<(), Refusal> {
+    let is_stray = |at: usize, sku| lines.iter().all(|line| line.sku != sku) || wishes[..at].iter().any(|earlier| earlier.sku == sku);
+    wishes
+        .iter()
+        .enumerate()
+        .find(|(at, wish)| is_stray(*at, wish.sku))
+        .map_or(Ok(()), |(_, wish)| Err(Refusal::UnknownSku { sku: wish.sku }))
+}
+
+/// The refusal of an order that both its lines and a map refuse. Otherwise a buyer would read "1 left" of a sold-out journey.
+pub(crate) fn stricter(by_lines: Refusal, by_seats: Refusal) -> Refusal {
+    let is_stricter = match (by_lines, by_seats) {
+        (Refusal::InsufficientStock { available, .. }, Refusal::InsufficientStock { available: fewer, .. }) => fewer < available,
+        (Refusal::InsufficientStock { .. }, Refusal::SoldOut { .. }) => true,
+        (Refusal::SoldOut { .. }, Refusal::InsufficientStock { .. }) => false,
+        _ => by_seats.precedence() < by_lines.precedence(),
+    };
+    if is_stricter { by_seats } else { by_lines }
+}

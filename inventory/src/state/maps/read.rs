@@ -1,0 +1,71 @@
+//! Read access to plans and maps. A call scans one map at most, so it is short enough for a lock on the state.
+
+use std::sync::Arc;
+
+use super::map::Map;
+use crate::state::Inventory;
+use crate::{Journey, Plan, PlanId, SeatMap, Seating, SkuId, SkuOption, SkuView};
+
+impl Inventory {
+    /// A plan by its id. Plans are never removed: history needs them to name seats.
+    pub fn plan(&self, id: PlanId) -> Option<&Arc<Plan>> {
+        self.maps.plans.get(&id)
+    }
+
+    /// All plans, by id.
+    pub fn plans(&self) -> impl Iterator<Item = &Arc<Plan>> {
+        self.maps.plans.values()
+    }
+
+    /// The plan and the stops of a SKU, or of a sale above it. Also of a removed or retired one. Goods may have moved since an order got
+    /// its seats, so history must ask for [`Seated::map`](crate::Seated::map).
+    pub fn seating(&self, sku: SkuId) -> Option<Seating> {
+        let sku = self.with_plan(sku)?;
+        let options = &sku.settings.options;
+        let stops = options.iter().find_map(|option| if let SkuOption::Stops(stops) = option { Some(Arc::clone(stops)) } else { None });
+        Some(Seating { map: sku.id, plan: Arc::clone(self.plan(options.plan()?)?), stops: stops.unwrap_or_default() })
+    }
+
+    /// The map on a SKU's path, for one journey. None if there is no such map or journey.
+    pub fn seat_map(&self, sku: SkuId, journey: Journey) -> Option<SeatMap> {
+        let (_, map) = self.map_of(sku).filter(|(_, map)| map.has_journey(journey))?;
+        Some(SeatMap {
+            free: map.by_seat(|word| map.open(word, journey)),
+            held: map.by_seat(|word| map.held[map.cells(word, journey)].iter().fold(0, |held, leg| held | leg)),
+            blocked: map.by_seat(|word| map.blocked[word]),
+            count: map.room(journey).free,
+        })
+    }
+
+    /// The number of blocked seats of the map on a SKU's path; zero without one.
+    pub fn blocked_seats(&self, sku: SkuId) -> u32 {
+        self.map_of(sku).map_or(0, |(_, map)| map.blocked.iter().map(|bits| bits.count_ones()).sum())
+    }
+
+    /// The [`offer`](Self::offer) of a SKU for one journey of the map on its path. `pool` is at most the seats that are free all the way.
+    /// A sell-out is final exactly if `held` is zero. None if there is no such map or journey.
+    pub fn journey_offer(&self, sku: SkuId, journey: Journey) -> Option<SkuView> {
+        let (_, map) = self.map_of(sku).filter(|(_, map)| map.has_journey(journey))?;
+        let (offer, room) = (self.offer(sku)?, map.room(journey));
+        let pool = offer.pool.min(room.free.into());
+        let prospect = offer.pool.saturating_add(offer.held).min((room.free + room.held).into());
+        Some(SkuView { pool, held: prospect - pool, ..offer })
+    }
+
+    /// The most units that a place could get of a SKU's own map; none without one. No line serves a train.
+    pub(in crate::state) fn together(&self, sku: SkuId) -> Option<u64> {
+        self.maps.get(sku).map(|map| if map.is_train { 0 } else { map.room(map.route).together.into() })
+    }
+}
+
+impl Map {
+    /// The bits of the words, without those that are no seats.
+    fn by_seat(&self, bits: impl Fn(usize) -> u64) -> Vec<u8> {
+        let mut bytes = vec![0; self.plan.seat_count().div_ceil(8) as usize];
+        for (at, word) in self.plan.words().iter().enumerate() {
+            let shifted = (u128::from(bits(at)) << (word.first % 8)).to_le_bytes();
+            bytes[word.first as usize / 8..].iter_mut().zip(shifted).for_each(|(byte, more)| *byte |= more);
+        }
+        bytes
+    }
+}

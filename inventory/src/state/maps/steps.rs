@@ -1,0 +1,91 @@
+//! Seats in the later life of an order.
+//!
+//! The state keeps the seats of holds. Every other step brings them, and the fingerprint of the order's content covers them. But `apply`
+//! believes the content of a forgotten order, and a false one may have freed the seats of a remembered order. So every cancel is judged by
+//! the map too. It never frees a held seat, so a hold can always end.
+
+use super::map::Use;
+use super::party::judge_named;
+use crate::seat::repeated;
+use crate::state::Inventory;
+use crate::{Line, Refusal, SeatList, SeatRefusal, Seated, Wish};
+
+/// The seats of an order, divided by a partial return.
+#[derive(Default)]
+pub(in crate::state) struct Divided {
+    pub(in crate::state) kept: Vec<Seated>,
+    pub(in crate::state) back: Vec<Seated>,
+}
+
+impl Inventory {
+    /// Gives judged seats another use. A retired SKU has no map any more. The caller moves their units, which touches the SKUs.
+    #[inline]
+    pub(in crate::state) fn flip_seats(&mut self, seats: &[Seated], from: Use, to: Use) {
+        for seated in seats {
+            if let Some(map) = self.maps.get_mut(seated.map) {
+                map.flip(&seated.seats, seated.journey, from, to);
+            }
+        }
+    }
+
+    /// Whether an order with these lines could have these seats: one for each unit of each line with a plan, all of them different.
+    #[inline]
+    pub(in crate::state) fn could_have(&self, lines: &[Line], seats: &[Seated]) -> bool {
+        if self.maps.is_empty() {
+            return seats.is_empty();
+        }
+        let wanted = lines.iter().filter_map(|line| Some((line.sku, self.with_plan(line.sku)?.id, line.units as usize)));
+        let is_valid = |(at, seated): (usize, &Seated)| {
+            let mut earlier = seats[..at].iter().filter(|earlier| earlier.map == seated.map).flat_map(|earlier| &earlier.seats);
+            seated.seats.len() <= crate::MAX_PARTY as usize
+                && seated.seats.is_sorted_by(|one, next| one < next)
+                && !earlier.any(|seat| seated.seats.contains(seat))
+                && self.maps.get(seated.map).is_none_or(|map| map.has_journey(seated.journey) && map.unknown(&seated.seats).is_none())
+        };
+        wanted.eq(seats.iter().map(|seated| (seated.sku, seated.map, seated.seats.len()))) && seats.iter().enumerate().all(is_valid)
+    }
+
+    /// Whether seats that an order [could have](Self::could_have) all have this use.
+    pub(in crate::state) fn judge_use(&self, seats: &[Seated], wanted: Use) -> Result<(), Refusal> {
+        seats.iter().try_for_each(|seated| {
+            let other = self.maps.get(seated.map).and_then(|map| map.other_than(wanted, &seated.seats, seated.journey));
+            other.map_or(Ok(()), |seat| Err(Refusal::Seats { sku: seated.map, why: SeatRefusal::NotOwn(seat) }))
+        })
+    }
+}
+
+/// Divides the seats that an order could have. It has the `returned` units.
+pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], wishes: &[Wish]) -> Result<Divided, Refusal> {
+    judge_named(returned, wishes)?;
+    if let Some(wish) = wishes.iter().find(|wish| seats.iter().all(|seated| seated.sku != wish.sku)) {
+        return Err(Refusal::Seats { sku: wish.sku, why: SeatRefusal::NoPlan });
+    }
+    let mut divided = Divided::default();
+    for seated in seats {
+        let units = returned.iter().find(|line| line.sku == seated.sku).map_or(0, |line| line.units as usize);
+        let wish = wishes.iter().find(|wish| wish.sku == seated.sku);
+        let back = going_back(seated, units, wish).map_err(|why| Refusal::Seats { sku: seated.map, why })?;
+        let kept: SeatList = seated.seats.iter().copied().filter(|seat| !back.contains(seat)).collect();
+        let part = |seats: SeatList| (!seats.is_empty()).then_some(Seated { seats, ..*seated });
+        divided.kept.extend(part(kept));
+        divided.back.extend(part(back));
+    }
+    Ok(divided)
+}
+
+/// The named seats of a line, or else its last ones.
+fn going_back(seated: &Seated, units: usize, wish: Option<&Wish>) -> Result<SeatList, SeatRefusal> {
+    let mut named = match wish {
+        Some(wish) if wish.journey.is_some_and(|journey| journey != seated.journey) => return Err(SeatRefusal::UnknownJourney),
+        Some(wish) if wish.apart => return Err(SeatRefusal::PartyDiffers),
+        Some(wish) if wish.seats.len() == units => wish.seats.clone(),
+        Some(wish) if !wish.seats.is_empty() => return Err(SeatRefusal::Count),
+        _ => return Ok(seated.seats[seated.seats.len().saturating_sub(units)..].into()),
+    };
+    named.sort_unstable();
+    match (repeated(&named), named.iter().copied().find(|seat| !seated.seats.contains(seat))) {
+        (Some(seat), _) => Err(SeatRefusal::SameSeat(seat)),
+        (None, Some(seat)) => Err(SeatRefusal::NotOwn(seat)),
+        (None, None) => Ok(named),
+    }
+}

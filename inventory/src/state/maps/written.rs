@@ -1,0 +1,111 @@
+//! Plans, maps and the seats of holds in snapshots. They come behind the SKUs, and a plan comes before its maps.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::Maps;
+use super::map::{Map, Use};
+use super::search::ones;
+use crate::planted::{self, Planted};
+use crate::state::tables::pages::Packed;
+use crate::state::{Inventory, Sku};
+use crate::{Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seats, SkuId};
+
+/// A part of a snapshot. Written as it is: append variants, never fields.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) enum SeatPart {
+    Plan(Arc<[Row]>),
+    Map { sku: SkuId, free: Vec<u64>, blocked: Vec<u64> },
+    Holds { first: u64, seats: Vec<(u64, Seats)> },
+}
+
+/// A part that is still to be written.
+pub(in crate::state) enum SeatPlace {
+    Plan(PlanId),
+    Map(SkuId),
+    Holds(Packed),
+}
+
+impl Maps {
+    pub(in crate::state) fn places(&self) -> impl Iterator<Item = SeatPlace> {
+        let (plans, maps) = (self.plans.keys().copied().map(SeatPlace::Plan), self.by_sku.keys().copied().map(SeatPlace::Map));
+        plans.chain(maps).chain(self.holds.page_keys().map(SeatPlace::Holds))
+    }
+
+    pub(in crate::state) fn part(&self, place: &SeatPlace) -> Option<SeatPart> {
+        Some(match *place {
+            SeatPlace::Plan(id) => SeatPart::Plan(Arc::clone(self.plans.get(&id)?.rows())),
+            SeatPlace::Map(sku) => self.get(sku).map(|map| SeatPart::Map { sku, free: map.free.clone(), blocked: map.blocked.clone() })?,
+            SeatPlace::Holds(first) => {
+                SeatPart::Holds { first: first.0, seats: self.holds.page(first)?.iter().map(|(at, seats)| (at.0, seats.clone())).collect() }
+            }
+        })
+    }
+
+    /// Zero while there is no plan.
+    pub(in crate::state) fn sum(&self) -> u128 {
+        let maps = self.by_sku.iter().map(|(sku, map)| u128::from(map.sum()) * (u128::from(sku.0) + 1));
+        maps.fold(self.plans_sum.wrapping_add(self.holds.sum()), u128::wrapping_add)
+    }
+}
+
+impl Inventory {
+    /// Adds a part to the state; false if it does not belong here.
+    pub(in crate::state) fn fill_seats(&mut self, part: SeatPart) -> bool {
+        match part {
+            _ if self.level < Level::SEATS => false,
+            SeatPart::Plan(rows) => Plan::new(rows).is_ok_and(|plan| self.maps.add_plan(plan)),
+            SeatPart::Map { sku, free, blocked } => {
+                let is_new = self.maps.get(sku).is_none() && free.len() <= MAX_MAP_WORDS;
+                let options = self.skus.get(sku).map(|sku| &sku.settings.options).filter(|options| is_new && options.is_well_formed());
+                let map = options.and_then(|options| {
+                    Some(Map::of_bits(Arc::clone(self.plan(options.plan()?)?), options.stops().len(), free, blocked)).filter(Map::is_sound)
+                });
+                map.map(|map| self.maps.insert(sku, map)).is_some()
+            }
+            SeatPart::Holds { first, seats } => {
+                self.maps.holds.push_page(Packed(first), seats.into_iter().map(|(at, seats)| (Packed(at), seats)).collect())
+            }
+        }
+    }
+
+    /// Marks the held seats of a state that was read from a snapshot. False if its maps break a rule on which `apply` relies.
+    pub(in crate::state) fn note_maps(&mut self) -> bool {
+        if !self.skus.records().filter(|sku| sku.has_plan()).all(|sku| self.is_sound_with_plan(sku)) {
+            return false;
+        }
+        let (held, holds) = (self.held.clone(), self.maps.holds.clone());
+        let mut seated = 0;
+        for (at, hold) in held.page_keys().filter_map(|first| held.page(first)).flat_map(|page| page.iter()) {
+            let seats = holds.get(*at).map_or(&[][..], |seats| seats);
+            if !self.could_have(&hold.order.lines, seats) || self.judge_use(seats, Use::Confirmed).is_err() {
+                return false;
+            }
+            self.flip_seats(seats, Use::Confirmed, Use::Held);
+            seated += usize::from(!seats.is_empty());
+        }
+        if planted::is(Planted::SnapshotForgetsBlocks) {
+            for map in Arc::make_mut(&mut self.maps.by_sku).values_mut() {
+                Arc::make_mut(map).forget_blocks();
+            }
+        }
+        seated == holds.len()
+    }
+
+    fn is_sound_with_plan(&self, sku: &Sku) -> bool {
+        let has_stock = |map: &Map| map.is_train || sku.stock == u64::from(map.plan.seat_count() - self.blocked_seats(sku.id));
+        let is_alone = || sku.sale().is_none_or(|sale| self.with_plan(sale).is_none());
+        sku.settings.options.plan().and_then(|id| self.plan(id)).is_some()
+            && (sku.removed || self.maps.get(sku.id).is_some_and(has_stock) && self.maps.adds_up(sku) && is_alone())
+    }
+}
+
+impl Map {
+    /// A planted bug.
+    fn forget_blocks(&mut self) {
+        let words = self.plan.words().iter().zip(&self.blocked);
+        let seats: Vec<Seat> = words.flat_map(|(word, blocked)| ones(*blocked).map(|bit| Seat(word.first + bit))).collect();
+        self.flip(&seats, self.route, Use::Blocked, Use::Free);
+    }
+}
