@@ -1,12 +1,15 @@
 //! A buyer's place in a line.
 
+mod written;
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use self::written::WrittenPlace;
 use crate::order::is_false;
-use crate::{Order, Party, TicketFate, whole};
+use crate::{Order, OrderInfo, Party, TicketFate, whole};
 
 /// Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -74,6 +77,7 @@ pub struct Place {
 
 /// A place: the fields of a [`Place`], and what the public record says of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(from = "WrittenPlace", into = "WrittenPlace")]
 #[non_exhaustive]
 pub struct LinePlace {
     /// The place.
@@ -100,6 +104,9 @@ pub struct LinePlace {
     /// Whether the buyer was erased. Then `buyer` is empty.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
+    /// The seats of its order. JSON has them in the order's one line, where a [`Place`] has no field for them.
+    #[serde(skip)]
+    pub seats: Vec<String>,
 }
 
 /// Body of `PATCH /v1/places/{place}`.
@@ -135,6 +142,14 @@ impl NewPlace {
     }
 }
 
+impl LinePlace {
+    /// Gives it its order, with the seats.
+    pub fn set_order(&mut self, order: OrderInfo) {
+        self.seats = order.lines.first().map(|line| line.seats.clone()).unwrap_or_default();
+        self.place.order = Some(order.into());
+    }
+}
+
 impl LowerPlace {
     /// To so many units.
     pub fn new(quantity: u32) -> Self {
@@ -144,7 +159,17 @@ impl LowerPlace {
 
 impl From<Place> for LinePlace {
     fn from(place: Place) -> Self {
-        Self { place, fate: None, by: None, order_id: None, choices: Vec::new(), is_final: false, goods: None, erased: false }
+        Self {
+            place,
+            fate: None,
+            by: None,
+            order_id: None,
+            choices: Vec::new(),
+            is_final: false,
+            goods: None,
+            erased: false,
+            seats: Vec::new(),
+        }
     }
 }
 

@@ -7,10 +7,11 @@
 //! is nothing at all to buy is always said by a node, because a buyer who reads it gives up.
 
 use axum::response::Response;
-use holdfast_api::ProblemType;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{Availability, AvailabilityInfo, AvailabilityQuery, Consistency, PresaleAvailability, SaleState, Time};
-use holdfast_inventory::{Inventory, Presale, Sku, SkuId, Stamp};
+use holdfast_api::{
+    Availability, AvailabilityInfo, Consistency, JourneyQuery, PresaleAvailability, ProblemKind, ProblemType, SaleState, Time,
+};
+use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 
@@ -20,60 +21,89 @@ use crate::gate::endpoints;
 use crate::limits::UNCACHED_BEFORE_OPENING;
 use crate::line::board;
 use crate::port::{Port, Unavailable};
-use crate::reply::{NO_STORE, Reply, json_answer, problem};
+use crate::reply::{NO_STORE, Reply, json_answer, problem, seat_problems};
 use crate::request::params::{PathParam, QueryOf};
-use crate::skus::{command, is_unlimited, kind, name_of, sale_above, sale_state};
+use crate::request::seats::Ends;
+use crate::skus::{command, is_unlimited, kind, name_of, sale_above, sale_state, seating};
 use crate::spec::response_headers::STAMP;
 use crate::spec::{Listener, Permission, json, query};
 
+/// The `Cache-Control` of an answer that has something to buy.
+pub(crate) const BRIEFLY: &str = "max-age=1";
+
 endpoints! {
-    /// Reads how many units of a SKU are left, and of all SKUs under it if it is a sale.
+    /// Reads how many units of a SKU are left, and of all SKUs under it if it is a sale. For a train it counts the seats of a journey.
     READ_AVAILABILITY = "readAvailability" GET AVAILABILITY => availability {
-        listener: Listener::Both, may: Permission::Anyone, query: query::<AvailabilityQuery>(), answer: json::<AvailabilityInfo>(),
+        listener: Listener::Both, may: Permission::Anyone, query: query::<JourneyQuery>(), answer: json::<AvailabilityInfo>(),
         sends: &[STAMP], problems: &[ProblemType::UnknownSku, ProblemType::NoLeader, ProblemType::Stale],
+        newer_problems: &[ProblemKind::UnknownStop, ProblemKind::NoPlan],
     }
 }
 
 /// Reads how many units of a SKU are left.
-pub(crate) async fn availability<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<AvailabilityQuery>) -> Response {
-    let outcome = async { run(&caller, name.text()?, query.get()?.consistency).await }.await;
+pub(crate) async fn availability<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<JourneyQuery>) -> Response {
+    let outcome = async { run(&caller, name.text()?, &query.get()?).await }.await;
     caller.respond(outcome)
 }
 
-async fn run<P: Port>(app: &App<P>, name: &str, consistency: Consistency) -> Result<Response, Reply> {
+async fn run<P: Port>(app: &App<P>, name: &str, query: &JourneyQuery) -> Result<Response, Reply> {
+    let ends = Ends { from: query.from.as_deref(), to: query.to.as_deref() };
+    let (now, is_local) = read_as_asked(app, name, query.consistency, |sku, proven| read(app, sku, ends, proven), has_sold_out).await?;
+    Ok(answer(&now, if is_local { cached_for(&now) } else { NO_STORE }))
+}
+
+/// The availability of a SKU for its whole route, from the node's own state.
+pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
+    read_locally(app, |proven| read(app, sku, Ends::default(), proven), has_sold_out).await
+}
+
+/// What `read` finds of the SKU called `name`, and whether that was read locally. Its second argument is a cluster time up to which the state
+/// is proven complete.
+pub(crate) async fn read_as_asked<P: Port, T>(
+    app: &App<P>,
+    name: &str,
+    consistency: Consistency,
+    read: impl Fn(SkuId, Option<Stamp>) -> Result<T, Reply>,
+    has_sold_out: fn(&T) -> bool,
+) -> Result<(T, bool), Reply> {
     if consistency == Consistency::Linearizable {
         let asked_at = app.port.time().earliest();
         app.port.linearize().await.map_err(problem::of_unavailable)?;
-        return Ok(answer(&read(app, command::named(app, name).await?, Some(asked_at))?, NO_STORE));
+        let sku = command::named(app, name).await?;
+        return Ok((read(sku, Some(asked_at))?, false));
     }
     let sku = command::named(app, name).await?;
-    let now = local(app, sku).await?;
-    Ok(answer(&now, cached_for(&now)))
+    Ok((read_locally(app, |proven| read(sku, proven), has_sold_out).await?, true))
 }
 
 /// Reads the node's own state. It may be slightly behind, except when it shows that nothing is left.
-pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
+async fn read_locally<P: Port, T>(
+    app: &App<P>,
+    read: impl Fn(Option<Stamp>) -> Result<T, Reply>,
+    has_sold_out: fn(&T) -> bool,
+) -> Result<T, Reply> {
     app.port.await_notice().await;
     // Checked before the state is read: a proof that arrives in between does not cover what was read.
     let is_fresh = app.port.is_fresh();
-    let now = read(app, sku, app.port.fresh_as_of())?;
+    let now = read(app.port.fresh_as_of())?;
     if !has_sold_out(&now) || is_fresh {
         return Ok(now);
     }
     if !app.port.ask_freshness().await {
         return Err(problem::of_unavailable(Unavailable::Stale));
     }
-    read(app, sku, app.port.fresh_as_of())
+    read(app.port.fresh_as_of())
 }
 
 /// `proven` is a cluster time up to which the state is proven complete. The stamp of its last entry is another one.
-fn read<P: Port>(app: &App<P>, sku: SkuId, proven: Option<Stamp>) -> Result<AvailabilityInfo, Reply> {
+fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, proven: Option<Stamp>) -> Result<AvailabilityInfo, Reply> {
     let now = app.port.time().now;
     let inventory = app.port.inventory();
     // The number may be that of a removed SKU whose name another one has by now.
     let of_that_name = || inventory.sku(inventory.sku_id(inventory.sku_or_removed(sku)?.name.as_str())?);
     let sku = inventory.sku(sku).or_else(of_that_name).ok_or_else(|| command::removed(&inventory, sku))?;
-    let mut shown = offered(&inventory, sku, now);
+    let journey = asked_journey(&inventory, sku, ends)?;
+    let mut shown = offered(&inventory, sku, journey, now);
     shown.as_of_ms = proven.unwrap_or_default().max(inventory.clock()).0;
     let path: Vec<&Sku> = sales_above(&inventory, sku).collect();
     let top = path.last().copied().unwrap_or(sku);
@@ -85,18 +115,27 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, proven: Option<Stamp>) -> Result<Avai
     shown.presales = top.settings.options.presales().iter().map(|one| presale(one, top, others_open, &shown, now)).collect();
     if sku.is_sale() {
         let under = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id));
-        shown.skus = under.map(|sku| offered(&inventory, sku, now).into()).collect();
+        shown.skus = under.map(|sku| offered(&inventory, sku, journey, now).into()).collect();
     }
     Ok(shown)
+}
+
+/// The journey of the query, if that names a stop. All SKUs under this one then share its route.
+fn asked_journey(inventory: &Inventory, sku: &Sku, ends: Ends<'_>) -> Result<Option<Journey>, Reply> {
+    let (Some(field), name) = (ends.first_field(), sku.name.as_str()) else { return Ok(None) };
+    let seating = inventory.seating(sku.id).ok_or_else(|| seat_problems::no_plan(name, &format!("query/{field}")))?;
+    ends.journey("query", name, &seating).map(Some)
 }
 
 fn sales_above<'a>(inventory: &'a Inventory, sku: &Sku) -> impl Iterator<Item = &'a Sku> {
     inventory.path(sku.id).into_iter().skip(1).filter_map(|id| inventory.sku(id))
 }
 
-/// What a buyer can get of a SKU.
-fn offered(inventory: &Inventory, sku: &Sku, now: Stamp) -> AvailabilityInfo {
-    let offer = inventory.offer(sku.id).unwrap_or_else(|| sku.view(None));
+/// What a buyer can get of a SKU; of a train, for this journey or else for its whole route.
+fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stamp) -> AvailabilityInfo {
+    let seats = inventory.seating(sku.id).map(|seating| (journey.unwrap_or_else(|| seating.route()), seating));
+    let offer = seats.as_ref().and_then(|(journey, _)| inventory.journey_offer(sku.id, *journey));
+    let offer = offer.or_else(|| inventory.offer(sku.id)).unwrap_or_else(|| sku.view(None));
     let available = offer.available();
     let mut shown = AvailabilityInfo::from(Availability {
         sku: sku.name.as_str().to_owned(),
@@ -115,6 +154,10 @@ fn offered(inventory: &Inventory, sku: &Sku, now: Stamp) -> AvailabilityInfo {
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&offer, inventory));
     (shown.closes_at, shown.stopped) = (offer.closes_at.map(|stamp| Time(stamp.0)), offer.stopped);
+    if let Some((journey, seats)) = seats {
+        (shown.seating, shown.unlimited) = (Some(seating::to_api(&seats, inventory)), false);
+        (shown.from, shown.to) = seats.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
+    }
     shown
 }
 
@@ -147,7 +190,7 @@ pub(crate) fn cached_for(now: &AvailabilityInfo) -> &'static str {
     let is_soon = |state, opens_at: Time| state == SaleState::NotOpen && Stamp(opens_at.0) <= Stamp(now.as_of_ms) + UNCACHED_BEFORE_OPENING;
     let opens_soon =
         now.opens_at.is_some_and(|at| is_soon(now.state, at)) || now.presales.iter().any(|one| is_soon(one.state, one.opens_at));
-    if sells(now.state, now.sold_out) && has_goods && !opens_soon { "max-age=1" } else { NO_STORE }
+    if sells(now.state, now.sold_out) && has_goods && !opens_soon { BRIEFLY } else { NO_STORE }
 }
 
 fn answer(body: &AvailabilityInfo, cached_for: &'static str) -> Response {

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use holdfast_api::{self as api, CreateLine, NewOrder, ProblemType, parse_key, parse_metadata};
+use holdfast_api::{self as api, NewLine, NewOrder, ProblemType, parse_key, parse_metadata};
 use holdfast_inventory::SkuId;
 use serde::de::{DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::fast::plain_head::{self, Read};
 use crate::fast::{AVAILABILITY_UNDER, REQUEST_LINE, STEP_UNDER};
-use crate::limits::MAX_POINTED_BYTES;
+use crate::limits::{MAX_BODY_ENTRIES, MAX_POINTED_BYTES};
 pub use crate::orders::fuzz::{metadata, order_batch};
 use crate::request::order_body::{self, OrderBounds, Unchecked};
 use crate::request::{json, params};
@@ -33,7 +33,7 @@ pub fn order_body(body: &[u8]) {
             assert!(lines.len() == 1 && (1..=holdfast_api::limits::MAX_QUANTITY).contains(&lines[0].units));
         }
     }
-    if crate::request::shape::excess(body).is_some() {
+    if crate::request::shape::excess(body, MAX_BODY_ENTRIES).is_some() {
         return assert!(read.is_none());
     }
     // A JSON value keeps the last of two fields with the same name, while an order refuses them: they cannot be compared.
@@ -60,10 +60,19 @@ fn plain_order(value: &Value) -> Option<NewOrder<'_>> {
     Some(plain)
 }
 
-fn plain_line(value: &Value) -> Option<CreateLine<'_>> {
-    let line = value.as_object().filter(|line| line.len() == 2)?;
-    let quantity = u32::try_from(whole(line.get("quantity")?)?).ok()?;
-    Some(CreateLine { sku: Cow::Borrowed(line.get("sku")?.as_str()?), quantity })
+fn plain_line(value: &Value) -> Option<NewLine<'_>> {
+    let known = ["sku", "quantity", "seats", "apart", "from", "to"];
+    let line = value.as_object().filter(|line| line.keys().all(|name| known.contains(&&**name)))?;
+    let stop =
+        |name: &str| line.get(name).filter(|stop| !stop.is_null()).map_or(Some(None), |stop| Some(Some(Cow::Borrowed(stop.as_str()?))));
+    let mut plain = NewLine::new(line.get("sku")?.as_str()?, u32::try_from(whole(line.get("quantity")?)?).ok()?);
+    if let Some(seats) = line.get("seats") {
+        let seats = seats.as_array().filter(|seats| (1..=api::limits::MAX_PARTY_SEATS).contains(&seats.len()))?;
+        plain.seats = seats.iter().map(|seat| seat.as_str().map(Cow::Borrowed)).collect::<Option<_>>()?;
+    }
+    plain.apart = line.get("apart").map_or(Some(false), Value::as_bool)?;
+    (plain.from, plain.to) = (stop("from")?, stop("to")?);
+    Some(plain)
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "only numbers that stay the same are cast")]
@@ -147,7 +156,8 @@ pub fn request_body(body: &[u8]) {
     let checks = [
         check::<api::NewSku>,
         check::<api::SkuPatch>,
-        check::<api::AdjustStock>,
+        check::<api::NewAdjustment>,
+        check::<api::NewPlan>,
         check::<api::LineSettings>,
         check::<api::LowerPlace>,
         check::<api::DrawLine>,
@@ -164,8 +174,9 @@ pub fn request_body(body: &[u8]) {
         check(body);
     }
     let refusals = [
-        json::parse::<api::ReturnUnits<'_>>(body).err(),
+        json::parse::<api::ReleaseOrder<'_>>(body).err(),
         json::parse::<api::CancelOrder<'_>>(body).err(),
+        crate::seats::parse_plan(body).err(),
         json::parse::<api::NewPlace>(body).err(),
         json::parse::<api::TransferLeader>(body).err(),
     ];
@@ -181,7 +192,8 @@ pub fn query(bytes: &[u8]) {
     let Ok(query) = str::from_utf8(bytes) else { return };
     let checks = [
         check::<api::ActQuery>,
-        check::<api::AvailabilityQuery>,
+        check::<api::JourneyQuery>,
+        check::<api::MapQuery>,
         check::<api::BackupQuery>,
         check::<api::EventQuery>,
         check::<api::OrderQuery>,

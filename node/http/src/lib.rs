@@ -16,7 +16,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `cors`, `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
-//! | `orders`, `skus`, `availability`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
+//! | `orders`, `skus`, `availability`, `seats`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
 //! | `pages` | the console and the shop page |
 //! | `gate` | who may make which call |
 //! | `app` | what the handlers share |
@@ -45,6 +45,7 @@ pub mod port;
 mod reply;
 mod request;
 mod router;
+mod seats;
 mod skus;
 mod spec;
 mod starting;

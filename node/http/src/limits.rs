@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use holdfast_api::limits::{MAX_BATCH_ORDER_BYTES, MAX_BATCH_ORDERS};
+use holdfast_api::limits::{MAX_BATCH_ORDER_BYTES, MAX_BATCH_ORDERS, MAX_PLAN_SEATS};
 use holdfast_inventory::Millis;
 
 const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_ORDER_BYTES <= MAX_BATCH_BODY_BYTES);
 
 /// A node whose last freshness proof is older does not reach a quorum: it is not ready, and reports no leader.
 pub const READY_PROOF_AGE: Millis = Millis(2_000);
-/// Longest body of every call except the batch, in bytes, unless configured.
+/// Longest body of every call except a batch and a plan, in bytes, unless configured.
 pub const MAX_BODY_BYTES: usize = 64 << 10;
 /// Longest body of a batch of orders, in bytes, unless configured. The largest batch that the contract allows fits.
 pub const MAX_BATCH_BODY_BYTES: usize = 16 << 20;
@@ -19,6 +19,10 @@ pub const PARSE_INLINE_BYTES: usize = 64 << 10;
 pub const MAX_BODY_TEXT_BYTES: usize = 8 << 10;
 /// Most entries of all lists and objects in a body outside of metadata, or in one order of a batch.
 pub const MAX_BODY_ENTRIES: usize = 16_384;
+/// Most entries of all lists and objects in a plan: the name and two coordinates of each seat, also if each has a row of its own.
+pub const MAX_PLAN_ENTRIES: usize = 6 * MAX_PLAN_SEATS;
+/// Plans whose JSON a node keeps.
+pub const MAX_PLAN_BODIES: usize = 32;
 /// Most tags in `If-Match`. No more fit into a head of the default length.
 pub const MAX_ENTITY_TAGS: usize = 8_192;
 /// Most bytes of a field's name that a pointer repeats.

@@ -18,6 +18,8 @@ pub(crate) enum Planted {
     PresaleFromBody,
     /// A cancel at any age vouches for the index at which its read of the order log ended.
     IndexAfterRead,
+    /// The answer to a new order has the seats that the request asked for.
+    AnswerFromRequest,
 }
 
 holdfast_inventory::planted_switch!(pub(crate), thread, all(test, feature = "planted-bugs"));

@@ -11,7 +11,8 @@ use std::sync::RwLockReadGuard;
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{
-    Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, SessionId, Stamp, Standing, Who,
+    Applied, Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp,
+    Standing, Who,
 };
 use holdfast_raft::{Cleanliness, MemberError, RecordList};
 use holdfast_storage::{Missing, OrderLog};
@@ -24,10 +25,10 @@ use crate::throttle::Meter;
 /// The node as the handlers see it.
 pub trait Port: Send + Sync + 'static {
     /// Submits one request to the Desk and waits for its answer.
-    fn submit(&self, ask: Ask) -> impl Future<Output = Answer> + Send;
+    fn submit(&self, ask: Ask) -> impl Future<Output = Answered> + Send;
 
     /// Submits many requests under one lock. Returns one answer for each, in the order of `asks`.
-    fn submit_many(&self, asks: Vec<Ask>) -> impl Future<Output = Vec<Answer>> + Send;
+    fn submit_many(&self, asks: Vec<Ask>) -> impl Future<Output = Vec<Answered>> + Send;
 
     /// Sends an operator's command to the leader. When this returns, this node has applied it.
     fn operate(&self, command: Command<'static>) -> impl Future<Output = Result<(LogIndex, Stamp, CommandOutcome), Unavailable>> + Send;
@@ -129,6 +130,45 @@ pub trait Port: Send + Sync + 'static {
 
     /// Cancelled when the node drains: event streams end, and new ones are refused.
     fn stopping(&self) -> CancellationToken;
+}
+
+/// The Desk's answer, and what it lacks to show a new order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Answered {
+    /// The answer.
+    pub answer: Answer,
+    /// The seats of the order that it accepts.
+    pub given: Given,
+}
+
+/// The seats that an entry gave to a new order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Given {
+    /// The order has none, or the answer accepts no order.
+    NoSeats,
+    /// These.
+    Seats(Seats),
+    /// The node has not seen the entry's events, because it got a snapshot instead.
+    Unread,
+}
+
+impl Answered {
+    /// The answer with the seats from `entries`, which are those that the Desk is settling, in order.
+    pub fn new(answer: Answer, entries: &[Applied]) -> Self {
+        let Answer::Accepted { order, .. } = answer else { return Self { answer, given: Given::NoSeats } };
+        let given = match entries.binary_search_by_key(&order.index, |applied| applied.index) {
+            Ok(entry) => entries[entry].seats_of(order).cloned().map_or(Given::NoSeats, Given::Seats),
+            Err(_) => Given::Unread,
+        };
+        Self { answer, given }
+    }
+}
+
+impl From<Answer> for Answered {
+    /// An answer that comes from no entry.
+    fn from(answer: Answer) -> Self {
+        Self::new(answer, &[])
+    }
 }
 
 /// Tells whether a node can serve now; otherwise the reason.

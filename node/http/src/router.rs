@@ -17,7 +17,7 @@ use crate::gate::{Caller, Gate, endpoints};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, json_bytes};
 use crate::spec::{Answer, Call, Guard, Listener, Permission, json, openapi, table};
-use crate::{access, availability, cluster, feed, holdings, line, orders, pages, skus};
+use crate::{access, availability, cluster, feed, holdings, line, orders, pages, seats, skus};
 
 /// Defines [`TOPICS`] and `all_routes` from one list, so that no endpoint is served without being described.
 macro_rules! topics {
@@ -34,6 +34,7 @@ macro_rules! topics {
 topics! {
     "SKUs": skus,
     "Availability": availability,
+    "Seats": seats,
     "Orders": orders,
     "Lines": line,
     "What a buyer has": holdings,

@@ -6,6 +6,7 @@
 mod feeds;
 mod lacks;
 pub(crate) mod level;
+mod plan_bodies;
 pub(crate) mod sku_names;
 pub(crate) mod subscriptions;
 
@@ -16,11 +17,13 @@ use std::sync::{Arc, OnceLock};
 use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::ProblemType;
+use holdfast_api::limits::MAX_PLAN_BYTES;
 use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
 use tokio::sync::{Mutex, Semaphore};
 
 use self::feeds::Feeds;
 use self::level::FailedRaise;
+use self::plan_bodies::PlanBodies;
 use self::sku_names::SkuNames;
 use crate::limits::{MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS};
 use crate::metrics::Metrics;
@@ -39,7 +42,7 @@ pub(crate) use lacks::{Lacks, gap_to_api};
 /// Configured bounds of the HTTP handlers.
 #[derive(Clone, Copy, Debug)]
 pub struct HttpLimits {
-    /// Longest body of every call except the batch, in bytes.
+    /// Longest body of every call except a batch and a plan, in bytes.
     pub max_body_bytes: usize,
     /// Longest body of a batch, in bytes.
     pub max_batch_body_bytes: usize,
@@ -60,12 +63,20 @@ impl Default for HttpLimits {
     }
 }
 
+impl HttpLimits {
+    /// Longest body with a plan, in bytes. The listener reads none that is longer than a batch.
+    pub(crate) fn max_plan_bytes(&self) -> usize {
+        MAX_PLAN_BYTES.min(self.max_batch_body_bytes)
+    }
+}
+
 /// The node as the handlers see it. They get it from their `Caller`.
 pub(crate) struct App<P> {
     pub(crate) port: P,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) limits: HttpLimits,
     pub(crate) names: SkuNames,
+    pub(crate) plan_bodies: PlanBodies,
     pub(crate) feeds: Feeds,
     /// A permit for each backup that is being sent.
     pub(crate) backups: Arc<Semaphore>,
@@ -135,6 +146,7 @@ impl<P: Port> App<P> {
             metrics,
             limits,
             names: SkuNames::default(),
+            plan_bodies: PlanBodies::default(),
             feeds: Feeds::new(&limits),
             backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),

@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-use holdfast_inventory::{Inventory, Line, SkuId};
+use holdfast_inventory::{Inventory, Line, Seated, Seating, SkuId};
 
 use crate::limits::MAX_KNOWN_NAMES;
 use crate::request::text::normal;
@@ -32,6 +32,8 @@ struct Entry {
     name: Arc<str>,
     /// Whether `by_name` has it too.
     is_sold: bool,
+    /// Only of a SKU that has a plan itself, because that never changes. Goods can move from one sale to another.
+    seating: Option<Seating>,
 }
 
 impl SkuNames {
@@ -49,35 +51,60 @@ impl SkuNames {
         self.id(name, &inventory).or_else(|| inventory().retired_sku_id(&normal(name).ok()?))
     }
 
-    /// Locks the cache after adding the SKUs of `lines` to it.
-    pub(crate) fn covering<'a>(&self, lines: &[Line], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
-        self.with(lines, false, inventory)
+    /// The plan and the stops of a SKU or of the sale above it, from the cache or from `inventory`.
+    pub(crate) fn seating<'a>(&self, sku: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Option<Seating> {
+        let cached = self.read().seating(sku).cloned();
+        cached.or_else(|| inventory().seating(sku))
+    }
+
+    /// Locks the cache after adding the SKUs of `lines` and the maps of `seats` to it.
+    pub(crate) fn covering<'a>(
+        &self,
+        lines: &[Line],
+        seats: &[Seated],
+        inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
+    ) -> Names<'_> {
+        self.with(lines, seats, false, inventory)
     }
 
     /// The name of one SKU, from the cache or from `inventory`.
     pub(crate) fn of<'a>(&self, sku: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> String {
-        self.covering(&[Line { sku, units: 1 }], inventory).name(sku).to_owned()
+        self.covering(&[Line { sku, units: 1 }], &[], inventory).name(sku).to_owned()
     }
 
-    /// Like [`covering`](Self::covering), for the lines of an order that this node has just accepted.
-    pub(crate) fn sold<'a>(&self, lines: &[Line], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
-        self.with(lines, true, inventory)
+    /// Like [`covering`](Self::covering), for an order that this node has just accepted.
+    pub(crate) fn sold<'a>(
+        &self,
+        lines: &[Line],
+        seats: &[Seated],
+        inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
+    ) -> Names<'_> {
+        self.with(lines, seats, true, inventory)
     }
 
-    fn with<'a>(&self, lines: &[Line], is_sold: bool, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Names<'_> {
+    fn with<'a>(
+        &self,
+        lines: &[Line],
+        seats: &[Seated],
+        is_sold: bool,
+        inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
+    ) -> Names<'_> {
+        // The lines come last, so that their entries replace those of maps with the same number.
+        let wanted = || seats.iter().map(|seated| (seated.map, false)).chain(lines.iter().map(|line| (line.sku, is_sold)));
         let names = self.read();
-        if lines.iter().all(|line| names.0.by_id.get(&line.sku).is_some_and(|entry| entry.is_sold || !is_sold)) {
+        if wanted().all(|(sku, is_sold)| names.0.by_id.get(&sku).is_some_and(|entry| entry.is_sold || !is_sold)) {
             return names;
         }
         drop(names);
         let found: Vec<(SkuId, Entry)> = {
             let inventory = inventory();
             // History also names removed SKUs.
-            let entry = |line: &Line| {
-                let name = inventory.sku_or_removed(line.sku)?.name.as_str().into();
-                Some((line.sku, Entry { name, is_sold: is_sold && inventory.sku(line.sku).is_some() }))
+            let entry = |(sku, is_sold): (SkuId, bool)| {
+                let name = inventory.sku_or_removed(sku)?.name.as_str().into();
+                let seating = inventory.seating(sku).filter(|seating| seating.map == sku);
+                Some((sku, Entry { name, is_sold: is_sold && inventory.sku(sku).is_some(), seating }))
             };
-            lines.iter().filter_map(entry).collect()
+            wanted().filter_map(entry).collect()
         };
         self.remember(found);
         self.read()
@@ -119,5 +146,10 @@ impl Names<'_> {
     /// A SKU's name. An unknown number, which would be a defect elsewhere, has the name `?`.
     pub(crate) fn name(&self, id: SkuId) -> &str {
         self.0.by_id.get(&id).map_or("?", |entry| &entry.name)
+    }
+
+    /// The plan and the stops of a SKU that has them itself.
+    pub(crate) fn seating(&self, map: SkuId) -> Option<&Seating> {
+        self.0.by_id.get(&map)?.seating.as_ref()
     }
 }

@@ -61,6 +61,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         unscrubbed: vec![("log", age(view.cleanliness.log.due_since)), ("orders", age(view.cleanliness.orders.due_since))],
         last_backup_ms,
         places: records.places,
+        plans: records.plans,
+        maps: records.maps,
         time_error: caller.port.time().error,
         clock_offsets_ms: clocks.members_ahead_ms(),
         time_offset_ms: clocks.cluster_time_ahead_ms().unwrap_or(0),
@@ -99,6 +101,7 @@ fn members(view: &ClusterView, gone: Vec<NodeId>) -> Vec<MemberVote> {
 }
 
 fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
+    let route = inventory.seating(sku.id).filter(|seating| seating.map == sku.id).map(|seating| seating.route());
     SkuNumbers {
         sku: sku.name.as_str().into(),
         is_sale: sku.is_sale(),
@@ -111,6 +114,8 @@ fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
         confirmed: sku.confirmed,
         waiting: board::waiting(inventory, sku),
         awaits_number: board::awaits_number(inventory, sku),
+        free_seats: route.and_then(|route| inventory.journey_offer(sku.id, route)).map(|offer| offer.available()),
+        blocked_seats: inventory.blocked_seats(sku.id),
     }
 }
 

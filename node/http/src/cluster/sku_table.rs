@@ -17,7 +17,7 @@ use crate::port::Port;
 use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::QueryOf;
-use crate::skus::{is_unlimited, known_sku, sale_state};
+use crate::skus::{is_unlimited, known_sku, sale_state, seating};
 
 /// Which SKUs may be rows.
 #[derive(Clone, Copy)]
@@ -161,6 +161,7 @@ impl<'a> Seen<'a> {
         let mut row = SkuRow::new(survey::to_api(sku, inventory, now), self.left());
         (row.is_sale, row.goods, row.closes_at) = (offer.is_sale, self.goods(), offer.closes_at.map(|at| Time(at.0)));
         row.sale = sku.settings.options.sale().and_then(|sale| Some(inventory.sku(sale)?.name.as_str().to_owned()));
+        row.seating = seating::own(sku, inventory);
         row.presale = self.presale(now).map(str::to_owned);
         let board = inventory.board(sku.id).filter(|board| !board.ended);
         row.line = board.map(|board| if board.terms.order.draw_at().is_some() { LineOrder::Draw } else { LineOrder::Arrival });

@@ -235,7 +235,7 @@ async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline
 
 fn write_accepted<P: Port>(app: &App<P>, accepted: &Accepted, id: &str, last: bool, out: &mut Vec<u8>) {
     let view = accepted.view(app, id);
-    let names = app.names.sold(view.lines, || app.port.inventory());
+    let names = app.names.sold(view.lines, view.seats, || app.port.inventory());
     write_order(&view, &names, view.created, last, out, |out| {
         out.extend_from_slice(b"HTTP/1.1 201 Created\r\nlocation: /v1/orders/");
         out.extend_from_slice(id.as_bytes());
@@ -246,8 +246,8 @@ fn write_accepted<P: Port>(app: &App<P>, accepted: &Accepted, id: &str, last: bo
 }
 
 fn write_stepped<P: Port>(app: &App<P>, stepped: &Stepped, id: &str, last: bool, out: &mut Vec<u8>) {
-    let view = reply::view(id, &stepped.order, stepped.status, stepped.index);
-    let names = app.names.covering(view.lines, || app.port.inventory());
+    let view = reply::view(id, &stepped.order, &stepped.seats, stepped.status, stepped.index);
+    let names = view.names(app);
     write_order(&view, &names, stepped.stamp, last, out, |out| out.extend_from_slice(b"HTTP/1.1 200 OK"));
 }
 

@@ -11,6 +11,7 @@ use holdfast_storage::{Annotations, Place};
 use super::history::after;
 use crate::app::{App, Lacks};
 use crate::orders;
+use crate::orders::order_json::lines_to_api;
 use crate::port::Port;
 use crate::reply::status_word;
 use crate::skus::state_word;
@@ -97,6 +98,7 @@ pub(super) fn reported<P: Port>(
         | EventKind::BuyerForgotten { .. }
         | EventKind::Noted { .. }
         | EventKind::Annotated { .. }
+        | EventKind::Blocked { .. }
         | EventKind::Acted(_) => {
             return Ok(Reported::Nothing);
         }
@@ -105,7 +107,8 @@ pub(super) fn reported<P: Port>(
         EventKind::Reduced { order, returned, status, content, .. } => return of_order(order, content, status, How::Reduced(returned)),
         EventKind::Amended { order, status, .. } => return of_order(order, None, status, How::Amended),
         EventKind::Adjusted { sku, delta, stock, reason, reference } => {
-            FeedChange::stock_adjusted(name(app, sku), delta, stock, reason.into(), reference.map(Into::into))
+            let change = FeedChange::stock_adjusted(name(app, sku), delta, stock, reason.into(), reference.map(Into::into));
+            with_blocked(app, change, sku, (place, next))?
         }
         EventKind::SoldOut { sku } => FeedChange::sold_out(name(app, sku)),
         EventKind::BackInStock { sku } => FeedChange::back_in_stock(name(app, sku), None),
@@ -117,6 +120,21 @@ pub(super) fn reported<P: Port>(
         }
     };
     Ok(Reported::Event(What::Stock(Box::new(change))))
+}
+
+/// An adjustment with the seats that it blocked or unblocked. The next event of its entry has them.
+fn with_blocked<P: Port>(
+    app: &App<P>,
+    change: FeedChange,
+    sku: SkuId,
+    (place, next): (Place, Option<&EventKind>),
+) -> io::Result<FeedChange> {
+    let Some(seating) = app.names.seating(sku, || app.port.inventory()).filter(|seating| seating.map == sku) else { return Ok(change) };
+    let read = if next.is_none() { app.port.orders().events(after(place), 1)? } else { Vec::new() };
+    Ok(match next.or(read.first().map(|(_, _, event)| &event.kind)) {
+        Some(EventKind::Blocked { seats, blocked, .. }) => change.with_seats(seating.names(seats), *blocked),
+        _ => change,
+    })
 }
 
 /// An order after the event at `place`. `known`: what the event has of it, which it has as long as the order is held. None if a missing page
@@ -153,7 +171,7 @@ fn stored<P: Port>(app: &App<P>, order: OrderRef, place: Place, lacks: &Lacks) -
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), place)) {
         let inventory = app.port.inventory();
         let is_whole = |Content { order, options }: &Content| {
-            inventory.is_current(order) == Some(true) && !orders::awaits_payment(&inventory, order.at, options, lacks)
+            inventory.is_current(order, options.seats()) == Some(true) && !orders::awaits_payment(&inventory, order.at, options, lacks)
         };
         return Ok(stored.filter(is_whole));
     }
@@ -193,10 +211,12 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, what: &What) -> Option<FeedCha
         What::Gap(..) => return None,
     };
     let order = orders::to_api(app, &content.order, &content.options, status, index).ok()?;
-    let line = |line: &core::Line| holdfast_api::Line { sku: name(app, line.sku), quantity: line.units };
     Some(match how {
         How::Status => FeedChange::of_status(order),
-        How::Reduced(returned) => FeedChange::order_reduced(order, returned.iter().map(line).collect()),
+        How::Reduced(returned) => {
+            let seats = content.options.seats_back();
+            FeedChange::order_reduced(order, lines_to_api(returned, seats, &app.names.covering(returned, seats, || app.port.inventory())))
+        }
         How::Amended => FeedChange::order_amended(order),
     })
 }

@@ -101,7 +101,7 @@ impl Stream {
 
 /// The type of an event, and the caps of its order and those that were returned.
 fn caps(event: &Event) -> (&'static str, u32, u32) {
-    let units = |lines: &[holdfast_api::Line]| lines.iter().map(|line| line.quantity).sum();
+    let units = |lines: &[holdfast_api::LineInfo]| lines.iter().map(|line| line.quantity).sum();
     let (order, returned) = match &event.change {
         Change::OrderReduced { order, returned } => (order, units(returned)),
         Change::OrderHeld { order }

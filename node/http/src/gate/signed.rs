@@ -52,8 +52,12 @@ impl<P: Port> Gate<P> {
             Ok(signer) => signer,
             Err(bad) => return refuse(Request::from_parts(head, body), bad),
         };
-        let is_batch = head.uri.path() == paths::ORDERS_BATCH && Permission::Sell.allows(&identity);
-        let bytes = read_as_sent(body, if is_batch { self.limits().max_batch_body_bytes } else { self.limits().max_body_bytes }).await?;
+        let most = match head.uri.path() {
+            paths::ORDERS_BATCH if Permission::Sell.allows(&identity) => self.limits().max_batch_body_bytes,
+            paths::PLANS if Permission::Manage.allows(&identity) => self.limits().max_plan_bytes(),
+            _ => self.limits().max_body_bytes,
+        };
+        let bytes = read_as_sent(body, most).await?;
         let is_small = bytes.len() <= PARSE_INLINE_BYTES;
         let check = move || (check_digest(&head.headers, &bytes), Request::from_parts(head, Body::from(bytes)));
         let (checked, mut request) =

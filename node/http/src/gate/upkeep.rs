@@ -1,4 +1,4 @@
-//! Runs the commands that change settings and erase buyers. The audit log records them in every mode, because they cannot be seen elsewhere.
+//! Runs the commands that change settings, add plans and erase buyers. The audit log records them in every mode, because no event shows them.
 
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{Command, CommandOutcome, MAX_ERASED_ORDERS, OperatorCommand, UpkeepDone, UpkeepRefusal, Who};
@@ -21,7 +21,7 @@ impl<P: Port> Caller<P> {
         match self.port.operate(command).await.map_err(of_unavailable)? {
             (index, stamp, CommandOutcome::Upkeep(done)) => done.map_err(|refusal| self.upkeep_refused(refusal).at(index, stamp)),
             (_, _, other) => {
-                tracing::error!(outcome = ?other, "the outcome does not fit a change of settings or an erasure");
+                tracing::error!(outcome = ?other, "the outcome does not fit a command of upkeep");
                 Err(Reply::internal())
             }
         }
@@ -47,7 +47,8 @@ impl<P: Port> Caller<P> {
             UpkeepRefusal::TooManyErased => {
                 Reply::new(ProblemType::Capacity, format!("A cluster can erase {MAX_ERASED_ORDERS} orders, and these would exceed that."))
             }
-            UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds => {
+            UpkeepRefusal::PlansFull => Reply::new(ProblemType::Capacity, "The cluster has no room for another plan. Use one that it has."),
+            UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds | UpkeepRefusal::BadPlan => {
                 tracing::error!(%refusal, "the state refused a command that this node had checked");
                 Reply::internal()
             }

@@ -76,7 +76,7 @@ async fn submit<P: Port>(
     request: Request<'static>,
 ) -> Result<Response, Reply> {
     caller.reach(request.level()).await?;
-    match caller.port.submit(Ask::new(caller.signed(request), &caller.seal()?.hashes)).await {
+    match caller.port.submit(Ask::new(caller.signed(request), &caller.seal()?.hashes)).await.answer {
         Answer::Placed { place, .. } => Seen::read(caller, place)?.answer(caller, StatusCode::OK).await,
         answer => Err(deadline.explain(refused(caller, &answer, &place.buyer))),
     }

@@ -49,7 +49,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
             return Ok((Seen::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));
         }
     };
-    let answer = caller.port.submit(Ask::new(join, &caller.seal()?.hashes)).await;
+    let answer = caller.port.submit(Ask::new(join, &caller.seal()?.hashes)).await.answer;
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let placed = match answer {
         Answer::Placed { place, changed, .. } => Some((place, changed)),

@@ -147,7 +147,9 @@ impl Seen {
         let mut body = self.to_api(caller)?;
         if let Some(at) = self.place.order {
             let found = Box::pin(orders::find_order(caller, at)).await?;
-            body.place.order = Some(orders::to_api(caller, &found.order, &core::OrderOptions::NONE, found.status, found.index)?.into());
+            let mut options = core::OrderOptions::NONE;
+            options.set_seats(&found.seats);
+            body.set_order(orders::to_api(caller, &found.order, &options, found.status, found.index)?);
         }
         Ok(body)
     }

@@ -115,6 +115,14 @@ metrics! {
         "1 from a line's `draw_at` until an operator enters its number, else 0. Nobody is served meanwhile.";
     PLACES = "holdfast_places", Gauge, "",
         "Places of all lines in memory, waiting or not. Ending a line frees them.";
+    FREE_SEATS = "holdfast_free_seats", Gauge, "sku",
+        "Seats of a SKU with a plan that can be sold for its whole route.";
+    BLOCKED_SEATS = "holdfast_blocked_seats", Gauge, "sku",
+        "Blocked seats of a SKU with a plan.";
+    PLANS = "holdfast_plans", Gauge, "",
+        "Seating plans in memory.";
+    SEAT_MAPS = "holdfast_seat_maps", Gauge, "",
+        "Maps of seats in memory. Retiring a SKU frees its map.";
     STRANDED = "holdfast_stranded_units", Gauge, "",
         "Units in slices of unreachable nodes. Nobody can sell them until the leader reclaims them. Measured on the leader; 0 elsewhere.";
     EXPIRY_LAG = "holdfast_expiry_lag_seconds", Gauge, "",

@@ -43,6 +43,10 @@ pub struct Scrape {
     pub last_backup_ms: u64,
     /// See [`c::PLACES`].
     pub places: u64,
+    /// See [`c::PLANS`].
+    pub plans: u64,
+    /// See [`c::SEAT_MAPS`].
+    pub maps: u64,
     /// See [`c::TIME_ERROR`].
     pub time_error: Millis,
     /// See [`c::CLOCK_OFFSET`].
@@ -117,6 +121,10 @@ pub struct SkuNumbers {
     pub waiting: Option<u32>,
     /// See [`c::LINE_AWAITS_NUMBER`].
     pub awaits_number: bool,
+    /// See [`c::FREE_SEATS`]; `None` without a plan.
+    pub free_seats: Option<u64>,
+    /// See [`c::BLOCKED_SEATS`].
+    pub blocked_seats: u32,
 }
 
 impl Scrape {
@@ -127,6 +135,8 @@ impl Scrape {
         single(page, &c::READY, flag(self.ready));
         self.render_skus(page);
         single(page, &c::PLACES, self.places);
+        single(page, &c::PLANS, self.plans);
+        single(page, &c::SEAT_MAPS, self.maps);
         single(page, &c::STRANDED, self.stranded);
         single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
         single(page, &c::REMEMBERED, self.remembered);
@@ -198,6 +208,8 @@ impl Scrape {
         per_sku(page, &c::SALE_CONFIRMED, &sales, |sale| Some(sale.confirmed));
         per_sku(page, &c::LINE_WAITING, &self.skus, |sku| sku.waiting.map(u64::from));
         per_sku(page, &c::LINE_AWAITS_NUMBER, &self.skus, |sku| sku.waiting.map(|_| sku.awaits_number.into()));
+        per_sku(page, &c::FREE_SEATS, &self.skus, |sku| sku.free_seats);
+        per_sku(page, &c::BLOCKED_SEATS, &self.skus, |sku| sku.free_seats.map(|_| sku.blocked_seats.into()));
     }
 }
 
@@ -266,6 +278,8 @@ mod tests {
             confirmed: 1,
             waiting: Some(7),
             awaits_number: false,
+            free_seats: Some(4),
+            blocked_seats: 2,
         };
         let odd = SkuNumbers { sku: r#"5" \ größer"#.into(), ..sku.clone() };
         let members = vec![MemberVote { node: NodeId(3), state: "gone", votes: false }];

@@ -5,19 +5,18 @@
 use axum::extract::Request;
 use axum::response::Response;
 use bytes::{BufMut, BytesMut};
-use holdfast_inventory::{Answer, Ask, Level, Line, Refusal, Stamp};
+use holdfast_inventory::{Answer, Ask, Level, Refusal, Seated, Seats, Stamp};
 use http::{HeaderValue, StatusCode};
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::batch_body::{self, Draft, Drafts};
 use super::find::{Found, find_whole};
 use super::order_json::OrderView;
 use super::postponed::Postponed;
-use super::{create, reply};
+use super::{create, given, reply};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
-use crate::port::Port;
+use crate::port::{Answered, Port};
 use crate::reply::{Reply, json_bytes};
 use crate::request::body;
 use crate::request::deadline::Deadline;
@@ -39,8 +38,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let (asks, drafts) = split(drafts);
     let (answers, charged) = submit(caller, asks, admitted).await;
     let allowance = Allowance::tightest(charged.into_iter().chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
-    let replays = replayed(caller, &drafts, &answers).await;
-    let mut response = render(caller, drafts, postponed, &answers, replays, deadline);
+    let settled = settle(caller, &drafts, answers).await;
+    let mut response = render(caller, drafts, postponed, settled, deadline);
     if let Some(allowance) = allowance {
         allowance.set_headers(response.headers_mut());
     }
@@ -61,16 +60,16 @@ fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: 
 }
 
 /// The answers to the admitted orders, and what the limits leave after each that was charged.
-async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitted<'_>>) -> (Vec<Answer>, Vec<Allowance>) {
+async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
     let mut ways = admitted.iter();
     asks.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
     let (mut of_desk, mut charged) = (app.port.submit_many(asks).await.into_iter(), Vec::new());
     let answers = admitted.into_iter().map(|way| match way {
-        Admitted::Answered(answer) => *answer,
+        Admitted::Answered(answer) => (*answer).into(),
         Admitted::ToDesk(pass) => {
-            let answer = of_desk.next().unwrap_or(Answer::OutcomeUnknown);
-            charged.extend(pass.and_then(|pass| pass.settle(&answer)));
-            answer
+            let answered = of_desk.next().unwrap_or_else(|| Answer::OutcomeUnknown.into());
+            charged.extend(pass.and_then(|pass| pass.settle(&answered.answer)));
+            answered
         }
     });
     (answers.collect(), charged)
@@ -91,36 +90,45 @@ fn split(drafts: Drafts) -> (Vec<Ask>, Vec<Result<Draft, Reply>>) {
     (asks, kept)
 }
 
-/// The orders that earlier requests with the same keys made, by position in `answers`.
-async fn replayed<P: Port>(
-    caller: &Caller<P>,
-    drafts: &[Result<Draft, Reply>],
-    answers: &[Answer],
-) -> HashMap<usize, Result<Found, Reply>> {
-    let mut replays = HashMap::new();
-    for (place, (draft, answer)) in drafts.iter().flatten().zip(answers).enumerate() {
-        let found = match answer {
-            Answer::Replayed { order } => find_whole(caller, *order).await.map(Some),
-            Answer::Refused { refusal: Refusal::KeyReused, .. } => draft.purchase.find(caller, draft.buyer(), &draft.lines).await,
-            _ => continue,
+/// What became of an order that was submitted.
+enum Settled {
+    /// The Desk's answer, and the seats of the order that it accepts.
+    Answer(Answer, Option<Seats>),
+    /// The order that an earlier request with the same key made.
+    Replayed(Box<Found>),
+    /// The order could not be read.
+    Failed(Reply),
+}
+
+/// Reads what the answers lack to show their orders.
+async fn settle<P: Port>(caller: &Caller<P>, drafts: &[Result<Draft, Reply>], answers: Vec<Answered>) -> Vec<Settled> {
+    let mut settled = Vec::with_capacity(answers.len());
+    for (draft, Answered { answer, given }) in drafts.iter().flatten().zip(answers) {
+        let replayed = |found: Option<Found>| found.map_or(Settled::Answer(answer, None), |found| Settled::Replayed(Box::new(found)));
+        let one = match answer {
+            Answer::Accepted { order, .. } => {
+                given::seats(caller, order, given, &draft.purchase.terms.options).await.map(|seats| Settled::Answer(answer, seats))
+            }
+            Answer::Replayed { order } => find_whole(caller, order).await.map(Some).map(replayed),
+            Answer::Refused { refusal: Refusal::KeyReused, .. } => {
+                draft.purchase.find(caller, draft.buyer(), &draft.lines).await.map(replayed)
+            }
+            _ => Ok(Settled::Answer(answer, None)),
         };
-        if let Some(found) = found.transpose() {
-            replays.insert(place, found);
-        }
+        settled.push(one.unwrap_or_else(Settled::Failed));
     }
-    replays
+    settled
 }
 
 fn render<P: Port>(
     app: &Arc<App<P>>,
     drafts: Vec<Result<Draft, Reply>>,
     postponed: Postponed,
-    answers: &[Answer],
-    mut replays: HashMap<usize, Result<Found, Reply>>,
+    settled: Vec<Settled>,
     deadline: Deadline,
 ) -> Response {
     let mut page = Page::new(drafts.len(), deadline);
-    let (mut drafts, mut outlines, mut answers) = (drafts.into_iter(), postponed.outlines().peekable(), answers.iter().enumerate());
+    let (mut drafts, mut outlines, mut settled) = (drafts.into_iter(), postponed.outlines().peekable(), settled.into_iter());
     for number in 0.. {
         if let Some((_, outline)) = outlines.next_if(|(place, _)| *place == number) {
             page.hole(app, &outline);
@@ -129,11 +137,10 @@ fn render<P: Port>(
         match drafts.next() {
             None => break,
             Some(Err(reply)) => page.problem(app, reply),
-            Some(Ok(draft)) => match answers.next() {
-                Some((place, answer)) => match replays.remove(&place) {
-                    Some(found) => page.replay(app, found),
-                    None => page.answer(app, number, &draft, answer),
-                },
+            Some(Ok(draft)) => match settled.next() {
+                Some(Settled::Answer(answer, seats)) => page.answer(app, number, &draft, &answer, seats.as_deref().unwrap_or_default()),
+                Some(Settled::Replayed(found)) => page.replay(app, &found),
+                Some(Settled::Failed(reply)) => page.problem(app, reply),
                 None => page.problem(app, Reply::internal()),
             },
         }
@@ -169,9 +176,9 @@ impl Page {
         Self { body, holes: Vec::new(), stamp: None, deadline }
     }
 
-    fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer) {
+    fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer, seats: &[Seated]) {
         let Answer::Accepted { order, status, index, stamp } = *answer else {
-            let reply = self.deadline.explain(draft.purchase.terms.entitlement.explain(app, create::refused(app, answer)));
+            let reply = self.deadline.explain(create::refused_purchase(app, &draft.purchase, answer));
             return self.problem(app, reply.within(&format!("/orders/{number}")));
         };
         match app.seal() {
@@ -184,25 +191,25 @@ impl Page {
                     status,
                     buyer,
                     lines: &draft.lines,
+                    seats,
                     created: stamp,
                     node: app.port.node(),
                     index,
                     options: &draft.purchase.terms.options,
                 };
                 app.metrics.orders_accepted.increment(1);
-                drop(app.names.sold(&draft.lines, || app.port.inventory()));
+                drop(app.names.sold(&draft.lines, seats, || app.port.inventory()));
                 self.order(app, &view, stamp);
             }
         }
     }
 
-    fn replay<P: Port>(&mut self, app: &App<P>, found: Result<Found, Reply>) {
-        let token = |found: Found| app.seal().map(|seal| (seal.token(found.order.at), found));
-        match found.and_then(token) {
+    fn replay<P: Port>(&mut self, app: &App<P>, found: &Found) {
+        match app.seal().map(|seal| seal.token(found.order.at)) {
             Err(reply) => self.problem(app, reply),
-            Ok((id, found)) => {
+            Ok(id) => {
                 app.metrics.orders.add("replayed", 1);
-                self.order(app, &reply::view_whole(&id, &found, found.order.at.index), found.stamp);
+                self.order(app, &reply::view_whole(&id, found, found.order.at.index), found.stamp);
             }
         }
     }
@@ -211,8 +218,7 @@ impl Page {
         self.separate();
         self.lower_stamp(stamp);
         self.body.put_slice(b"{\"order\":");
-        let lines: &[Line] = view.lines;
-        view.write(&mut self.body, &app.names.covering(lines, || app.port.inventory()));
+        view.write(&mut self.body, &view.names(app));
         self.body.put_u8(b'}');
     }
 

@@ -7,13 +7,13 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{Ask, Lines, Stamp};
 
-use super::ask;
 use super::batch_pieces::{self, Checked};
 use super::postponed::Postponed;
 use super::purchase::Purchase;
+use super::{ask, wishes};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_KEPT_REFUSALS, MAX_POSTPONED_BYTES, PARSE_INLINE_BYTES};
@@ -52,8 +52,9 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, apply_before
     Ok((drafts.into_iter().map(|draft| draft.map_err(|reply| postponed.proven(reply))).collect(), postponed))
 }
 
+/// Goods without a plan count too: they may just have entered a sale that has one.
 fn names_no_sku(draft: &Result<(Draft, Ask), Reply>) -> bool {
-    matches!(draft, Err(reply) if reply.kind == ProblemType::UnknownSku)
+    matches!(draft, Err(reply) if reply.kind == ProblemType::UnknownSku || reply.kind == ProblemKind::NoPlan)
 }
 
 /// Parses a large body on a blocking thread, so that other requests do not wait for it. Large is more than any other call accepts.
@@ -75,7 +76,7 @@ fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(
         skus.clear();
         let find = |name: &str| app.names.ordered(name, || app.port.inventory()).inspect(|sku| skus.push(*sku));
         match batch_pieces::check(place, piece, bounds, find) {
-            Ok(order) => drafts.push(draft(app, bytes, order, apply_before)),
+            Ok(order) => drafts.push(draft(app, bytes, order, apply_before).map_err(|reply| reply.within(&format!("/orders/{place}")))),
             Err(reply) if kept >= MAX_KEPT_REFUSALS && piece.len() <= MAX_POSTPONED_BYTES => {
                 postponed.push(place, piece, reply.kind, &skus);
             }
@@ -89,10 +90,11 @@ fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(
 }
 
 fn draft<P: Port>(app: &App<P>, bytes: &Bytes, order: Checked<'_>, apply_before: Stamp) -> Result<(Draft, Ask), Reply> {
-    let Checked { key, buyer, lines, mut terms } = order;
+    let Checked { key, buyer, asked, lines, mut terms } = order;
     terms.entitlement.settle(app, None, &mut terms.options);
+    let named = wishes::read(app, &asked, &lines, &mut terms.options)?;
     let ask = ask::order(app, &key, &buyer, lines.clone(), &terms, apply_before)?;
-    let purchase = Purchase { key: ask.key, terms };
+    let purchase = Purchase { key: ask.key, terms, named };
     let buyer = match buyer {
         Cow::Borrowed(buyer) => bytes.slice_ref(buyer.as_bytes()),
         Cow::Owned(buyer) => Bytes::from(buyer),

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use holdfast_api::check_key;
 use holdfast_api::limits::MAX_BATCH_ORDERS;
+use holdfast_api::{NewLine, check_key};
 use holdfast_inventory::{Lines, SkuId};
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -20,6 +20,8 @@ use crate::request::order_body::{self, OrderBounds, Unchecked};
 pub(super) struct Checked<'a> {
     pub(super) key: Cow<'a, str>,
     pub(super) buyer: Cow<'a, str>,
+    /// The lines as they were written, and their sums.
+    pub(super) asked: Vec<NewLine<'a>>,
     pub(super) lines: Lines,
     pub(super) terms: Terms,
 }
@@ -68,7 +70,7 @@ pub(super) fn check(
     check_key(&key).map_err(|error| Reply::malformed_at(format!("{at}/idempotency_key"), format!("The idempotency key {error}.")))?;
     let lines = order_body::check(&Unchecked { at, buyer: &order.buyer, lines: &order.lines }, bounds, find)?;
     let terms = Terms::of(at, &order)?;
-    Ok(Checked { key, buyer: order.buyer, lines, terms })
+    Ok(Checked { key, buyer: order.buyer, asked: order.lines, lines, terms })
 }
 
 /// The items of a list. Those beyond the largest batch are only counted.

@@ -4,22 +4,22 @@
 //! for both. Tests check both ways against the same contract.
 //!
 //! The checks have a fixed order, and the first that fails answers: declared as JSON, length, key, `Apply-Before`, valid JSON, form, known
-//! SKU, what the caller may do, shedding and limits, then those of the Desk and of the log.
+//! SKU, known seats and stops, what the caller may do, shedding and limits, then those of the Desk and of the log.
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::ProblemType;
-use holdfast_inventory::{Answer, Ask, Lines, LogIndex, OrderRef, Refusal, Stamp, Status};
+use holdfast_api::{ProblemKind, ProblemType};
+use holdfast_inventory::{Answer, Ask, Lines, LogIndex, OrderRef, Refusal, Seats, Stamp, Status};
 
 use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{ask, find, presale, reply};
+use super::{ask, find, given, presale, reply, wishes};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::planted::{self, Planted};
-use crate::port::Port;
+use crate::port::{Answered, Port};
 use crate::reply::{Reply, problem};
 use crate::request::deadline::Deadline;
 use crate::request::{body, json, order_body};
@@ -61,7 +61,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
     let key = body::require_key(&head.headers)?;
     let deadline = caller.deadline(body::apply_before(&head.headers))?;
     let prepared = match prepare(caller, &bytes, &key, deadline) {
-        Err(reply) if reply.kind == ProblemType::UnknownSku => {
+        // Goods may just have entered a sale with a plan.
+        Err(reply) if reply.kind == ProblemType::UnknownSku || reply.kind == ProblemKind::NoPlan => {
             let proven = caller.prove_fresh().await?;
             prepare(caller, &bytes, &key, deadline).map_err(|reply| proven.confirm(reply))?
         }
@@ -98,8 +99,9 @@ pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
     let mut terms = Terms::of("", &order)?;
     terms.entitlement.settle(app, app.presale_of_token(), &mut terms.options);
+    let named = wishes::read(app, &order.lines, &lines, &mut terms.options)?;
     let ask = ask::order(app, key, &order.buyer, lines.clone(), &terms, deadline.apply_before)?;
-    let purchase = Purchase { key: ask.key, terms };
+    let purchase = Purchase { key: ask.key, terms, named };
     Ok(Prepared { ask, content: Content { buyer: order.buyer.into_owned(), lines, purchase, deadline } })
 }
 
@@ -125,6 +127,7 @@ pub(crate) struct Accepted {
     index: LogIndex,
     stamp: Stamp,
     content: Content,
+    seats: Option<Seats>,
     /// What the limits leave the caller.
     pub(crate) allowance: Option<Allowance>,
 }
@@ -142,14 +145,15 @@ pub(crate) async fn place<P: Port>(
     }
     caller.reach(ask.request.level()).await?;
     let admitted = caller.admit_order(limited, &ask, &content.lines)?;
-    let (answer, pass) = match admitted {
+    let (Answered { answer, given }, pass) = match admitted {
         Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
-        Admitted::Answered(answer) => (*answer, None),
+        Admitted::Answered(answer) => ((*answer).into(), None),
     };
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let found = match answer {
         Answer::Accepted { order: at, status, index, stamp } => {
-            return Ok(Placed::Accepted(Accepted { at, status, index, stamp, content, allowance }));
+            let seats = given::seats(caller, at, given, &terms.options).await?;
+            return Ok(Placed::Accepted(Accepted { at, status, index, stamp, content, seats, allowance }));
         }
         Answer::Replayed { order } => Some(find::find_whole(caller, order).await?),
         // Boxed, because every waiting order would have the memory for it.
@@ -158,7 +162,7 @@ pub(crate) async fn place<P: Port>(
         }
         _ => None,
     };
-    found.map(Placed::Replayed).ok_or_else(|| content.deadline.explain(terms.entitlement.explain(caller, refused(caller, &answer))))
+    found.map(Placed::Replayed).ok_or_else(|| content.deadline.explain(refused_purchase(caller, &content.purchase, &answer)))
 }
 
 impl Accepted {
@@ -176,6 +180,7 @@ impl Accepted {
             status: self.status,
             buyer,
             lines,
+            seats: self.seats.as_deref().unwrap_or_default(),
             created: self.stamp,
             node: app.port.node(),
             index: self.index,
@@ -186,13 +191,19 @@ impl Accepted {
 
     fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {
         let id = self.id(app)?;
-        drop(app.names.sold(&self.content.lines, || app.port.inventory()));
-        let mut response = reply::created(&id, reply::json(app, &self.view(app, &id)), self.stamp);
+        let view = self.view(app, &id);
+        drop(app.names.sold(view.lines, view.seats, || app.port.inventory()));
+        let mut response = reply::created(&id, reply::json(app, &view), self.stamp);
         if let Some(allowance) = self.allowance {
             allowance.set_headers(response.headers_mut());
         }
         Ok(response)
     }
+}
+
+/// The problem for a new order that was not accepted.
+pub(super) fn refused_purchase<P: Port>(app: &App<P>, purchase: &Purchase, answer: &Answer) -> Reply {
+    wishes::explain(&purchase.named, answer, purchase.terms.entitlement.explain(app, refused(app, answer)))
 }
 
 /// The problem for an answer without an order.
@@ -201,10 +212,11 @@ pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
         if let Refusal::UnknownSku { sku } = refusal
             && app.names.is_replaced(sku, || app.port.inventory())
         {
-            return Reply::new(ProblemType::Stale, "A SKU of the order was replaced by a new one a moment ago. Repeat the request.");
+            return wishes::replaced();
         }
         let opens_at = |sku| app.port.inventory().sku(sku)?.settings.opens_at;
-        let reply = problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at);
+        let seat_name = |sku, seat| app.names.seating(sku, || app.port.inventory()).and_then(|it| it.plan.name(seat)).unwrap_or_default();
+        let reply = problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at, seat_name);
         return presale::named_as_limit(app, refusal, stamp, reply);
     }
     problem::of_answer(answer).unwrap_or_else(|| {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use holdfast_api::ProblemType;
-use holdfast_inventory::{Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOptions, OrderRef, Stamp, Status};
+use holdfast_inventory::{Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOptions, OrderRef, Seated, Seats, Stamp, Status};
 use holdfast_storage::{Missing, Place, StoredOrder};
 
 use super::order_json::NO_OPTIONS;
@@ -20,6 +20,8 @@ use crate::reply::Reply;
 /// An order, as it was at `index`.
 pub(crate) struct Found {
     pub(crate) order: Arc<Order>,
+    /// The seats of its lines.
+    pub(crate) seats: Vec<Seated>,
     pub(crate) status: Status,
     pub(crate) index: LogIndex,
     pub(crate) stamp: Stamp,
@@ -29,6 +31,7 @@ pub(crate) struct Found {
 
 struct History {
     accepted_lines: Lines,
+    accepted_seats: Seats,
     accepted_hold: Millis,
     options: OrderOptions,
 }
@@ -37,6 +40,11 @@ impl Found {
     /// The lines before any unit was returned.
     pub(crate) fn accepted_lines(&self) -> &[Line] {
         self.history.as_ref().map_or(&self.order.lines, |history| &history.accepted_lines)
+    }
+
+    /// The seats of those lines.
+    pub(crate) fn accepted_seats(&self) -> &[Seated] {
+        self.history.as_ref().map_or(&self.seats, |history| &history.accepted_seats)
     }
 
     /// How long the order was to be held when it was accepted. Zero: it was confirmed at once.
@@ -54,8 +62,10 @@ impl Found {
             Status::Held { until, .. } => Millis(until.0.saturating_sub(stored.order.created.0)),
             _ => Millis(0),
         };
-        let history = Some(Box::new(History { accepted_lines: stored.accepted_lines, accepted_hold, options: stored.options }));
-        Self { order: Arc::new(stored.order), status, index, stamp, history }
+        let StoredOrder { order, accepted_lines, accepted_seats, options, .. } = stored;
+        let seats = options.seats().to_vec();
+        let history = Some(Box::new(History { accepted_lines, accepted_seats, accepted_hold, options }));
+        Self { order: Arc::new(order), seats, status, index, stamp, history }
     }
 }
 
@@ -63,7 +73,7 @@ impl Found {
 struct Known {
     /// `None` if the state has dropped the order: the order log then has it.
     status: Option<Status>,
-    content: Option<Arc<Order>>,
+    content: Option<(Arc<Order>, Vec<Seated>)>,
     index: LogIndex,
     stamp: Stamp,
 }
@@ -83,7 +93,7 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
     }
     let known = known(&caller.port.inventory(), order);
     match (known.status, known.content) {
-        (Some(status), Some(content)) => Ok(Found { order: content, status, index: known.index, stamp: known.stamp, history: None }),
+        (Some(status), Some((order, seats))) => Ok(Found { order, seats, status, index: known.index, stamp: known.stamp, history: None }),
         (status, _) => in_log(caller, order, status).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
     }
 }
@@ -122,7 +132,11 @@ pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut sta
         let Some(stored) = stored(caller, order, status).await? else { return Ok(None) };
         let (is_current, is_cancelled_since, known) = {
             let inventory = caller.port.inventory();
-            (inventory.is_current(&stored.order), inventory.last_cancel_in_slot(order) > logged, known(&inventory, order))
+            (
+                inventory.is_current(&stored.order, stored.options.seats()),
+                inventory.last_cancel_in_slot(order) > logged,
+                known(&inventory, order),
+            )
         };
         // The state no longer vouches for the order, so the read must be one that has looked for gaps behind it.
         if is_current.is_none() && status.take().is_some() {
@@ -149,7 +163,7 @@ fn known(inventory: &Inventory, order: OrderRef) -> Known {
     let now = inventory.order(order);
     Known {
         status: now.as_ref().map(|now| now.status.status),
-        content: now.as_ref().and_then(|now| now.content.cloned()),
+        content: now.as_ref().and_then(|now| Some((Arc::clone(now.content?), now.seats.to_vec()))),
         index: inventory.last_index(),
         stamp: inventory.clock(),
     }

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{HistoryEvent, Line, OrderHistory, Time};
+use holdfast_api::{HistoryEvent, OrderHistory, Time};
 use holdfast_inventory::{BY_THE_LINE, LogIndex};
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
+use super::order_json::lines_to_api;
 use super::{find, reply};
 use crate::app::{App, Lacks};
 use crate::gate::Caller;
@@ -51,8 +52,7 @@ fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {
         OrderChange::Reduced => "reduced",
         OrderChange::Amended => "amended",
     };
-    let names = app.names.covering(&event.lines, || app.port.inventory());
-    let lines = event.lines.iter().map(|line| Line { sku: names.name(line.sku).to_owned(), quantity: line.units }).collect();
+    let lines = lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
     let mut shown = HistoryEvent::new(format!("order-{word}"), Time(event.stamp.0), event.place.0.0, lines);
     shown.payment = event.options.payment().map(str::to_owned);
     shown.by = event.act.as_ref().filter(|act| *act.deed.on == *id).map(|act| act.who.to_string());

@@ -217,7 +217,7 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (
         if !find::is_complete(&awaited, stored.order.at, known) {
             return None;
         }
-        let is_old = inventory.is_current(&stored.order) == Some(false);
+        let is_old = inventory.is_current(&stored.order, stored.options.seats()) == Some(false);
         if !find::is_complete(&page.lost, stored.order.at, known.filter(|_| !(is_old && is_last))) {
             current.unknown.push(Row { order: stored.order, options: stored.options, status: stored.status.status, index: current.index });
             continue;
@@ -269,16 +269,16 @@ fn answer<P: Port>(app: &App<P>, asked: &OrderQuery, page: &CurrentPage, listed:
     };
     for (place, (Row { order, options, status, index }, retired)) in page.orders.iter().zip(&retired).enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });
-        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
+        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
         let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
         let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
-        OrderView { options: shorter.as_ref().unwrap_or(options), retired, ..reply::view(&id, order, *status, *index) }
+        OrderView { options: shorter.as_ref().unwrap_or(options), retired, ..reply::view(&id, order, options.seats(), *status, *index) }
             .write(&mut body, &names);
     }
     for (place, Row { order, options, status, index }) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
-        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, || app.port.inventory()));
-        OrderView { options, ..reply::view(&id, order, *status, *index) }.write_unknown(&mut body, &names);
+        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
+        OrderView { options, ..reply::view(&id, order, options.seats(), *status, *index) }.write_unknown(&mut body, &names);
     }
     body.put_u8(b']');
     if !page.gaps.is_empty() {

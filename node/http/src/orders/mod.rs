@@ -10,6 +10,7 @@ mod erase;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
+mod given;
 mod history;
 pub(crate) mod list;
 mod listed_metadata;
@@ -25,13 +26,14 @@ mod received;
 pub(crate) mod reply;
 mod terms;
 pub(crate) mod transition;
+mod wishes;
 
 pub(crate) use find::{awaits_payment, behind, blocking, find as find_order};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchAnswer, CancelOrder, ConfirmOrder, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery,
-    ProblemKind as K, ProblemType as P, ReturnUnits,
+    BatchResults, CancelOrder, ConfirmOrder, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery,
+    ProblemKind as K, ProblemType as P, ReleaseOrder,
 };
 
 use crate::gate::endpoints;
@@ -48,12 +50,13 @@ endpoints! {
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
             P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale, P::OlderMember,
         ],
-        newer_problems: &[K::NotGoods, K::PresaleFull], counter: Some(|metrics| &metrics.orders),
+        newer_problems: &[K::NotGoods, K::PresaleFull, K::SeatTaken, K::NotTogether, K::UnknownSeat, K::UnknownStop, K::NoPlan],
+        counter: Some(|metrics| &metrics.orders),
     }
     /// Creates many orders. Each is accepted or refused by itself.
     CREATE_ORDERS = "createOrders" POST ORDERS_BATCH => batch::create_many {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<NewOrders<'_>>(),
-        answer: json::<BatchAnswer>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY],
+        answer: json::<BatchResults>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY],
     }
     /// Lists orders, newest first.
     LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
@@ -77,14 +80,15 @@ endpoints! {
     /// Releases a held order, or some of its units: they go back to stock.
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {
         listener: Both, may: Permission::Release, headers: &[Header::KeyOfPart, Header::ApplyBefore],
-        body: Body::Optional(Schema::of::<ReturnUnits<'_>>()),
-        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        body: Body::Optional(Schema::of::<ReleaseOrder<'_>>()),
+        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, newer_problems: &[K::UnknownSeat, K::NoPlan],
+        counter: Some(|metrics| &metrics.transitions),
     }
     /// Cancels a confirmed order, or some of its units: they go back to stock.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
         listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore],
         body: Body::Optional(Schema::of::<CancelOrder<'_>>()), answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS,
-        newer_problems: &[K::OrderErased], counter: Some(|metrics| &metrics.transitions),
+        newer_problems: &[K::OrderErased, K::UnknownSeat, K::NoPlan], counter: Some(|metrics| &metrics.transitions),
     }
     /// Extends the hold of an order, once.
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {

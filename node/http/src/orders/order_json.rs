@@ -2,10 +2,12 @@
 //! goes through serde. A test compares the output with the contract's struct.
 
 use bytes::BufMut;
-use holdfast_api::{OrderInfo, Time, UnknownOrder};
-use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, SkuId, Stamp, Status};
+use holdfast_api::{LineInfo, OrderInfo, Time, UnknownOrder};
+use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, Seated, Seating, SkuId, Stamp, Status};
 
+use crate::app::App;
 use crate::app::sku_names::Names;
+use crate::port::Port;
 use crate::reply::put_number;
 use crate::reply::status_word;
 
@@ -19,6 +21,8 @@ pub(crate) struct OrderView<'a> {
     pub(crate) status: Status,
     pub(crate) buyer: &'a str,
     pub(crate) lines: &'a [Line],
+    /// The seats of its lines. Those among `options` are not shown.
+    pub(crate) seats: &'a [Seated],
     pub(crate) created: Stamp,
     pub(crate) node: NodeId,
     pub(crate) index: LogIndex,
@@ -30,6 +34,11 @@ pub(crate) struct OrderView<'a> {
 impl OrderView<'_> {
     /// Most orders fit in this many bytes.
     pub(crate) const USUAL_BYTES: usize = 320;
+
+    /// Locks the cache of names, with those that the order needs.
+    pub(crate) fn names<'n, P: Port>(&self, app: &'n App<P>) -> Names<'n> {
+        app.names.covering(self.lines, self.seats, || app.port.inventory())
+    }
 
     /// Appends the order as JSON.
     pub(crate) fn write(&self, out: &mut impl BufMut, names: &Names<'_>) {
@@ -45,6 +54,9 @@ impl OrderView<'_> {
             put_escaped(out, names.name(line.sku));
             out.put_slice(b"\",\"quantity\":");
             put_number(out, line.units.into());
+            if let Some((seated, seating)) = seats_of(line, self.seats, names) {
+                put_seats(out, seated, seating);
+            }
             out.put_u8(b'}');
         }
         out.put_slice(b"],\"created_at\":\"");
@@ -81,8 +93,7 @@ impl OrderView<'_> {
 
     /// The contract's struct, without the metadata: that is written as it is stored, and never parsed.
     pub(crate) fn to_api(self, names: &Names<'_>) -> OrderInfo {
-        let line = |line: &Line| holdfast_api::Line { sku: names.name(line.sku).to_owned(), quantity: line.units };
-        let (id, buyer, lines) = (self.id.to_owned(), self.buyer.to_owned(), self.lines.iter().map(line).collect());
+        let (id, buyer, lines) = (self.id.to_owned(), self.buyer.to_owned(), lines_to_api(self.lines, self.seats, names));
         let mut order = OrderInfo::new(id, status_word(self.status), buyer, lines, Time(self.created.0), self.node.0, self.index.0);
         if let Status::Held { until, .. } = self.status {
             order.expires_at = Some(Time(until.0));
@@ -92,6 +103,39 @@ impl OrderView<'_> {
         order.erased = self.buyer.is_empty();
         order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
         order
+    }
+}
+
+/// The contract's structs of lines with these seats.
+pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) -> Vec<LineInfo> {
+    let to_api = |line: &Line| {
+        let mut shown = LineInfo::new(names.name(line.sku), line.units);
+        if let Some((seated, seating)) = seats_of(line, seats, names) {
+            shown.seats = seating.names(&seated.seats);
+            (shown.from, shown.to) = seating.ends(seated.journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
+        }
+        shown
+    };
+    lines.iter().map(to_api).collect()
+}
+
+fn seats_of<'a>(line: &Line, seats: &'a [Seated], names: &'a Names<'_>) -> Option<(&'a Seated, &'a Seating)> {
+    let seated = seats.iter().find(|seated| seated.sku == line.sku)?;
+    Some((seated, names.seating(seated.map)?))
+}
+
+fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
+    out.put_slice(b",\"seats\":[");
+    let rows = seating.plan.rows();
+    for (place, (row, seat)) in seated.seats.iter().filter_map(|seat| seating.plan.row_of(*seat)).enumerate() {
+        out.put_slice(if place == 0 { b"\"" } else { b",\"" });
+        put_escaped(out, &rows[row].name);
+        put_text(out, b"-", &rows[row].seats[seat]);
+    }
+    out.put_u8(b']');
+    if let Some((from, to)) = seating.ends(seated.journey) {
+        put_text(out, b",\"from\":\"", from);
+        put_text(out, b",\"to\":\"", to);
     }
 }
 
@@ -108,7 +152,10 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
             | OrderOption::By(_)
             | OrderOption::Presale(_)
             | OrderOption::Choices(_)
-            | OrderOption::Forgotten { .. } => {}
+            | OrderOption::Forgotten { .. }
+            | OrderOption::SeatWish(_)
+            | OrderOption::Seats(_)
+            | OrderOption::SeatsBack(_) => {}
         }
     }
 }
@@ -165,14 +212,14 @@ mod tests {
             let lines: Vec<Line> = lines.into_iter().map(|(sku, units)| Line { sku: SkuId(sku), units }).collect();
             let empty = RwLock::new(Inventory::new());
             let names = SkuNames::default();
-            let names = names.covering(&lines, || empty.read().unwrap());
+            let names = names.covering(&lines, &[], || empty.read().unwrap());
             let id = "0000000000000000000000000a";
             let metadata = has_metadata.then_some(r#"{"a":[1.5,null],"b":"\\n\""}"#);
             let mut options = OrderOptions::of_order(None, reference.as_deref(), metadata);
             options.extend(payment.map(|id| OrderOption::Payment(id.into())));
             let retired: Vec<SkuId> = lines.iter().map(|line| line.sku).filter(|sku| sku.0 < 2).collect();
             let view = OrderView {
-                options: &options, retired: &retired,
+                options: &options, retired: &retired, seats: &[],
                 id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
             };
             let mut out = Vec::new();

@@ -1,8 +1,11 @@
 //! The body of `release` and `cancel`: `{"lines":[…]}` returns a part of the order.
+//!
+//! A named seat must be one that the line was given. Whether the line still has it is for the log to say, because the request may repeat
+//! the very return that took it.
 
 use axum::body::Body;
-use holdfast_api::{CancelOrder, CreateLine, ProblemType, ReturnUnits};
-use holdfast_inventory::{Line, Lines, Order, Part, Request, Transition};
+use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
+use holdfast_inventory::{Line, Lines, Order, Part, Request, Seated, Transition, Wish};
 use http::HeaderMap;
 
 use super::ask::ANONYMOUS;
@@ -10,14 +13,23 @@ use super::find::Found;
 use super::transition::{Said, Step};
 use crate::app::App;
 use crate::port::Port;
-use crate::reply::Reply;
-use crate::request::text::normal;
+use crate::reply::{Reply, seat_problems};
+use crate::request::seats::NamedSeats;
+use crate::request::text::{normal, normalized};
 use crate::request::{asked, body, json, order_body};
 
 /// The units that a request returns, once per key.
 pub(crate) struct Returned {
     key: String,
-    lines: Vec<CreateLine<'static>>,
+    lines: Vec<NewLine<'static>>,
+}
+
+/// What a request returns of one order, by the numbers of the order's own SKUs and seats.
+pub(super) struct Back {
+    pub(super) lines: Lines,
+    /// For each line that names its seats.
+    pub(super) wishes: Vec<Wish>,
+    pub(super) named: NamedSeats,
 }
 
 /// Reads the body of a step. Without lines the step is for the whole order.
@@ -27,23 +39,44 @@ pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap,
         return Ok(Said::default());
     }
     body::require_json(headers)?;
-    let said: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReturnUnits<'_>>(&bytes)?.into() };
+    let said: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
     let part = said.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
     Ok(Said { part, any_age: said.any_age, ..Said::default() })
 }
 
 impl Returned {
-    fn new<P: Port>(app: &App<P>, headers: &HeaderMap, lines: Vec<CreateLine<'_>>) -> Result<Self, Reply> {
+    fn new<P: Port>(app: &App<P>, headers: &HeaderMap, lines: Vec<ReturnLine<'_>>) -> Result<Self, Reply> {
         let key = body::require_key(headers)?.into_owned();
+        let owned = |ReturnLine { sku, quantity, seats, .. }: ReturnLine<'_>| {
+            let mut line = NewLine::new(sku.into_owned(), quantity);
+            line.seats = seats.into_iter().map(|seat| seat.into_owned().into()).collect();
+            line
+        };
+        let lines: Vec<_> = lines.into_iter().map(owned).collect();
         order_body::check_form("", &lines, app.order_bounds())?;
-        let lines = lines.into_iter().map(|line| CreateLine { sku: line.sku.into_owned().into(), quantity: line.quantity });
-        Ok(Self { key, lines: lines.collect() })
+        Ok(Self { key, lines })
+    }
+
+    /// What it returns of this order.
+    pub(super) fn of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Back, Reply> {
+        let mut back = Back { lines: self.lines_of(app, found)?, wishes: Vec::new(), named: NamedSeats::default() };
+        for (place, line) in self.lines.iter().enumerate().filter(|(_, line)| !line.seats.is_empty()) {
+            back.add_seats(app, found, &format!("/lines/{place}/seats"), line)?;
+        }
+        for wish in &mut back.wishes {
+            if back.lines.iter().any(|line| line.sku == wish.sku && line.units as usize != wish.seats.len()) {
+                return Err(Reply::malformed_at("/lines", "Lines with the same SKU must all name their seats, or none of them."));
+            }
+            wish.seats.sort_unstable();
+        }
+        back.wishes.sort_unstable_by_key(|wish| wish.sku);
+        Ok(back)
     }
 
     /// The units by the numbers of the order's own SKUs. Their names may belong to other SKUs by now.
-    pub(super) fn lines_of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Lines, Reply> {
+    fn lines_of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Lines, Reply> {
         let accepted = found.accepted_lines();
-        let names = app.names.covering(accepted, || app.port.inventory());
+        let names = app.names.covering(accepted, &[], || app.port.inventory());
         let find = |name: &str| {
             let name = normal(name).ok()?;
             accepted.iter().map(|line| line.sku).find(|sku| names.name(*sku) == name)
@@ -60,6 +93,38 @@ impl Returned {
     pub(super) fn request(&self, step: Step, transition: Transition<'static>, lines: Lines) -> Request<'static> {
         let part = Part { step: transition, caller: ANONYMOUS.into(), key: self.key.clone().into(), lines };
         if step == Step::Cancel { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
+    }
+}
+
+impl Back {
+    fn add_seats<P: Port>(&mut self, app: &App<P>, found: &Found, at: &str, line: &NewLine<'_>) -> Result<(), Reply> {
+        let name = normalized(&line.sku);
+        let given = found.accepted_seats().iter().find(|given| app.names.of(given.sku, || app.port.inventory()) == name);
+        let seating = given.and_then(|given| app.names.seating(given.map, || app.port.inventory()));
+        let (given, seating) = given.zip(seating).ok_or_else(|| seat_problems::no_plan(&name, at))?;
+        let seats = self.named.add(at, &line.seats, &name, &seating)?;
+        if let Some(place) = seats.iter().position(|seat| !given.seats.contains(seat)) {
+            return Err(seat_problems::not_own(&name, &line.seats[place], &format!("{at}/{place}")).at(found.index, found.stamp));
+        }
+        match self.wishes.iter_mut().find(|wish| wish.sku == given.sku) {
+            Some(wish) => wish.seats.extend(seats),
+            None => self.wishes.push(Wish { sku: given.sku, journey: None, seats: seats.into_iter().collect(), apart: false }),
+        }
+        Ok(())
+    }
+
+    /// The seats that an order keeps if the log accepts this return: `before` is then proven, because the step carries it.
+    pub(super) fn kept_seats(&self, before: &[Seated]) -> Vec<Seated> {
+        let kept = |before: &Seated| {
+            let mut kept = before.clone();
+            let units = self.lines.iter().find(|line| line.sku == before.sku).map_or(0, |line| line.units as usize);
+            match self.wishes.iter().find(|wish| wish.sku == before.sku) {
+                Some(wish) => kept.seats.retain(|seat| !wish.seats.contains(seat)),
+                None => kept.seats.truncate(before.seats.len().saturating_sub(units)),
+            }
+            kept
+        };
+        before.iter().map(kept).filter(|kept| !kept.seats.is_empty()).collect()
     }
 }
 

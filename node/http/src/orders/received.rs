@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::{CreateLine, optional_whole};
+use holdfast_api::{NewLine, optional_whole};
 use serde::Deserialize;
 
 use super::metadata::MetadataText;
@@ -16,7 +16,7 @@ pub(super) struct ReceivedOrder<'a> {
     #[serde(borrow)]
     pub(super) buyer: Cow<'a, str>,
     #[serde(borrow)]
-    pub(super) lines: Vec<CreateLine<'a>>,
+    pub(super) lines: Vec<NewLine<'a>>,
     #[serde(default)]
     pub(super) confirm: bool,
     #[serde(default, deserialize_with = "optional_whole")]
@@ -35,7 +35,7 @@ pub(super) struct ReceivedKeyed<'a> {
     #[serde(borrow)]
     buyer: Cow<'a, str>,
     #[serde(borrow)]
-    lines: Vec<CreateLine<'a>>,
+    lines: Vec<NewLine<'a>>,
     #[serde(default)]
     confirm: bool,
     #[serde(default, deserialize_with = "optional_whole")]

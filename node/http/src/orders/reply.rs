@@ -3,7 +3,7 @@
 use axum::response::Response;
 use bytes::BytesMut;
 use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
-use holdfast_inventory::{Inventory, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{Inventory, LogIndex, Order, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status};
 use http::header::LOCATION;
 use http::{HeaderName, HeaderValue, StatusCode};
 
@@ -30,7 +30,7 @@ pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Re
 /// 200 with the order after a step.
 pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Response, Reply> {
     let id = app.seal()?.token(stepped.order.at);
-    let view = OrderView { options: &stepped.options, ..view(&id, &stepped.order, stepped.status, stepped.index) };
+    let view = OrderView { options: &stepped.options, ..view(&id, &stepped.order, &stepped.seats, stepped.status, stepped.index) };
     let mut response = json_bytes(StatusCode::OK, json(app, &view));
     response.headers_mut().insert(STAMP, HeaderValue::from(stepped.stamp.0));
     Ok(if stepped.replayed { marked_replayed(response) } else { response })
@@ -62,19 +62,20 @@ pub(crate) fn created(id: &str, body: BytesMut, stamp: Stamp) -> Response {
 
 /// One order as JSON.
 pub(crate) fn json<P: Port>(app: &App<P>, order: &OrderView<'_>) -> BytesMut {
-    let names = app.names.covering(order.lines, || app.port.inventory());
+    let names = order.names(app);
     let mut body = BytesMut::with_capacity(OrderView::USUAL_BYTES);
     order.write(&mut body, &names);
     body
 }
 
 /// An order and its status as an answer shows them.
-pub(crate) fn view<'a>(id: &'a str, order: &'a Order, status: Status, index: LogIndex) -> OrderView<'a> {
+pub(crate) fn view<'a>(id: &'a str, order: &'a Order, seats: &'a [Seated], status: Status, index: LogIndex) -> OrderView<'a> {
     OrderView {
         id,
         status,
         buyer: &order.buyer,
         lines: &order.lines,
+        seats,
         created: order.created,
         node: order.node,
         index,
@@ -85,7 +86,7 @@ pub(crate) fn view<'a>(id: &'a str, order: &'a Order, status: Status, index: Log
 
 /// An order with its options, as an answer shows them.
 pub(crate) fn view_whole<'a>(id: &'a str, found: &'a Found, index: LogIndex) -> OrderView<'a> {
-    OrderView { options: found.options(), ..view(id, &found.order, found.status, index) }
+    OrderView { options: found.options(), ..view(id, &found.order, &found.seats, found.status, index) }
 }
 
 /// The SKUs of the order's lines that were retired.
@@ -93,7 +94,7 @@ pub(super) fn retired_skus(inventory: &Inventory, order: &Order) -> Vec<SkuId> {
     order.lines.iter().map(|line| line.sku).filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.retired)).collect()
 }
 
-/// The contract's struct of an order.
+/// The contract's struct of an order, with the seats among its options.
 pub(crate) fn to_api<P: Port>(
     app: &App<P>,
     order: &Order,
@@ -102,8 +103,8 @@ pub(crate) fn to_api<P: Port>(
     index: LogIndex,
 ) -> Result<holdfast_api::OrderInfo, Reply> {
     let id = app.seal()?.token(order.at);
-    let names = app.names.covering(&order.lines, || app.port.inventory());
-    Ok(OrderView { options, ..view(&id, order, status, index) }.to_api(&names))
+    let view = OrderView { options, ..view(&id, order, options.seats(), status, index) };
+    Ok(view.to_api(&view.names(app)))
 }
 
 /// The order that a path names.

@@ -1,7 +1,8 @@
-//! What an order asks for besides its buyer and lines: to be confirmed at once, a hold time of its own, a presale, and what the shop notes on it.
+//! What an order asks for besides its buyer and lines: to be confirmed at once, a hold time of its own, a presale, seats, and what the shop
+//! notes on it.
 
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request};
+use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request, Wish};
 
 use super::presale::Entitlement;
 use super::received::ReceivedOrder;
@@ -54,6 +55,13 @@ impl Terms {
     pub(super) fn held_for(&self, hold_ttl: Option<Millis>) -> Self {
         let mut options = self.options.only(|option| !matches!(option, OrderOption::HoldTtl(_)));
         options.extend(hold_ttl.map(OrderOption::HoldTtl));
+        Self { options, ..*self }
+    }
+
+    /// The same terms with these wishes for seats.
+    pub(super) fn wishing(&self, wishes: Vec<Wish>) -> Self {
+        let mut options = self.options.only(|option| !matches!(option, OrderOption::SeatWish(_)));
+        options.set_wishes(wishes);
         Self { options, ..*self }
     }
 

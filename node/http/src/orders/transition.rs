@@ -1,6 +1,6 @@
 //! `POST /v1/orders/{id}/confirm`, `/release`, `/cancel` and `/extend`: the steps of an order.
 //!
-//! Apply never reads the disk. The request therefore carries the order's content, in case the state no longer has it.
+//! Apply never reads the disk. The request therefore carries the order's content and seats, in case the state no longer has them.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -9,13 +9,13 @@ use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_inventory::{
-    Answer, Ask, Content, Lines, LogIndex, Order, OrderOptions, OrderRef, Refusal, Request, Stamp, Status, Transition,
+    Answer, Ask, Content, LogIndex, Order, OrderOptions, OrderRef, Refusal, Request, Seated, Stamp, Status, Transition,
 };
 use http::HeaderMap;
 
 use super::find::{self, Found};
-use super::part::{self, Returned, rest};
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, reply};
+use super::part::{self, Back, Returned, rest};
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, reply, wishes};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -115,6 +115,7 @@ pub(crate) struct Said {
 /// An order after a step.
 pub(crate) struct Stepped {
     pub(crate) order: Arc<Order>,
+    pub(crate) seats: Vec<Seated>,
     pub(crate) status: Status,
     /// Whether the step changed anything.
     pub(crate) changed: bool,
@@ -186,16 +187,20 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
             find::find(caller, order).await?
         };
         let transition = Transition { order, content: Some(content(&found.order)), apply_before: deadline.apply_before };
-        let returned = part.map(|part| part.lines_of(caller, &found)).transpose()?;
-        let request = match part.zip(returned.clone()) {
+        options.set_seats(&found.seats);
+        let returned = part.map(|part| part.of(caller, &found)).transpose()?;
+        let request = match part.zip(returned.as_ref()) {
             None => step.request(transition),
-            Some((part, lines)) => part.request(step, transition, lines),
+            Some((part, back)) => {
+                options.set_wishes(back.wishes.iter().cloned());
+                part.request(step, transition, back.lines.clone())
+            }
         };
         let request = request.with(options);
         let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
         let ask = Ask::new(request, &caller.seal()?.hashes);
         caller.reach(ask.request.level()).await?;
-        match caller.port.submit(ask).await {
+        match caller.port.submit(ask).await.answer {
             // Units were returned after this node had read the order. The deadline ends the attempts too.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
             answer => return settled(caller, found, answer, deadline, step, returned, said).await,
@@ -210,19 +215,21 @@ async fn settled<P: Port>(
     answer: Answer,
     deadline: Deadline,
     step: Step,
-    returned: Option<Lines>,
+    returned: Option<Back>,
     said: &Said,
 ) -> Result<Stepped, Reply> {
     let options = said.options.clone();
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
-            let returned = returned.filter(|_| done.status.is_live());
-            let order = returned.map_or(Arc::clone(&found.order), |returned| Arc::new(rest(&found.order, &returned)));
-            return Ok(Stepped { order, status: done.status, changed: done.changed, replayed: false, options, index, stamp });
+            let (order, seats) = match returned.filter(|_| done.status.is_live()) {
+                Some(back) => (Arc::new(rest(&found.order, &back.lines)), back.kept_seats(&found.seats)),
+                None => (found.order, found.seats),
+            };
+            return Ok(Stepped { order, seats, status: done.status, changed: done.changed, replayed: false, options, index, stamp });
         }
         Answer::Replayed { order } => {
-            let Found { order, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
-            return Ok(Stepped { order, status, changed: false, replayed: true, options, index, stamp });
+            let Found { order, seats, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
+            return Ok(Stepped { order, seats, status, changed: false, replayed: true, options, index, stamp });
         }
         Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !said.any_age => {
             // Read again: this node may have been behind when it found the order.
@@ -234,7 +241,8 @@ async fn settled<P: Port>(
                 Ok(()) => {
                     // The state takes no payment any more, so the answer repeats only one that the order has.
                     let options = options.only(|_| kept.is_some());
-                    return Ok(Stepped { order: found.order, status, changed: false, replayed: false, options, index, stamp });
+                    let Found { order, seats, .. } = found;
+                    return Ok(Stepped { order, seats, status, changed: false, replayed: false, options, index, stamp });
                 }
                 Err(Refusal::UnknownOrder) if returned.is_some() && found.order.is_erased() => Refusal::Erased,
                 Err(Refusal::UnknownOrder) if status == Status::Confirmed => {
@@ -247,7 +255,8 @@ async fn settled<P: Port>(
         }
         other => other,
     };
-    Err(deadline.explain(create::refused(caller, &answer)))
+    let named = returned.map(|back| back.named).unwrap_or_default();
+    Err(deadline.explain(wishes::explain(&named, &answer, create::refused(caller, &answer))))
 }
 
 /// Sent even if the state still has it: the state may drop it before the request is applied.

@@ -3,13 +3,14 @@
 //! | module | holds |
 //! |---|---|
 //! | `problem_reply`, `request_id` | a problem as an HTTP answer |
-//! | `problem`, `line_problems`, `sale_problems` | the problem for each refusal of the state machine |
+//! | `problem`, `line_problems`, `sale_problems`, `seat_problems` | the problem for each refusal of the state machine |
 
 pub(crate) mod line_problems;
 pub(crate) mod problem;
 mod problem_reply;
 pub(crate) mod request_id;
 pub(crate) mod sale_problems;
+pub(crate) mod seat_problems;
 
 use axum::response::{IntoResponse, Response};
 use bytes::{BufMut, Bytes};
@@ -29,7 +30,7 @@ pub(crate) fn json_answer(status: StatusCode, body: &impl Serialize) -> Response
     json_bytes(status, serde_json::to_vec(body).unwrap_or_default())
 }
 
-/// What all answers say to caches, except those of `router.rs` and `availability.rs`: they change with every order.
+/// What all answers say to caches, except those of `router.rs`, `availability.rs` and `seats`: they change with every order.
 pub(crate) const NO_STORE: &str = "no-store";
 
 /// An answer with a body that is already JSON. No cache may store it.

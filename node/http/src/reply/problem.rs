@@ -3,19 +3,21 @@
 
 use holdfast_api::{OrderStatus, ProblemKind, ProblemType, Time};
 use holdfast_inventory::desk::Answer;
-use holdfast_inventory::{LogIndex, Refusal, SaleRefusal, SkuId, SkuRefusal, Stamp};
+use holdfast_inventory::{LogIndex, Refusal, SaleRefusal, Seat, SkuId, SkuRefusal, Stamp};
 
 use super::Reply;
-use super::{line_problems as line, problem_reply, sale_problems as sale, status_word};
+use super::{line_problems as line, problem_reply, sale_problems as sale, seat_problems, status_word};
 use crate::port::Unavailable;
 
-/// The problem for a request that was refused at `index`. `name` returns a SKU's name, `opens_at` the start of its sale.
+/// The problem for a request that was refused at `index`. `name` returns a SKU's name, `opens_at` the start of its sale, and `seat_name`
+/// the name of one of its seats.
 pub(crate) fn of_refusal(
     refusal: Refusal,
     index: LogIndex,
     stamp: Stamp,
     name: impl Fn(SkuId) -> String,
     opens_at: impl Fn(SkuId) -> Option<Stamp>,
+    seat_name: impl Fn(SkuId, Seat) -> String,
 ) -> Reply {
     let about = |kind, sku: SkuId, detail: &dyn Fn(&str) -> String| {
         let name = name(sku);
@@ -69,6 +71,7 @@ pub(crate) fn of_refusal(
         Refusal::NotAChoice { sku, sale } => sale::not_a_choice(&name(sku), &name(sale)),
         Refusal::NoChoice { sku } => sale::no_choice(&name(sku)),
         Refusal::PresaleFull { sku, opens_at } => sale::presale_full(&name(sku), opens_at),
+        Refusal::Seats { sku, why } => seat_problems::of_order(why, &name(sku), |seat| seat_name(sku, seat)),
         Refusal::UnknownOrder => {
             Reply::new(ProblemType::UnknownOrder, "This order does not exist, or it is too old to change. Check the id.")
         }
@@ -209,6 +212,7 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
             active("holds", format!("Orders hold {held} units of {name}. Repeat when these holds have ended."))
         }
         SkuRefusal::Sale(refusal) => return sale::of_settings(refusal, name, name_of).at(index, stamp),
+        SkuRefusal::Map(refusal) => seat_problems::of_command(refusal, name, |seat| format!("number {}", seat.0)),
         SkuRefusal::InUse { held, confirmed } => Reply::new(
             ProblemType::SkuInUse,
             format!(
@@ -249,7 +253,7 @@ mod tests {
     const SKU: SkuId = SkuId(4);
 
     fn refused(refusal: Refusal) -> Reply {
-        of_refusal(refusal, LogIndex(7), Stamp(99), |sku| format!("sku-{sku}"), |_| Some(Stamp(5)))
+        of_refusal(refusal, LogIndex(7), Stamp(99), |sku| format!("sku-{sku}"), |_| Some(Stamp(5)), |_, seat| format!("A-{}", seat.0))
     }
 
     /// One of each, in their order of precedence.

@@ -6,11 +6,11 @@ use holdfast_inventory::{SaleRefusal, SkuId, Stamp};
 
 use super::Reply;
 
-fn about(kind: impl Into<ProblemKind>, name: &str, detail: String) -> Reply {
+pub(super) fn about(kind: impl Into<ProblemKind>, name: &str, detail: String) -> Reply {
     Reply::new(kind, detail).with(|problem| problem.sku = Some(name.to_owned()))
 }
 
-fn broken(rule: &str, name: &str, detail: String) -> Reply {
+pub(super) fn broken(rule: &str, name: &str, detail: String) -> Reply {
     about(ProblemKind::SaleRule, name, detail).with(|problem| problem.rule = Some(rule.to_owned()))
 }
 

@@ -16,8 +16,17 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Reply> 
 
 /// Parses the part of a body at the pointer `at`.
 pub(crate) fn parse_at<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8]) -> Result<T, Reply> {
-    if let Some(excess) = shape::excess(part) {
-        return Err(too_much::<T>(at, part, excess));
+    parse_within(at, part, MAX_BODY_ENTRIES)
+}
+
+/// Parses a body whose lists and objects may have more entries than usual.
+pub(crate) fn parse_long<'a, T: Deserialize<'a>>(body: &'a [u8], most_entries: usize) -> Result<T, Reply> {
+    parse_within("", body, most_entries)
+}
+
+fn parse_within<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8], most_entries: usize) -> Result<T, Reply> {
+    if let Some(excess) = shape::excess(part, most_entries) {
+        return Err(too_much::<T>(at, part, excess, most_entries));
     }
     let read = serde_json::from_slice(part).map_err(|error| malformed::<T>(at, part, &error))?;
     if !shape::holds_objects(part) {
@@ -36,7 +45,7 @@ fn subject(pointer: &str) -> &str {
 
 /// Parses the body as far as it is within the bounds. That finds the field with the excess, or an earlier fault.
 #[cold]
-fn too_much<'a, T: Deserialize<'a>>(at: &str, body: &'a [u8], excess: Excess) -> Reply {
+fn too_much<'a, T: Deserialize<'a>>(at: &str, body: &'a [u8], excess: Excess, most_entries: usize) -> Reply {
     let (Excess::Text(end) | Excess::Entries(end)) = excess;
     let pointer = match serde_path_to_error::deserialize::<_, T>(&mut serde_json::Deserializer::from_slice(&body[..end])) {
         Err(error) if !error.inner().is_eof() => return malformed::<T>(at, &body[..end], error.inner()),
@@ -47,7 +56,7 @@ fn too_much<'a, T: Deserialize<'a>>(at: &str, body: &'a [u8], excess: Excess) ->
     let pointer = [at, &pointer].concat();
     let detail = match excess {
         Excess::Text(_) => format!("{} has a text that is far too long. Send a shorter one.", subject(&pointer)),
-        Excess::Entries(_) => format!("{} has too many entries. A body may have {MAX_BODY_ENTRIES} in all.", subject(&pointer)),
+        Excess::Entries(_) => format!("{} has too many entries. A body may have {most_entries} in all.", subject(&pointer)),
     };
     Reply::malformed_at(pointer, detail)
 }

@@ -5,6 +5,7 @@
 //! | `head`, `origin`, `listed_origin`, `deadline` | headers |
 //! | `params`, `paging` | path and query |
 //! | `body`, `shape`, `json`, `text`, `order_body` | the body |
+//! | `seats` | the names of seats and stops |
 //! | `asked` | what a call would ignore |
 
 pub(crate) mod asked;
@@ -17,5 +18,6 @@ pub(crate) mod order_body;
 pub(crate) mod origin;
 pub(crate) mod paging;
 pub(crate) mod params;
+pub(crate) mod seats;
 pub(crate) mod shape;
 pub(crate) mod text;

@@ -1,6 +1,6 @@
 //! The checks of an order's body. All ways to create an order use them.
 
-use holdfast_api::CreateLine;
+use holdfast_api::NewLine;
 use holdfast_api::limits::{MAX_LINES, MAX_QUANTITY};
 use holdfast_inventory::{Line, Lines, Params, SkuId, check_visible};
 
@@ -31,7 +31,7 @@ impl From<&Params> for OrderBounds {
 pub(crate) struct Unchecked<'a> {
     pub(crate) at: &'a str,
     pub(crate) buyer: &'a str,
-    pub(crate) lines: &'a [CreateLine<'a>],
+    pub(crate) lines: &'a [NewLine<'a>],
 }
 
 /// Checks an order's buyer and lines.
@@ -46,7 +46,7 @@ pub(crate) fn check(order: &Unchecked<'_>, bounds: OrderBounds, find: impl FnMut
 /// Checks the form of the lines first, then whether their SKUs exist. Adds up lines with the same SKU.
 pub(crate) fn check_lines(
     at: &str,
-    lines: &[CreateLine<'_>],
+    lines: &[NewLine<'_>],
     bounds: OrderBounds,
     mut find: impl FnMut(&str) -> Option<SkuId>,
 ) -> Result<Lines, Reply> {
@@ -67,8 +67,8 @@ pub(crate) fn check_lines(
     Ok(summed)
 }
 
-/// Checks the number of lines, and the name and quantity of each.
-pub(crate) fn check_form(at: &str, lines: &[CreateLine<'_>], bounds: OrderBounds) -> Result<(), Reply> {
+/// Checks the number of lines, and the name, the quantity and the number of seats of each.
+pub(crate) fn check_form(at: &str, lines: &[NewLine<'_>], bounds: OrderBounds) -> Result<(), Reply> {
     if lines.is_empty() || lines.len() > bounds.lines {
         let detail = format!("An order must have 1 to {} lines, and this one has {}.", bounds.lines, lines.len());
         return Err(Reply::malformed_at(format!("{at}/lines"), detail));
@@ -79,6 +79,20 @@ pub(crate) fn check_form(at: &str, lines: &[CreateLine<'_>], bounds: OrderBounds
             let detail = format!("The quantity must be a whole number from 1 to {}, not {}.", bounds.units, line.quantity);
             return Err(Reply::malformed_at(format!("{at}/lines/{place}/quantity"), detail));
         }
+        if !line.seats.is_empty() {
+            check_chosen(&format!("{at}/lines/{place}"), line)?;
+        }
+    }
+    Ok(())
+}
+
+fn check_chosen(at: &str, line: &NewLine<'_>) -> Result<(), Reply> {
+    if line.seats.len() != line.quantity as usize {
+        let detail = format!("The quantity is {}, and the line names {} seats. Name one for each unit.", line.quantity, line.seats.len());
+        return Err(Reply::malformed_at(format!("{at}/seats"), detail));
+    }
+    if line.apart {
+        return Err(Reply::malformed_at(format!("{at}/apart"), "Chosen seats may be anywhere. Leave out apart or seats."));
     }
     Ok(())
 }
@@ -89,8 +103,8 @@ mod tests {
 
     use super::*;
 
-    fn lines(of: &[(&'static str, u32)]) -> Vec<CreateLine<'static>> {
-        of.iter().map(|&(sku, quantity)| CreateLine { sku: sku.into(), quantity }).collect()
+    fn lines(of: &[(&'static str, u32)]) -> Vec<NewLine<'static>> {
+        of.iter().map(|&(sku, quantity)| NewLine::new(sku, quantity)).collect()
     }
 
     fn find(name: &str) -> Option<SkuId> {

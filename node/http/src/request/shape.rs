@@ -16,8 +16,8 @@ pub(crate) enum Excess {
     Entries(usize),
 }
 
-/// The first bound that the body exceeds. Call it before the parser.
-pub(crate) fn excess(body: &[u8]) -> Option<Excess> {
+/// The first bound that the body exceeds. Call it before the parser. `most_entries` is [`MAX_BODY_ENTRIES`] or more.
+pub(crate) fn excess(body: &[u8], most_entries: usize) -> Option<Excess> {
     const { assert!(MAX_BODY_TEXT_BYTES <= MAX_BODY_ENTRIES) };
     if body.len() <= MAX_BODY_TEXT_BYTES {
         return None;
@@ -27,7 +27,7 @@ pub(crate) fn excess(body: &[u8]) -> Option<Excess> {
         Token::Text { start, bytes } => (bytes > MAX_BODY_TEXT_BYTES).then_some(Excess::Text(start + 1)),
         Token::Comma { at } => {
             commas += 1;
-            (commas == MAX_BODY_ENTRIES).then_some(Excess::Entries(at))
+            (commas == most_entries).then_some(Excess::Entries(at))
         }
         Token::Open { .. } => None,
     })
@@ -42,7 +42,7 @@ pub(crate) fn holds_objects(body: &[u8]) -> bool {
             in_list = is_list;
             true
         }
-        // No body of the contract has a deeper list.
+        // Deeper lists hold no objects.
         Token::Open { depth: 2, is_list } => !(is_list && in_list),
         _ => true,
     })
@@ -161,7 +161,7 @@ mod tests {
     fn each_bound_is_exact_and_leaves_metadata_to_its_parser() {
         let text = |bytes| format!(r#""{}""#, "x".repeat(bytes));
         let list = |entries| format!("[{}]", vec!["0"; entries].join(","));
-        let found = |field: &str, value: &str| excess(format!(r#"{{"{field}":{value}}}"#).as_bytes());
+        let found = |field: &str, value: &str| excess(format!(r#"{{"{field}":{value}}}"#).as_bytes(), MAX_BODY_ENTRIES);
         assert_eq!([found("a", &text(MAX_BODY_TEXT_BYTES)), found("a", &list(MAX_BODY_ENTRIES))], [None, None]);
         assert_eq!(found("a", &text(MAX_BODY_TEXT_BYTES + 1)), Some(Excess::Text(6)));
         assert_eq!(found("a", &list(MAX_BODY_ENTRIES + 1)), Some(Excess::Entries(5 + 2 * MAX_BODY_ENTRIES)));

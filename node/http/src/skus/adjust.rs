@@ -1,15 +1,15 @@
-//! `POST /v1/skus/{sku}/adjustments`: adds or removes stock, once per key.
+//! `POST /v1/skus/{sku}/adjustments`: adds or removes stock, or blocks or unblocks seats, once per key.
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::ProblemType;
 use holdfast_api::headers::IDEMPOTENCY_REPLAYED;
 use holdfast_api::limits::{MAX_STOCK, MAX_TEXT_CHARS};
+use holdfast_api::{NewAdjustment, ProblemType};
 use holdfast_inventory::{AdjustStock, Command, SkuId};
 use http::{HeaderValue, StatusCode};
 
 use super::settings::check_text;
-use super::{command, reply};
+use super::{block, command, reply};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -26,12 +26,15 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let name = name.text()?;
     let key = body::require_key(&headers)?;
-    let body: holdfast_api::AdjustStock = json::parse(&bytes)?;
+    let body: NewAdjustment = json::parse(&bytes)?;
     check(&body)?;
     let sku = command::named(caller, name).await?;
-    let adjust =
-        AdjustStock { sku, delta: body.delta, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };
-    let done = command::run(caller, name, Command::AdjustStock(adjust)).await.map_err(|refusal| explain(caller, sku, refusal))?;
+    let done = if let Some(delta) = body.delta {
+        let adjust = AdjustStock { sku, delta, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };
+        command::run(caller, name, Command::AdjustStock(adjust)).await.map_err(|refusal| explain(caller, sku, refusal))?
+    } else {
+        block::run(caller, name, sku, body, &key).await?
+    };
     if !done.replayed {
         return reply::current(caller, done.sku, StatusCode::OK);
     }
@@ -44,7 +47,8 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
 fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
     let inventory = caller.port.inventory();
     let is_out_of_bounds = refusal.kind == ProblemType::Malformed;
-    let Some(view) = inventory.view(sku, None).filter(|view| is_out_of_bounds && reply::is_unlimited(view, &inventory)) else {
+    let Some(view) = inventory.view(sku, None).filter(|view| is_out_of_bounds && !view.has_plan && reply::is_unlimited(view, &inventory))
+    else {
         return refusal;
     };
     let detail = format!(
@@ -54,8 +58,11 @@ fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
     refusal.with(|problem| (problem.pointer, problem.detail) = (Some("/delta".to_owned()), detail.into()))
 }
 
-fn check(body: &holdfast_api::AdjustStock) -> Result<(), Reply> {
-    if body.delta == 0 || body.delta.unsigned_abs() > MAX_STOCK {
+fn check(body: &NewAdjustment) -> Result<(), Reply> {
+    if [body.delta.is_some(), !body.block.is_empty(), !body.unblock.is_empty()].into_iter().filter(|is_there| *is_there).count() != 1 {
+        return Err(Reply::malformed_at("", "An adjustment must have exactly one of delta, block and unblock."));
+    }
+    if body.delta.is_some_and(|delta| delta == 0 || delta.unsigned_abs() > MAX_STOCK) {
         let detail = format!("The delta must be a whole number of units from -{MAX_STOCK} to {MAX_STOCK}, and not 0.");
         return Err(Reply::malformed_at("/delta", detail));
     }

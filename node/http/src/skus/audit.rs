@@ -6,8 +6,8 @@ use holdfast_api::{Audit, AuditInfo, SkuUnits, SliceUnits};
 use holdfast_inventory::{Inventory, Sku};
 use http::{HeaderValue, StatusCode};
 
-use super::command;
 use super::reply::{is_unlimited, kind, sale_above};
+use super::{command, seating};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::port::Port;
@@ -50,6 +50,7 @@ fn to_api(sku: &Sku, inventory: &Inventory) -> AuditInfo {
     (audit.kind, audit.sale, audit.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&sku.view(None), inventory));
     let under = inventory.skus_under(sku.id).into_iter().chain(inventory.retired_under(sku.id));
     audit.skus = under.filter_map(|id| inventory.sku_or_removed(id)).map(|sku| units(sku, inventory)).collect();
+    audit.seating = seating::own(sku, inventory);
     audit.conserved &= audit.adds_up();
     audit
 }

@@ -11,7 +11,12 @@ use crate::request::text::normal;
 /// Runs a command on the SKU called `name`: raises the cluster's level if it needs that, sends it to the leader and waits until this node has applied it.
 pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Command<'static>) -> Result<SkuDone, Reply> {
     let (index, stamp, done) = send(caller, command).await?;
-    done.map_err(|refusal| problem::of_sku_refusal(refusal, name, |sku| caller.names.of(sku, || caller.port.inventory()), index, stamp))
+    done.map_err(|refusal| refused(caller, name, refusal, index, stamp))
+}
+
+/// The problem for a command on the SKU called `name` that was refused at `index`.
+pub(super) fn refused<P: Port>(app: &App<P>, name: &str, refusal: SkuRefusal, index: LogIndex, stamp: Stamp) -> Reply {
+    problem::of_sku_refusal(refusal, name, |sku| app.names.of(sku, || app.port.inventory()), index, stamp)
 }
 
 /// Like [`run`], for a caller that words the refusals itself.

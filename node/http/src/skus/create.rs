@@ -7,7 +7,7 @@ use holdfast_api::limits::MAX_STOCK;
 use holdfast_inventory::{Command, CreateSku, SkuName};
 use http::StatusCode;
 
-use super::{command, in_sale, reply, settings};
+use super::{command, in_sale, reply, seating, settings};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -33,15 +33,18 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let (settings, mut more) = settings::of_new(&body, max_hold_ttl)?;
     settings::check_longest(settings.hold_ttl.unwrap_or(default_hold_ttl), more.max_hold_ttl())?;
     more.extend(in_sale::of_new(caller, &body).await?);
+    more.extend(seating::of_new(caller, &body).await?);
     let sale = more.sale();
     let create = Command::create_sku(CreateSku { name, stock, settings }, more);
     let done = command::run(caller, &body.sku, create).await.map_err(|reply| in_sale::explain(caller, sale, reply))?;
     reply::current(caller, done.sku, StatusCode::CREATED)
 }
 
-/// Without a limit, the stock is the largest that the cluster allows.
+/// Without a limit, the stock is the largest that the cluster allows. With a plan, the log sets it.
 fn stock<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<u64, Reply> {
     match body.stock {
+        Some(_) if body.plan.is_some() => Err(Reply::malformed_at("/stock", "The stock of a SKU with a plan is its seats. Leave it out.")),
+        None if body.plan.is_some() || !body.stops.is_empty() => Ok(0),
         Some(stock @ ..=MAX_STOCK) => Ok(stock),
         Some(_) => Err(Reply::malformed_at("/stock", format!("The stock may be at most {MAX_STOCK}."))),
         None if body.kind.is_goods() && body.sale.is_none() => {

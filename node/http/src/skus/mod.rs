@@ -2,6 +2,7 @@
 
 mod adjust;
 pub(crate) mod audit;
+mod block;
 pub(crate) mod command;
 mod create;
 mod if_match;
@@ -13,13 +14,14 @@ mod remove;
 pub(crate) mod reply;
 mod retire;
 mod sale;
+pub(crate) mod seating;
 mod settings;
 
 pub(crate) use command::{known as known_sku, run as run_on_sku};
 pub(crate) use reply::{is_unlimited, kind, name_of, sale_above, sale_state, state_word};
 
 use holdfast_api::{
-    AdjustStock, AuditInfo, NewSku, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage, SkuPatch, SkuQuery,
+    AuditInfo, NewAdjustment, NewSku, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage, SkuPatch, SkuQuery,
 };
 
 use crate::gate::endpoints;
@@ -33,7 +35,7 @@ endpoints! {
     /// Creates a SKU: goods, or a sale over other SKUs.
     CREATE_SKU = "createSku" POST SKUS => create::create {
         may: Permission::Manage, body: takes::<NewSku>(), status: 201, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, LOCATION],
-        problems: &[P::SkuExists, P::UnknownSku, P::OlderMember], newer_problems: &[K::SaleRule],
+        problems: &[P::SkuExists, P::UnknownSku, P::Capacity, P::OlderMember], newer_problems: &[K::SaleRule, K::UnknownPlan],
     }
     /// Lists SKUs in the order of their creation.
     LIST_SKUS = "listSkus" GET SKUS => read::list {
@@ -61,13 +63,14 @@ endpoints! {
         may: Permission::Manage, body: Body::Optional(Schema::of::<RetireSku>()), answer: json::<Retirement>(),
         problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SkuActive],
     }
-    /// Adds or removes stock, once per key.
+    /// Adds or removes stock, or blocks or unblocks seats, once per key.
     ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {
         may: Permission::Manage,
-        headers: &[Header::Key], body: takes::<AdjustStock>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],
+        headers: &[Header::Key], body: takes::<NewAdjustment>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity, P::OlderMember,
         ],
+        newer_problems: &[K::SeatTaken, K::UnknownSeat, K::NoPlan],
     }
     /// Stops the sale of a SKU immediately.
     CLOSE_SKU = "closeSku" POST CLOSE => sale::close {

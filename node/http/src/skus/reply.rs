@@ -10,7 +10,7 @@ use http::header::{ETAG, LOCATION};
 use http::{HeaderName, HeaderValue, StatusCode};
 use siphasher::sip::SipHasher13;
 
-use super::{command, presales};
+use super::{command, presales, seating};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
@@ -87,7 +87,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
         index: inventory.last_index().0,
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&own, inventory));
-    shown.stopped = own.stopped;
+    (shown.stopped, shown.seating) = (own.stopped, seating::own(sku, inventory));
     shown.presales = settings.options.presales().iter().map(presales::to_api).collect();
     shown
 }
@@ -107,9 +107,9 @@ pub(crate) fn name_of(inventory: &Inventory, sku: SkuId) -> String {
     inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned()
 }
 
-/// Whether the stock stands for "no limit". Outside of sales the largest stock is a number like any other.
+/// Whether the stock stands for "no limit". Outside of sales and trains the largest stock is a number like any other.
 pub(crate) fn is_unlimited(view: &core::SkuView, inventory: &Inventory) -> bool {
-    (view.is_sale || view.sale.is_some()) && view.stock == inventory.params().max_stock
+    (view.is_sale || view.sale.is_some() || view.has_plan) && view.stock == inventory.params().max_stock
 }
 
 /// Whether the SKU is on sale at `now`.

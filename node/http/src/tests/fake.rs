@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, RwLock};
 
 use holdfast_inventory::{
-    Answer, Ask, Attempt, Batch, BatchResult, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry, Event, FirstMember,
+    Answer, Applied, Ask, Attempt, Batch, BatchResult, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry, Event, FirstMember,
     Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId, OpenSession, Outcome, Params, Secret, Seq,
     SessionId, SettingsPatch, SkuName, Stamp, Who,
 };
@@ -17,7 +17,7 @@ use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::port::{Heard, Readiness, Unavailable, Work};
+use crate::port::{Answered, Heard, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
 
 pub(crate) struct Fake {
@@ -36,6 +36,8 @@ pub(crate) struct Fake {
     pub(crate) publishes_at_wait: AtomicUsize,
     /// Whether another node gets the next request too, and is faster.
     pub(crate) has_rival: AtomicBool,
+    /// Whether answers come without the events of their entry, as after a snapshot.
+    pub(crate) skips_entries: AtomicBool,
     /// Commands of operators until the cluster has no leader.
     pub(crate) commands_left: AtomicUsize,
     /// Makes every request panic.
@@ -90,6 +92,7 @@ impl Fake {
             publishes: AtomicBool::new(true),
             publishes_at_wait: AtomicUsize::new(0),
             has_rival: AtomicBool::new(false),
+            skips_entries: AtomicBool::new(false),
             commands_left: AtomicUsize::new(usize::MAX),
             is_broken: AtomicBool::new(false),
             script: Mutex::default(),
@@ -134,10 +137,15 @@ impl Fake {
     }
 
     pub(crate) fn command(&self, command: Command<'static>) -> (LogIndex, Stamp, CommandOutcome) {
+        let Applied { index, stamp, outcome, .. } = self.log(command);
+        (index, stamp, outcome)
+    }
+
+    fn log(&self, command: Command<'static>) -> Applied {
         self.apply(&Entry::Command(Stamp(self.now.load(Ordering::Relaxed)), command))
     }
 
-    fn apply(&self, entry: &Entry<'_>) -> (LogIndex, Stamp, CommandOutcome) {
+    fn apply(&self, entry: &Entry<'_>) -> Applied {
         let mut inventory = self.inventory.write().unwrap();
         let next = LogIndex(inventory.last_index().0 + 1);
         let applied = inventory.apply(next, entry);
@@ -149,7 +157,7 @@ impl Fake {
             self.orders.append(applied.index, applied.stamp, &applied.events).unwrap();
             self.applied.send_replace(applied.index);
         }
-        (applied.index, applied.stamp, applied.outcome)
+        applied
     }
 
     /// Gives the order log the entries that were held back, and all further ones.
@@ -184,28 +192,30 @@ impl Fake {
         }
     }
 
-    pub(crate) fn judge(&self, ask: Ask) -> Answer {
+    pub(crate) fn judge(&self, ask: Ask) -> Answered {
         assert!(!self.is_broken.load(Ordering::Relaxed), "planted");
         self.reached.fetch_add(1, Ordering::Relaxed);
         if let Some(answer) = self.script.lock().unwrap().pop_front() {
-            return answer;
+            return answer.into();
         }
         if self.has_rival.swap(false, Ordering::Relaxed) {
             self.judge(ask.clone());
         }
         let seq = Seq(self.seq.fetch_add(1, Ordering::Relaxed) + 1);
         let batch = Command::Batch(Batch { session: self.session, seq, requests: vec![ask.request] });
-        let (index, stamp, outcome) = self.command(batch);
-        let CommandOutcome::Batch(batch) = outcome else { panic!("{outcome:?}") };
-        let BatchResult::Judged(judged) = batch.result else { panic!("{:?}", batch.result) };
-        match judged.outcomes[0] {
+        let applied = self.log(batch);
+        let (index, stamp) = (applied.index, applied.stamp);
+        let CommandOutcome::Batch(batch) = &applied.outcome else { panic!("{:?}", applied.outcome) };
+        let BatchResult::Judged(judged) = &batch.result else { panic!("{:?}", batch.result) };
+        let answer = match judged.outcomes[0] {
             Outcome::Accepted { order, status } => Answer::Accepted { order, status, index, stamp },
             Outcome::Replayed { order } => Answer::Replayed { order },
             Outcome::Transitioned(step) => Answer::Transitioned { step, index, stamp },
             Outcome::Placed { place, changed } => Answer::Placed { place, changed, index, stamp },
             Outcome::Refused(refusal) => Answer::Refused { refusal, index, stamp },
             other @ Outcome::Returned { .. } => panic!("{other:?}"),
-        }
+        };
+        if self.skips_entries.load(Ordering::Relaxed) { answer.into() } else { Answered::new(answer, &[applied]) }
     }
 
     fn change(&self, command: &MemberCommand) -> Result<MemberDone, MemberError> {

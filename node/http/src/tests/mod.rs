@@ -41,6 +41,7 @@ mod roles;
 mod sale_line;
 mod sale_settings;
 mod sales;
+mod seats;
 mod settings;
 mod shares;
 mod shop_page;

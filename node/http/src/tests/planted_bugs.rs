@@ -2,18 +2,19 @@
 
 use holdfast_inventory::planted::{Catch, not_caught};
 
-use super::{any_age, buying, erasing, listing, presales, watching};
+use super::{any_age, buying, erasing, listing, presales, seats, watching};
 use crate::planted::{Planted, plant};
 
 #[test]
 fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
-    let tests: [Catch<Planted>; 6] = [
+    let tests: [Catch<Planted>; 7] = [
         (Planted::NotFoundWithoutProof, listing::an_unknown_sku_needs_a_freshness_proof, "failed: is_stale"),
         (Planted::ReadBeforeApply, buying::an_order_is_read_where_its_entry_is_applied_and_nowhere_else, "not applied"),
         (Planted::ToldOverMissingPages, listing::a_status_on_a_missing_page_is_not_answered, "failed: is_stale"),
         (Planted::RefusalCountedAsAccepted, watching::metrics_count_what_was_answered, r#""accepted"} 1 not in"#),
         (Planted::PresaleFromBody, presales::only_the_claim_of_a_token_entitles_its_buyer, "named in the body"),
         (Planted::IndexAfterRead, any_age::a_cancel_that_the_order_log_lacks_yet_is_neither_repeated_nor_hidden, "returned twice"),
+        (Planted::AnswerFromRequest, seats::ordering::every_answer_to_a_key_has_the_seats_that_the_order_got, "not the order's seats"),
     ];
     assert_eq!(not_caught(plant, &tests), []);
 }

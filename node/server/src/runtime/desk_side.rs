@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use holdfast_inventory::desk::{Ask, Desk, Effect};
+use holdfast_inventory::desk::{Answer, Ask, Desk, Effect};
 use holdfast_inventory::{Applied, BatchResult, CommandOutcome, Inventory, LogIndex, Moment, Outcome, Stamp};
 use holdfast_node_http::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
+use holdfast_node_http::port::Answered;
 use holdfast_node_process::locks::locked;
 use holdfast_raft::Observer;
 use holdfast_storage::{CpuTime, abort};
@@ -25,16 +26,20 @@ impl Runtime {
 
     fn with_desk_timed<R>(&self, time: &CpuTime, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
         let core = self.core.get()?;
-        let (result, effects, wake_at, drained) = {
+        let (result, effects, entries, wake_at, drained) = {
             let mut desk = locked(&core.desk);
             let _timed = time.start();
             let records = StateRecords::new(core.raft.inventory(), self.config.node);
             let now = self.clock.moment();
             let result = act(&mut desk, &records, now);
             self.delay.queued(desk.queued(), self.config.desk.max_batch_requests);
-            (result, desk.take_effects(), desk.wake_at(), desk.is_drained())
+            let effects = desk.take_effects();
+            // Taken under the Desk's lock: the thread that applies lets go of the entries once the Desk has settled them.
+            let accepts = effects.iter().any(|effect| matches!(effect, Effect::Answer(_, Answer::Accepted { .. })));
+            let entries = if accepts { locked(&self.settling).clone() } else { None };
+            (result, effects, entries, desk.wake_at(), desk.is_drained())
         };
-        self.carry_out(effects);
+        self.carry_out(effects, entries.as_deref().unwrap_or_default());
         self.alarm.set(wake_at);
         if drained {
             self.drained.notify_waiters();
@@ -42,10 +47,11 @@ impl Runtime {
         Some(result)
     }
 
-    fn carry_out(&self, effects: Effects) {
+    /// `entries` are those that the Desk is settling. Their events have the seats of new orders.
+    fn carry_out(&self, effects: Effects, entries: &[Applied]) {
         for effect in effects {
             match effect {
-                Effect::Answer(waiter, answer) => waiter.answer(answer),
+                Effect::Answer(waiter, answer) => waiter.answer(Answered::new(answer, entries)),
                 Effect::Propose(batch) => self.propose(batch),
                 Effect::OpenSession(open) => drop(self.session_wanted.send_replace(Some(open))),
                 Effect::AskRefill { sku, units, needed } => {
@@ -141,7 +147,8 @@ impl Runtime {
     }
 
     /// Releases the lock after each piece of a large batch: other threads admit requests while this one delivers the answers.
-    fn pass_to_desk(&self, entries: &[Applied]) {
+    fn pass_to_desk(&self, entries: &Arc<[Applied]>) {
+        *locked(&self.settling) = Some(Arc::clone(entries));
         let mut entries = entries.iter();
         let mut piece = |desk: &mut Desk<Waiter>, records: &StateRecords<'_>, now| {
             if desk.is_settling() {
@@ -155,6 +162,7 @@ impl Runtime {
             desk.is_settling()
         };
         while self.with_desk(&mut piece) == Some(true) {}
+        *locked(&self.settling) = None;
     }
 
     fn observe(&self, applied: &Applied) {
@@ -206,6 +214,7 @@ impl Observer for Runtime {
         {
             raft.announce_commits();
         }
+        let batch: Arc<[Applied]> = batch.into();
         self.pass_to_desk(&batch);
         self.policy_touched(&batch);
         self.applied.send_replace(index);

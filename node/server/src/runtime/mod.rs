@@ -54,7 +54,7 @@ use std::sync::{Arc, Mutex, OnceLock, RwLockReadGuard, Weak};
 use bytes::Bytes;
 use holdfast_inventory::desk::{Desk, DeskConfig};
 use holdfast_inventory::reconcile::{ReconcileConfig, Reconciler};
-use holdfast_inventory::{LogIndex, Millis, Moment, NodeId, OpenSession, SkuId, Stamp};
+use holdfast_inventory::{Applied, LogIndex, Millis, Moment, NodeId, OpenSession, SkuId, Stamp};
 use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
 use holdfast_node_http::port::Readiness;
@@ -108,6 +108,8 @@ pub struct Runtime {
     clock: Arc<Clock>,
     metrics: Arc<Metrics>,
     core: OnceLock<Core>,
+    /// The entries that the Desk is settling. Any thread that calls the Desk may get some of their answers.
+    settling: Mutex<Option<Arc<[Applied]>>>,
     alarm: Alarm,
     /// Batches for the proposer. The Desk has one in flight, so a short queue is enough.
     proposals: mpsc::Sender<Bytes>,
@@ -184,6 +186,7 @@ impl Runtime {
             clock: Arc::new(Clock::start(config.wall_offset_ms)),
             metrics,
             core: OnceLock::new(),
+            settling: Mutex::default(),
             alarm: Alarm::default(),
             proposals,
             proposed_at: AtomicU64::new(0),

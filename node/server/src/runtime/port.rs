@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
-use holdfast_node_http::port::{ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
+use holdfast_node_http::port::{Answered, ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
 use holdfast_raft::{MemberError, RecordList};
@@ -33,14 +33,14 @@ impl Serving {
 }
 
 impl Port for Serving {
-    async fn submit(&self, ask: Ask) -> Answer {
+    async fn submit(&self, ask: Ask) -> Answered {
         let (sender, receiver) = oneshot::channel();
         self.runtime.admit(ask, Waiter::One(sender));
         // The Desk answers every request. A dropped sender means that the node is stopping.
-        receiver.await.unwrap_or(Answer::OutcomeUnknown)
+        receiver.await.unwrap_or_else(|_| Answer::OutcomeUnknown.into())
     }
 
-    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answer> {
+    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answered> {
         let count = asks.len();
         if count == 0 {
             return Vec::new();
@@ -48,7 +48,7 @@ impl Port for Serving {
         let (many, receiver) = Many::new(count);
         self.runtime.admit_many(asks, &many);
         drop(many);
-        receiver.await.unwrap_or_else(|_| vec![Answer::OutcomeUnknown; count])
+        receiver.await.unwrap_or_else(|_| vec![Answer::OutcomeUnknown.into(); count])
     }
 
     async fn operate(&self, command: Command<'static>) -> Result<(LogIndex, Stamp, CommandOutcome), Unavailable> {

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use holdfast_inventory::desk::Answer;
+use holdfast_node_http::port::Answered;
 use holdfast_node_process::locks::locked;
 use tokio::sync::oneshot;
 
@@ -10,14 +10,14 @@ use tokio::sync::oneshot;
 #[derive(Debug)]
 pub(crate) enum Waiter {
     /// The handler of a single request.
-    One(oneshot::Sender<Answer>),
+    One(oneshot::Sender<Answered>),
     /// A position in a batch call. Its handler is woken once, by the last answer.
     OfMany(usize, Arc<Many>),
 }
 
 impl Waiter {
     /// Delivers the answer. If the client has disconnected, the answer is dropped, and the request stays in effect.
-    pub(crate) fn answer(self, answer: Answer) {
+    pub(crate) fn answer(self, answer: Answered) {
         match self {
             Waiter::One(sender) => drop(sender.send(answer)),
             Waiter::OfMany(place, many) => many.put(place, answer),
@@ -33,20 +33,20 @@ pub(crate) struct Many {
 
 #[derive(Debug)]
 struct ManyInner {
-    answers: Vec<Option<Answer>>,
+    answers: Vec<Option<Answered>>,
     missing: usize,
-    done: Option<oneshot::Sender<Vec<Answer>>>,
+    done: Option<oneshot::Sender<Vec<Answered>>>,
 }
 
 impl Many {
     /// Collects `count` answers, at least 1.
-    pub(crate) fn new(count: usize) -> (Arc<Self>, oneshot::Receiver<Vec<Answer>>) {
+    pub(crate) fn new(count: usize) -> (Arc<Self>, oneshot::Receiver<Vec<Answered>>) {
         let (done, receiver) = oneshot::channel();
         let inner = ManyInner { answers: vec![None; count], missing: count, done: Some(done) };
         (Arc::new(Self { inner: Mutex::new(inner) }), receiver)
     }
 
-    fn put(&self, place: usize, answer: Answer) {
+    fn put(&self, place: usize, answer: Answered) {
         let mut inner = locked(&self.inner);
         if inner.answers[place].replace(answer).is_none() {
             inner.missing -= 1;
@@ -62,13 +62,15 @@ impl Many {
 
 #[cfg(test)]
 mod tests {
+    use holdfast_inventory::desk::Answer;
+
     use super::*;
 
     #[tokio::test]
     async fn a_batch_is_answered_once_and_in_order() {
         let (many, receiver) = Many::new(2);
-        Waiter::OfMany(1, Arc::clone(&many)).answer(Answer::Draining);
-        Waiter::OfMany(0, many).answer(Answer::Stale);
-        assert_eq!(receiver.await.expect("answered"), vec![Answer::Stale, Answer::Draining]);
+        Waiter::OfMany(1, Arc::clone(&many)).answer(Answer::Draining.into());
+        Waiter::OfMany(0, many).answer(Answer::Stale.into());
+        assert_eq!(receiver.await.expect("answered"), [Answer::Stale, Answer::Draining].map(Answered::from));
     }
 }

@@ -6,8 +6,8 @@ use std::sync::{Arc, RwLockReadGuard};
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::steward::{Change, Pending, Wait};
 use holdfast_inventory::{
-    Addresses, Answer, Ask, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord,
-    Millis, NodeId, RecordChange, Stamp, Standing, Who,
+    Addresses, Ask, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord, Millis,
+    NodeId, RecordChange, Stamp, Standing, Who,
 };
 use holdfast_raft::{Cleanliness, MemberError, RecordList, RecordStatus};
 use holdfast_storage::OrderLog;
@@ -15,15 +15,15 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::{Fake, NODE};
-use crate::port::{ClusterView, Condition, Heard, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
+use crate::port::{Answered, ClusterView, Condition, Heard, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
 
 impl Port for Arc<Fake> {
-    async fn submit(&self, ask: Ask) -> Answer {
+    async fn submit(&self, ask: Ask) -> Answered {
         self.judge(ask)
     }
 
-    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answer> {
+    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answered> {
         asks.into_iter().map(|ask| self.judge(ask)).collect()
     }
 

@@ -1,0 +1,49 @@
+//! The JSON of a [`LinePlace`], whose order has seats although that of the released [`Place`] cannot.
+
+use serde::{Deserialize, Serialize};
+
+use crate::order::is_false;
+use crate::{LinePlace, OrderInfo, Party, Place, TicketFate};
+
+/// The fields of a [`LinePlace`], and `order` in place of that of `place`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct WrittenPlace {
+    #[serde(flatten)]
+    place: Place,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    order: Option<OrderInfo>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    fate: Option<TicketFate>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    by: Option<Party>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    order_id: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    choices: Vec<String>,
+    #[serde(rename = "final", default, skip_serializing_if = "is_false")]
+    is_final: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    goods: Option<String>,
+    #[serde(default, skip_serializing_if = "is_false")]
+    erased: bool,
+}
+
+impl From<LinePlace> for WrittenPlace {
+    fn from(LinePlace { mut place, fate, by, order_id, choices, is_final, goods, erased, seats }: LinePlace) -> Self {
+        let mut order = place.order.take_if(|_| !seats.is_empty()).map(OrderInfo::from);
+        if let Some(line) = order.as_mut().and_then(|order| order.lines.first_mut()) {
+            line.seats = seats;
+        }
+        Self { place, order, fate, by, order_id, choices, is_final, goods, erased }
+    }
+}
+
+impl From<WrittenPlace> for LinePlace {
+    fn from(WrittenPlace { place, order, fate, by, order_id, choices, is_final, goods, erased }: WrittenPlace) -> Self {
+        let mut read = Self { place, fate, by, order_id, choices, is_final, goods, erased, seats: Vec::new() };
+        if let Some(order) = order {
+            read.set_order(order);
+        }
+        read
+    }
+}

@@ -1,0 +1,51 @@
+//! The JSON of the plans that were read last.
+//!
+//! Anybody may read a plan, and writing that of a stadium takes milliseconds and a megabyte. So a crowd shares one copy, and the node writes
+//! one plan at a time.
+
+use std::collections::VecDeque;
+use std::sync::Mutex;
+
+use bytes::Bytes;
+use holdfast_inventory::PlanId;
+use holdfast_node_process::locks::locked;
+use tokio::sync::Semaphore;
+
+use crate::limits::MAX_PLAN_BODIES;
+use crate::reply::Reply;
+
+/// The kept bodies, oldest first.
+pub(crate) struct PlanBodies {
+    kept: Mutex<VecDeque<(PlanId, Bytes)>>,
+    writer: Semaphore,
+}
+
+impl Default for PlanBodies {
+    fn default() -> Self {
+        Self { kept: Mutex::default(), writer: Semaphore::new(1) }
+    }
+}
+
+impl PlanBodies {
+    /// The body of a plan. If it is not kept, `write` runs on a blocking thread.
+    pub(crate) async fn of(&self, plan: PlanId, write: impl FnOnce() -> Bytes + Send + 'static) -> Result<Bytes, Reply> {
+        if let Some(body) = self.find(plan) {
+            return Ok(body);
+        }
+        let _turn = self.writer.acquire().await.map_err(|_| Reply::internal())?;
+        if let Some(body) = self.find(plan) {
+            return Ok(body);
+        }
+        let body = holdfast_raft::blocking(write).await.map_err(|_| Reply::internal())?;
+        let mut kept = locked(&self.kept);
+        if kept.len() == MAX_PLAN_BODIES {
+            kept.pop_front();
+        }
+        kept.push_back((plan, body.clone()));
+        Ok(body)
+    }
+
+    fn find(&self, plan: PlanId) -> Option<Bytes> {
+        locked(&self.kept).iter().find(|(id, _)| *id == plan).map(|(_, body)| body.clone())
+    }
+}

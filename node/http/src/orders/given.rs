@@ -1,0 +1,44 @@
+//! The seats that a new order got.
+//!
+//! `apply` picks them, also for an order that says nothing about seats, so they never come from the request. They come with the answer, from
+//! the events of the entry that accepted the order. Only a node that has skipped that entry by a snapshot reads the order log.
+
+use holdfast_inventory::{Answer, Journey, OrderOptions, OrderRef, Seated, Seats};
+
+use super::find::find_whole;
+use crate::gate::Caller;
+use crate::planted::{self, Planted};
+use crate::port::{Given, Port};
+use crate::reply::{Reply, problem};
+
+/// The seats of an order that was just accepted. `asked` are the options of its request.
+pub(super) async fn seats<P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    given: Given,
+    asked: &OrderOptions,
+) -> Result<Option<Seats>, Reply> {
+    match given {
+        Given::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(wished(asked))),
+        Given::NoSeats => Ok(None),
+        Given::Seats(seats) => Ok(Some(seats)),
+        // Boxed, because every waiting order would have the memory for it.
+        Given::Unread => Box::pin(read(caller, order)).await,
+    }
+}
+
+async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Seats>, Reply> {
+    if caller.port.inventory().plans().next().is_none() {
+        return Ok(None);
+    }
+    // The order exists, and `stale` would say that the request had no effect.
+    let unknown = |_| problem::of_answer(&Answer::OutcomeUnknown).unwrap_or_else(Reply::internal);
+    Ok(Some(find_whole(caller, order).await.map_err(unknown)?.accepted_seats().into()))
+}
+
+fn wished(asked: &OrderOptions) -> Seats {
+    let wishes = asked.wishes().iter();
+    wishes
+        .map(|wish| Seated { sku: wish.sku, map: wish.sku, journey: wish.journey.unwrap_or(Journey::HALL), seats: wish.seats.clone() })
+        .collect()
+}

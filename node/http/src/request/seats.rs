@@ -1,0 +1,78 @@
+//! Reads the names of seats and stops in a request. The state knows both by their numbers.
+
+use holdfast_inventory::{Journey, MAX_SEAT_NAME_BYTES, Seat, Seating, SkuId};
+
+use super::text::normalized;
+use crate::reply::{Reply, seat_problems};
+
+/// Longest full name of a seat: those of row and seat, and a hyphen.
+const MAX_FULL_NAME_BYTES: usize = 2 * MAX_SEAT_NAME_BYTES + 1;
+
+/// The stops that a request names. An absent one is that end of the route.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Ends<'a> {
+    pub(crate) from: Option<&'a str>,
+    pub(crate) to: Option<&'a str>,
+}
+
+impl Ends<'_> {
+    /// The field of the first stop that is named.
+    pub(crate) fn first_field(self) -> Option<&'static str> {
+        self.from.map(|_| "from").or(self.to.map(|_| "to"))
+    }
+
+    /// The journey on the route of `sku`. `at` is the pointer of what has the fields `from` and `to`.
+    pub(crate) fn journey(self, at: &str, sku: &str, seating: &Seating) -> Result<Journey, Reply> {
+        let stop = |field: &str, name: Option<&str>, end: u8| {
+            let Some(name) = name.map(normalized) else { return Ok(end) };
+            let number = seating.stops.iter().position(|stop| **stop == *name).and_then(|number| u8::try_from(number).ok());
+            number.ok_or_else(|| {
+                let pointer = format!("{at}/{field}");
+                not_a_name(&pointer, &name).unwrap_or_else(|| seat_problems::unknown_stop(sku, &name, seating.is_train(), &pointer))
+            })
+        };
+        let route = seating.route();
+        let journey = Journey { from: stop("from", self.from, route.from)?, to: stop("to", self.to, route.to)? };
+        if journey.from < journey.to {
+            return Ok(journey);
+        }
+        let name = |stop: u8| seating.stops.get(usize::from(stop)).map_or("?", |name| &**name);
+        let pointer = format!("{at}/{}", if self.to.is_some() { "to" } else { "from" });
+        Err(seat_problems::backwards(sku, name(journey.from), name(journey.to), &pointer))
+    }
+}
+
+/// The seats that a request names, with their places in it, so that a refusal can point at one.
+#[derive(Clone, Default)]
+pub(crate) struct NamedSeats(Vec<(SkuId, Seat, String)>);
+
+impl NamedSeats {
+    /// Adds the list of names at the pointer `at`, and returns their seats. Refuses a seat that is named already.
+    pub(crate) fn add(&mut self, at: &str, names: &[impl AsRef<str>], sku: &str, seating: &Seating) -> Result<Vec<Seat>, Reply> {
+        let mut seats = Vec::with_capacity(names.len());
+        for (place, name) in names.iter().enumerate() {
+            let (name, pointer) = (normalized(name.as_ref()), format!("{at}/{place}"));
+            let Some(seat) = seating.plan.find(&name) else {
+                return Err(not_a_name(&pointer, &name).unwrap_or_else(|| seat_problems::unknown_seat(sku, &name, &pointer)));
+            };
+            if self.pointer(seating.map, seat).is_some() {
+                return Err(seat_problems::same_seat(sku, &name, &pointer));
+            }
+            self.0.push((seating.map, seat, pointer));
+            seats.push(seat);
+        }
+        Ok(seats)
+    }
+
+    /// Where the request names this seat of the map of the SKU `map`.
+    pub(crate) fn pointer(&self, map: SkuId, seat: Seat) -> Option<&str> {
+        self.0.iter().find(|named| (named.0, named.1) == (map, seat)).map(|named| &*named.2)
+    }
+}
+
+/// The problem for a text that no plan and no route can have. It is not repeated, because it may be long or steer a terminal.
+fn not_a_name(pointer: &str, name: &str) -> Option<Reply> {
+    let is_name = (1..=MAX_FULL_NAME_BYTES).contains(&name.len()) && !name.chars().any(char::is_control);
+    let detail = || format!("The name of a seat or a stop must have 1 to {MAX_FULL_NAME_BYTES} bytes, without control characters.");
+    (!is_name).then(|| Reply::malformed_at(pointer, detail()))
+}

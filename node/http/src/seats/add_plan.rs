@@ -1,0 +1,73 @@
+//! `POST /v1/plans`: adds a seating plan. Its id is a hash of its rows, so a repetition needs no key and writes nothing.
+
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::{NewPlan, PlanRow, PlanSummary, ProblemType};
+use holdfast_inventory::{OperatorCommand, Plan, PlanError, PlanFault, Row, codec};
+use http::StatusCode;
+
+use crate::gate::Caller;
+use crate::limits::MAX_PLAN_ENTRIES;
+use crate::port::Port;
+use crate::reply::{Reply, json_answer};
+use crate::request::text::normalized;
+use crate::request::{body, json};
+
+/// Adds a plan.
+pub(crate) async fn add<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = run(&caller, request).await;
+    caller.respond(outcome.map(|summary| json_answer(StatusCode::OK, &summary)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummary, Reply> {
+    let (_, bytes) = body::receive(request, caller.limits.max_plan_bytes()).await?;
+    // Milliseconds of parsing would delay the other requests of a worker.
+    let plan = holdfast_raft::blocking(move || parse(&bytes)).await.map_err(|_| Reply::internal())??;
+    let is_known = caller.port.inventory().plan(plan.id()).is_some();
+    if !is_known {
+        let add = OperatorCommand::AddPlan(Arc::clone(plan.rows()));
+        check_fits_entry(caller, &add)?;
+        caller.upkeep(add).await?;
+    }
+    let mut summary = PlanSummary::default();
+    (summary.id, summary.seats) = (plan.id().to_string(), plan.seat_count());
+    summary.rows = u32::try_from(plan.rows().len()).unwrap_or(u32::MAX);
+    Ok(summary)
+}
+
+/// Parses and checks a body. Pure.
+pub(crate) fn parse(body: &[u8]) -> Result<Plan, Reply> {
+    let NewPlan { rows, .. } = json::parse_long(body, MAX_PLAN_ENTRIES)?;
+    let row = |PlanRow { name, seats, at, .. }| {
+        let seats = seats.iter().map(|seat: &String| normalized(seat).into()).collect();
+        Row { name: normalized(&name).into(), seats, at }
+    };
+    Plan::new(rows.into_iter().map(row).collect::<Vec<_>>()).map_err(|error| wrong(&error))
+}
+
+fn wrong(error: &PlanError) -> Reply {
+    let pointer = match (error.row, error.seat, &error.fault) {
+        (None, ..) => "/rows".to_owned(),
+        (Some(row), Some(seat), _) => format!("/rows/{row}/seats/{seat}"),
+        (Some(row), None, PlanFault::Name(_)) => format!("/rows/{row}/name"),
+        (Some(row), None, PlanFault::Positions) => format!("/rows/{row}/at"),
+        (Some(row), None, PlanFault::RowLength) => format!("/rows/{row}/seats"),
+        (Some(row), None, _) => format!("/rows/{row}"),
+    };
+    Reply::malformed_at(pointer, format!("The plan is not valid: {error}."))
+}
+
+/// A cluster may have been founded with entries that are shorter than the longest plan.
+fn check_fits_entry<P: Port>(caller: &Caller<P>, add: &OperatorCommand) -> Result<(), Reply> {
+    // The seal proves that the cluster has its parameters.
+    caller.seal()?;
+    let most = caller.port.inventory().params().max_entry_bytes;
+    let bytes = codec::encode(&caller.audited(add.clone())).len();
+    if bytes <= most as usize {
+        return Ok(());
+    }
+    let detail = format!("The plan takes {bytes} bytes in the log, and an entry of this cluster may have {most}. Split the plan.");
+    Err(Reply::new(ProblemType::TooLarge, detail).with(|problem| problem.limit = Some(most.into())))
+}

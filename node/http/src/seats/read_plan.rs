@@ -1,0 +1,43 @@
+//! `GET /v1/plans/{id}`: reads a seating plan. It never changes, so caches may keep it for ever.
+
+use axum::response::Response;
+use bytes::Bytes;
+use holdfast_api::PlanRow;
+use holdfast_inventory::{Plan, Row};
+use http::header::CACHE_CONTROL;
+use http::{HeaderValue, StatusCode};
+
+use crate::app::App;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::{Reply, json_bytes};
+use crate::request::params::PathParam;
+use crate::skus::seating::known_plan;
+
+const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
+
+/// Reads a plan.
+pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam) -> Response {
+    let outcome = run(&caller, &id).await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(app: &App<P>, id: &PathParam) -> Result<Response, Reply> {
+    let plan = known_plan(app, id.text()?, "path").await?;
+    let body = app.plan_bodies.of(plan.id(), move || write(&plan)).await?;
+    let mut response = json_bytes(StatusCode::OK, body);
+    response.headers_mut().insert(CACHE_CONTROL, FOR_EVER);
+    Ok(response)
+}
+
+fn write(plan: &Plan) -> Bytes {
+    let row = |row: &Row| {
+        let mut shown = PlanRow::new(&*row.name, row.seats.iter().map(ToString::to_string).collect());
+        shown.at.clone_from(&row.at);
+        shown
+    };
+    let mut shown = holdfast_api::Plan::default();
+    (shown.id, shown.rows) = (plan.id().to_string(), plan.rows().iter().map(row).collect());
+    // Serializing the contract's structs into memory does not fail.
+    serde_json::to_vec(&shown).unwrap_or_default().into()
+}

@@ -1,0 +1,66 @@
+//! The seats of a SKU: the plan and the stops that it is created with, and how answers show them.
+
+use std::sync::Arc;
+
+use holdfast_api::NewSku;
+use holdfast_inventory::{Inventory, MAX_SEAT_NAME_BYTES, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops};
+
+use super::name_of;
+use crate::app::App;
+use crate::port::Port;
+use crate::reply::{Reply, seat_problems};
+use crate::request::text::normal;
+
+/// The options of a new SKU. What the log would refuse is refused here too, so that a wrong request raises no level.
+pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<SkuOption>, Reply> {
+    let stops = stops(&body.stops)?.map(SkuOption::Stops);
+    match &body.plan {
+        Some(id) => Ok([SkuOption::Plan(known_plan(app, id, "/plan").await?.id())].into_iter().chain(stops).collect()),
+        None if stops.is_some() => Err(seat_problems::of_command(MapRefusal::StopsWithoutPlan, &body.sku, |_| String::new())),
+        None => Ok(Vec::new()),
+    }
+}
+
+fn stops(names: &[String]) -> Result<Option<Stops>, Reply> {
+    if names.len() == 1 {
+        return Err(Reply::malformed_at("/stops", "A route needs at least two stops. For a hall, leave them out."));
+    }
+    let mut stops: Vec<Box<str>> = Vec::new();
+    for (place, name) in names.iter().enumerate() {
+        let wrong = |detail: String| Reply::malformed_at(format!("/stops/{place}"), detail);
+        let too_long = || wrong(format!("The name of a stop must be visible text of 1 to {MAX_SEAT_NAME_BYTES} bytes."));
+        let name: Box<str> = normal(name).ok().filter(|name| name.len() <= MAX_SEAT_NAME_BYTES).ok_or_else(too_long)?.into();
+        if stops.contains(&name) {
+            return Err(wrong(format!("The route has the stop {name} twice. Give each visit a name of its own.")));
+        }
+        stops.push(name);
+    }
+    Ok((!stops.is_empty()).then(|| stops.into()))
+}
+
+/// The plan with this id; `pointer` is the id's place in the request. A node that does not know it gets a freshness proof first.
+pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -> Result<Arc<Plan>, Reply> {
+    let id: PlanId =
+        id.parse().map_err(|_| Reply::malformed_at(pointer, "This is not the id of a plan. Copy its 32 hexadecimal digits."))?;
+    let find = || app.port.inventory().plan(id).cloned();
+    if let Some(plan) = find() {
+        return Ok(plan);
+    }
+    app.prove_fresh().await?;
+    find().ok_or_else(seat_problems::unknown_plan)
+}
+
+/// The contract's struct, if the SKU has a plan itself.
+pub(crate) fn own(sku: &Sku, inventory: &Inventory) -> Option<holdfast_api::Seating> {
+    sku.settings.options.plan()?;
+    Some(to_api(&inventory.seating(sku.id)?, inventory))
+}
+
+/// The contract's struct.
+pub(crate) fn to_api(seating: &Seating, inventory: &Inventory) -> holdfast_api::Seating {
+    let mut shown = holdfast_api::Seating::default();
+    (shown.sku, shown.plan) = (name_of(inventory, seating.map), seating.plan.id().to_string());
+    (shown.seats, shown.blocked) = (seating.plan.seat_count(), inventory.blocked_seats(seating.map));
+    shown.stops = seating.stops.iter().map(ToString::to_string).collect();
+    shown
+}

@@ -1,0 +1,116 @@
+//! Every answer with an order shows its seats and its journey, and a released client still reads it.
+
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use holdfast_api as api;
+use holdfast_node_access::Mode;
+use serde_json::{Value, from_value, json as value};
+
+use super::{add_plan, best, body, chosen, held, plan, taken, venue, with};
+use crate::tests::any_age::age;
+use crate::tests::guarded::{Guarded, step};
+use crate::tests::sales::{create, fields, rows};
+use crate::tests::{Shop, get, json, order};
+
+/// The whole feed, up to an adjustment that marks its end.
+pub(super) async fn events(shop: &Shop) -> Vec<Value> {
+    let mark = json("POST", "/v1/skus/tee/adjustments", &[("idempotency-key", "end")], r#"{"delta":1,"reason":"the end"}"#);
+    assert_eq!(shop.admin(mark).await.status, 200);
+    let (mut stream, mut text) = (shop.raw(get("/v1/events?from=1")).await.into_body().into_data_stream(), String::new());
+    while !text.contains("the end") {
+        let frame = tokio::time::timeout(Duration::from_secs(10), stream.next()).await.unwrap().unwrap().unwrap();
+        text += std::str::from_utf8(&frame).unwrap();
+    }
+    let data = text.lines().filter_map(|line| line.strip_prefix("data:")).filter(|data| !data.contains("the end"));
+    let events: Vec<Value> = data.map(|data| serde_json::from_str(data).unwrap()).collect();
+    assert!(events.iter().all(|event| from_value::<api::Event>(event.clone()).is_ok_and(|event| event.change != api::Change::Unknown)));
+    events
+}
+
+#[tokio::test]
+async fn reads_lists_history_and_the_feed_follow_the_seats_of_an_order() {
+    let shop = venue().await;
+    let leg = |seats: &[&str]| value!([with(with(chosen("train", seats), "from", "Köln"), "to", "Essen")]);
+    let id = held(&shop, "k", leg(&["A-1", "A-2", "B\"-3"]).as_array().unwrap()).await;
+    for (call, seat) in [("release", "A-2"), ("cancel", "A-1")] {
+        let part = value!({ "lines": [chosen("train", &[seat])] }).to_string();
+        shop.api(json("POST", &format!("/v1/orders/{id}/{call}"), &[("idempotency-key", call)], &part)).await;
+        shop.api(step(&id, "confirm")).await;
+    }
+    let (all, two, one) = (leg(&["A-1", "A-2", "B\"-3"]), leg(&["A-1", "B\"-3"]), leg(&["B\"-3"]));
+    let other = shop.neighbour();
+    assert_eq!(other.get(&format!("/v1/orders/{id}")).await.body["lines"], one);
+    for query in ["", "?sku=train", "?buyer=ann", "?buyer=ann&key=k"] {
+        let page = other.get(&format!("/v1/orders{query}")).await.body;
+        assert_eq!(page["orders"][0]["lines"], one, "{query}");
+        assert_eq!(from_value::<api::OrderList>(page).unwrap().orders[0].lines, [api::Line { sku: "train".into(), quantity: 1 }]);
+    }
+    shop.api(step(&id, "cancel")).await;
+    assert_eq!(
+        rows(&shop.get(&format!("/v1/orders/{id}/history")).await.body["events"], "lines"),
+        value!([[all], [leg(&["A-2"])], [two], [leg(&["A-1"])], [one]])
+    );
+    assert_eq!(shop.get("/v1/overview").await.body["events"][0]["order"]["lines"], one);
+    let told: Value = events(&shop).await.iter().map(|event| value!([event["type"], event["order"]["lines"], event["returned"]])).collect();
+    let expected = value!([
+        ["order-held", all, null],
+        ["order-reduced", two, leg(&["A-2"])],
+        ["order-confirmed", two, null],
+        ["order-reduced", one, leg(&["A-1"])],
+        ["order-cancelled", one, null],
+    ]);
+    assert_eq!(told, expected);
+}
+
+#[tokio::test]
+async fn a_released_client_reads_a_train() {
+    let shop = venue().await;
+    let orders = value!({ "orders": [{ "idempotency_key": "k", "buyer": "ann", "lines": [best("train", 2)] }] });
+    let batch = shop.api(json("POST", "/v1/orders/batch", &[], &orders.to_string())).await.body;
+    assert!(matches!(&from_value::<api::BatchAnswer>(batch).unwrap().results[0], api::BatchResult::Order(_)));
+    assert_eq!(from_value::<api::Availability>(shop.get("/v1/skus/train/availability").await.body).unwrap().available, 5);
+    assert_eq!(from_value::<api::SkuList>(shop.get("/v1/skus").await.body).unwrap().skus[2].held, 2);
+    assert!(from_value::<api::Audit>(shop.get("/v1/skus/train/audit").await.body).unwrap().adds_up());
+}
+
+#[tokio::test]
+async fn the_offer_of_a_line_has_seats() {
+    let shop = venue().await;
+    shop.admin(json("PUT", "/v1/skus/hall/line", &[], r#"{"order":"arrival","max_quantity":4}"#)).await;
+    let served = shop.api(json("POST", "/v1/skus/hall/line", &[], r#"{"buyer":"ann","quantity":3}"#)).await.body;
+    let seats = taken(&shop, "hall").await;
+    assert_eq!((seats.len(), &served["order"]["lines"]), (3, &value!([chosen("hall", &seats)])));
+    let place = from_value::<api::LinePlace>(served.clone()).unwrap();
+    assert!(place.seats == seats && place.place == from_value::<api::Place>(served.clone()).unwrap());
+    let confirmed = shop.api(step(served["order"]["id"].as_str().unwrap(), "confirm")).await.body;
+    let read = shop.api(get(&format!("/v1/places/{}", served["id"].as_str().unwrap()))).await.body;
+    assert_eq!([&confirmed["lines"], &read["order"]["lines"]], [&served["order"]["lines"]; 2]);
+}
+
+#[tokio::test]
+async fn an_erased_order_keeps_its_seats() {
+    let shop = venue().await;
+    let id = held(&shop, "k", &[chosen("hall", &["A-1"])]).await;
+    shop.api(step(&id, "confirm")).await;
+    age(&shop);
+    assert_eq!(shop.admin(json("POST", "/v1/erasures", &[], r#"{"buyer":"ann"}"#)).await.body["orders"], 1);
+    assert_eq!(fields(&shop.get(&format!("/v1/orders/{id}")).await.body, "erased lines"), value!([true, [chosen("hall", &["A-1"])]]));
+    assert_eq!(taken(&shop, "hall").await, ["A-1"]);
+}
+
+#[tokio::test]
+async fn a_merchant_seats_a_hall_and_a_buyer_finds_the_seats_again() {
+    let mut guarded = Guarded::new(Mode::Keys);
+    let (merchant, token) = (guarded.merchant(), guarded.token("ann"));
+    assert_eq!(add_plan(&guarded.shop, &plan()).await.problem(), "unauthorized");
+    let id = guarded.admin(&merchant, json("POST", "/v1/plans", &[], &plan().to_string())).await.body["id"].clone();
+    guarded.admin(&merchant, create(&value!({ "sku": "hall", "plan": id }))).await;
+    let block = json("POST", "/v1/skus/hall/adjustments", &[("idempotency-key", "b")], r#"{"block":["A-1"],"reason":"camera"}"#);
+    assert_eq!(guarded.admin(&merchant, block).await.status, 200);
+    assert_eq!(guarded.api(&token, order("k", &body(&[chosen("hall", &["A-2"])]))).await.status, 201);
+    assert_eq!(taken(&guarded.shop, "hall").await, ["A-1", "A-2"]);
+    assert_eq!(guarded.api(&token, get("/v1/me/skus/hall")).await.body["orders"][0]["lines"], value!([chosen("hall", &["A-2"])]));
+    let acts = guarded.admin(&guarded.operator, get("/v1/access/log")).await.body["acts"].to_string();
+    assert!(acts.contains("plan add") && acts.contains("sku block"), "{acts}");
+}
