@@ -21,7 +21,15 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "order_body",
         check: order_body,
-        seeds: || vec![ORDER.to_vec(), br#"{"lines":[],"buyer":"\u0062"}"#.to_vec(), LISTED.to_vec(), with_terms("").into_bytes()],
+        seeds: || {
+            vec![
+                ORDER.to_vec(),
+                br#"{"lines":[],"buyer":"\u0062"}"#.to_vec(),
+                LISTED.to_vec(),
+                SEATED.to_vec(),
+                with_terms("").into_bytes(),
+            ]
+        },
     },
     Target { name: "order_head", check: order_head, seeds: || vec![HEAD.to_vec(), HEAD_WITH_TWO_LENGTHS.to_vec(), STEP_HEAD.to_vec()] },
     Target { name: "cluster_file", check: cluster_file, seeds: || vec![REFERENCE_FILE.into()] },
@@ -55,7 +63,11 @@ const HEAD_WITH_TWO_LENGTHS: &[u8] = b"POST /v1/orders HTTP/1.1\r\nHost: shop\r\
     Content-Length: 13\r\nIdempotency-Key: k\r\n\r\n";
 
 const METADATA: &str = r#"{"b":[1.5e3,-0,null,{"$serde_json::private::RawValue":"[1]"}], "a":"\u00fc\n","b":{"c":[[true]]}}"#;
-const BODIES: [&str; 11] = [
+const BODIES: [&str; 15] = [
+    r#"{"rows":[{"name":"A-12","seats":["7","8"],"at":[[0,0],[30,-5]]},{"name":"A","seats":["12-9"]}]}"#,
+    r#"{"sku":"ice","plan":"000102030405060708090a0b0c0d0e0f","stops":["Bonn","Essen"]}"#,
+    r#"{"block":["A-12-7"],"reason":"camera"}"#,
+    r#"{"lines":[{"sku":"hall","quantity":1,"seats":["A-12-7"]}],"any_age":true}"#,
     r#"{"sku":"tee","stock":5,"title":"T","opens_at":"2026-11-20T12:00:00Z","per_buyer_limit":2.0}"#,
     r#"{"opens_at":null,"hold_ttl_ms":1000}"#,
     r#"{"delta":-5,"reason":"broken","reference":"R"}"#,
@@ -68,7 +80,15 @@ const BODIES: [&str; 11] = [
     r#"{"sku":"tour","kind":"sale","presales":[{"name":"fans","opens_at":"2026-11-18T12:00:00Z","up_to":9.0}],"any_name":true}"#,
     r#"{"sale":null,"presales":null}"#,
 ];
-const QUERIES: [&str; 4] = ["sale=tour&kind=goods", "buyer=a+b%40c&status=held&limit=40.0&_=1", "from=7&cursor=12", "may_lack_orders=true"];
+const QUERIES: [&str; 5] = [
+    "from=Bonn&to=K%C3%B6ln&blocked=true",
+    "sale=tour&kind=goods",
+    "buyer=a+b%40c&status=held&limit=40.0&_=1",
+    "from=7&cursor=12",
+    "may_lack_orders=true",
+];
+const SEATED: &[u8] =
+    br#"{"buyer":"ann","lines":[{"sku":"ice","quantity":2,"seats":["A-1","A-2"],"from":"Bonn","to":null},{"sku":"t","quantity":1,"apart":true}]}"#;
 /// The parts of a certificate up to its dates.
 const CERTIFICATE: &[u8] =
     b"\x30\x81\x2e\x30\x2c\xa0\x01\x02\x02\x01\x01\x30\x00\x30\x00\x30\x20\x17\x0d260101000000Z\x18\x0f20560101000000Z";
