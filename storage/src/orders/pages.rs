@@ -155,6 +155,7 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
             | EventKind::SoldOut { .. }
             | EventKind::BackInStock { .. }
             | EventKind::Served { .. }
+            | EventKind::Blocked { .. }
             | EventKind::Drawn { .. } => {}
         }
     }
@@ -172,7 +173,9 @@ fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Put> {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_inventory::OrderOption;
+    use holdfast_inventory::{
+        Journey, MAX_BLOCK_SEATS, MAX_METADATA_BYTES, MAX_PARTY, MAX_REFERENCE_CHARS, OrderOption, OrderOptions, Seat, Seated,
+    };
     use proptest::prelude::*;
 
     use super::*;
@@ -188,6 +191,19 @@ mod tests {
         let event = Event { position: 2, kind: EventKind::annotated(order, OrderOption::Payment("pay-1".into()).into()) };
         let items = puts_of(LogIndex(300), Stamp(7), &[event]).items;
         assert_eq!(items[1].0, *b"N\0\0\0\0\0\0\x01\x02\0\x01\0\0\0\0\0\0\x01\x2c\0\x02");
+    }
+
+    #[test]
+    fn the_largest_events_of_seats_fit_a_value_that_the_engine_syncs() {
+        let (sku, last) = (SkuId(u32::MAX), Seat(65_535));
+        let line = Seated { sku, map: sku, journey: Journey::HALL, seats: (0..MAX_PARTY).map(|_| last).collect() };
+        let mut options = OrderOptions::of_order(None, Some(&"🎫".repeat(MAX_REFERENCE_CHARS)), Some(&"x".repeat(MAX_METADATA_BYTES)));
+        options.set_seats(&vec![line; 16]);
+        let annotated = EventKind::annotated(OrderRef { index: LogIndex(u64::MAX), position: 1 }, options);
+        for kind in [annotated, EventKind::Blocked { sku, seats: vec![last; MAX_BLOCK_SEATS], blocked: true }] {
+            let (_, page) = &puts_of(LogIndex(9), Stamp(7), &[Event { position: 2, kind }]).items[0];
+            assert!(page.len() <= MAX_VALUE_BYTES, "{} bytes", page.len());
+        }
     }
 
     proptest! {
