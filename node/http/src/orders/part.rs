@@ -69,7 +69,6 @@ impl Returned {
             }
             wish.seats.sort_unstable();
         }
-        back.wishes.sort_unstable_by_key(|wish| wish.sku);
         Ok(back)
     }
 

@@ -38,7 +38,7 @@ impl Purchase {
         Ok((is_same && by_name(caller, lines) == by_name(caller, accepted)).then_some(found))
     }
 
-    /// The wishes of the request in the order of these lines, and with the numbers of their SKUs.
+    /// The wishes of the request with the numbers that the SKUs of these lines have: see [`by_name`].
     fn wishes_for<P: Port>(&self, app: &App<P>, lines: &[Line]) -> Vec<Wish> {
         let name = |sku| app.names.of(sku, || app.port.inventory());
         let of_line = |line: &Line| {

@@ -1,6 +1,6 @@
 //! Reads the names of seats and stops in a request. The state knows both by their numbers.
 
-use holdfast_inventory::{Journey, MAX_SEAT_NAME_BYTES, Seat, Seating, SkuId};
+use holdfast_inventory::{Journey, MAX_SEAT_NAME_BYTES, Seat, Seating, SkuId, WishError};
 
 use super::text::normalized;
 use crate::reply::{Reply, seat_problems};
@@ -23,22 +23,18 @@ impl Ends<'_> {
 
     /// The journey on the route of `sku`. `at` is the pointer of what has the fields `from` and `to`.
     pub(crate) fn journey(self, at: &str, sku: &str, seating: &Seating) -> Result<Journey, Reply> {
-        let stop = |field: &str, name: Option<&str>, end: u8| {
-            let Some(name) = name.map(normalized) else { return Ok(end) };
-            let number = seating.stops.iter().position(|stop| **stop == *name).and_then(|number| u8::try_from(number).ok());
-            number.ok_or_else(|| {
-                let pointer = format!("{at}/{field}");
-                not_a_name(&pointer, &name).unwrap_or_else(|| seat_problems::unknown_stop(sku, &name, seating.is_train(), &pointer))
-            })
-        };
-        let route = seating.route();
-        let journey = Journey { from: stop("from", self.from, route.from)?, to: stop("to", self.to, route.to)? };
-        if journey.from < journey.to {
-            return Ok(journey);
-        }
-        let name = |stop: u8| seating.stops.get(usize::from(stop)).map_or("?", |name| &**name);
-        let pointer = format!("{at}/{}", if self.to.is_some() { "to" } else { "from" });
-        Err(seat_problems::backwards(sku, name(journey.from), name(journey.to), &pointer))
+        let (from, to) = (self.from.map(normalized), self.to.map(normalized));
+        let (from, to) = (from.as_deref(), to.as_deref());
+        seating.journey(from, to).map_err(|error| {
+            if let WishError::UnknownStop(name) = error {
+                let pointer = format!("{at}/{}", if from == Some(&*name) { "from" } else { "to" });
+                return not_a_name(&pointer, &name)
+                    .unwrap_or_else(|| seat_problems::unknown_stop(sku, &name, seating.is_train(), &pointer));
+            }
+            let (first, last) = seating.ends(seating.route()).unwrap_or_default();
+            let pointer = format!("{at}/{}", if to.is_some() { "to" } else { "from" });
+            seat_problems::backwards(sku, from.unwrap_or(first), to.unwrap_or(last), &pointer)
+        })
     }
 }
 

@@ -56,8 +56,7 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
     let (level, settings, has_line) = {
         let inventory = caller.port.inventory();
         let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
-        if sale == Some(None) && !found.is_sale() && found.settings.options.plan().is_none() && is_unlimited(&found.view(None), &inventory)
-        {
+        if sale == Some(None) && !found.is_sale() && !found.has_plan() && is_unlimited(&found.view(None), &inventory) {
             return Err(sale_problems::no_limit(name).at(inventory.last_index(), inventory.clock()));
         }
         (inventory.level(), Arc::clone(&found.settings), inventory.board(sku).is_some_and(|board| !board.ended))

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use holdfast_api::NewSku;
-use holdfast_inventory::{Inventory, MAX_SEAT_NAME_BYTES, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops};
+use holdfast_inventory::{Inventory, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops, check_seat_name};
 
 use super::name_of;
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, seat_problems};
-use crate::request::text::normal;
+use crate::request::text::normalized;
 
 /// The options of a new SKU. What the log would refuse is refused here too, so that a wrong request raises no level.
 pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<SkuOption>, Reply> {
@@ -28,8 +28,8 @@ fn stops(names: &[String]) -> Result<Option<Stops>, Reply> {
     let mut stops: Vec<Box<str>> = Vec::new();
     for (place, name) in names.iter().enumerate() {
         let wrong = |detail: String| Reply::malformed_at(format!("/stops/{place}"), detail);
-        let too_long = || wrong(format!("The name of a stop must be visible text of 1 to {MAX_SEAT_NAME_BYTES} bytes."));
-        let name: Box<str> = normal(name).ok().filter(|name| name.len() <= MAX_SEAT_NAME_BYTES).ok_or_else(too_long)?.into();
+        let name: Box<str> = normalized(name).into();
+        check_seat_name(&name).map_err(|error| wrong(format!("The name of a stop {error}.")))?;
         if stops.contains(&name) {
             return Err(wrong(format!("The route has the stop {name} twice. Give each visit a name of its own.")));
         }
@@ -52,8 +52,7 @@ pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -
 
 /// The contract's struct, if the SKU has a plan itself.
 pub(crate) fn own(sku: &Sku, inventory: &Inventory) -> Option<holdfast_api::Seating> {
-    sku.settings.options.plan()?;
-    Some(to_api(&inventory.seating(sku.id)?, inventory))
+    inventory.seating(sku.id).filter(|_| sku.has_plan()).map(|seating| to_api(&seating, inventory))
 }
 
 /// The contract's struct.
