@@ -43,9 +43,9 @@ def sell_sizes(stage: Stage, sale: str, stocks: dict[str, int], **settings: obje
     return f"{stage.front}/shop/{sale}"
 
 
-def device(stage: Stage, url: str, buyer: str = "", locale: str = "en-US", **claims: object) -> Page:
+def device(stage: Stage, url: str, buyer: str = "", locale: str = "en-US", has_touch: bool = False, **claims: object) -> Page:
     """A new browser at `url`, in which this buyer is signed in, or nobody."""
-    page = stage.page(locale=locale)
+    page = stage.page(locale, has_touch)
     page.context.add_init_script(HIDING)
     page.context.route("**/runner.svg", lambda route: route.fulfill(body=PICTURE, content_type="image/svg+xml"))
     page.context.route("**/token", lambda route: route.fulfill(status=401))
@@ -268,6 +268,33 @@ def a_presale_opens_only_with_its_entitlement(stage: Stage) -> None:
     says(device(stage, url, "dan", presale="fans"), "Your presale has nothing left.")
 
 
+def a_presale_that_refuses_is_not_called_open(stage: Stage) -> None:
+    set_up_shop(stage, **SHOP)
+    url = sell_sizes(stage, "early", {"41": 4, "42": 4}, opens_at=after(200_000), presales=[{"name": "fans", "opens_at": after(-60)}])
+    patch(stage, "early-42", opens_at=after(100_000))
+    for address in (url, f"{url}-42"):
+        fan = device(stage, address, "ann", presale="fans")
+        if address == url:
+            pick(fan, "42")
+        choose(fan, "Hold for me")
+        says(fan, "Nothing was ordered.")
+        never_says(fan, "Your presale is open")
+        expect(fan.get_by_role("timer")).to_contain_text("1 day 03:")
+        if address == url:
+            pick(fan, "41")
+            says(fan, "Your presale is open")
+        fan.context.close()
+
+    stage.run("access", "open")
+    fan = device(stage, url, "ann", presale="fans")
+    pick(fan, "41")
+    choose(fan, "Hold for me")
+    says(fan, "Nothing was ordered.")
+    never_says(fan, "Your presale is open")
+    expect(fan.get_by_role("timer")).to_contain_text("2 days 07:")
+    stage.run("access", "keys")
+
+
 def a_paused_sale_is_not_over(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     page = device(stage, sell(stage, "paused").replace("?", "/?"), "ann")
@@ -400,6 +427,7 @@ if __name__ == "__main__":
             a_draw_with_choices_has_a_winner_on_a_second_device_and_losers,
             an_offer_in_a_hidden_tab_is_announced_and_extended,
             a_presale_opens_only_with_its_entitlement,
+            a_presale_that_refuses_is_not_called_open,
             a_paused_sale_is_not_over,
             a_failing_token_address_is_not_a_buyer_who_signed_out,
             markup_stays_text_and_a_link_sets_nothing,

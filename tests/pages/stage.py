@@ -83,9 +83,12 @@ class Stage(Site):
             self.start(f"node-{node}", self.program, "serve", *place, f"--clock-offset-ms={clock_offset_ms}")
         until("all nodes", lambda: all(call(f"{self.url(node)}/readyz") for node in NODES))
 
-    def page(self, locale: str = "en-US") -> Page:
+    def page(self, locale: str = "en-US", has_touch: bool = False) -> Page:
         """The page of a new visitor."""
-        page = self.browser.new_context(viewport={"width": 1280, "height": 720}, reduced_motion="reduce", locale=locale).new_page()
+        context = self.browser.new_context(
+            viewport={"width": 1280, "height": 720}, reduced_motion="reduce", locale=locale, has_touch=has_touch
+        )
+        page = context.new_page()
         page.on("pageerror", lambda error: self.errors.append(str(error)))
         page.on("console", lambda line: self.errors.append(line.text) if "Content Security Policy" in line.text else None)
         if self.options.from_disk:
@@ -121,16 +124,22 @@ class Stage(Site):
 
 def from_disk(route: Route) -> None:
     path = urlsplit(route.request.url).path
+    if path == "/shop/page/seats.js":
+        return route.fulfill(body=shop_script_from_disk("SEAT_MODULES"), content_type="text/javascript")
     if path.startswith("/shop/"):
         return route.fallback() if path.startswith("/shop/page/") else route.fulfill(body=shop_page_from_disk(), content_type="text/html")
     route.fulfill(path=PAGES / ("console/index.html" if path == "/console" else path[1:]))
 
 
-def shop_page_from_disk() -> str:
-    """Joins the files as pages/shop/mod.rs does."""
+def shop_script_from_disk(table: str) -> str:
+    """Joins the files of a table in pages/shop/mod.rs, as that does."""
     shop = PAGES / "shop"
-    modules = re.findall(r'^    include_str!\("(.*\.js)"\),', (shop / "mod.rs").read_text(), re.MULTILINE)
-    script = re.sub(r"^import .*", "", "".join((shop / module).read_text() for module in modules), flags=re.MULTILINE)
+    modules = re.findall(r'include_str!\("(.*)"\)', (shop / "mod.rs").read_text().split(f"const {table}:")[1].split("];")[0])
+    return re.sub(r"^import .*", "", "".join((shop / module).read_text() for module in modules), flags=re.MULTILINE)
+
+
+def shop_page_from_disk() -> str:
+    shop, script = PAGES / "shop", shop_script_from_disk("MODULES")
     page = (shop / "page.html").read_text().replace(' src="main.js">', f">{script}")
     return page.replace('<link rel="stylesheet" href="page.css">', f"<style>{(shop / 'page.css').read_text()}</style>")
 

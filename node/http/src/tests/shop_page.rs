@@ -32,21 +32,31 @@ async fn the_page_is_one_small_file_and_the_same_for_every_sku() {
     assert_eq!((left["per_buyer_limit"].as_u64(), left["hold_ttl_ms"].as_u64()), (Some(2), Some(600_000)));
 }
 
+/// The name that a line declares for the whole of a joined script.
+fn declared(line: &str) -> Option<&str> {
+    let declaration = line.trim_start_matches("export ").trim_start_matches("async ");
+    ["const ", "let ", "function ", "class "].iter().find_map(|word| declaration.strip_prefix(word))?.split([' ', '(', ';']).next()
+}
+
 #[tokio::test]
-async fn the_page_has_every_module_and_declares_no_name_twice() {
+async fn the_page_and_the_script_for_seats_have_every_module_and_declare_no_name_twice() {
     let (page, folder) = (page().await, Path::new(env!("CARGO_MANIFEST_DIR")).join("src/pages/shop"));
-    let files = [folder.join("texts"), folder].into_iter().flat_map(|folder| std::fs::read_dir(folder).unwrap());
-    let mut names = BTreeSet::new();
-    for path in files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|ending| ending == "js")) {
-        for line in std::fs::read_to_string(&path).unwrap().lines() {
-            assert!(!line.starts_with("import ") || (line.ends_with(".js\";") && !line.contains(" as ")), "{line}");
-            let declaration = line.trim_start_matches("export ").trim_start_matches("async ");
-            let Some(rest) = ["const ", "let ", "function "].iter().find_map(|word| declaration.strip_prefix(word)) else { continue };
-            assert!(page.contains(line), "the page lacks {}", path.display());
-            assert!(names.insert(rest.split([' ', '(']).next().unwrap().to_owned()), "declared twice: {line}");
+    let seats = Shop::selling(1).api(get("/shop/page/seats.js?1")).await.body.as_str().unwrap().to_owned();
+    for (script, part) in [(&page, ""), (&page, "texts"), (&seats, "seats")] {
+        let files = std::fs::read_dir(folder.join(part)).unwrap().map(|file| file.unwrap().path());
+        for path in files.filter(|path| path.extension().is_some_and(|ending| ending == "js")) {
+            for line in std::fs::read_to_string(&path).unwrap().lines() {
+                assert!(!line.starts_with("import ") || (line.ends_with(".js\";") && !line.contains(" as ")), "{line}");
+                assert!(declared(line).is_none() || script.contains(line), "{} is missing", path.display());
+            }
         }
+        let mut names = BTreeSet::new();
+        for name in script.lines().filter_map(declared) {
+            assert!(names.insert(name), "declared twice: {name}");
+        }
+        assert_eq!(names.contains("PlanView"), part == "seats");
     }
-    assert!(names.contains("TEXTS"));
+    assert!(!seats.contains("innerHTML"));
 }
 
 #[tokio::test]

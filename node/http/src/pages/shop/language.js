@@ -33,8 +33,14 @@ export function chooseLanguage() {
 }
 
 /** @param {TextName} name @param {Record<string, string | number | undefined>} [values] */
-export function t(name, values = {}) {
-  const forms = String(shop.texts()[language]?.[name] ?? (TEXTS[language] ?? TEXTS.en)[name]).split("|");
+export const t = (name, values) => phrase(TEXTS, name, values);
+
+/**
+ * A text of a table that has all languages.
+ * @param {Record<string, Record<string, string>>} table @param {string} name @param {Record<string, string | number | undefined>} [values]
+ */
+export function phrase(table, name, values = {}) {
+  const forms = String(shop.texts()[language]?.[name] ?? (table[language] ?? table.en)[name]).split("|");
   const written = (/** @type {string | number} */ value) => (typeof value === "number" ? formats.number.format(value) : value);
   return forms[values.count === 1 ? 0 : forms.length - 1].replace(/\{(\w+)\}/g, (_, key) => written(values[key] ?? ""));
 }

@@ -10,8 +10,9 @@ import { moment } from "./moments.js";
 import { askForStep, extendOffers, isOffer, readOrders, urgentHold } from "./orders.js";
 import { watchPicker } from "./picker.js";
 import { checkDraw } from "./proof.js";
-import { settle } from "./purchase.js";
+import { buy, settle } from "./purchase.js";
 import { readSale } from "./sale.js";
+import { readSeats } from "./seating.js";
 import { session, signIn } from "./session.js";
 import { loadSettings } from "./settings.js";
 import { myPlace, myPurchase, page, waitingPlace } from "./state.js";
@@ -44,7 +45,8 @@ async function look() {
   await syncClock();
   const signedIn = hasSettings && signIn();
   const isAnswered = (await readSale()) && (await readBoard());
-  page.trouble = isAnswered && hasSettings ? "" : t("noAnswer");
+  const hasSeats = hasSettings && (await readSeats(draw));
+  page.trouble = isAnswered && hasSeats ? "" : t("noAnswer");
   // A slow token address must not hold up a buyer who has a token.
   if (!session.buyer) await signedIn;
   await readHoldings();
@@ -71,6 +73,8 @@ async function run(action) {
   // A refusal may come from what the buyer did on another device.
   if (page.note) holdings.due = 0;
   draw();
+  // Under a plan, the note may be off the screen.
+  if (page.note) element("ways-out").scrollIntoView({ block: "nearest" });
   look();
 }
 
@@ -90,6 +94,12 @@ function askFirst(id, head, text, action) {
   question.onclose = () => question.returnValue === "give-up" && run(action);
   question.showModal();
   return true;
+}
+
+/** @param {Parameters<typeof buy>[0]} instead */
+function buyInstead(instead) {
+  element("go").focus();
+  return run(() => buy(instead));
 }
 
 function tick() {
@@ -113,6 +123,8 @@ onClick("go", () => {
   const { action } = moment();
   return action && run(action);
 });
+onClick("takeFewer", () => buyInstead({ units: myPurchase().together }));
+onClick("takeApart", () => buyInstead({ apart: true }));
 onClick("extend", () => {
   const { order } = moment();
   return order && run(() => askForStep(order, "extend"));

@@ -3,6 +3,8 @@
 //! So a crowd makes one request each, no cache mixes two builds, a shop's saved copy outlasts an upgrade, and a proxy that answers every
 //! path under `/shop/` with the page, as `shop.conf` does, needs no change. Joining is plain: the modules follow each other without their
 //! `import` lines. An import therefore has one line and renames nothing, and no two modules declare the same name.
+//!
+//! The modules in `seats` are joined likewise, into a script that the page loads only for a SKU with a plan.
 
 use std::sync::LazyLock;
 
@@ -28,6 +30,7 @@ const MODULES: &[&str] = &[
     include_str!("state.js"),
     include_str!("sale.js"),
     include_str!("orders.js"),
+    include_str!("seating.js"),
     include_str!("refusals.js"),
     include_str!("purchase.js"),
     include_str!("line.js"),
@@ -42,6 +45,20 @@ const MODULES: &[&str] = &[
     include_str!("main.js"),
 ];
 
+const SEAT_MODULES: &[&str] = &[
+    include_str!("../console/ui/seat-plan.js"),
+    include_str!("dom.js"),
+    include_str!("seats/texts.js"),
+    include_str!("seats/style.js"),
+    include_str!("seats/advice.js"),
+    include_str!("seats/choice.js"),
+    include_str!("seats/parts.js"),
+    include_str!("seats/journey.js"),
+    include_str!("seats/list.js"),
+    include_str!("seats/picture.js"),
+    include_str!("seats/start.js"),
+];
+
 /// Imports and comments.
 const LEFT_OUT: [&str; 5] = ["import ", "//", "/**", "* ", "*/"];
 
@@ -50,12 +67,18 @@ const POLICY: &str = "default-src 'self' 'unsafe-inline'; img-src 'self' https: 
 const CACHED: &str = "max-age=300";
 
 static PAGE: LazyLock<String> = LazyLock::new(|| {
-    let is_code = |line: &&str| !line.is_empty() && !LEFT_OUT.iter().any(|start| line.trim_start().starts_with(start));
-    let script = MODULES.iter().flat_map(|module| module.lines()).filter(is_code).collect::<Vec<_>>().join("\n");
+    let script = joined(MODULES);
     include_str!("page.html")
         .replace(r#"<link rel="stylesheet" href="page.css">"#, concat!("<style>\n", include_str!("page.css"), "</style>"))
         .replace(r#"<script type="module" src="main.js">"#, &format!("<script type=\"module\">\n{script}\n"))
 });
+
+static SEATS: LazyLock<String> = LazyLock::new(|| joined(SEAT_MODULES));
+
+fn joined(modules: &[&str]) -> String {
+    let is_code = |line: &&str| !line.is_empty() && !LEFT_OUT.iter().any(|start| line.trim_start().starts_with(start));
+    modules.iter().flat_map(|module| module.lines()).filter(is_code).collect::<Vec<_>>().join("\n")
+}
 
 /// The file for a path behind `/shop/`. No SKU's page has a second segment.
 pub(super) fn find(path: &str) -> Option<Response> {
@@ -64,6 +87,7 @@ pub(super) fn find(path: &str) -> Option<Response> {
         // A shop's proxy answers this itself.
         "page/settings.json" => Some(file("application/json", "{}", POLICY, CACHED)),
         "page/line.js" => Some(file(SCRIPT, include_str!("../line.js"), POLICY, CACHED)),
+        "page/seats.js" => Some(file(SCRIPT, SEATS.as_str(), POLICY, CACHED)),
         _ if sku.is_empty() || sku.contains('/') => None,
         _ => Some(file(HTML, PAGE.as_str(), POLICY, CACHED)),
     }

@@ -7,7 +7,7 @@ import { sentences, t, whenText } from "./language.js";
 import { insideLine, outsideLine, placeNote } from "./line-moments.js";
 import { isOffer, pay, unitsIn, urgentHold } from "./orders.js";
 import { buy } from "./purchase.js";
-import { goodsName, hasLine, isOver, limitNow, usablePresale } from "./sale.js";
+import { allGoods, goodsName, hasLine, isOver, isTrain, limitNow, usablePresale } from "./sale.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
 import { myOrders, myPlace, myPurchase, page, waitingPlace } from "./state.js";
@@ -68,7 +68,7 @@ function paidMoment(paid) {
 function canOrderMore() {
   const { sale } = page;
   // A line gives a winner the same place again, but a buyer of the presale may join it.
-  const hasWay = hasLine() ? holdings.areKnown && myPlace()?.status !== "served" : sale?.available;
+  const hasWay = hasLine() ? holdings.areKnown && myPlace()?.status !== "served" : sale?.available || allGoods().some(isTrain);
   return Boolean(sale && hasWay && !isOver(sale) && !sale.stopped && myUnits() < (sale.per_buyer_limit ?? Infinity));
 }
 

@@ -4,7 +4,7 @@ import { now } from "./clock.js";
 import { element, resize, show, write } from "./dom.js";
 import { myUnits } from "./holdings.js";
 import { t, timeText } from "./language.js";
-import { allGoods, chosenGoods, goodsName, hasLine, isOver, limitNow, MOST_CHOICES, openingOf } from "./sale.js";
+import { allGoods, chosenGoods, goodsName, hasLine, isOver, isTrain, limitNow, MOST_CHOICES, openingOf } from "./sale.js";
 import { ownLook } from "./settings.js";
 import { page } from "./state.js";
 
@@ -36,6 +36,7 @@ export function drawPicker(isShown) {
   const select = /** @type {HTMLSelectElement} */ (element("quantity"));
   const limits = [limitNow() - myUnits(), ...chosen.map((goods) => goods.per_buyer_limit ?? Infinity)];
   const most = Math.max(Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, ...limits), 1);
+  page.most = most;
   if (isShown) resize(select, most, () => new Option(String(select.length + 1)));
   page.quantity = Number(select.value) || 1;
   show("choice", isShown && most > 1);
@@ -59,11 +60,11 @@ function drawOptions(all, chosen) {
     const input = /** @type {HTMLInputElement} */ (first);
     const place = chosen.indexOf(goods) + 1;
     // A line takes a choice that is sold out: cancellations go to those who wait.
-    const isBarred = isOver(goods) || (isRanked ? chosen.length >= MOST_CHOICES : goods.final);
+    const isBarred = isOver(goods) || (isRanked ? chosen.length >= MOST_CHOICES : goods.final && !isTrain(goods));
     const type = isRanked ? "checkbox" : "radio";
     const wanted = { type, name: "goods", value: goods.sku, checked: place > 0, disabled: isBarred && !place };
     for (const [key, value] of Object.entries(wanted)) if (Reflect.get(input, key) !== value) Reflect.set(input, key, value);
-    option.className = goods.sold_out || input.disabled ? "option gone" : "option";
+    option.className = (goods.sold_out && !isTrain(goods)) || input.disabled ? "option gone" : "option";
     write(name, goodsName(goods.sku));
     write(detail, [prices[at], stateText(goods)].filter(Boolean).join(" · "));
     write(badge, isRanked && place ? String(place) : "");
@@ -73,8 +74,9 @@ function drawOptions(all, chosen) {
 /** @param {Offer} goods */
 function stateText(goods) {
   if (isOver(goods)) return t("optionClosed");
-  if (goods.sold_out) return t(goods.final ? "optionSoldOut" : "optionTaken");
+  if (goods.sold_out && !isTrain(goods)) return t(goods.final ? "optionSoldOut" : "optionTaken");
   if (goods.stopped && !page.sale?.stopped) return t("optionPaused");
-  if (goods.opens_at !== page.sale?.opens_at && openingOf(goods) > now()) return t("optionFrom", { time: timeText(openingOf(goods)) });
+  if (openingOf(goods) > Math.max(now(), openingOf(page.sale ?? goods))) return t("optionFrom", { time: timeText(openingOf(goods)) });
+  if (isTrain(goods)) return "";
   return goods.available > FEW_UNITS ? t("optionAvailable") : t("left", { count: goods.available });
 }

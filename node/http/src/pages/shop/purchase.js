@@ -5,7 +5,8 @@ import { msOf, now, pause } from "./clock.js";
 import { sentences, spanText, t } from "./language.js";
 import { goOn, keepOrder } from "./orders.js";
 import { refusalText } from "./refusals.js";
-import { chosenGoods, myPresale } from "./sale.js";
+import { chosenGoods, learnOpening, myPresale } from "./sale.js";
+import { seatPicker, seatWish } from "./seating.js";
 import { session, signIn } from "./session.js";
 import { myPurchase, page } from "./state.js";
 import { randomId } from "./store.js";
@@ -16,12 +17,15 @@ const ORDER_PATIENCE_MS = 300000;
 const APPLY_WITHIN_MS = 8000;
 const LONGEST_ORDER_PAUSE_MS = 60000;
 
-export function buy() {
+/** @param {{ units?: number, apart?: true }} [instead] What the buyer takes after too few seats were side by side. */
+export function buy({ units = page.quantity, apart } = {}) {
   const last = myPurchase();
-  const { goods = page.sku, quantity } = last.since ? last : { goods: chosenGoods()[0].sku, quantity: page.quantity };
-  const isSame = last.key && quantity === last.quantity && goods === (last.goods ?? page.sku);
+  const chosen = () => ({ goods: chosenGoods()[0].sku, quantity: seatWish().seats?.length ?? units, wish: { ...seatWish(), apart } });
+  const { goods = page.sku, quantity, wish = {} } = last.since ? last : chosen();
+  const hasSameWish = JSON.stringify(wish) === JSON.stringify(last.wish ?? {});
+  const isSame = last.key && quantity === last.quantity && goods === (last.goods ?? page.sku) && hasSameWish;
   goOn();
-  myPurchase({ key: isSame ? last.key : randomId(), goods, quantity, doubt: last.doubt, since: now() });
+  myPurchase({ key: isSame ? last.key : randomId(), goods, quantity, wish, doubt: last.doubt, since: now() });
   return settle();
 }
 
@@ -36,25 +40,28 @@ function passesSoon({ status, kind, body }, tries, deadline) {
 export async function settle() {
   for (let tries = 0; now() < (myPurchase().since ?? 0) + ORDER_PATIENCE_MS; tries++) {
     const before = myPurchase();
-    const { key = "", goods = page.sku, quantity } = before;
+    const { key = "", goods = page.sku, quantity, wish = {} } = before;
     const deadline = Math.max(now() + APPLY_WITHIN_MS, (before.doubt ?? 0) + 1);
-    const giveUp = (/** @type {string} */ note) => {
+    const giveUp = (/** @type {string} */ note, together = 0) => {
       page.note = note;
-      myPurchase({ key, goods, quantity });
+      myPurchase({ key, goods, quantity, wish, together });
     };
     myPurchase({ ...before, doubt: deadline });
     const headers = { "Idempotency-Key": key, "Apply-Before": String(deadline) };
-    const answer = await call("POST", "orders", { headers, json: { buyer: session.buyer, lines: [{ sku: goods, quantity }] } });
+    const answer = await call("POST", "orders", { headers, json: { buyer: session.buyer, lines: [{ sku: goods, quantity, ...wish }] } });
     const { status, kind, stamp, body } = answer;
     page.note = "";
     if (status === 201) keepOrder(body);
+    seatPicker?.answered(wish, answer);
     // Another tab has the answer.
     if (myPurchase().key !== key) return;
     if (status === 201) return void myPurchase({});
     const isRefused = status >= 400 && status < 500 && kind !== "key-in-progress";
     if (isRefused && myPurchase().doubt === deadline) myPurchase(before);
     if (isRefused && !passesSoon(answer, tries, deadline)) {
-      if (stamp >= (myPurchase().doubt ?? 0)) return giveUp(sentences(refusalText(answer), t("nothingOrdered")));
+      learnOpening(answer);
+      const together = kind === "not-together" ? body.available : 0;
+      if (stamp >= (myPurchase().doubt ?? 0)) return giveUp(sentences(refusalText(answer), t("nothingOrdered")), together);
       if (!stamp) {
         page.note = refusalText(answer);
         return;

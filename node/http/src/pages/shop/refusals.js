@@ -10,6 +10,9 @@ import { session } from "./session.js";
 const REFUSALS = {
   "sold-out": () => t("othersFaster"),
   "insufficient-stock": (problem) => t("onlyLeft", { count: problem.available }),
+  "seat-taken": () => t("seatTaken"),
+  "not-together": (problem) => t("notTogether", { count: problem.available }),
+  "no-plan": () => t("refused"),
   "buyer-limit": (problem) => t("limitReached", { limit: problem.limit, count: problem.bought }),
   "not-open": () => t("hadNotStarted"),
   "presale-full": (problem) => sentences(t("presaleFull"), t("everybodyAt", { time: whenText(msOf(problem.opens_at)) })),

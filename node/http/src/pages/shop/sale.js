@@ -6,7 +6,7 @@ import { t } from "./language.js";
 import { session } from "./session.js";
 import { page } from "./state.js";
 
-/** @import { Offer } from "./types.js" */
+/** @import { Answer, Offer } from "./types.js" */
 
 export const MOST_CHOICES = 4;
 
@@ -30,6 +30,9 @@ export const hasLine = () => page.sale?.waiting !== undefined;
 export const allGoods = () => (page.sale?.kind === "sale" ? (page.sale.skus ?? []) : page.sale ? [page.sale] : []).filter(isGoods);
 
 const isGoods = (/** @type {Offer} */ offer) => offer.kind !== "sale";
+
+/** The numbers of a train are those of its whole route. They say nothing about a shorter journey. @param {Offer} [offer] */
+export const isTrain = (offer) => Boolean(offer?.seating?.stops);
 
 /** What the buyer has chosen, best first. A single SKU needs no choice. */
 export function chosenGoods() {
@@ -57,13 +60,36 @@ export function comingPresales() {
   return coming.sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
 }
 
-export const myPresale = () => comingPresales().find((presale) => presale.name === session.presale);
+/** The presale, by name and opening, that has refused the buyer's token. In mode `open` no token is read. */
+let refusingPresale = "";
+/** The own openings of SKUs under the top sale, as refusals have told them. Availability has only the latest of a path. */
+const ownOpenings = new Map();
+
+export const myPresale = () =>
+  comingPresales().find(({ name, opens_at }) => name === session.presale && `${name} ${opens_at}` !== refusingPresale);
+
+/** Learns from a refusal why a running presale did not let the buyer in. @param {Answer} answer */
+export function learnOpening({ kind, body }) {
+  const presale = myPresale();
+  if (kind !== "not-open" || !presale) return;
+  if (body.sku !== (page.sale?.top_sale ?? page.sku)) ownOpenings.set(body.sku, msOf(body.opens_at));
+  else if (msOf(body.server_time) >= msOf(presale.opens_at)) refusingPresale = `${presale.name} ${presale.opens_at}`;
+}
+
+/** The latest known opening of a SKU and the inner sales above it. @param {string} sku @returns {number} */
+function ownOpeningOf(sku) {
+  const under = page.sale?.skus ?? [];
+  const above = under.find((one) => one.sku === sku)?.sale;
+  if (above) return Math.max(ownOpenings.get(sku) ?? 0, ownOpeningOf(above));
+  return Math.max(0, ...Array.from(ownOpenings, ([name, at]) => (under.some((one) => one.sku === name) ? 0 : at)));
+}
 
 /** When this buyer may order these goods. A presale passes only the opening of the whole sale. @param {Offer} offer */
 export function openingOf(offer) {
   const presale = myPresale();
-  const isEarly = presale && presale.available > 0 && offer.opens_at === page.sale?.opens_at;
-  return (isEarly ? msOf(presale.opens_at) : offer.state === "not_open" && msOf(offer.opens_at)) || 0;
+  const own = ownOpeningOf(offer.sku);
+  const isEarly = presale && presale.available > 0 && offer.opens_at === page.sale?.opens_at && own < msOf(presale.closes_at);
+  return (isEarly ? Math.max(msOf(presale.opens_at), own) : offer.state === "not_open" && msOf(offer.opens_at)) || 0;
 }
 
 /** The presale in which the buyer would order next. */

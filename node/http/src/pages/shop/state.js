@@ -16,6 +16,8 @@ export const page = {
   /** The goods that the buyer has chosen, best first. @type {string[]} */
   picked: [],
   quantity: 1,
+  /** Most units that the buyer may choose. */
+  most: 1,
   /** Whether the first look is complete, or has taken too long to wait for. */
   isReady: false,
   isBusy: false,

@@ -25,6 +25,22 @@ export interface Offer {
   closes_at?: string;
   per_buyer_limit?: number;
   hold_ttl_ms?: number;
+  seating?: Seating;
+}
+
+export interface Seating {
+  /** The SKU that has the map. */
+  sku: string;
+  plan: string;
+  stops?: string[];
+}
+
+/** What a line of an order asks for, or has, besides its units. */
+export interface Wish {
+  seats?: string[];
+  apart?: boolean;
+  from?: string;
+  to?: string;
 }
 
 export interface Availability extends Offer {
@@ -46,7 +62,7 @@ export interface Order {
   id: string;
   status: "held" | "confirmed" | "released" | "expired" | "cancelled";
   buyer: string;
-  lines: { sku: string; quantity: number }[];
+  lines: ({ sku: string; quantity: number } & Wish)[];
   created_at: string;
   expires_at?: string;
   /** 0 for the offer of a line. */
@@ -123,6 +139,9 @@ export interface Purchase {
   key?: string;
   goods?: string;
   quantity?: number;
+  wish?: Wish;
+  /** After `not-together`: the most seats side by side. */
+  together?: number;
   since?: number;
   doubt?: number;
   /** Where the page of 0.2.0 kept its order. */
@@ -145,6 +164,40 @@ export interface Moment {
   /** The held order or the waiting place that it is about. */
   order?: KeptOrder;
   place?: KeptPlace;
+}
+
+/** What the page lends to the script for seats. */
+export interface SeatHost {
+  root: HTMLElement;
+  /** The question "How many?", which the script puts among its own. */
+  quantity: HTMLElement;
+  read(path: string, init?: RequestInit): Promise<Answer>;
+  phrase(table: Record<string, Record<string, string>>, name: string, values?: Record<string, string | number>): string;
+  sentences(...all: unknown[]): string;
+  /** Draws the page again. */
+  changed(): void;
+}
+
+/** The plan to show: for a choice among the seats of `sku`, or beside an order. */
+export interface SeatScene {
+  sku: string;
+  seating: Seating;
+  isChoosing: boolean;
+  most: number;
+  /** The names of the seats that the buyer has. */
+  mine: string[];
+}
+
+export interface SeatPicker {
+  draw(scene?: SeatScene): void;
+  /** Reads map and journey again. Returns whether the cluster answered. */
+  refresh(): Promise<boolean>;
+  /** It has `seats`, maybe none yet, if the buyer chooses them herself. */
+  wish(): Wish;
+  /** What the main button says instead. */
+  button(): { text: string; isAsleep: boolean } | undefined;
+  journeyLeft(): Offer | undefined;
+  answered(asked: Wish, answer: Answer): void;
 }
 
 export interface Look {

@@ -9,10 +9,11 @@ import { isLive, unitsIn } from "./orders.js";
 import { drawPicker } from "./picker.js";
 import { verifyCommand } from "./proof.js";
 import { chosenGoods } from "./sale.js";
+import { drawSeating, seatsText } from "./seating.js";
 import { session } from "./session.js";
 import { lookOf, shop } from "./settings.js";
 import { canHash } from "./shuffle.js";
-import { myOrders, myPlace, page } from "./state.js";
+import { myOrders, myPlace, myPurchase, page } from "./state.js";
 
 /** @import { Look, Moment } from "./types.js" */
 /** @import { TextName } from "./texts/table.js" */
@@ -30,6 +31,10 @@ export function translate() {
 }
 
 export function draw() {
+  const before = moment();
+  drawPicker(Boolean(before.choice));
+  drawSeating(before);
+  // Drawing may have replaced chosen seats, which the button names.
   const shown = moment();
   const { head, text, terms, until = 0, figure, go, action, order, place } = shown;
   const title = page.sale?.title || (page.sale === undefined ? "" : page.sku) || t("shop");
@@ -38,7 +43,6 @@ export function draw() {
   element("timer").classList.toggle("wordy", (texts.timer ?? "").length > 12);
   announce(title, order);
   drawLook(shown);
-  drawPicker(Boolean(shown.choice));
   drawOrders(shown);
   drawProof();
   show("go", go);
@@ -85,15 +89,18 @@ function drawLook({ order, choice }) {
 }
 
 /** The small print, and a list if the moment is not about the buyer's only order. @param {Moment} shown */
-function drawOrders({ place, choice }) {
+function drawOrders({ place, choice, order: hold }) {
   const live = page.isReady ? myOrders().filter(isLive) : [];
   const listed = live.length > 1 || place || choice ? live : [];
   show("others", listed.length);
   for (const [at, item] of resize(element("orders"), listed.length, () => document.createElement("li")).entries()) {
     const order = listed[at];
     const content = contentOf(order) || t("units", { count: unitsIn([order]) });
-    write(item, `${t(order.status === "held" ? "listedHeld" : "listedConfirmed", { content })}\n${t("order", { id: order.id })}`);
+    const head = t(order.status === "held" ? "listedHeld" : "listedConfirmed", { content });
+    write(item, [head, seatsText(order), t("order", { id: order.id })].filter(Boolean).join("\n"));
   }
+  const about = hold ?? (live.length > listed.length && !myPurchase().since ? live[0] : undefined);
+  write(element("my-seats"), about && seatsText(about));
   const ticket = place && t("ticket", { ticket: String(place.ticket), receipt: place.receipt });
   write(element("small"), ticket || (live.length > listed.length ? t("order", { id: live[0].id }) : ""));
 }

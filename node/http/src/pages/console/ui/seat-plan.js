@@ -5,7 +5,7 @@
 
 /** @typedef {{ name: string, seats: string[], at?: number[][] }} PlanRow */
 /** @typedef {PlanRow & { first: number }} LaidRow `first` is the number of its first seat. */
-/** @typedef {{ fill: string, ink?: string, size?: number, mark?: string }} Tone CSS variables of a seat and its text; `mark` replaces its name. */
+/** @typedef {{ fill: string, ink?: string, size?: number, mark?: string }} Tone `fill` and `ink` name CSS variables. */
 
 const ROW_DISTANCE = 1.2;
 /** Rows that share a name stand in one line up to this length. */
@@ -77,7 +77,8 @@ export class Layout {
     if (!points.length) return;
     const nearest = (/** @type {number[]} */ from) =>
       points.reduce((least, to) => Math.min(least, (to[0] - from[0]) ** 2 + (to[1] - from[1]) ** 2 || Infinity), Infinity);
-    const samples = Float64Array.from({ length: PITCH_SAMPLES }, (_, at) => nearest(points[Math.floor((at * points.length) / PITCH_SAMPLES)]));
+    const step = points.length / PITCH_SAMPLES;
+    const samples = Float64Array.from({ length: PITCH_SAMPLES }, (_, at) => nearest(points[Math.floor(at * step)]));
     const usual = samples.sort()[PITCH_SAMPLES >> 1];
     const pitch = usual < Infinity ? Math.sqrt(usual) : 1;
     const [left, top] = [0, 1].map((axis) => points.reduce((least, point) => Math.min(least, point[axis]), Infinity));
@@ -144,7 +145,8 @@ export class PlanView {
   #resizes = new ResizeObserver(() => this.#redraw());
 
   /**
-   * @param {HTMLCanvasElement} canvas @param {Layout} layout @param {Tone[]} tones Later ones are drawn on top.
+   * @param {HTMLCanvasElement} canvas @param {Layout} layout
+   * @param {Tone[]} tones Later ones lie on top. With `ink` a seat shows its name or `mark`.
    * @param {(seat: number, event: PointerEvent) => void} tapped A tap on seats that are too small to hit zooms in instead.
    */
   constructor(canvas, layout, tones, tapped) {
@@ -194,7 +196,8 @@ export class PlanView {
 
   #wholeScale() {
     const fitting = (/** @type {number} */ pixels, /** @type {number} */ seats) => Math.max(pixels - 2 * MARGIN_PX, 1) / seats;
-    return Math.min(fitting(this.canvas.clientWidth, this.layout.width), fitting(this.canvas.clientHeight, this.layout.height), SCALES.near);
+    const { canvas, layout } = this;
+    return Math.min(fitting(canvas.clientWidth, layout.width), fitting(canvas.clientHeight, layout.height), SCALES.near);
   }
 
   /** The scale, and the point in the middle. The plan cannot leave the canvas. */
@@ -204,8 +207,9 @@ export class PlanView {
       const half = Math.min((pixels / 2 - MARGIN_PX) / scale, seats / 2);
       return Math.max(half, Math.min(wanted, seats - half));
     };
-    const { clientWidth, clientHeight } = this.canvas;
-    return { scale, x: within(this.#centre.x, clientWidth, this.layout.width), y: within(this.#centre.y, clientHeight, this.layout.height) };
+    const { canvas, layout } = this;
+    const { x, y } = this.#centre;
+    return { scale, x: within(x, canvas.clientWidth, layout.width), y: within(y, canvas.clientHeight, layout.height) };
   }
 
   /** @param {number} scale @param {number} x @param {number} y */

@@ -50,6 +50,17 @@ export const ENGLISH = {
   optionPaused: "Paused",
   optionClosed: "Closed",
   optionFrom: "From {time}",
+  // Seats. Those of the plan are in ../seats/texts.js
+  leftForJourney: "{count} seat left|{count} seats left",
+  journeySoldOut: "Sold out for this journey",
+  otherStops: "Other stops may still have seats.",
+  journeyHeld: "Some seats are only held and may come back.",
+  seatTaken: "A seat that you chose is taken.",
+  notTogether: "No two free seats are side by side.|At most {count} free seats are side by side.",
+  takeFewer: "Take only one seat|Take {count} side by side",
+  takeApart: "Take {count} seats apart",
+  journey: "{from} → {to}",
+  seatNames: "Seat {names}|Seats {names}",
   // Presales
   presaleOpens: "Your presale opens {time}",
   presaleYours: "Your account has access to the presale.",

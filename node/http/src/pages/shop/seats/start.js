@@ -1,0 +1,117 @@
+// The script for seats, which the page loads only for a SKU with a plan. A shop's copy of the page calls the script of a later build, so
+// `SeatHost` and `SeatPicker` may only grow.
+
+import { element, resize, show, write } from "../dom.js";
+import { strandedBy } from "./advice.js";
+import { about, choice, isFree, mendChoice, pick, readSeatMap, say, setScene, toggleSeat } from "./choice.js";
+import { drawJourney, makeJourney } from "./journey.js";
+import { drawList, makeList } from "./list.js";
+import { make } from "./parts.js";
+import { drawPicture, makePicture, showSeat } from "./picture.js";
+import { SEAT_STYLE } from "./style.js";
+
+/** @import { Answer, SeatHost, SeatPicker, SeatScene, Wish } from "../types.js" */
+
+/** The button sleeps so long after the page has replaced seats: a click that was on its way meant the old ones. */
+const REPLACED_PAUSE_MS = 1000;
+
+const bestRadio = make("input", { type: "radio", name: "way" });
+const ownRadio = make("input", { type: "radio", name: "way" });
+let isShown = false;
+/** What the picture and the list show. The page draws twice a second, and they visit every seat. @type {unknown[]} */
+let drawnFor = [];
+
+/** @param {SeatHost} host @returns {SeatPicker} */
+export function startSeats(host) {
+  choice.host = host;
+  document.head.append(make("style", {}, SEAT_STYLE));
+  const changedJourney = () => {
+    host.changed();
+    readSeatMap();
+  };
+  const said = make("div", { role: "status" }, make("p", { id: "seats-said" }), make("p", { id: "seat-advice" }));
+  const chosen = make("div", { id: "chosen" }, make("div", { id: "picked" }), said);
+  host.root.append(makeJourney(changedJourney), makeWays(), host.quantity, makePicture(), chosen, makeList(host.changed, showSeat));
+  return { draw: drawSeats, refresh: async () => !isShown || readSeatMap(), wish, button, answered, journeyLeft: () => choice.left };
+}
+
+function makeWays() {
+  const options = [
+    make("label", { className: "option" }, bestRadio, make("b", {}, say("bestSeats")), make("small", {}, say("bestSeatsHint"))),
+    make("label", { className: "option" }, ownRadio, make("b", {}, say("ownSeats")), make("small", {}, say("ownSeatsHint"))),
+  ];
+  const onchange = () => {
+    choice.isOwn = ownRadio.checked;
+    pick([]);
+    choice.host.changed();
+  };
+  return make("fieldset", { id: "ways", onchange }, make("legend", {}, say("whichSeats")), make("div", { className: "pair" }, ...options));
+}
+
+/** @param {SeatScene} [scene] */
+function drawSeats(scene) {
+  if (setScene(scene) || (scene && !isShown)) readSeatMap();
+  isShown = scene !== undefined;
+  if (scene && mendChoice() && choice.picked.length) showSeat(choice.picked[0]);
+  const { layout, map, picked, isOwn, refused, objection } = choice;
+  const isChoosing = scene?.isChoosing ?? false;
+  document.querySelector("main")?.classList.toggle("seated", isShown);
+  drawJourney((isChoosing && scene?.seating.stops) || []);
+  const parts = { plan: isShown, ways: isChoosing, chosen: isChoosing, "seat-list": isChoosing && isOwn && layout };
+  for (const [id, isWanted] of Object.entries(parts)) show(id, isWanted);
+  (isOwn ? ownRadio : bestRadio).checked = true;
+  const facts = [isShown, isChoosing, layout, map, picked, isOwn, refused.size, objection, String(scene?.mine)];
+  if (!scene || facts.every((fact, at) => fact === drawnFor[at])) return;
+  drawnFor = facts;
+  drawPicture(isChoosing);
+  drawPicked();
+  if (isChoosing && isOwn) drawList();
+}
+
+function drawPicked() {
+  const { layout, picked, lost, objection, host } = choice;
+  const buttons = resize(element("picked"), picked.length, () => make("button", { type: "button", onclick: removePicked }));
+  for (const [at, button] of buttons.entries()) {
+    const name = about([picked[at]]).names;
+    write(button, name);
+    button.ariaLabel = say("removeSeat", { name });
+  }
+  const stranded = layout && !lost.length ? strandedBy(layout, isFree, picked) : [];
+  const replaced = lost.length ? [say("seatsLost", about(lost)), picked.length && say("nextBest", about(picked))] : [];
+  const warning = stranded.length ? [say("strands", about(stranded)), say("moveOver")] : [];
+  write(element("seats-said"), picked.length ? say("seatsChosen", about(picked)) : "");
+  write(element("seat-advice"), host.sentences(objection, ...replaced, ...warning));
+}
+
+/** @param {Event} event */
+function removePicked({ currentTarget }) {
+  const buttons = Array.from(element("picked").querySelectorAll("button"));
+  const at = buttons.indexOf(/** @type {HTMLButtonElement} */ (currentTarget));
+  // The last button goes.
+  if (at === buttons.length - 1) (buttons[at - 1] ?? ownRadio).focus({ preventScroll: true });
+  toggleSeat(choice.picked[at]);
+  choice.host.changed();
+}
+
+/** @returns {Wish} */
+function wish() {
+  const { isOwn, picked, layout, journey } = choice;
+  return { ...journey, seats: isOwn ? picked.map((seat) => layout?.nameOf(seat) ?? "") : undefined };
+}
+
+function button() {
+  const { isOwn, picked, lost, lostAt } = choice;
+  if (isOwn && !picked.length) return { text: say("chooseSeats"), isAsleep: true };
+  return lost.length ? { text: say("takeInstead", about(picked)), isAsleep: performance.now() - lostAt < REPLACED_PAUSE_MS } : undefined;
+}
+
+/** @param {Wish} asked @param {Answer} answer */
+function answered({ seats = [] }, { status, kind, body }) {
+  if (status === 201) {
+    pick([]);
+    choice.isOwn = false;
+  } else if (kind === "seat-taken") {
+    const name = seats[Number(body.pointer?.split("/").pop())] ?? "";
+    choice.refused.set(choice.layout?.numberOf(name) ?? -1, body.index);
+  }
+}
