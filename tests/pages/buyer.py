@@ -5,34 +5,14 @@ Needs what shop.py needs.
 """
 
 import os
-import re
-from functools import cache
 from typing import Any
 from urllib.parse import quote
 
+from devices import SHOP, come_back, device, never_says, pick, shop_key
 from harness import http, until
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Route, expect
 from shopping import after, choose, give_up, orders, patch, says, sell, set_up_shop, sign_in, start_nginx, token_of
 from stage import Stage, check_with_axe, serving, show_as, staged
-
-SHOP = {"token_url": "/token", "sign_in": "/login?next={page}", "checkout": "/pay?order={order}"}
-PICTURE = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 800"><path fill="#fde3cf" d="M0 0h800v800H0z"/>
-<path fill="#c2410c" d="M170 460l20-160 70 35 70-45 110 95 150 35q50 15 50 40z"/><path fill="#fff" d="M160 460h490v40H160z"/></svg>"""
-# A browser without a screen never hides a tab and shows no notification, so the script plays both.
-HIDING = """
-Object.defineProperty(document, "hidden", { get: () => window.isHidden ?? false });
-window.hide = (isHidden) => { window.isHidden = isHidden; document.dispatchEvent(new Event("visibilitychange")) };
-window.notices = [];
-window.Notification = class {
-  static permission = "default";
-  static async requestPermission() { return (Notification.permission = "granted") }
-  constructor(title) { notices.push(title) }
-};"""
-
-
-@cache
-def shop_key(stage: Stage) -> str:
-    return stage.run("key", "create", "web", "--role", "shop")
 
 
 def sell_sizes(stage: Stage, sale: str, stocks: dict[str, int], **settings: object) -> str:
@@ -41,32 +21,6 @@ def sell_sizes(stage: Stage, sale: str, stocks: dict[str, int], **settings: obje
     for size, stock in stocks.items():
         stage.call("POST", "/v1/skus", {"sku": f"{sale}-{size}", "sale": sale, "title": f"Runner 90, {size}", "stock": stock})
     return f"{stage.front}/shop/{sale}"
-
-
-def device(stage: Stage, url: str, buyer: str = "", locale: str = "en-US", has_touch: bool = False, **claims: object) -> Page:
-    """A new browser at `url`, in which this buyer is signed in, or nobody."""
-    page = stage.page(locale, has_touch)
-    page.context.add_init_script(HIDING)
-    page.context.route("**/runner.svg", lambda route: route.fulfill(body=PICTURE, content_type="image/svg+xml"))
-    page.context.route("**/token", lambda route: route.fulfill(status=401))
-    if buyer:
-        sign_in(page, shop_key(stage), sub=buyer, **claims)
-    page.goto(url)
-    return page
-
-
-def never_says(page: Page, text: str) -> None:
-    expect(page.locator("main")).not_to_contain_text(text, use_inner_text=True, timeout=1)
-
-
-def come_back(page: Page) -> None:
-    page.wait_for_timeout(1050)  # The page takes anything faster for one return.
-    page.evaluate("hide(false)")
-
-
-def pick(page: Page, *sizes: str) -> None:
-    for size in sizes:
-        page.get_by_label(re.compile(f"^{size}")).check()
 
 
 def join(stage: Stage, sale: str, buyer: str, *sizes: str) -> Any:
@@ -272,22 +226,17 @@ def a_presale_that_refuses_is_not_called_open(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     url = sell_sizes(stage, "early", {"41": 4, "42": 4}, opens_at=after(200_000), presales=[{"name": "fans", "opens_at": after(-60)}])
     patch(stage, "early-42", opens_at=after(100_000))
-    for address in (url, f"{url}-42"):
-        fan = device(stage, address, "ann", presale="fans")
-        if address == url:
-            pick(fan, "42")
-        choose(fan, "Hold for me")
-        says(fan, "Nothing was ordered.")
-        never_says(fan, "Your presale is open")
-        expect(fan.get_by_role("timer")).to_contain_text("1 day 03:")
-        if address == url:
-            pick(fan, "41")
-            says(fan, "Your presale is open")
-        fan.context.close()
+    fan = device(stage, url, "ann", presale="fans")
+    pick(fan, "42")
+    choose(fan, "Hold for me")
+    says(fan, "Nothing was ordered.")
+    for page in (fan, device(stage, f"{url}-42", "ann", presale="fans")):
+        expect(page.get_by_role("timer")).to_contain_text("1 day 03:")
+        never_says(page, "Your presale is open")
+    pick(fan, "41")
+    says(fan, "Your presale is open")
 
     stage.run("access", "open")
-    fan = device(stage, url, "ann", presale="fans")
-    pick(fan, "41")
     choose(fan, "Hold for me")
     says(fan, "Nothing was ordered.")
     never_says(fan, "Your presale is open")

@@ -8,7 +8,7 @@ import math
 import time
 from typing import Any
 
-from buyer import SHOP, device, never_says, pick
+from devices import SHOP, device, never_says, pick
 from harness import http, until
 from playwright.sync_api import Locator, Page, expect
 from shopping import choose, orders, says, set_up_shop, start_nginx

@@ -4,7 +4,7 @@ import { msOf, now } from "./clock.js";
 import { sentences, spanText, t, whenText } from "./language.js";
 import { buy } from "./purchase.js";
 import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
-import { seatPicker, withSeats } from "./seating.js";
+import { journeyLeft, withSeats } from "./seating.js";
 import { session } from "./session.js";
 
 /** @import { Availability, Moment } from "./types.js" */
@@ -25,7 +25,7 @@ export function byButton(sale) {
   // A sale opens with the first of its goods.
   const offer = goods ?? allGoods().sort((a, b) => openingOf(a) - openingOf(b))[0] ?? sale;
   const hasTrains = allGoods().some(isTrain);
-  const journey = isTrain(goods ?? sale) ? seatPicker?.journeyLeft() : undefined;
+  const journey = journeyLeft();
   const stock = hasTrains ? journey : sale;
   const choice = true;
   const presale = usablePresale();

@@ -3,6 +3,7 @@
 import { read, skuPath } from "./calls.js";
 import { msOf, now } from "./clock.js";
 import { t } from "./language.js";
+import { journeyLeft } from "./seating.js";
 import { session } from "./session.js";
 import { page } from "./state.js";
 
@@ -56,13 +57,14 @@ export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state 
 
 /** The presales that have not ended, earliest first. */
 export function comingPresales() {
-  const coming = (page.sale?.presales ?? []).filter((presale) => msOf(presale.closes_at) > Math.max(now(), msOf(presale.opens_at)));
+  const { presales = [] } = journeyLeft() ?? page.sale ?? {};
+  const coming = presales.filter((presale) => msOf(presale.closes_at) > Math.max(now(), msOf(presale.opens_at)));
   return coming.sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
 }
 
 /** The presale, by name and opening, that has refused the buyer's token. In mode `open` no token is read. */
 let refusingPresale = "";
-/** The own openings of SKUs under the top sale, as refusals have told them. Availability has only the latest of a path. */
+/** The own openings of SKUs under the page's sale, as refusals have told them. Its availability has only the latest of a path. */
 const ownOpenings = new Map();
 
 export const myPresale = () =>
@@ -78,10 +80,8 @@ export function learnOpening({ kind, body }) {
 
 /** The latest known opening of a SKU and the inner sales above it. @param {string} sku @returns {number} */
 function ownOpeningOf(sku) {
-  const under = page.sale?.skus ?? [];
-  const above = under.find((one) => one.sku === sku)?.sale;
-  if (above) return Math.max(ownOpenings.get(sku) ?? 0, ownOpeningOf(above));
-  return Math.max(0, ...Array.from(ownOpenings, ([name, at]) => (under.some((one) => one.sku === name) ? 0 : at)));
+  const above = page.sale?.skus?.find((one) => one.sku === sku)?.sale;
+  return above ? Math.max(ownOpenings.get(sku) ?? 0, ownOpeningOf(above)) : 0;
 }
 
 /** When this buyer may order these goods. A presale passes only the opening of the whole sale. @param {Offer} offer */

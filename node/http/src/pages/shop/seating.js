@@ -54,6 +54,9 @@ export async function readSeats(changed) {
   return (seatPicker ? await seatPicker.refresh() : !failedLoads) || !isTrain(seatedOffer());
 }
 
+/** What is left of the chosen train for the chosen journey, once that is known. */
+export const journeyLeft = () => (isTrain(seatedOffer()) ? seatPicker?.journeyLeft() : undefined);
+
 /** The journey and the seats that the buyer has chosen. @returns {Wish} */
 export const seatWish = () => (seatedOffer() && seatPicker?.wish()) || {};
 

@@ -196,7 +196,7 @@ export interface SeatPicker {
   wish(): Wish;
   /** What the main button says instead. */
   button(): { text: string; isAsleep: boolean } | undefined;
-  journeyLeft(): Offer | undefined;
+  journeyLeft(): Availability | undefined;
   answered(asked: Wish, answer: Answer): void;
 }
 

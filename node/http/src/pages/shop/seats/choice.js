@@ -4,7 +4,7 @@ import { bitsOf, hasSeat, Layout } from "../../console/ui/seat-plan.js";
 import { nextBestTo } from "./advice.js";
 import { SEAT_TEXTS } from "./texts.js";
 
-/** @import { Offer, SeatHost, SeatScene } from "../types.js" */
+/** @import { Availability, SeatHost, SeatScene } from "../types.js" */
 /** @import { SeatTextName } from "./texts.js" */
 
 /** A plan may have a megabyte, and the buyer a slow connection. */
@@ -20,7 +20,7 @@ export const choice = {
   map: undefined,
   /** Of a train: the stops, and what is left between them. @type {{ from?: string, to?: string }} */
   journey: {},
-  /** @type {Offer | undefined} */
+  /** @type {Availability | undefined} */
   left: undefined,
   /** Whether the buyer chooses seats herself. */
   isOwn: false,
