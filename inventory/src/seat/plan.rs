@@ -127,6 +127,11 @@ impl Plan {
         self.firsts.last().copied().unwrap_or(0)
     }
 
+    /// The number of its words. A map has them once for each leg, and at most [`MAX_MAP_WORDS`](super::MAX_MAP_WORDS) in all.
+    pub fn word_count(&self) -> usize {
+        self.words.len()
+    }
+
     /// The full name of a seat.
     pub fn name(&self, seat: Seat) -> Option<String> {
         self.row_of(seat).map(|(row, at)| [&*self.rows[row].name, &self.rows[row].seats[at]].join("-"))

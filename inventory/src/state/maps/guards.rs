@@ -18,7 +18,7 @@ impl Inventory {
         self.judge_path(options)?;
         let (legs, most) = (Journey::route(stops).to, self.params().max_stock);
         let tickets = u64::from(plan.seat_count()) * u64::from(legs);
-        if plan.words().len() * usize::from(legs) > MAX_MAP_WORDS || tickets > most {
+        if plan.word_count() * usize::from(legs) > MAX_MAP_WORDS || tickets > most {
             return Err(MapRefusal::TooLarge);
         }
         let map = Map::new(Arc::clone(plan), stops);
