@@ -29,9 +29,10 @@ export function startSeats(host) {
     host.changed();
     readSeatMap();
   };
-  const said = make("div", { role: "status" }, make("p", { id: "seats-said" }), make("p", { id: "seat-advice" }));
-  const chosen = make("div", { id: "chosen" }, make("div", { id: "picked" }), said);
-  host.root.append(makeJourney(changedJourney), makeWays(), host.quantity, makePicture(), chosen, makeList(host.changed, showSeat));
+  const said = make("div", { id: "seat-status", role: "status" }, make("p", { id: "seats-said" }), make("p", { id: "seat-advice" }));
+  // It takes the place of the quantity, so that the plan does not move under a finger.
+  const chosen = make("div", { id: "chosen" }, make("p", { id: "none-picked" }), make("div", { id: "picked" }));
+  host.root.append(makeJourney(changedJourney), makeWays(), host.quantity, chosen, makePicture(), said, makeList(host.changed, showSeat));
   return { draw: drawSeats, refresh: async () => !isShown || readSeatMap(), wish, button, answered, journeyLeft: () => choice.left };
 }
 
@@ -57,7 +58,10 @@ function drawSeats(scene) {
   const isChoosing = scene?.isChoosing ?? false;
   document.querySelector("main")?.classList.toggle("seated", isShown);
   drawJourney((isChoosing && scene?.seating.stops) || []);
-  const parts = { plan: isShown, ways: isChoosing, chosen: isChoosing, "seat-list": isChoosing && isOwn && layout };
+  // With a limit of one there is no quantity whose place it could take.
+  const hasChosen = isChoosing && (isOwn || scene?.most === 1);
+  const parts = { plan: isShown, ways: isChoosing, chosen: hasChosen, "seat-status": isChoosing };
+  show("seat-list", isChoosing && isOwn && layout);
   for (const [id, isWanted] of Object.entries(parts)) show(id, isWanted);
   (isOwn ? ownRadio : bestRadio).checked = true;
   const facts = [isShown, isChoosing, layout, map, picked, isOwn, refused.size, objection, String(scene?.mine)];
@@ -76,6 +80,7 @@ function drawPicked() {
     write(button, name);
     button.ariaLabel = say("removeSeat", { name });
   }
+  write(element("none-picked"), picked.length ? "" : say(choice.isOwn ? "noneChosen" : "bestChosen"));
   const stranded = layout && !lost.length ? strandedBy(layout, isFree, picked) : [];
   const replaced = lost.length ? [say("seatsLost", about(lost)), picked.length && say("nextBest", about(picked))] : [];
   const warning = stranded.length ? [say("strands", about(stranded)), say("moveOver")] : [];

@@ -6,7 +6,8 @@ export const SEAT_STYLE = `
 #seats fieldset { min-width: 0; padding: 0; border: 0 }
 #seats legend { padding: 12px 0 6px }
 #seats :is(select, input[type="search"], button) { min-height: 44px }
-#seats #choice { padding-top: 12px }
+#seats :is(#choice, #chosen) { min-height: 62px; padding-top: 10px }
+#chosen { display: flex; align-items: center }
 .pair { display: grid; grid-template-columns: 1fr 1fr; gap: 8px }
 .pair .option { align-content: start }
 .field { display: grid; gap: 2px; min-width: 0; color: var(--soft); font-size: 14px }
@@ -16,10 +17,12 @@ export const SEAT_STYLE = `
 #seat-list legend { color: var(--ink); font-weight: 600 }
 #seat-list button { width: 100% }
 #rows-found { margin: 4px 0 8px; font-size: 13px }
-#picked { display: flex; flex-wrap: wrap; gap: 0 6px }
-#picked button { flex: none; max-width: 100%; padding: 8px 12px; font-weight: 600; border: 2px solid var(--seat-chosen) }
+#picked { display: flex; gap: 6px; margin: -4px; padding: 4px; overflow-x: auto }
+#picked button { flex: none; margin: 0; padding: 8px 12px; font-weight: 600; border: 2px solid var(--seat-chosen) }
 #picked button::after { content: "×"; margin-left: 8px; color: var(--soft) }
-#seat-advice:not(:empty) { margin-top: 10px; padding: 10px 14px; border-radius: 10px; color: var(--ink); background: #f59e0b2b }
+#seat-advice:not(:empty) { margin-top: 10px; padding: 10px 14px; border-radius: 10px; color: var(--ink) }
+#seat-advice { background: linear-gradient(#f59e0b2b 0 0) var(--card) }
+#seat-status { position: sticky; bottom: 70px }
 #seats-said { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%) }
 
 #plan { margin: 14px -22px 0; background: var(--bg); border-block: 1px solid var(--line) }
@@ -44,6 +47,7 @@ export const SEAT_STYLE = `
   .seated > :is(#card, #picture) { width: 420px; margin-left: auto }
   .seated #picture { height: 180px; min-height: 0 }
   #plan { position: absolute; inset: 0 420px 0 0; margin: 0; border: 0; border-right: 1px solid var(--line) }
+  #picked { flex-wrap: wrap }
   #plan > div { position: sticky; top: 0; height: min(640px, 100vh - 48px) }
   #plan canvas { flex: 1; height: 0 }
 }`;
