@@ -162,7 +162,7 @@ impl Header {
         if written.ends_in_quote || (text.lines().next().is_some_and(is_line) && text.lines().skip(1).any(is_line)) {
             return Err("a quotation mark is not closed".into());
         }
-        let behind_seats = self.columns[1].map_or("", |seats| row.cell(seats + 1));
+        let behind_seats = row.cell(self.columns[1].map(|seats| seats + 1).filter(|next| Some(*next) != self.columns[0]));
         let is_split = behind_seats.contains(['-', '.']) && ranges::seats(behind_seats).is_ok();
         if row.is_too_wide || is_split || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
             return Err(format!(
