@@ -79,7 +79,7 @@ async fn seats_are_sold_once_with_keys_a_killed_leader_a_node_down_and_a_restore
     cluster.kill_all().await?;
     cluster.ids().into_iter().try_for_each(|id| fs::remove_dir_all(cluster.data(id)))?;
     let restored = Operator(&cluster, "").run("restore saved --out .").await?;
-    ensure!(restored["stopped_sales"].as_array().is_some_and(|names| names.contains(&json!("gala-rear"))), "{restored}");
+    ensure!(restored["seats"]["stopped_sales"].as_array().is_some_and(|names| names.contains(&json!("gala-rear"))), "{restored}");
     cluster.start_all().await?;
     let shop = Operator(&cluster, &root);
     shop.is_refused("buy gala-rear --buyer di", "closed").await?;
