@@ -5,17 +5,18 @@
 //! is that of a sale (default: 10000000 21 0). There each place names four goods and up to 16 units, and only the last wants the last goods.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)] // An example may look at a clock and read a file; the core may not.
 
+mod measure;
+
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
 
 use holdfast_inventory::{
     Attempt, Batch, Bootstrap, Choices, Command, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Incarnation, Inventory, Join, Level,
     LineCommand, LineOrder, LineTerms, LogIndex, MAX_PLACE_UNITS, MAX_PLACES, Millis, NodeId, OpenSession, OrderOption, Params, Request,
     Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions, SnapshotReader, Stamp,
 };
+use measure::{LONGEST, Times, number_after, processor_time};
 
 const MOST_BYTES: u64 = 60;
-const LONGEST: Duration = Duration::from_millis(20);
 
 const SKU: SkuId = SkuId(0);
 const NODE: NodeId = NodeId(1);
@@ -30,9 +31,7 @@ struct Sale {
     clock: Stamp,
     joined: u64,
     goods: u32,
-    /// Processor time and elapsed time of each entry since the last report.
-    took: Vec<(Duration, Duration)>,
-    longest: Duration,
+    times: Times,
 }
 
 fn main() -> ExitCode {
@@ -40,21 +39,21 @@ fn main() -> ExitCode {
     let (places, name_bytes): (usize, usize) = (argument(1, 10_000_000), argument(2, 21));
     let mut sale = Sale::found(argument(3, 0).try_into().expect("at most 64 goods"));
     let before = resident_bytes();
-    println!("{:<28}{:>8}{:>12}{:>12}{:>18}", "processor time", "entries", "median", "longest", "longest elapsed");
+    Times::print_head();
     sale.join(places, name_bytes);
     let bytes = (resident_bytes() - before).div_ceil(sale.joined);
-    sale.report("joins, full batches");
+    sale.times.report("joins, full batches");
 
     let (snapshot, written_places) = (sale.state.snapshot(), sale.joined);
     sale.join(places / 100, name_bytes);
-    sale.report("the same during a snapshot");
+    sale.times.report("the same during a snapshot");
     sale.clock = DRAW_AT;
     for phase in ["draw and first offers", "all expire and pass on"] {
         while sale.state.next_deadline().is_some_and(|due| due <= sale.clock) {
             sale.apply(Command::Tick);
             sale.clock = sale.clock + TICK;
         }
-        sale.report(phase);
+        sale.times.report(phase);
         sale.clock = sale.clock + OFFER + Millis(1_000);
     }
     let board = sale.state.board(SKU).expect("a line");
@@ -70,11 +69,11 @@ fn main() -> ExitCode {
     sale.apply(Command::Line(LineCommand::End { sku: SKU }));
     // The following commands free its memory.
     (0..200).for_each(|_| sale.apply(Command::Tick));
-    sale.report("the line ends");
+    sale.times.report("the line ends");
 
-    println!("{places} places, names of {name_bytes} bytes: {bytes} bytes a place, longest apply {:.1?}", sale.longest);
+    println!("{places} places, names of {name_bytes} bytes: {bytes} bytes a place, longest apply {:.1?}", sale.times.longest);
     println!("snapshot: {} bytes a place, written and read in {copied:.1?}", written / written_places);
-    ExitCode::from(u8::from(bytes > MOST_BYTES || sale.longest > LONGEST))
+    ExitCode::from(u8::from(bytes > MOST_BYTES || sale.times.longest > LONGEST))
 }
 
 impl Sale {
@@ -99,7 +98,7 @@ impl Sale {
         let order = LineOrder::Draw { at: DRAW_AT, beacon: None };
         let terms = LineTerms { order, offer_ttl: Some(OFFER), per_second: None, max_quantity, max_places: MAX_PLACES };
         sale.apply(Command::Line(LineCommand::Set { sku: SKU, terms, secret: DrawSecret([8; 32]) }));
-        sale.took.clear();
+        sale.times.took.clear();
         sale
     }
 
@@ -126,33 +125,10 @@ impl Sale {
     }
 
     fn apply(&mut self, command: Command<'_>) {
-        let entry = Entry::Command(self.clock, command);
-        let (used, began) = (processor_time(), Instant::now());
-        self.state.apply(LogIndex(self.state.last_index().0 + 1), &entry);
-        let elapsed = began.elapsed();
-        self.took.push((processor_time().saturating_sub(used), elapsed));
+        self.times.apply(&mut self.state, &Entry::Command(self.clock, command));
     }
-
-    fn report(&mut self, phase: &str) {
-        let mut took = std::mem::take(&mut self.took);
-        took.sort_unstable();
-        let (Some(&(longest, _)), Some(elapsed)) = (took.last(), took.iter().map(|(_, elapsed)| elapsed).max()) else { return };
-        println!("{phase:<28}{:>8}{:>12.1?}{longest:>12.1?}{elapsed:>18.1?}", took.len(), took[took.len() / 2].0);
-        self.longest = self.longest.max(longest);
-    }
-}
-
-fn processor_time() -> Duration {
-    // The kernel updates the figure when the thread sleeps, and otherwise only every few milliseconds.
-    std::thread::sleep(Duration::from_nanos(1));
-    Duration::from_nanos(number_after("/proc/thread-self/schedstat", ""))
 }
 
 fn resident_bytes() -> u64 {
     number_after("/proc/self/status", "VmRSS:") * 1_024
-}
-
-fn number_after(path: &str, label: &str) -> u64 {
-    let text = std::fs::read_to_string(path).expect("Linux");
-    text.split_once(label).and_then(|(_, rest)| rest.split_whitespace().next()?.parse().ok()).expect("a number")
 }

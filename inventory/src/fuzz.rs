@@ -8,11 +8,12 @@ use std::borrow::Cow;
 pub use target::Target;
 
 use crate::{
-    Addresses, AdjustStock, Admission, Attempt, Batch, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry, Epoch,
-    Erasure, FirstMember, Incarnation, Inventory, Join, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex, MemberCommand,
-    Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest, Params, ParamsPatch,
-    Part, PatchSku, PlaceRef, RecordChange, Request, Secret, Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SnapshotError,
-    SnapshotReader, Stamp, Status, TOKEN_CHARS, Ticket, Transition, Version, Who, codec, seal, unseal,
+    Addresses, AdjustStock, Admission, Attempt, Batch, Block, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry,
+    Epoch, Erasure, FirstMember, Incarnation, Inventory, Join, Journey, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex,
+    MemberCommand, Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest, Params,
+    ParamsPatch, Part, PatchSku, PlaceRef, Plan, RecordChange, Request, Row, Seat, Seated, Secret, Seq, SessionId, SetPolicy,
+    SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotError, SnapshotReader, Stamp, Status, TOKEN_CHARS, Ticket,
+    Transition, Version, Who, Wish, codec, seal, unseal,
 };
 
 /// One target for each format that this crate reads.
@@ -30,7 +31,7 @@ fn log_entry(bytes: &[u8]) {
     let Ok((stamp, command)) = codec::read_entry(bytes) else { return };
     let again = codec::stamp_entry(stamp, &codec::encode(&command));
     assert!(codec::read_entry(&again).is_ok_and(|read| read == (stamp, command.clone())), "{command:?} does not read back");
-    for mut state in [sold(), sold_in_shops(), with_members(), governed(), lined(), aged()] {
+    for mut state in [sold(), sold_in_shops(), with_members(), governed(), lined(), aged(), seated()] {
         let next = LogIndex(state.last_index().0 + 1);
         state.apply(next, &Entry::Command(stamp, command.clone()));
         assert!(state.skus().all(Sku::is_conserved));
@@ -68,7 +69,9 @@ fn order_id(text: &[u8]) {
 }
 
 fn snapshots() -> Vec<Vec<u8>> {
-    [sold(), sold_in_shops(), with_members(), governed(), lined(), aged()].map(|state| state.snapshot().flatten().collect()).into()
+    [sold(), sold_in_shops(), with_members(), governed(), lined(), aged(), seated()]
+        .map(|state| state.snapshot().flatten().collect())
+        .into()
 }
 
 fn commands() -> [Command<'static>; 5] {
@@ -99,7 +102,7 @@ fn log_entries() -> Vec<Vec<u8>> {
         Command::RemoveSku { sku: SkuId(0), if_version: Some(Version(1)) },
         Command::Tick,
     ];
-    let more = more.into_iter().chain(member_commands()).chain(acts()).chain(line_commands()).chain(upkeep());
+    let more = more.into_iter().chain(member_commands()).chain(acts()).chain(line_commands()).chain(upkeep()).chain(seat_commands());
     commands().into_iter().chain(more).map(|command| codec::stamp_entry(Stamp(1_000), &codec::encode(&command)).to_vec()).collect()
 }
 
@@ -261,6 +264,44 @@ fn aged() -> Inventory {
         state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(stamp), command));
     }
     assert!(state.erased().contains(ORDER) && state.retired_skus().any(|sku| sku.confirmed == 1));
+    state
+}
+
+/// Commands for the state of [`sold`].
+fn seat_commands() -> [Command<'static>; 6] {
+    let row = Row { name: "A".into(), seats: ["1", "2", "3", "4"].map(Into::into).into(), at: Vec::new() };
+    let (plan, sku, journey) = (Plan::new([row]).expect("a plan"), SkuId(1), Journey { from: 0, to: 1 });
+    let create = CreateSku { name: SkuName::new("train").expect("a name"), stock: 0, settings: SettingsPatch::default() };
+    let options: SkuOptions = [SkuOption::Plan(plan.id()), SkuOption::Stops(["a", "b", "c"].map(Into::into).into())].into_iter().collect();
+    let block = Block { sku, seats: vec![Seat(3)], blocked: true, reason: "guard".into(), reference: None, key: "block".into() };
+    let (lines, apply_before) = (|units| Lines::from_slice(&[Line { sku, units }]), Stamp(u64::MAX));
+    let wish = |seats: &[Seat]| OrderOption::SeatWish(vec![Wish { sku, journey: Some(journey), seats: seats.into(), apart: false }]);
+    let order = OrderRequest { caller: "".into(), key: "seats".into(), buyer: "ann".into(), lines: lines(3), confirm: false, apply_before };
+    let content = Content { buyer: "ann".into(), lines: lines(3), created: Stamp(1_000), node: NodeId(1) };
+    let step = Transition { order: OrderRef { index: LogIndex(10), position: 0 }, content: Some(content), apply_before };
+    let part = Request::ReleasePart(Box::new(Part { step, caller: "".into(), key: "one".into(), lines: lines(1) }));
+    let seats = OrderOption::Seats([Seated { sku, map: sku, journey, seats: (0..3).map(Seat).collect() }].into());
+    let batch = |seq, request| Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests: vec![request] });
+    [
+        Command::RaiseWithMembers {
+            to: Level::SEATS,
+            records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
+        },
+        plan.command(),
+        Command::create_sku(create, options),
+        Command::Operate(Box::new(OperatorCommand::Block(block))),
+        batch(2, Request::Order(order).with(wish(&[]).into())),
+        batch(3, part.with([wish(&[Seat(1)]), seats].into_iter().collect())),
+    ]
+}
+
+/// A state at [`Level::SEATS`], with a train that has held and blocked seats.
+fn seated() -> Inventory {
+    let mut state = sold();
+    for command in seat_commands().into_iter().take(5) {
+        state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(1_000), command));
+    }
+    assert!(state.seat_map(SkuId(1), Journey { from: 0, to: 1 }).is_some_and(|map| (map.held[0], map.blocked[0]) == (7, 8)));
     state
 }
 

@@ -12,7 +12,10 @@ pub const MAX_PARTY: u32 = 16;
 /// Most legs of a route.
 pub const MAX_LEGS: usize = 64;
 
-/// Most words of a plan. No row crosses a word, so 65,536 seats always fit.
+/// Most seats of a plan. So the number of a seat takes three written bytes at most, and an event with seats fits a page of the order log.
+pub const MAX_PLAN_SEATS: usize = 65_536;
+
+/// Most words of a plan. No row crosses a word, but two words in a row always have more than 64 seats.
 pub const MAX_PLAN_WORDS: usize = 2_048;
 
 /// Most words of a map: those of its plan, once for each leg.

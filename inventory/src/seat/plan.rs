@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 use thiserror::Error;
 
-use super::{MAX_PLAN_BYTES, MAX_PLAN_WORDS, MAX_ROW_SEATS, PlanId, Seat, check_seat_name};
+use super::{MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, Seat, check_seat_name};
 use crate::planted::{self, Planted};
 use crate::{Command, NameError, OperatorCommand, codec};
 
@@ -77,8 +77,8 @@ pub enum PlanFault {
     /// Two seats have one full name.
     #[error("an earlier seat has the same full name")]
     SameName,
-    /// It exceeds [`MAX_PLAN_WORDS`] or [`MAX_PLAN_BYTES`].
-    #[error("the plan is too large: 65,536 seats fit, if their names and positions take less than 1 MB")]
+    /// It exceeds [`MAX_PLAN_SEATS`] or [`MAX_PLAN_BYTES`].
+    #[error("the plan is too large: it may have 65,536 seats, and 1 MB of names and positions")]
     TooLarge,
 }
 
@@ -102,7 +102,7 @@ impl Plan {
         }
         rows.iter().enumerate().try_for_each(|(at, row)| row.check(at))?;
         let ((firsts, words), written) = (pack(&rows), codec::encode(&rows));
-        if words.len() > MAX_PLAN_WORDS || written.len() > MAX_PLAN_BYTES {
+        if rows.iter().map(|row| row.seats.len()).sum::<usize>() > MAX_PLAN_SEATS || written.len() > MAX_PLAN_BYTES {
             return Err(of_all(PlanFault::TooLarge));
         }
         let plan = Self { id: PlanId::of(&written), names: index(&rows), written_bytes: written.len(), rows, firsts, words };

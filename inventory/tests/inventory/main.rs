@@ -22,6 +22,7 @@ mod precedence;
 mod reconcile_policy;
 mod sales;
 mod scenarios;
+mod seats;
 mod shops;
 mod steward;
 mod total;

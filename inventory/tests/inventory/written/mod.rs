@@ -11,6 +11,7 @@ mod members;
 mod options;
 mod run;
 mod sales;
+mod seats;
 mod shops;
 mod values;
 mod years;

@@ -1,0 +1,194 @@
+//! Measures seats: the longest `apply` while a stadium and a hundred trains sell out, and with the worst batches that a Desk would send.
+//! Single-threaded; needs Linux. Exits with 1 above 20 ms of processor time for an entry, with more than 10 single seats left at the first
+//! refused pair, or with less than 99 % of the trains' legs sold.
+//!
+//! Run it with `--release`.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)] // An example may look at a clock and read a file; the core may not.
+
+mod measure;
+
+use std::process::ExitCode;
+
+use holdfast_inventory::{
+    Attempt, Batch, BatchApplied, BatchResult, Block, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry, FirstMember,
+    Incarnation, Inventory, Journey, Level, Line, LogIndex, MAX_BLOCK_SEATS, MAX_PLAN_SEATS, MAX_SCAN_WORDS, Millis, NodeId, OpenSession,
+    OperatorCommand, OrderOptions, OrderRequest, Outcome, Params, Plan, Request, Row, Seat, SeatList, Secret, Seq, SettingsPatch, SkuId,
+    SkuName, SkuOption, SkuOptions, Stamp, Who, Wish,
+};
+use measure::{LONGEST, Times};
+
+const MOST_SINGLES: u64 = 10;
+const LEAST_SOLD_PER_CENT: f64 = 99.0;
+
+const NODE: NodeId = NodeId(1);
+const TRAINS: u32 = 100;
+const TRAIN_SEATS: u32 = 1_200;
+const LEGS: u8 = 19;
+/// Half of all journeys' ends are one of these.
+const BUSY_STOPS: [u8; 4] = [0, 6, 13, LEGS];
+/// The sizes of parties, each as often as it is listed.
+const PARTIES: [u32; 10] = [1, 2, 2, 2, 2, 3, 4, 4, 5, 6];
+
+#[derive(Default)]
+struct Venue {
+    state: Inventory,
+    clock: Stamp,
+    times: Times,
+    buyers: u64,
+    draws: u64,
+}
+
+fn main() -> ExitCode {
+    let mut venue = Venue::found();
+    Times::print_head();
+    let singles = venue.sell_out_a_stadium();
+    let sold = venue.sell_out_trains();
+    venue.send_the_worst_batches();
+    println!(
+        "{singles} seats left at the first refused pair; {sold:.2} % of the legs of seats sold; longest apply {:.1?}",
+        venue.times.longest
+    );
+    ExitCode::from(u8::from(venue.times.longest > LONGEST || singles > MOST_SINGLES || sold < LEAST_SOLD_PER_CENT))
+}
+
+impl Venue {
+    fn found() -> Self {
+        let mut venue = Self::default();
+        venue.state.apply(LogIndex(1), &Entry::Members(vec![NODE].into()));
+        venue.apply(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([5; 16]) }));
+        let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
+        venue.apply(Command::RaiseWithMembers { to: Level::NEWEST, records });
+        venue.apply(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
+        venue.times.took.clear();
+        venue
+    }
+
+    /// Returns the seats that were left when the first pair was refused.
+    fn sell_out_a_stadium(&mut self) -> u64 {
+        let plan = self.add_plan(2_000, 30);
+        self.times.report("a plan of 60,000 seats");
+        let stadium = self.create(&plan, 0);
+        let (mut left, mut singles) = (u64::from(plan.seat_count()), None);
+        while left > 0 {
+            let parties: Vec<u32> = (0..MAX_SCAN_WORDS / plan.word_count()).map(|_| PARTIES[self.draw(PARTIES.len())]).collect();
+            let requests = parties.iter().map(|units| self.order(stadium, *units, None)).collect();
+            for (units, is_accepted) in parties.into_iter().zip(self.batch(requests)) {
+                left -= if is_accepted { u64::from(units) } else { 0 };
+                singles = singles.or((units == 2 && !is_accepted).then_some(left));
+            }
+        }
+        self.times.report("a stadium sells out");
+        self.expire_all("all its holds expire");
+        singles.unwrap_or(0)
+    }
+
+    /// Returns the percentage of the legs of seats that were sold, of three times the demand.
+    fn sell_out_trains(&mut self) -> f64 {
+        let plan = self.add_plan(TRAIN_SEATS / 5, 5);
+        let trains: Vec<SkuId> = (0..TRAINS).map(|_| self.create(&plan, LEGS)).collect();
+        let (all, mut asked, mut sold) = (u64::from(TRAINS * TRAIN_SEATS) * u64::from(LEGS), 0, 0);
+        while asked < 3 * all {
+            let (mut requests, mut legs) = (Vec::new(), Vec::new());
+            for _ in 0..MAX_SCAN_WORDS / (plan.word_count() * usize::from(LEGS)) {
+                let (train, units, journey) = (trains[self.draw(trains.len())], [1, 1, 1, 2, 2, 3][self.draw(6)], self.journey());
+                requests.push(self.order(train, units, Some(journey)));
+                legs.push(u64::from(units) * journey.legs().len() as u64);
+            }
+            asked += legs.iter().sum::<u64>();
+            sold += legs.iter().zip(self.batch(requests)).filter(|(_, is_accepted)| *is_accepted).map(|(legs, _)| legs).sum::<u64>();
+        }
+        self.times.report("100 trains sell out");
+        self.expire_all("all their holds expire");
+        100.0 * sold as f64 / all as f64
+    }
+
+    /// Every word of the largest maps has only runs of three. A pair ranks them all, and a larger party is refused after a whole scan.
+    fn send_the_worst_batches(&mut self) {
+        let plan = self.add_plan((MAX_PLAN_SEATS / 33).try_into().expect("few"), 33);
+        for (legs, phase) in [(0, "worst batches, a hall"), (2, "worst batches, a train")] {
+            let sku = self.create(&plan, legs);
+            let every_fourth: Vec<Seat> = (0..plan.seat_count()).filter(|seat| seat % 33 % 4 == 3).map(Seat).collect();
+            for seats in every_fourth.chunks(MAX_BLOCK_SEATS) {
+                let key = self.state.last_index().to_string().into();
+                let block = Block { sku, seats: seats.to_vec(), blocked: true, reason: "gaps".into(), reference: None, key };
+                self.apply(Command::Operate(Box::new(OperatorCommand::Block(block))));
+            }
+            for units in [2, 4, 16].repeat(5) {
+                let orders = MAX_SCAN_WORDS / (plan.word_count() * usize::from(legs.max(1)));
+                let requests = (0..orders).map(|_| self.order(sku, units, (legs > 0).then_some(Journey { from: 0, to: 1 }))).collect();
+                self.batch(requests);
+            }
+            self.times.report(phase);
+        }
+    }
+
+    fn add_plan(&mut self, rows: u32, length: u32) -> Plan {
+        let row = |row: u32| Row {
+            name: format!("Block {} row {}", row / 40, row % 40).into(),
+            seats: (1..=length).map(|seat| seat.to_string().into()).collect(),
+            at: (0..length).map(|seat| [seat * 30, row * 30].map(u32::cast_signed)).collect(),
+        };
+        let plan = Plan::new((0..rows).map(row).collect::<Vec<_>>()).expect("a plan");
+        self.apply(plan.command().by(Some(Who::anyone())));
+        plan
+    }
+
+    /// `legs` is zero for a hall.
+    fn create(&mut self, plan: &Plan, legs: u8) -> SkuId {
+        let name = SkuName::new(&format!("seated-{}", self.state.sku_numbers())).expect("a name");
+        let stops = (legs > 0).then(|| SkuOption::Stops((0..=legs).map(|stop| stop.to_string().into()).collect()));
+        let options: SkuOptions = stops.into_iter().chain([SkuOption::Plan(plan.id())]).collect();
+        match self.apply(Command::create_sku(CreateSku { name, stock: 0, settings: SettingsPatch::default() }, options)) {
+            CommandOutcome::Sku(Ok(done)) => done.sku,
+            other => panic!("not created: {other:?}"),
+        }
+    }
+
+    fn journey(&mut self) -> Journey {
+        loop {
+            let [from, to] = [(); 2].map(|()| match self.draw(2 * BUSY_STOPS.len()) {
+                busy if busy < BUSY_STOPS.len() => BUSY_STOPS[busy],
+                _ => self.draw(usize::from(LEGS) + 1).try_into().expect("few"),
+            });
+            if from < to {
+                return Journey { from, to };
+            }
+        }
+    }
+
+    fn draw(&mut self, below: usize) -> usize {
+        self.draws = self.draws.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        usize::try_from(self.draws >> 33).expect("31 bits") % below
+    }
+
+    fn order(&mut self, sku: SkuId, units: u32, journey: Option<Journey>) -> Request<'static> {
+        self.buyers += 1;
+        let (buyer, lines, mut options) = (self.buyers.to_string().into(), [Line { sku, units }][..].into(), OrderOptions::NONE);
+        options.set_wishes(journey.map(|_| Wish { sku, journey, seats: SeatList::new(), apart: false }));
+        Request::Order(OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: false, apply_before: Stamp(u64::MAX) })
+            .with(options)
+    }
+
+    /// Whether each order was accepted.
+    fn batch(&mut self, requests: Vec<Request<'static>>) -> Vec<bool> {
+        let session = self.state.session_of(NODE).expect("opened");
+        match self.apply(Command::Batch(Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests })) {
+            CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. }) => {
+                judged.outcomes.iter().map(|outcome| matches!(outcome, Outcome::Accepted { .. })).collect()
+            }
+            other => panic!("not judged: {other:?}"),
+        }
+    }
+
+    fn expire_all(&mut self, phase: &str) {
+        self.clock = self.clock + self.state.params().default_hold_ttl + Millis(1_000);
+        while self.state.gauges().held_orders > 0 {
+            self.apply(Command::Tick);
+        }
+        self.times.report(phase);
+    }
+
+    fn apply(&mut self, command: Command<'_>) -> CommandOutcome {
+        self.times.apply(&mut self.state, &Entry::Command(self.clock, command)).outcome
+    }
+}

@@ -1,0 +1,262 @@
+//! A hall or a train against a slow model: a list of orders, searched seat by seat. It has no bits, words or counts.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use holdfast_inventory::*;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::Index;
+
+use super::{Venue, best, chosen, stops};
+
+#[derive(Clone, Debug)]
+enum Op {
+    /// The units of two lines, and two stops.
+    Buy([u32; 2], [Index; 2], How, bool),
+    Pay(Index),
+    Return(Index),
+    /// One seat of a line: the named one, or the last.
+    Part(Index, bool, Option<Index>),
+    Block(Index),
+    Expire,
+    Forget,
+    Restart,
+}
+
+#[derive(Clone, Debug)]
+enum How {
+    Together,
+    Apart,
+    /// Every second seat from this one on.
+    Chosen(Index),
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Life {
+    Held,
+    Confirmed,
+    Expired,
+    Over,
+}
+
+struct Booking {
+    order: OrderRef,
+    lines: [Vec<u32>; 2],
+    journey: Journey,
+    life: Life,
+}
+
+struct Model {
+    sku: SkuId,
+    rows: Vec<Range<u32>>,
+    /// Zero for a hall.
+    train_legs: u8,
+    blocked: BTreeSet<u32>,
+    bookings: Vec<Booking>,
+}
+
+fn below(index: Index, end: u32) -> u32 {
+    index.index(end as usize).try_into().unwrap()
+}
+
+impl Model {
+    fn legs(&self) -> u8 {
+        self.train_legs.max(1)
+    }
+
+    fn seats(&self) -> Range<u32> {
+        0..self.rows.last().unwrap().end
+    }
+
+    /// For each leg, the letters of [`Venue::picture`].
+    fn pictures(&self) -> Vec<Vec<u8>> {
+        let empty = self.seats().map(|seat| if self.blocked.contains(&seat) { b'x' } else { b'.' }).collect();
+        let mut legs: Vec<Vec<u8>> = vec![empty; self.legs().into()];
+        for booking in self.bookings.iter().filter(|booking| matches!(booking.life, Life::Held | Life::Confirmed)) {
+            for (leg, seat) in booking.journey.legs().flat_map(|leg| booking.lines.iter().flatten().map(move |seat| (leg, *seat as usize)))
+            {
+                assert_eq!(legs[leg][seat], b'.', "seat {seat} has two uses on leg {leg}");
+                legs[leg][seat] = if booking.life == Life::Held { b'h' } else { b'S' };
+            }
+        }
+        legs
+    }
+
+    fn free(&self, journey: Journey) -> Vec<u32> {
+        let legs = self.pictures();
+        self.seats().filter(|seat| journey.legs().all(|leg| legs[leg][*seat as usize] == b'.')).collect()
+    }
+
+    fn best(&self, journey: Journey, length: u32) -> Option<Vec<u32>> {
+        let (legs, free) = (self.pictures(), self.free(journey));
+        let is_closed =
+            |leg: Option<u8>, seat: u32| leg.and_then(|leg| legs.get(usize::from(leg))).is_none_or(|leg| leg[seat as usize] != b'.');
+        let open_sides = |seat| u8::from(!is_closed(journey.from.checked_sub(1), seat)) + u8::from(!is_closed(Some(journey.to), seat));
+        let is_free = |seat: &u32| free.binary_search(seat).is_ok();
+        let runs = self.rows.iter().flat_map(|row| row.clone().map(move |first| (row, first..first + length)));
+        let ranked = runs.filter(|(row, run)| run.end <= row.end && run.clone().all(|seat| is_free(&seat))).min_by_key(|(row, run)| {
+            let beside = [(row.start..run.start).rev().take_while(is_free).count(), (run.end..row.end).take_while(is_free).count()];
+            let off_middle = if self.train_legs > 0 { 0 } else { (run.start + run.end).abs_diff(row.start + row.end) };
+            (run.clone().map(open_sides).max(), beside.contains(&1), row.start, off_middle, run.start)
+        });
+        ranked.map(|(_, run)| run.collect())
+    }
+
+    fn seat(&self, journey: Journey, units: u32, named: &[u32], apart: bool) -> Result<Vec<u32>, Refusal> {
+        let (sku, free) = (self.sku, self.free(journey));
+        if free.is_empty() {
+            return Err(Refusal::SoldOut { sku, is_final: !self.pictures()[journey.legs()].concat().contains(&b'h') });
+        }
+        if free.len() < units as usize {
+            return Err(Refusal::InsufficientStock { sku, available: free.len() as u64 });
+        }
+        let why = match (named.iter().find(|seat| !free.contains(seat)), self.best(journey, units)) {
+            (Some(taken), _) => SeatRefusal::Taken(Seat(*taken)),
+            _ if !named.is_empty() => return Ok(named.to_vec()),
+            (_, Some(run)) => return Ok(run),
+            _ if apart => return Ok(free[..units as usize].to_vec()),
+            _ => SeatRefusal::NotTogether { most: (1..units).rfind(|length| self.best(journey, *length).is_some()).unwrap() },
+        };
+        Err(Refusal::Seats { sku, why })
+    }
+
+    fn end(&mut self, from: Life, to: Life) {
+        self.bookings.iter_mut().filter(|booking| booking.life == from).for_each(|booking| booking.life = to);
+    }
+}
+
+struct Run {
+    venue: Venue,
+    goods: [SkuId; 2],
+    model: Model,
+}
+
+impl Run {
+    fn new(lengths: &[usize], train_legs: u8) -> Self {
+        let options: Vec<_> = (train_legs > 0).then(|| stops(train_legs)).into_iter().chain([SkuOption::IsSale]).collect();
+        let (mut venue, sku) = Venue::with(lengths, &options);
+        let rows =
+            lengths.iter().scan(0, |end, length| Some(std::mem::replace(end, *end + u32::try_from(*length).unwrap())..*end)).collect();
+        Self { goods: venue.tickets(sku), venue, model: Model { sku, rows, train_legs, blocked: BTreeSet::new(), bookings: Vec::new() } }
+    }
+
+    fn buy(&mut self, units: [u32; 2], ends: [Index; 2], how: &How, confirm: bool) {
+        let [one, other] = ends.map(|end| u8::try_from(below(end, self.model.legs().into())).unwrap());
+        let (journey, all) = (Journey { from: one.min(other), to: one.max(other) + 1 }, units[0] + units[1]);
+        let named: Vec<u32> = match how {
+            How::Chosen(first) => self.model.seats().skip(first.index(self.model.seats().len())).step_by(2).take(all as usize).collect(),
+            How::Together | How::Apart => Vec::new(),
+        };
+        let (named, apart) = (if named.len() == all as usize { named } else { Vec::new() }, matches!(how, How::Apart));
+        let by_line = |seats: &[u32]| <[&[u32]; 2]>::from(seats.split_at(seats.len().min(units[0] as usize))).map(<[u32]>::to_vec);
+        let lines: Vec<_> = self.goods.into_iter().zip(units).filter(|(_, units)| *units > 0).collect();
+        let wish = |((sku, _), seats): (&(SkuId, u32), Vec<u32>)| Wish { journey: Some(journey), apart, ..chosen(*sku, &seats) };
+        let wishes: Vec<_> = lines.iter().zip(by_line(&named)).map(wish).collect();
+        let order = if confirm { self.venue.sell(&lines, &wishes) } else { self.venue.hold(&lines, &wishes) };
+        assert_eq!(order.map(|order| self.venue.seats_of(order)), self.model.seat(journey, all, &named, apart));
+        if let Ok(order) = order {
+            let life = if confirm { Life::Confirmed } else { Life::Held };
+            self.model.bookings.push(Booking { order, lines: by_line(&self.venue.seats_of(order)), journey, life });
+        }
+    }
+
+    fn pay(&mut self, at: usize) {
+        let Booking { order, ref lines, journey, life } = self.model.bookings[at];
+        let free = self.model.free(journey);
+        let is_paid = life == Life::Held || lines.iter().flatten().all(|seat| free.contains(seat));
+        if matches!(life, Life::Held | Life::Expired) {
+            let expected = if is_paid { Ok(()) } else { Err(Refusal::HoldExpired { refund_required: true }) };
+            assert_eq!(self.venue.take_step(order, Request::Confirm), expected);
+            self.model.bookings[at].life = if is_paid { Life::Confirmed } else { life };
+        }
+    }
+
+    fn give_back(&mut self, at: usize, part: Option<(usize, Option<Index>)>) {
+        let booking = &mut self.model.bookings[at];
+        match (booking.life, part) {
+            (Life::Expired | Life::Over, _) => return,
+            (Life::Held, None) => self.venue.take_step(booking.order, Request::Release).unwrap(),
+            (Life::Confirmed, None) => self.venue.take_step(booking.order, Request::Cancel).unwrap(),
+            (_, Some((line, _))) if booking.lines[line].is_empty() => return,
+            (_, Some((line, named))) => {
+                let (sku, seats) = (self.goods[line], &mut booking.lines[line]);
+                let seat = seats.remove(named.map_or(seats.len() - 1, |named| named.index(seats.len())));
+                self.venue.give_back(booking.order, 1, if named.is_some() { chosen(sku, &[seat]) } else { best(sku) }).unwrap();
+                if !booking.lines.concat().is_empty() {
+                    return assert_eq!(self.venue.seats_of(booking.order), booking.lines.concat());
+                }
+            }
+        }
+        booking.life = Life::Over;
+    }
+
+    fn block(&mut self, seat: u32) {
+        let (sku, is_free) = (self.model.sku, self.model.free(Journey { from: 0, to: self.model.legs() }).contains(&seat));
+        if self.model.blocked.remove(&seat) {
+            self.venue.block(sku, &[seat], false).unwrap();
+        } else {
+            assert_eq!(self.venue.block(sku, &[seat], true).err(), (!is_free).then_some(MapRefusal::NotFree(Seat(seat)).into()));
+            self.model.blocked.extend(is_free.then_some(seat));
+        }
+    }
+
+    fn run(&mut self, op: Op) {
+        let bookings = self.model.bookings.len();
+        match op {
+            Op::Buy(units, ends, how, confirm) => self.buy(units, ends, &how, confirm),
+            Op::Pay(_) | Op::Return(_) | Op::Part(..) if bookings == 0 => {}
+            Op::Pay(at) => self.pay(at.index(bookings)),
+            Op::Return(at) => self.give_back(at.index(bookings), None),
+            Op::Part(at, line, named) => self.give_back(at.index(bookings), Some((line.into(), named))),
+            Op::Block(seat) => self.block(below(seat, self.model.seats().end)),
+            Op::Expire => {
+                self.venue.expire_all();
+                self.model.end(Life::Held, Life::Expired);
+            }
+            Op::Forget => {
+                self.venue.forget_all();
+                self.model.end(Life::Held, Life::Over);
+                self.model.end(Life::Expired, Life::Over);
+            }
+            Op::Restart => self.venue.restart(),
+        }
+        for (leg, picture) in (0..).zip(self.model.pictures()) {
+            assert_eq!(self.venue.picture(self.model.sku, leg), String::from_utf8(picture).unwrap(), "leg {leg}");
+        }
+        let route = Journey { from: 0, to: self.model.legs() };
+        assert_eq!(self.venue.state().journey_offer(self.goods[0], route).unwrap().pool, self.model.free(route).len() as u64);
+    }
+}
+
+fn op() -> impl Strategy<Value = Op> {
+    let index = any::<Index>;
+    let how = prop_oneof![4 => Just(How::Together), 1 => Just(How::Apart), 2 => index().prop_map(How::Chosen)];
+    let units = prop_oneof![6 => [1_u32..4, 0_u32..2], 1 => [1_u32..9, 0_u32..9]];
+    prop_oneof![
+        24 => (units, any::<[Index; 2]>(), how, any::<bool>()).prop_map(|(units, ends, how, confirm)| Op::Buy(units, ends, how, confirm)),
+        5 => index().prop_map(Op::Pay),
+        3 => index().prop_map(Op::Return),
+        5 => any::<(Index, bool, Option<Index>)>().prop_map(|(at, line, named)| Op::Part(at, line, named)),
+        3 => index().prop_map(Op::Block),
+        2 => Just(Op::Expire),
+        1 => Just(Op::Forget),
+        1 => Just(Op::Restart),
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn every_party_gets_the_seats_of_the_slow_model(
+        lengths in vec(prop_oneof![5 => 1_usize..9, 2 => 1_usize..65, 1 => Just(64)], 1..6),
+        train_legs in prop_oneof![2 => Just(0), 3 => 1_u8..6],
+        ops in vec(op(), 1..100),
+    ) {
+        let mut run = Run::new(&lengths, train_legs);
+        for op in ops {
+            run.run(op);
+        }
+    }
+}
