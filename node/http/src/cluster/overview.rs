@@ -9,9 +9,10 @@ use axum::response::Response;
 use holdfast_api::alarms::{cluster_alarms, health_alarms};
 use holdfast_api::{MemberChange, Overview, OverviewQuery, OverviewWithHealth};
 use http::StatusCode;
+use serde_json::{Value, to_value};
 use tokio::time::timeout;
 
-use super::survey::{searched, survey};
+use super::survey::{Survey, searched, survey};
 use super::{health as cluster_health, members, status as cluster};
 use crate::app::App;
 use crate::feed;
@@ -28,7 +29,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
     caller.respond(outcome.map(|overview| json_answer(StatusCode::OK, &overview)))
 }
 
-async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<OverviewWithHealth, Reply> {
+async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value, Reply> {
     let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
     // Events name buyers and orders. A node that is cut off does not know whether the caller's key was revoked.
     let shows_events = caller.port.is_proven();
@@ -45,9 +46,12 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Overv
         Vec::new()
     });
     let now_ms = caller.port.time().now.0;
-    let overview =
-        Overview { now_ms, cluster, alarms, changes, nodes, skus: sales.skus, matching: sales.matching, held: sales.held, events };
-    Ok(OverviewWithHealth::new(overview, health))
+    let Survey { skus, matching, held } = sales;
+    let overview = Overview { now_ms, cluster, alarms, changes, nodes, skus, matching, held, events: Vec::new() };
+    let mut shown = to_value(OverviewWithHealth::new(overview, health)).map_err(|_| Reply::internal())?;
+    // The events of the released struct have no field for seats.
+    shown["events"] = to_value(events).map_err(|_| Reply::internal())?;
+    Ok(shown)
 }
 
 async fn changes<P: Port>(app: &App<P>) -> Vec<MemberChange> {

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use holdfast_api::{Change, Event};
+use holdfast_api::{Change, ChangeEvent};
 use holdfast_inventory::LogIndex;
 use holdfast_storage::Missing;
 
@@ -14,15 +14,15 @@ use crate::limits::{LATEST_CHUNKS, LATEST_EVENTS, LATEST_SPANS};
 use crate::port::Port;
 
 /// Up to [`LATEST_EVENTS`] events, newest first. Looks further back only while it has too few. May access the disk.
-pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<Event>> {
+pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
     let (mut before, _) = history::end(app);
     let mut events = Vec::new();
     for span in LATEST_SPANS {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
         let last = last_between(app, from, before)?;
-        let told = last.iter().rev().filter_map(|event| happened::to_api(app, event)).map(Event::from);
+        let told = last.iter().rev().filter_map(|event| happened::to_api(app, event));
         // An overview has the released types of events, which are all that move units.
-        events.extend(told.filter(|event| event.change != Change::Unknown));
+        events.extend(told.filter(|event| Change::from(event.change.clone()) != Change::Unknown));
         if events.len() >= LATEST_EVENTS {
             break;
         }

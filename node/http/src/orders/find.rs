@@ -44,7 +44,7 @@ impl Found {
 
     /// The seats of those lines.
     pub(crate) fn accepted_seats(&self) -> &[Seated] {
-        self.history.as_ref().map_or(&self.seats, |history| &history.accepted_seats)
+        self.history.as_ref().map_or(self.seats.as_slice(), |history| &*history.accepted_seats)
     }
 
     /// How long the order was to be held when it was accepted. Zero: it was confirmed at once.

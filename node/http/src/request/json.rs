@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_path_to_error::Segment;
 
 use super::shape::{self, Excess};
-use crate::limits::{MAX_BODY_ENTRIES, MAX_POINTED_BYTES, REASON_END_BYTES};
+use crate::limits::{MAX_BODY_ENTRIES, MAX_BODY_TEXT_BYTES, MAX_POINTED_BYTES, REASON_END_BYTES};
 use crate::reply::Reply;
 
 /// Parses a body. The path of a faulty field is searched only after an error, because tracking it costs more than the parse.
@@ -25,17 +25,24 @@ pub(crate) fn parse_long<'a, T: Deserialize<'a>>(body: &'a [u8], most_entries: u
 }
 
 fn parse_within<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8], most_entries: usize) -> Result<T, Reply> {
+    // A long body is checked first: a list in place of an object is short, and the parsed struct takes fifteen times its text.
+    let is_long = part.len() > MAX_BODY_TEXT_BYTES;
+    if is_long {
+        require_objects(at, part)?;
+    }
     if let Some(excess) = shape::excess(part, most_entries) {
         return Err(too_much::<T>(at, part, excess, most_entries));
     }
     let read = serde_json::from_slice(part).map_err(|error| malformed::<T>(at, part, &error))?;
-    if !shape::holds_objects(part) {
-        return Err(Reply::malformed_at(
-            at,
-            format!("{} has a list where an object is expected. Send an object with named fields.", subject(at)),
-        ));
+    if !is_long {
+        require_objects(at, part)?;
     }
     Ok(read)
+}
+
+fn require_objects(at: &str, part: &[u8]) -> Result<(), Reply> {
+    let detail = || format!("{} has a list where an object is expected. Send an object with named fields.", subject(at));
+    if shape::holds_objects(part) { Ok(()) } else { Err(Reply::malformed_at(at, detail())) }
 }
 
 /// A pointer for use in a sentence.

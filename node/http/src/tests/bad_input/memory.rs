@@ -1,4 +1,5 @@
-//! A request takes at most four times its size plus 1 MiB, whatever it says.
+//! A request takes at most four times its size plus 1 MiB, whatever it says. A merchant's plan is the exception: it is parsed on another
+//! thread, and `MAX_PLAN_ENTRIES` bounds it.
 //!
 //! The allocator counts the peak of one thread: the request itself, its handler, and its answer while it is read. A list that grows counts
 //! with its old and its new capacity.
