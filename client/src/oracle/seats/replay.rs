@@ -94,7 +94,7 @@ impl<'a> Replay<'a> {
     fn reduce(&mut self, index: u64, order: &'a OrderInfo, returned: &[LineInfo]) {
         let Some(life) = self.orders.get_mut(&*order.id) else { return };
         let (from, had) = (life.used, life.now());
-        life.lines.push((index, &order.lines));
+        life.lines.push((index, &*order.lines));
         let mut parts = tickets(&order.lines);
         parts.extend(tickets(returned));
         parts.sort_unstable();

@@ -158,7 +158,8 @@ impl Theatre<'_> {
         let is_party = order.lines.iter().map(|line| line.quantity).sum::<u32>() > 1;
         let Some(line) = order.lines.choose(&mut rand::rng()).filter(|_| is_party) else { return Ok(()) };
         let mut returned = ReturnLine::new(&*line.sku, 1);
-        returned.seats.extend(line.seats.choose(&mut rand::rng()).filter(|_| rand::random()).map(|seat| seat.as_str().into()));
+        returned.seats =
+            line.seats.choose(&mut rand::rng()).filter(|_| rand::random()).map(|seat| seat.as_str().into()).into_iter().collect();
         let mut body = json!({ "lines": [returned] });
         if word == "cancel" {
             body["any_age"] = true.into();
