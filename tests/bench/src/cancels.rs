@@ -28,8 +28,8 @@ const UNITS: u64 = 3;
 /// The least time for which a node keeps keys.
 const KEYS_KEPT_MS: i64 = 60_000;
 
-/// Until the cluster has forgotten all orders. It forgets once a minute.
-const FORGOTTEN_WITHIN: Duration = Duration::from_mins(3);
+/// Until the cluster has forgotten all orders. It rounds the life of a key up by one to two minutes.
+const FORGOTTEN_WITHIN: Duration = Duration::from_mins(4);
 
 /// A request is not repeated for longer than this, because a forgotten key would return its units again.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(30);

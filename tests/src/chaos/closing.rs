@@ -56,6 +56,7 @@ pub(super) async fn close(
     let mut closing = wait::until("audits under the same sessions", QUIET_WITHIN, async || books(site, recorder, more).await).await?;
     for ((id, &admin), (ledger, events)) in site.ids().into_iter().zip(&admins).zip(&ledgers) {
         let mut counters = counters(id, admin, recorder, &shop::wares(site.has_tour), whole.contains(&id)).await?;
+        counters.accepted += recorder.accepted_before_skip(id);
         // The node may also have counted the orders of routines, which the oracle does not know.
         let known = ledger.orders().iter().filter(|order| order.node == id).count() as u64;
         counters.accepted -= placed_by_routines(events, id).min(counters.accepted.saturating_sub(known));

@@ -227,13 +227,25 @@ pub const PLAIN_EVERY_ROUNDS: u64 = 5;
 /// How long a cluster that forgets keeps keys and orders: the least that a node accepts for keys.
 pub const REMEMBERED_MS: u64 = 60_000;
 
-/// It forgets them when this period of cluster time ends.
+/// It rounds that time up to this period of cluster time, and sweeps when the next one ends.
 pub const FORGETS_EVERY_MS: u64 = 60_000;
 
 /// From then until it has swept them all.
 pub const SWEPT_WITHIN_MS: u64 = 2_000;
 
-/// How long a key is repeated there. Cluster time may run fast.
+/// How far the past of a round lies back.
+pub const PAST: Duration = Duration::from_mins(10);
+
+/// Buyers of old orders in that past.
+pub const VETERANS: u64 = 16;
+
+/// Orders of each.
+pub const VETERANS_ORDERS: usize = 16;
+
+/// Buyers of that past who are to be erased.
+pub const PAST_GUESTS: usize = 32;
+
+/// How long a key is repeated in a cluster that forgets. Cluster time may run fast.
 pub const KEY_USED_FOR: Duration = Duration::from_secs(25);
 
 /// Least time between two cleanings of a node's log there.

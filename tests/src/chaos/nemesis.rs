@@ -68,7 +68,7 @@ impl Nemesis {
     }
 
     /// Begins with these kinds, and among them with those that need this round's proxies or cables. A scrub is drawn before all, because
-    /// it waits for an erasure and would otherwise often miss the round.
+    /// it waits for an erasure, and only every other round has those.
     pub fn prefer(&mut self, first: &[FaultKind]) {
         let needs_this_round = |kind: FaultKind| faults::needs_proxies(kind) || kind == FaultKind::F27;
         self.deck.sort_by_key(|kind| (*kind == FaultKind::F40, first.contains(kind).then(|| needs_this_round(*kind))));

@@ -12,7 +12,7 @@ const ROUTINES: [&[FaultKind]; 4] = [
     &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39],
     &[F31],
     &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39],
-    &[F29, F30, F33, F34, F35, F36, F37, F38, F39],
+    &[F29, F30, F33, F34, F35, F36, F37, F38],
 ];
 
 /// The plan of one round.
@@ -74,6 +74,11 @@ impl Plan {
         [F36, F37, F38, F39].into_iter().any(|kind| self.has(kind))
     }
 
+    /// Whether the cluster has a [`Past`](super::routines::Past).
+    pub fn has_past(&self) -> bool {
+        self.has(F36) || self.has(F39)
+    }
+
     /// Whether the cluster has a secret, and so encrypts the traffic between its nodes.
     pub fn has_secret(&self) -> bool {
         has_secret(self.number)
@@ -118,8 +123,8 @@ mod tests {
         for plan in plans {
             assert_eq!(plan.on_cables, plan.has(F27));
             assert_ne!(plan.on_cables, plan.has(F6));
-            assert!(!(plan.begins_at_level_0() && plan.has(F28)));
-            assert_eq!((plan.has(F40), plan.has(F41)), (plan.forgets(), plan.has_secret()));
+            assert!(!(plan.begins_at_level_0() && (plan.has(F28) || plan.has(F39))));
+            assert_eq!((plan.has(F40), plan.has(F41)), (plan.has(F39), plan.has_secret()));
         }
         assert_eq!(possible(&[F40], &Machine::default()).0, [F40, F39]);
         assert_eq!(Plan::of(&[F27], 0), Some(Plan { number: 0, kinds: vec![F27], on_cables: true }));

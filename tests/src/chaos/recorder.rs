@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -39,6 +40,8 @@ pub struct Orders {
 #[derive(Debug)]
 pub struct Recorder {
     began: Instant,
+    /// Time that only the cluster has seen pass, in microseconds.
+    skipped_us: AtomicU64,
     book: Mutex<Book>,
     /// The highest stamp in any answer, and when it came: approximate cluster time.
     clock: Mutex<Option<(u64, Instant)>>,
@@ -87,14 +90,28 @@ impl Keeping<'_> {
 
 impl Default for Recorder {
     fn default() -> Recorder {
-        Recorder { began: Instant::now(), book: Mutex::default(), clock: Mutex::default() }
+        Recorder { began: Instant::now(), skipped_us: AtomicU64::new(0), book: Mutex::default(), clock: Mutex::default() }
     }
 }
 
 impl Recorder {
     /// Microseconds since it was created.
     pub fn now_us(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX)
+        micros(self.began.elapsed()) + self.skipped_us.load(Ordering::Relaxed)
+    }
+
+    /// Moves its clock forward, together with those of all nodes while they are stopped.
+    pub fn skip(&self, time: Duration) {
+        self.skipped_us.fetch_add(micros(time), Ordering::Relaxed);
+        *self.clock.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        self.book().acknowledged_us.clear();
+    }
+
+    /// The new orders that a node acknowledged before the skipped time, and so in an earlier process.
+    pub fn accepted_before_skip(&self, node: u64) -> u64 {
+        let (book, until_us) = (self.book(), self.skipped_us.load(Ordering::Relaxed));
+        let early = book.history.calls().iter().filter(|call| call.ended_us < until_us && call.node == node);
+        early.filter(|call| matches!((call.asked, call.heard), (Asked::Order { .. }, Heard::Order { replayed: false, .. }))).count() as u64
     }
 
     /// The record so far. Hold the lock briefly.
@@ -222,4 +239,8 @@ impl Recorder {
             *clock = Some((stamp, Instant::now()));
         }
     }
+}
+
+fn micros(time: Duration) -> u64 {
+    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }

@@ -24,7 +24,7 @@ use super::nemesis::Nemesis;
 use super::plan::Plan;
 use super::recorder::{Book, Recorder};
 use super::revisit;
-use super::routines::Routines;
+use super::routines::{Past, Routines};
 use super::shop::{self, SHUT};
 use super::site::Site;
 use super::stops::{self, Doorkeeper};
@@ -98,6 +98,10 @@ impl Round<'_> {
     async fn play_at(&self, site: &mut Site, nemesis: &mut Nemesis, tally: &mut Tally) -> Result<()> {
         let recorder = Arc::new(Recorder::default());
         site.open(self.plan).await?;
+        let past = Box::pin(Past::live(self.plan, site, &recorder, self.seed)).await?;
+        if self.plan.has(FaultKind::F28) {
+            site.protection.ask_for_keys(&site.cluster).await?;
+        }
         shop::open(site).await?;
         let shop_key = site.protection.keys.as_ref().map(|keys| keys.shop.clone());
         let crowd = Crowd::new(Arc::clone(&recorder), Arc::clone(&site.nodes), shop_key, Some(self.plan), self.seed);
@@ -120,7 +124,7 @@ impl Round<'_> {
             stop.send_replace(true);
             raged
         };
-        let (raged, mut done) = tokio::join!(raging, Box::pin(routines.run()));
+        let (raged, mut done) = tokio::join!(raging, Box::pin(routines.run(past)));
         buyers.await.context("a buyer panicked")?;
         keeper.await.context("the operator panicked")?;
         let stops = doorkeeper.await.context("the doorkeeper panicked")?;

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use super::fault::FaultKind;
-use super::limits::{CLEAN_EVERY_MS, HOSTS, REMEMBERED_MS, VERIFIED_WITHIN};
+use super::limits::{CLEAN_EVERY_MS, HOSTS, PAST, REMEMBERED_MS, VERIFIED_WITHIN};
 use super::links::Links;
 use super::plan::Plan;
 use super::protection::Protection;
@@ -87,14 +87,15 @@ impl Site {
         Ok(site)
     }
 
-    /// Starts the nodes, waits until all serve, and asks for keys if the plan has them.
+    /// Starts the nodes, with the clocks of the past if the plan has one, and waits until all serve.
     pub async fn open(&mut self, plan: &Plan) -> Result<()> {
+        if plan.has_past() {
+            let how = Start { more: vec![format!("--clock-offset-ms=-{}", PAST.as_millis())], ..Start::default() };
+            self.ids().into_iter().try_for_each(|id| self.cluster.spawn_as(id, &how))?;
+        }
         self.cluster.start_all().await?;
         let level = http::call(self.cluster.admin(1), &Call::get("/v1/cluster")).await?.expect(200)?["level"].as_u64().unwrap_or(0);
         ensure!((level == 0) == plan.begins_at_level_0(), "the cluster of round {} begins at level {level}", plan.number);
-        if plan.has(FaultKind::F28) {
-            self.protection.ask_for_keys(&self.cluster).await?;
-        }
         Ok(())
     }
 

@@ -8,7 +8,7 @@ use holdfast_bench::cancels;
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::turn::Turn;
 
-/// Sell out, wait up to two minutes until the cluster has forgotten the orders, and cancel each at three nodes at once while the leader is killed.
+/// Sell out, wait up to three minutes until the cluster has forgotten the orders, and cancel each at three nodes at once while the leader is killed.
 ///
 /// Exit code 1: a unit did not return exactly once.
 #[derive(Debug, Parser)]

@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 
 use anyhow::{Context, Result, ensure};
+use futures_util::future::try_join_all;
 use holdfast_client::api::{OrderStatus, Time};
 use holdfast_client::oracle::{Asked, Deed, Step, text_in};
 use hyper::Method;
@@ -14,7 +15,7 @@ use super::backups::Operator;
 use super::{Routines, admin, api, forgotten_ms, lines};
 use crate::chaos::buyer::{Bought, Buyer, Question};
 use crate::chaos::fault::Made;
-use crate::chaos::limits::{BETWEEN_GUESTS_MS, KEY_USED_FOR};
+use crate::chaos::limits::{BETWEEN_GUESTS_MS, KEY_USED_FOR, PAST_GUESTS};
 use crate::chaos::shop::{Ware, ware};
 use crate::chaos::traces::{self, PREFIX};
 use crate::http::{self, Answer, Call, Connection};
@@ -36,8 +37,8 @@ fn line() -> String {
     format!("{}of-guests", lines::PREFIX)
 }
 
-/// Lets a guest come in each turn, and erases those that are old enough. Returns the erased ones.
-pub(super) async fn erase(routines: &Routines) -> Result<Vec<Guest>> {
+/// Lets the guests of the past come.
+pub(super) async fn invite(routines: &Routines) -> Result<Vec<Guest>> {
     routines.stock(KEEPSAKE).await?;
     routines.create(&json!({ "sku": line(), "stock": 1 })).await?;
     // The draw comes after the round, so all places wait.
@@ -45,7 +46,17 @@ pub(super) async fn erase(routines: &Routines) -> Result<Vec<Guest>> {
     let draw = json!({ "order": "draw", "draw_at": draw_at, "beacon": "a number of the test", "any_name": true });
     let set = routines.insist(admin, &Call::new(Method::PUT, format!("/v1/skus/{}/line", line())).json(&draw)).await?;
     ensure!(set.status < 300, "the line is not set: {set:?}");
-    let (mut buyer, mut waiting, mut erased) = (routines.crowd.buyer("guests".into(), u64::MAX / 7), VecDeque::new(), Vec::new());
+    let come = async |number: usize| {
+        let mut buyer = routines.crowd.buyer(format!("guests{number}"), u64::MAX / 9 - number as u64);
+        Guest::come(routines, &mut buyer, traces::name(number)).await
+    };
+    try_join_all((0..PAST_GUESTS).map(come)).await
+}
+
+/// Lets a guest come in each turn, and erases one whose keys are forgotten: first those of the past. Returns the erased ones.
+pub(super) async fn erase(routines: &Routines, past: Vec<Guest>) -> Result<Vec<Guest>> {
+    let mut waiting: VecDeque<(u64, Guest)> = past.into_iter().map(|guest| (0, guest)).collect();
+    let (mut buyer, mut erased) = (routines.crowd.buyer("guests".into(), u64::MAX / 7), Vec::new());
     while routines.next_turn(BETWEEN_GUESTS_MS).await {
         let name = traces::name(waiting.len() + erased.len());
         let guest = Guest::come(routines, &mut buyer, name.clone()).await.context(name)?;

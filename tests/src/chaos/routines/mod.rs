@@ -11,6 +11,7 @@ mod fairness;
 mod keys;
 mod lines;
 mod old_orders;
+mod past;
 mod payments;
 mod presales;
 mod restores;
@@ -29,6 +30,7 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
+pub use self::past::Past;
 use super::authority::Authority;
 use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};
@@ -81,7 +83,7 @@ impl Routines {
     }
 
     /// Returns when each has completed its last act.
-    pub async fn run(&self) -> Done {
+    pub async fn run(&self, past: Past) -> Done {
         let (keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures) = tokio::join!(
             self.if_planned(FaultKind::F28, keys::come_and_go(self)),
             self.if_planned(FaultKind::F29, certificates::renew(self)),
@@ -90,10 +92,10 @@ impl Routines {
             self.if_planned(FaultKind::F33, payments::pay(self)),
             self.if_planned(FaultKind::F34, presales::sell(self)),
             self.if_planned(FaultKind::F35, choices::sell(self)),
-            self.if_planned(FaultKind::F36, old_orders::cancel(self)),
+            self.if_planned(FaultKind::F36, old_orders::cancel(self, past.orders)),
             self.if_planned(FaultKind::F37, settings::change(self)),
             self.if_planned(FaultKind::F38, seasons::retire(self)),
-            self.if_planned(FaultKind::F39, erasures::erase(self)),
+            self.if_planned(FaultKind::F39, erasures::erase(self, past.guests)),
         );
         Done { keys, certificates, lines, backups, payments, presales, choices, old_orders, settings, seasons, erasures }
     }
@@ -193,7 +195,7 @@ pub fn placed_by_routines(events: &[Event], node: u64) -> u64 {
 
 /// The cluster time by which an order is forgotten that was confirmed by `now_ms`.
 fn forgotten_ms(now_ms: u64) -> u64 {
-    (now_ms + REMEMBERED_MS + 1).next_multiple_of(FORGETS_EVERY_MS) + SWEPT_WITHIN_MS
+    (now_ms + REMEMBERED_MS).next_multiple_of(FORGETS_EVERY_MS) + FORGETS_EVERY_MS + SWEPT_WITHIN_MS
 }
 
 fn is_payment(order: &Order) -> bool {

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use anyhow::{Context, Result, ensure};
-use futures_util::future::try_join_all;
+use futures_util::future::{join_all, try_join_all};
 use holdfast_client::oracle::{Asked, Deed, Heard, Line, Step};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use super::{Routines, api, forgotten_ms};
 use crate::chaos::buyer::{Bought, Buyer};
 use crate::chaos::fault::Made;
-use crate::chaos::limits::{BETWEEN_OLD_ORDERS_MS, INSISTED_FOR, KEY_USED_FOR};
+use crate::chaos::limits::{BETWEEN_OLD_ORDERS_MS, INSISTED_FOR, KEY_USED_FOR, VETERANS, VETERANS_ORDERS};
 use crate::chaos::recorder::Attempted;
 use crate::chaos::shop::{Ware, ware};
 use crate::http::{Answer, Call, Connection};
@@ -24,10 +24,24 @@ pub(super) const OLD: Ware = ware("old", 100_000, 0, false);
 /// Units of each order.
 const UNITS: u32 = 3;
 
-/// Buys an order in each turn, and cancels those that are old enough.
-pub(super) async fn cancel(routines: &Routines) -> Result<Vec<Made>> {
+/// Sells the orders of the past.
+pub(super) async fn sell(routines: &Routines) -> Result<Vec<Bought>> {
     routines.stock(OLD).await?;
-    let (mut buyer, mut sold, mut made) = (routines.crowd.buyer("veteran".into(), u64::MAX / 6), VecDeque::new(), Vec::new());
+    let buy = async |number: u64| {
+        let (mut buyer, mut sold) = (routines.crowd.buyer(format!("veteran{number}"), u64::MAX / 8 - number), Vec::new());
+        for _ in 0..VETERANS_ORDERS {
+            let wish = buyer.wish(None, &[(OLD.sku, UNITS)], true);
+            sold.extend(buyer.place(&wish).await);
+        }
+        sold
+    };
+    Ok(join_all((0..VETERANS).map(buy)).await.concat())
+}
+
+/// Buys an order in each turn, and cancels a forgotten one: first those of the past.
+pub(super) async fn cancel(routines: &Routines, past: Vec<Bought>) -> Result<Vec<Made>> {
+    let mut sold: VecDeque<(u64, Bought)> = past.into_iter().map(|order| (0, order)).collect();
+    let (mut buyer, mut made) = (routines.crowd.buyer("veteran".into(), u64::MAX / 6), Vec::new());
     while routines.next_turn(BETWEEN_OLD_ORDERS_MS).await {
         let wish = buyer.wish(None, &[(OLD.sku, UNITS)], true);
         let bought = buyer.place(&wish).await;
