@@ -158,10 +158,11 @@ async fn attend(node: &SimulatedNode, stream: Stream) -> io::Result<()> {
 async fn gather(mut body: Body, until: Option<&str>) -> io::Result<String> {
     let mut gathered = Vec::new();
     while let Some(frame) = body.frame().await {
+        let searched = gathered.len();
         if let Ok(data) = frame.map_err(io::Error::other)?.into_data() {
             gathered.extend_from_slice(&data);
         }
-        let is_enough = |until: &str| gathered.windows(until.len()).any(|part| part == until.as_bytes());
+        let is_enough = |until: &str| String::from_utf8_lossy(&gathered[searched.saturating_sub(until.len())..]).contains(until);
         if until.is_some_and(is_enough) {
             break;
         }

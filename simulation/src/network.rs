@@ -104,7 +104,7 @@ impl AsyncWrite for Connection {
         if let Poll::Ready(Ok(length)) = &written {
             // Not the bytes themselves: those of TLS differ between two runs of a seed.
             trace::log(format_args!("{} → {} {length} bytes", self.own, self.other));
-            if self.is_of_peers && bytes.windows(NAME.len()).any(|part| part[0] == NAME[0] && part == NAME) {
+            if self.is_of_peers && (0..bytes.len()).any(|at| bytes[at] == NAME[0] && bytes[at..].starts_with(NAME)) {
                 CARRIED_A_NAME.set(true);
             }
         }

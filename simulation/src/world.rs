@@ -345,7 +345,8 @@ impl World {
             if state.index == LogIndex(0) {
                 continue;
             }
-            if !self.digests.contains_key(&state.index) {
+            // A node that catches up may show an old index that no other was seen at.
+            if self.digests.last_key_value().is_none_or(|(newest, _)| *newest < state.index) {
                 self.check_clock(state.clock);
             }
             let known = *self.digests.entry(state.index).or_insert_with(|| {

@@ -117,7 +117,8 @@ fn planted_bugs_of_sales_are_found() {
 const IN_THE_PAST: [Core; 4] = [Core::IgnoreSlot, Core::CancelWithoutEvent, Core::ReturnSkipsRetired, Core::MaskOnlyAccepted];
 /// The same for bugs outside the core, which the simulation of the protocol cannot reach.
 const IN_RAFT: [Raft; 2] = [Raft::ForgetMaskAtInstall, Raft::SequenceByOwnSecret];
-const IN_STORAGE: [Storage; 2] = [Storage::KeepSpareSegment, Storage::ExchangeBeforeSync];
+/// No run fills a segment of the log, so none has a spare one: see the tests of storage for `KeepSpareSegment`.
+const IN_STORAGE: [Storage; 1] = [Storage::ExchangeBeforeSync];
 
 #[test]
 fn planted_bugs_of_the_years_are_found() {
