@@ -19,6 +19,7 @@ use crate::chaos::limits::{BETWEEN_GUESTS_MS, KEY_USED_FOR, PAST_GUESTS};
 use crate::chaos::shop::{Ware, ware};
 use crate::chaos::traces::{self, PREFIX};
 use crate::http::{self, Answer, Call, Connection};
+use crate::limits::AGREED_WITHIN;
 use crate::nodes::Node;
 
 /// The SKU of their orders. Its holds last longer than a round.
@@ -137,10 +138,15 @@ pub(super) async fn check(nodes: &[Node], operator: &Operator, erased: &[Guest])
         for guest in erased {
             let listed = http::read(&mut connection, &format!("/v1/orders?buyer={}", guest.name)).await?;
             ensure!(listed["orders"] == json!([]), "I5: node {} lists orders of {}: {listed}", node.id, guest.name);
-            let place = http::read(&mut Connection::to(node.api), &format!("/v1/places/{}", guest.place)).await?;
-            ensure!(place["erased"] == true && place["status"] != "waiting", "I5: node {} has the place {place}", node.id);
-            shown.push(place.to_string());
+            // The id of a place is derived from the name.
+            let place = http::definite(node.api, &Call::get(format!("/v1/places/{}", guest.place)), AGREED_WITHIN).await?;
+            ensure!(place.problem().as_deref() == Some("unknown-place"), "I5: node {} has the place {place:?}", node.id);
         }
+        let page = http::read(&mut connection, &format!("/v1/skus/{}/line/places?limit=1000", line())).await?;
+        let places = page["places"].as_array().context("no list of places")?;
+        let gone = places.iter().filter(|place| place["erased"] == true && place["status"] != "waiting").count();
+        ensure!(gone == erased.len(), "I5: {} guests are erased, and {gone} places at node {}", erased.len(), node.id);
+        shown.push(page.to_string());
         let listed = http::read(&mut connection, &format!("/v1/orders?sku={}&limit=1000", KEEPSAKE.sku)).await?;
         shown.push(listed.to_string());
         for text in shown {
