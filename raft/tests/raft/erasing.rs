@@ -160,7 +160,11 @@ async fn an_order_log_that_was_set_aside_outlasts_scrubs_while_history_is_missin
     tick(&cluster, 1).await;
     let due = || cluster.node(1).cleanliness().orders.due_since;
     assert!(cluster.node(1).orders().scrubbed_index() >= erased && due().is_some(), "the damaged log has the texts");
-    std::fs::remove_dir_all(aside).unwrap();
+    // The first scrub has added a note on the history that the new log lacks.
+    let dir = cluster.dirs[&NodeId(1)].path();
+    for name in holdfast_storage::set_aside_in(dir) {
+        std::fs::remove_dir_all(dir.join(name)).unwrap();
+    }
     eventually("a clean directory", || due().is_none().then_some(())).await;
 }
 

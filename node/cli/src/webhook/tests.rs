@@ -51,7 +51,7 @@ impl Sender {
         let feeds = Arc::new(Mutex::new(feeds.into_iter()));
         let events = async move || {
             let (cluster, feed) = feeds.lock().unwrap().next().unwrap_or(("ours", String::new()));
-            ([("holdfast-cluster", cluster)], feed)
+            ([("holdfast-cluster", cluster), ("content-type", "text/event-stream")], feed)
         };
         let node = serve(Router::new().route("/v1/events", get(events))).await;
         let (attempted, attempts) = mpsc::unbounded_channel();
