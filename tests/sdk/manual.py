@@ -63,6 +63,8 @@ def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict
     for size, pairs in ((42, 0), (43, 1)):
         site.run("sku", "create", f"shoe-{size}", "--sale", "shoe", "--stock", pairs)
     site.run("line", "set", "shoe")
+    plan = site.run("plan", "add", TOP / "examples/plans/train.csv")
+    site.run("sku", "create", "g1", "--plan", plan, "--stops", "Beijing,Jinan,Nanjing,Shanghai")
     for language in ("js", "python"):
         program = "".join(examples(page, language, site))
         printed, promised = output(installed, language, program, env).splitlines(), re.findall(r" prints: (.*)", program)

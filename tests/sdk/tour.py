@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from itertools import islice
 from unittest import TestCase
 
-from holdfast import Holdfast, RefusedError, UnavailableError, models, params, sign_buyer_token, verify_webhook
+from holdfast import Holdfast, RefusedError, UnavailableError, blocked_seats, free_seats, models, params, sign_buyer_token, verify_webhook
 
 API, ADMIN, KEY = (os.environ[f"HOLDFAST_{name}"] for name in ("API", "ADMIN", "KEY"))
 SKU = "py / größe 5%?"
@@ -129,12 +129,30 @@ def line_with_choices(small_order: str) -> None:
     assert places.wait(loses.id, past_final=True).goods == SMALL
 
 
+def seats() -> None:
+    train = "py-train"
+    added = operator.plans.add(rows=[{"name": "py", "seats": ["A", "B", "C"], "at": [[0, 0], [1, 0], [2, 0]]}])
+    operator.skus.create(sku=train, plan=added.id, stops=["Trier", "Bad Ems", "Köln"])
+    seating = operator.skus.adjust(train, block=["py-C"], reason="crew").seating
+    assert seating and seating.blocked == 1
+    trip = orders.create(buyer="py-rider", lines=[{"sku": train, "quantity": 2, "from_": "Bad Ems"}])
+    assert trip.lines == [models.Line(sku=train, quantity=2, seats=["py-A", "py-B"], from_="Bad Ems", to="Köln")]
+    assert shop.skus.availability(train, to="Bad Ems", consistency="linearizable").available == 2
+    seat_a: list[params.ReturnLine] = [{"sku": train, "quantity": 1, "seats": ["py-A"]}]
+    assert orders.release_units(trip.id, seat_a).lines[0].seats == ["py-B"]
+    assert refusal(lambda: orders.release_units(trip.id, seat_a)) == "unknown-seat"
+    plan, seat_map = shop.plans.get(added.id), shop.skus.map(train, from_="Bad Ems", blocked=True, consistency="linearizable")
+    assert (free_seats(plan, seat_map), blocked_seats(plan, seat_map), plan.rows[0].at[2]) == (["py-A"], ["py-C"], [2, 0])
+    assert refusal(lambda: orders.create(buyer="py-late", lines=[{"sku": train, "quantity": 1, "seats": ["py-B"]}])) == "seat-taken"
+
+
 if __name__ == "__main__":
     stock()
     life_of_orders()
     as_a_buyer()
     draw()
     line_with_choices(presale())
+    seats()
     event = verify_webhook(**json.loads(os.environ["WEBHOOK"])).event
     assert event.type == "order-held" and event.order.buyer == "bob"
     print("done")

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Holdfast, HoldfastError, signBuyerToken, verifyWebhook } from "holdfast-sdk";
+import { blockedSeats, freeSeats, Holdfast, HoldfastError, signBuyerToken, verifyWebhook } from "holdfast-sdk";
 
 const { HOLDFAST_API: api, HOLDFAST_ADMIN: admin, HOLDFAST_KEY: key = "", OPERATOR_KEY, WEBHOOK = "" } = process.env;
 const operator = new Holdfast({ api, admin, key: OPERATOR_KEY });
-const { orders, lines, places, skus } = new Holdfast({ api, admin, key });
+const { orders, lines, places, plans, skus } = new Holdfast({ api, admin, key });
 const sku = "ts / größe 5%?";
 const units = (quantity: number) => [{ sku, quantity }];
 
@@ -104,6 +104,20 @@ const wins = await lines.join(sale.sku, { buyer: "ts-wins", choices: [small, lar
 assert.deepEqual([(await places.wait(wins.id)).goods, (await places.wait(loses.id)).final], [large, true]);
 const [lucky] = await Promise.all([places.wait(loses.id, { pastFinal: true }), sleep(500).then(() => orders.cancel(fans.id))]);
 assert.equal(lucky.goods, small);
+
+const train = "ts-train";
+const added = await operator.plans.add({ rows: [{ name: "ts", seats: ["A", "B", "C"] }] });
+await operator.skus.create({ sku: train, plan: added.id, stops: ["Trier", "Bad Ems", "Köln"] });
+assert.equal((await operator.skus.adjust(train, { block: ["ts-C"], reason: "crew" })).seating?.blocked, 1);
+const trip = await orders.create({ buyer: "ts-rider", lines: [{ sku: train, quantity: 2, from: "Bad Ems" }] });
+assert.deepEqual(trip.lines, [{ sku: train, quantity: 2, seats: ["ts-A", "ts-B"], from: "Bad Ems", to: "Köln" }]);
+assert.equal((await skus.availability(train, { to: "Bad Ems", consistency: "linearizable" })).available, 2);
+const seatA = [{ sku: train, quantity: 1, seats: ["ts-A"] }];
+assert.deepEqual((await orders.releaseUnits(trip.id, seatA)).lines[0]?.seats, ["ts-B"]);
+await assert.rejects(orders.releaseUnits(trip.id, seatA), { code: "unknown-seat" });
+const [plan, map] = [await plans.get(added.id), await skus.map(train, { from: "Bad Ems", blocked: true, consistency: "linearizable" })];
+assert.deepEqual([freeSeats(plan, map), blockedSeats(plan, map)], [["ts-A"], ["ts-C"]]);
+await assert.rejects(orders.create({ buyer: "ts-late", lines: [{ sku: train, quantity: 1, seats: ["ts-B"] }] }), { code: "seat-taken" });
 
 const { body, headers, secret } = JSON.parse(WEBHOOK);
 const { event } = await verifyWebhook(body, headers, secret);

@@ -3,9 +3,12 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use holdfast_client::api::{Consistency, Credential, EraseBuyer, EventQuery, JoinLine, OrderQuery, PlaceStatus, RetireSku};
+use holdfast_client::api::{
+    Consistency, Credential, EraseBuyer, EventQuery, JoinLine, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlan, OrderQuery,
+    PlaceStatus, RetireSku, ReturnLine, SeatBits,
+};
 use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey, OrderDraft};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::net::TcpSocket;
 use tokio::task::JoinSet;
@@ -88,6 +91,25 @@ async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, Ord
         "erase" => json!(client.erase_buyer(&EraseBuyer::new(text(&call["buyer"]))).await?),
         "create_sku" => json!(client.create_sku(&serde_json::from_value(json!({ "sku": sku, "stock": 1 })).unwrap()).await?),
         "availability" => json!(client.availability(sku, Consistency::Linearizable).await?),
+        "place_line" => {
+            let mut draft = OrderDraft::new("ann").with_line(new_line(&call["line"])).under(key(&call["key"]));
+            json!(client.place_info(&mut draft).await?.order)
+        }
+        "cancel_line" => {
+            let line = ReturnLine::deserialize(&call["line"]).unwrap();
+            json!(client.cancel_lines(id, &key(&call["key"]), vec![line], false).await?)
+        }
+        "add_plan" => json!(client.add_plan(&NewPlan::new(Vec::deserialize(&call["rows"]).unwrap())).await?),
+        "seats" => seat_names(client, sku, &call["journey"]).await?,
+        "journey" => {
+            let mut query = JourneyQuery::default();
+            (query.from, query.to) = Deserialize::deserialize(&call["journey"]).unwrap();
+            json!(client.journey_availability(sku, &query).await?)
+        }
+        "block" => {
+            let block = NewAdjustment::block(Vec::deserialize(&call["seats"]).unwrap(), "press");
+            json!(client.adjust(sku, &key(&call["key"]), &block).await?)
+        }
         "join" => json!(client.join_line(sku, &JoinLine::new("ann")).await?),
         "wait" => loop {
             let place = client.line_place(id, Duration::MAX).await?;
@@ -105,6 +127,26 @@ async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, Ord
         }
         other => panic!("there is no call {other}"),
     })
+}
+
+/// A draft owns its lines.
+fn new_line(json: &Value) -> NewLine<'static> {
+    let given = NewLine::deserialize(json).unwrap();
+    let mut line = NewLine::new(given.sku.into_owned(), given.quantity);
+    line.seats = given.seats.into_iter().map(|seat| seat.into_owned().into()).collect();
+    line.apart = given.apart;
+    (line.from, line.to) = (given.from.map(|stop| stop.into_owned().into()), given.to.map(|stop| stop.into_owned().into()));
+    line
+}
+
+async fn seat_names(client: &Client, sku: &str, journey: &Value) -> Result<Value, ClientError> {
+    let mut query = MapQuery::default();
+    (query.from, query.to) = Deserialize::deserialize(journey).unwrap();
+    query.blocked = true;
+    let map = client.seat_map(sku, &query).await?;
+    let names: Vec<String> = client.plan(&map.plan).await?.seat_names().collect();
+    let of = |bits: &SeatBits| bits.iter().map(|seat| names[seat].clone()).collect::<Vec<_>>();
+    Ok(json!({ "free": of(&map.free), "blocked": map.blocked.as_ref().map(of) }))
 }
 
 async fn order_ids(client: &Client, buyer: &str) -> Result<Vec<String>, ClientError> {

@@ -2,13 +2,24 @@
 
 import asyncio
 import inspect
+import keyword
 import time
 from collections.abc import AsyncIterable, Callable
 from itertools import islice
 from typing import Any
 
 import pytest
-from holdfast import AsyncHoldfast, Holdfast, HoldfastError, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError
+from holdfast import (
+    AsyncHoldfast,
+    Holdfast,
+    HoldfastError,
+    OutcomeUnknownError,
+    ProtocolError,
+    RefusedError,
+    UnavailableError,
+    blocked_seats,
+    free_seats,
+)
 from scripted import FILE, NOW_MS, ORDER, Nodes, Seen
 
 Client = Holdfast | AsyncHoldfast
@@ -29,6 +40,12 @@ CALLS: dict[str, Callable[[Client, Any], Any]] = {
     "erase": lambda client, call: client.erase_buyer(buyer=call["buyer"]),
     "create_sku": lambda client, call: client.skus.create(sku=call["sku"], stock=1),
     "availability": lambda client, call: client.skus.availability(call["sku"], consistency="linearizable"),
+    "place_line": lambda client, call: client.orders.create(buyer="ann", lines=[spelled(call["line"])], idempotency_key=call["key"]),
+    "cancel_line": lambda client, call: client.orders.cancel_units(call["id"], [call["line"]], idempotency_key=call["key"]),
+    "add_plan": lambda client, call: client.plans.add(rows=call["rows"]),
+    "seats": lambda client, call: client.skus.map(call["sku"], **journey(call), blocked=True, consistency="local"),
+    "journey": lambda client, call: client.skus.availability(call["sku"], **journey(call), consistency="local"),
+    "block": lambda client, call: client.skus.adjust(call["sku"], block=call["seats"], reason="press", idempotency_key=call["key"]),
     "join": lambda client, call: client.lines.join(call["sku"], buyer="ann"),
     "wait": lambda client, call: client.places.wait(call["id"]),
     "list": lambda client, call: client.orders.list(buyer=call["buyer"]),
@@ -67,8 +84,27 @@ async def perform(client: Client, call: Any) -> Any:
         return [order.id for order in await take(result, None)]
     if call["call"] == "events":
         return [f"{event.index}-{event.position}" for event in await take(result, call["count"])]
-    result = await result if inspect.isawaitable(result) else result
+    result = await settled(result)
+    if call["call"] == "seats":
+        plan = await settled(client.plans.get(result.plan))
+        return {"free": free_seats(plan, result), "blocked": blocked_seats(plan, result)}
     return [outcome(each) for each in result] if call["call"] == "place_many" else result
+
+
+async def settled(result: Any) -> Any:
+    return await result if inspect.isawaitable(result) else result
+
+
+def in_python(name: str) -> str:
+    return f"{name}_" if keyword.iskeyword(name) else name
+
+
+def spelled(fields: dict[str, Any]) -> Any:
+    return {in_python(name): value for name, value in fields.items()}
+
+
+def journey(call: Any) -> Any:
+    return {"from_": call["journey"][0], "to": call["journey"][1]}
 
 
 async def take(items: Any, count: int | None) -> list[Any]:
@@ -110,5 +146,6 @@ def cut(got: Any, expected: Any) -> Any:
     if isinstance(got, list) and isinstance(expected, list) and len(got) == len(expected):
         return list(map(cut, got, expected))
     if isinstance(expected, dict):
-        return {name: cut(got.get(name) if isinstance(got, dict) else getattr(got, name, None), field) for name, field in expected.items()}
+        fields = got if isinstance(got, dict) else {name: getattr(got, in_python(name), None) for name in expected}
+        return {name: cut(fields.get(name), field) for name, field in expected.items()}
     return got

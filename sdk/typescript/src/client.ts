@@ -6,6 +6,7 @@ import { bearer } from "./key.js";
 import { Lines, Places } from "./lines.js";
 import { type CallOptions, type HoldfastOptions, only } from "./options.js";
 import { Orders } from "./orders.js";
+import { Plans } from "./plans.js";
 import { Skus } from "./skus.js";
 import type { EraseBuyer, Erasure, FollowEventsQuery, Holdings, ServerTime } from "./types.js";
 
@@ -21,6 +22,7 @@ import type { EraseBuyer, Erasure, FollowEventsQuery, Holdings, ServerTime } fro
 export class Holdfast {
   readonly orders: Orders;
   readonly skus: Skus;
+  readonly plans: Plans;
   readonly lines: Lines;
   readonly places: Places;
   readonly #caller: Caller;
@@ -30,6 +32,7 @@ export class Holdfast {
     this.#caller = new Caller(options);
     this.orders = new Orders(this.#caller);
     this.skus = new Skus(this.#caller);
+    this.plans = new Plans(this.#caller);
     this.lines = new Lines(this.#caller);
     this.places = new Places(this.#caller);
   }

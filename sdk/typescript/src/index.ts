@@ -3,11 +3,11 @@
 // It promises: a key makes at most one order; a refusal is reported only when no earlier attempt can still succeed; an unknown outcome is
 // an error of its own; `Retry-After` is obeyed; a node that hangs is avoided. No call reads the wall clock.
 //
-// client, orders, lines, skus, feed   the calls
-// request, caller, batch, fate, pace  one call over many attempts
-// transport, nodes, clock, key        one attempt
-// tokens, webhooks, puzzle, crypto    what needs no node
-// types, contract                     generated
+// client, orders, lines, skus, plans, feed  the calls
+// request, caller, batch, fate, pace        one call over many attempts
+// transport, nodes, clock, key              one attempt
+// tokens, webhooks, puzzle, crypto          what needs no node
+// types, contract                           generated
 
 export { Holdfast } from "./client.js";
 export {
@@ -25,6 +25,7 @@ export type { Feed, FeedOptions } from "./feed.js";
 export type { Lines, Places, WaitOptions } from "./lines.js";
 export type { CallOptions, HoldfastOptions, KeyedOptions } from "./options.js";
 export type { BatchOrder, CancelOptions, Orders, PlacedOrder } from "./orders.js";
+export { blockedSeats, freeSeats, type Plans } from "./plans.js";
 export { solvePuzzle } from "./puzzle.js";
 export type { Skus } from "./skus.js";
 export { type BuyerClaims, signBuyerToken } from "./tokens.js";

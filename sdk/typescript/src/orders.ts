@@ -8,7 +8,7 @@ import { type CallOptions, type KeyedOptions, only, visible } from "./options.js
 import { walk } from "./pages.js";
 import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
 import { isObject } from "./transport.js";
-import type { ConfirmOrder, CreateLine, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList } from "./types.js";
+import type { ConfirmOrder, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList, ReturnLine } from "./types.js";
 
 /** An accepted order. It is durable on a majority of nodes. */
 export interface PlacedOrder extends Order {
@@ -34,7 +34,7 @@ export class Orders {
     this.#caller = caller;
   }
 
-  /** Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. */
+  /** Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`. */
   async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
     const [idempotencyKey, rest] = keyed(options);
     const identity = orderIdentity(visible("buyer", order?.buyer), idempotencyKey);
@@ -93,18 +93,18 @@ export class Orders {
     return this.#caller.call("cancelOrder", { id, body: ageOf(anyAge) }, { signal });
   }
 
-  /** Returns some units of a held order, at most once for a key. The order goes on with the rest. */
-  releaseUnits(id: string, lines: CreateLine[], options: KeyedOptions = {}): Promise<Order> {
+  /** Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest. */
+  releaseUnits(id: string, lines: ReturnLine[], options: KeyedOptions = {}): Promise<Order> {
     return this.#returnUnits("releaseOrder", id, lines, options);
   }
 
-  /** Returns some units of a confirmed order, at most once for a key. The order goes on with the rest. */
-  async cancelUnits(id: string, lines: CreateLine[], options: KeyedOptions & CancelOptions = {}): Promise<Order> {
+  /** Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest. */
+  async cancelUnits(id: string, lines: ReturnLine[], options: KeyedOptions & CancelOptions = {}): Promise<Order> {
     const { anyAge, ...rest } = only(options, "anyAge", "idempotencyKey", "signal");
     return this.#returnUnits("cancelOrder", id, lines, rest, anyAge);
   }
 
-  async #returnUnits(name: Returning, id: string, lines: CreateLine[], options: KeyedOptions, anyAge?: boolean): Promise<Order> {
+  async #returnUnits(name: Returning, id: string, lines: ReturnLine[], options: KeyedOptions, anyAge?: boolean): Promise<Order> {
     // Without lines the node would return the whole order.
     if (!Array.isArray(lines) || lines.length === 0) throw new UsageError("Name at least one line to return.");
     const [idempotencyKey, rest] = keyed(options);

@@ -11,14 +11,16 @@ import type {
   ListSkusQuery,
   PatchSku,
   ReadAvailabilityQuery,
+  ReadMapQuery,
   Retirement,
   RetireSku,
+  SeatMap,
   Sku,
   SkuList,
 } from "./types.js";
 
 /**
- * All but `availability` need the admin listener. Their changes have no deadline, so a refusal after an unanswered attempt is an
+ * All but `availability` and `map` need the admin listener. Their changes have no deadline, so a refusal after an unanswered attempt is an
  * `OutcomeUnknownError`: read the SKU to find out.
  */
 export class Skus {
@@ -28,12 +30,17 @@ export class Skus {
     this.#caller = caller;
   }
 
-  /** How many units can be bought now; of a sale also those of each SKU under it. For everybody. */
+  /** How many units can be bought now; of a sale also those of each SKU under it; of a train for a journey. For everybody. */
   availability(sku: string, query: ReadAvailabilityQuery = {}, options?: CallOptions): Promise<Availability> {
     return this.#caller.call("readAvailability", { id: sku, query }, options);
   }
 
-  /** Puts stock on sale. With `kind: "sale"` it makes a sale, which the SKUs under it name as their `sale`. */
+  /** Which seats are free, of a train for a journey. `freeSeats` names them. For everybody. */
+  map(sku: string, query: ReadMapQuery = {}, options?: CallOptions): Promise<SeatMap> {
+    return this.#caller.call("readMap", { id: sku, query }, options);
+  }
+
+  /** Puts stock or the seats of a `plan` on sale. With `kind: "sale"` it makes a sale, which the SKUs under it name as their `sale`. */
   create(body: CreateSku, options?: CallOptions): Promise<Sku> {
     return this.#caller.call("createSku", { body }, options);
   }
@@ -59,7 +66,7 @@ export class Skus {
     return this.#caller.call("patchSku", { id: sku, body, headers }, options);
   }
 
-  /** Adds or removes stock, at most once for a key. */
+  /** Adds or removes stock with `delta`, or takes seats off sale and back with `block` and `unblock`, at most once for a key. */
   async adjust(sku: string, body: AdjustStock, options: KeyedOptions = {}): Promise<Sku> {
     const [idempotencyKey, rest] = keyed(options);
     return this.#caller.call("adjustStock", { id: sku, body, idempotencyKey }, rest);

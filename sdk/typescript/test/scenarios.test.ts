@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Holdfast, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "../src/index.js";
+import { blockedSeats, freeSeats, Holdfast, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "../src/index.js";
 import { type Call, down, FILE, NOW_MS, node, ORDER, type Seen } from "./script.js";
 
 describe("the scenarios of all clients", { concurrency: 8 }, () => {
@@ -26,7 +26,8 @@ describe("the scenarios of all clients", { concurrency: 8 }, () => {
   }
 });
 
-async function perform(holdfast: Holdfast, { call, key, keys, id, sku, buyer, payment, from, count }: Call): Promise<unknown> {
+async function perform(holdfast: Holdfast, given: Call): Promise<unknown> {
+  const { call, key, keys, id, sku, buyer, payment, from, count, line, rows, seats, journey } = given;
   const ids: string[] = [];
   switch (call) {
     case "place":
@@ -53,6 +54,21 @@ async function perform(holdfast: Holdfast, { call, key, keys, id, sku, buyer, pa
       return holdfast.skus.create({ sku, stock: 1 });
     case "availability":
       return holdfast.skus.availability(sku, { consistency: "linearizable" });
+    case "place_line":
+      return holdfast.orders.create({ buyer: "ann", lines: [line] }, { idempotencyKey: key });
+    case "cancel_line":
+      return holdfast.orders.cancelUnits(id, [line], { idempotencyKey: key });
+    case "add_plan":
+      return holdfast.plans.add({ rows });
+    case "seats": {
+      const map = await holdfast.skus.map(sku, { from: journey[0], to: journey[1], blocked: true, consistency: "local" });
+      const plan = await holdfast.plans.get(map.plan);
+      return { free: freeSeats(plan, map), blocked: blockedSeats(plan, map) };
+    }
+    case "journey":
+      return holdfast.skus.availability(sku, { from: journey[0], to: journey[1], consistency: "local" });
+    case "block":
+      return holdfast.skus.adjust(sku, { block: seats, reason: "press" }, { idempotencyKey: key });
     case "join":
       return holdfast.lines.join(sku, { buyer: "ann" });
     case "wait":

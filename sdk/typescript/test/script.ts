@@ -6,6 +6,7 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
+import type { CreateLine, PlanRow } from "../src/index.js";
 
 export interface Answer {
   status: number;
@@ -24,6 +25,10 @@ export interface Call {
   payment: string;
   from?: number;
   count: number;
+  line: CreateLine;
+  rows: PlanRow[];
+  seats: string[];
+  journey: [from: string, to: string];
   at_least_ms?: number;
   expect: unknown;
 }

@@ -7,7 +7,7 @@ error of its own; `Retry-After` is obeyed; a node that hangs is avoided. No call
     _request, _reply, _fate, _batch, _pace    what that loop decides, without IO
     _nodes, _clock, _feed                     what it learns from answers
     _async_io, _sync_io                       what differs between the two clients
-    _tokens, _webhooks, _puzzle               what needs no node
+    _tokens, _webhooks, _puzzle, _seats       what needs no node
     _sync, models, params, _contract          generated
 """
 
@@ -26,6 +26,7 @@ from ._errors import (
 )
 from ._orders import BatchOrder, PlacedOrder
 from ._puzzle import solve_puzzle
+from ._seats import blocked_seats, free_seats
 from ._sync.client import Holdfast
 from ._sync.feed import Feed
 from ._tokens import sign_buyer_token
@@ -47,6 +48,8 @@ __all__ = [
     "UsageError",
     "Webhook",
     "WebhookError",
+    "blocked_seats",
+    "free_seats",
     "models",
     "params",
     "sign_buyer_token",

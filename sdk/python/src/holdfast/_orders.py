@@ -1,8 +1,10 @@
-"""The types of orders that the HTTP API lacks."""
+"""The types of orders that the HTTP API lacks, and the JSON of a new order."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NotRequired
 
+from ._errors import UsageError
 from .models import Order
 from .params import CreateOrder
 
@@ -20,3 +22,17 @@ class BatchOrder(CreateOrder):
 
     idempotency_key: NotRequired[str]
     """Default: a random one."""
+
+
+def as_sent(order: Mapping[str, object]) -> dict[str, object]:
+    """With `from` for the `from_` of its lines. Other names stay, such as those in its metadata."""
+    lines = order.get("lines")
+    return {**order, "lines": [_line(line) for line in lines]} if isinstance(lines, list | tuple) else dict(order)
+
+
+def _line(line: object) -> object:
+    if not isinstance(line, dict) or "from_" not in line:
+        return line
+    if "from" in line:
+        raise UsageError("A line has both from_ and from.")
+    return {"from" if name == "from_" else name: value for name, value in line.items()}

@@ -59,7 +59,8 @@ class Operation(Generic[Answer_co]):
         # A buyer that is None by mistake must not widen the call to all buyers.
         if "buyer" in query:
             visible("buyer", query["buyer"])
-        search = "&".join(f"{_encode(name.removesuffix('_'))}={_encode(str(value))}" for name, value in query.items() if value is not None)
+        given = {name.removesuffix("_"): _text(value) for name, value in query.items() if value is not None}
+        search = "&".join(f"{_encode(name)}={_encode(text)}" for name, text in given.items())
         target = re.sub(r"\{(\w+)\}", lambda part: _segment(part[1], ids[0]), self.path) + (search and f"?{search}")
         text = None if body is None else _json(body)
         headers = {} if text is None else {"content-type": "application/json"}
@@ -90,6 +91,10 @@ def _segment(name: str, value: object) -> str:
     if not isinstance(value, str) or value in ("", ".", ".."):
         raise UsageError(f"{value!r} is no valid {name}.")
     return _encode(value)
+
+
+def _text(value: object) -> str:
+    return json.dumps(value) if isinstance(value, bool) else str(value)
 
 
 def _encode(text: str) -> str:

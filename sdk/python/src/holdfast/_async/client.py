@@ -18,6 +18,7 @@ from .feed import AsyncFeed
 from .key import AsyncKey
 from .lines import AsyncLines, AsyncPlaces
 from .orders import AsyncOrders
+from .plans import AsyncPlans
 from .skus import AsyncSkus
 
 
@@ -30,7 +31,7 @@ class AsyncHoldfast:
 
     Args:
         api: The api listeners: a list, or one text with commas. The client stays with the first that serves.
-        admin: The admin listeners. Only SKUs, the settings of lines, and lists and feeds without a buyer need them.
+        admin: The admin listeners. Only SKUs, new plans, the settings of lines, and lists and feeds without a buyer need them.
         key: A key or a buyer's token. A function is called before the first request, and again when a node refuses its result.
         attempt_timeout: Most seconds for one attempt, and how long it may take effect.
         retry_for: No attempt starts later than so many seconds after its call.
@@ -69,6 +70,7 @@ class AsyncHoldfast:
         self._owns_http = http_client is None
         self.orders = AsyncOrders(self._caller)
         self.skus = AsyncSkus(self._caller)
+        self.plans = AsyncPlans(self._caller)
         self.lines = AsyncLines(self._caller)
         self.places = AsyncPlaces(self._caller)
 

@@ -8,7 +8,7 @@ from .. import _contract, models, params
 from .._checks import visible
 from .._errors import HoldfastError, UsageError
 from .._limits import MAX_BATCH_ORDERS
-from .._orders import BatchOrder, PlacedOrder
+from .._orders import BatchOrder, PlacedOrder, as_sent
 from .._request import Request, key_or_random, order_identity
 from .caller import AsyncCaller
 from .pages import walk
@@ -24,16 +24,16 @@ class AsyncOrders:
         self._caller = caller
 
     async def create(self, *, idempotency_key: str | None = None, **order: Unpack[params.CreateOrder]) -> PlacedOrder:
-        """Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key."""
+        """Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`."""
         key = key_or_random(idempotency_key)
-        request = _contract.CREATE_ORDER.request(body=order, key=key)
+        request = _contract.CREATE_ORDER.request(body=as_sent(order), key=key)
         request.identity = order_identity(visible("buyer", order.get("buyer")), key)
         placed, reply = await self._caller.reply(request)
         return PlacedOrder(**vars(placed), replayed=reply.response.headers.get("idempotency-replayed") == "true")
 
     async def create_many(self, orders: Iterable[BatchOrder]) -> builtins.list[models.Order | HoldfastError]:
         """Places up to 8,192 independent orders. Returns for each the order, or the error that `create` would raise."""
-        keyed = [{**order, "idempotency_key": key_or_random(order.get("idempotency_key"))} for order in orders]
+        keyed = [{**as_sent(order), "idempotency_key": key_or_random(order.get("idempotency_key"))} for order in orders]
         if len(keyed) > MAX_BATCH_ORDERS:
             raise UsageError(f"A batch has up to {MAX_BATCH_ORDERS} orders, not {len(keyed)}.")
         return await self._caller.place_all(keyed) if keyed else []
@@ -75,14 +75,14 @@ class AsyncOrders:
         """Cancels a confirmed order. Its units go back on sale. One that is older than the cluster's cancel window needs `any_age`."""
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_age(any_age) or None))
 
-    async def release_units(self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None) -> models.Order:
-        """Returns some units of a held order, at most once for a key. The order goes on with the rest."""
+    async def release_units(self, order_id: str, lines: Sequence[params.ReturnLine], *, idempotency_key: str | None = None) -> models.Order:
+        """Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest."""
         return await self._caller.call(_contract.RELEASE_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
 
     async def cancel_units(
-        self, order_id: str, lines: Sequence[params.CreateLine], *, idempotency_key: str | None = None, any_age: bool = False
+        self, order_id: str, lines: Sequence[params.ReturnLine], *, idempotency_key: str | None = None, any_age: bool = False
     ) -> models.Order:
-        """Returns some units of a confirmed order, at most once for a key. The order goes on with the rest."""
+        """Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest."""
         body = {**_units(lines), **_age(any_age)}
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=body, key=key_or_random(idempotency_key)))
 
@@ -100,7 +100,7 @@ def _age(any_age: object) -> dict[str, bool]:
     return {"any_age": True} if any_age else {}
 
 
-def _units(lines: Sequence[params.CreateLine]) -> params.ReturnUnits:
+def _units(lines: Sequence[params.ReturnLine]) -> params.ReturnUnits:
     # Without lines the node would return the whole order.
     if not lines:
         raise UsageError("Name at least one line to return.")

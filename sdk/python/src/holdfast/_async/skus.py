@@ -11,7 +11,7 @@ from .pages import walk
 
 
 class AsyncSkus:
-    """All but `availability` need the admin listener.
+    """All but `availability` and `map` need the admin listener.
 
     Their changes have no deadline, so a refusal after an unanswered attempt raises OutcomeUnknownError: read the SKU to find out.
     """
@@ -20,11 +20,15 @@ class AsyncSkus:
         self._caller = caller
 
     async def availability(self, sku: str, **query: Unpack[params.ReadAvailabilityQuery]) -> models.Availability:
-        """How many units can be bought now; of a sale also those of each SKU under it. For everybody."""
+        """How many units can be bought now; of a sale also those of each SKU under it; of a train for a journey. For everybody."""
         return await self._caller.call(_contract.READ_AVAILABILITY.request(sku, query=query))
 
+    async def map(self, sku: str, **query: Unpack[params.ReadMapQuery]) -> models.SeatMap:
+        """Which seats are free, of a train for a journey. `free_seats` names them. For everybody."""
+        return await self._caller.call(_contract.READ_MAP.request(sku, query=query))
+
     async def create(self, **body: Unpack[params.CreateSku]) -> models.Sku:
-        """Puts stock on sale. With `kind="sale"` it makes a sale, which the SKUs under it name as their `sale`."""
+        """Puts stock or the seats of a `plan` on sale. With `kind="sale"` it makes a sale, which the SKUs under it name as their `sale`."""
         return await self._caller.call(_contract.CREATE_SKU.request(body=body))
 
     async def get(self, sku: str) -> models.Sku:
@@ -48,7 +52,7 @@ class AsyncSkus:
         return await self._caller.call(request)
 
     async def adjust(self, sku: str, *, idempotency_key: str | None = None, **body: Unpack[params.AdjustStock]) -> models.Sku:
-        """Adds or removes stock, at most once for a key."""
+        """Adds or removes stock with `delta`, or takes seats off sale and back with `block` and `unblock`, at most once for a key."""
         return await self._caller.call(_contract.ADJUST_STOCK.request(sku, body=body, key=key_or_random(idempotency_key)))
 
     async def close(self, sku: str) -> models.Sku:

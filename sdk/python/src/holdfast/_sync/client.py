@@ -20,6 +20,7 @@ from .feed import Feed
 from .key import Key
 from .lines import Lines, Places
 from .orders import Orders
+from .plans import Plans
 from .skus import Skus
 
 
@@ -32,7 +33,7 @@ class Holdfast:
 
     Args:
         api: The api listeners: a list, or one text with commas. The client stays with the first that serves.
-        admin: The admin listeners. Only SKUs, the settings of lines, and lists and feeds without a buyer need them.
+        admin: The admin listeners. Only SKUs, new plans, the settings of lines, and lists and feeds without a buyer need them.
         key: A key or a buyer's token. A function is called before the first request, and again when a node refuses its result.
         attempt_timeout: Most seconds for one attempt, and how long it may take effect.
         retry_for: No attempt starts later than so many seconds after its call.
@@ -71,6 +72,7 @@ class Holdfast:
         self._owns_http = http_client is None
         self.orders = Orders(self._caller)
         self.skus = Skus(self._caller)
+        self.plans = Plans(self._caller)
         self.lines = Lines(self._caller)
         self.places = Places(self._caller)
 

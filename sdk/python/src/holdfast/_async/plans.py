@@ -1,0 +1,24 @@
+"""The calls of seating plans."""
+
+from typing import Unpack
+
+from .. import _contract, models, params
+from .caller import AsyncCaller
+
+
+class AsyncPlans:
+    """A plan never changes, so keep what you have read."""
+
+    def __init__(self, caller: AsyncCaller) -> None:
+        self._caller = caller
+
+    async def add(self, **body: Unpack[params.NewPlan]) -> models.PlanSummary:
+        """Stores a plan, whose `id` a new SKU takes as its `plan`. The same rows get the same id, so it may be repeated.
+
+        It needs the admin listener.
+        """
+        return await self._caller.call(_contract.ADD_PLAN.request(body=body))
+
+    async def get(self, plan_id: str) -> models.Plan:
+        """The rows of a plan, best first. For everybody."""
+        return await self._caller.call(_contract.READ_PLAN.request(plan_id))
