@@ -16,6 +16,8 @@ export const CALLS_AT_ONCE = 5;
 export const ROWS_ON_A_PAGE = 50;
 export const SUGGESTIONS = 20;
 export const PREVIEW_ROWS = 20;
+/** Seats that a sentence names before it counts the others. */
+export const NAMED_SEATS = 20;
 /** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
 export const PAGES_AT_ONCE = 20;
 export const LARGEST_PAGE = 1000;
@@ -37,3 +39,6 @@ export const MAX_PLACE_UNITS = 16;
 export const MAX_PLACES = 50_000_000;
 export const MAX_PER_SECOND = 1_000_000;
 export const MAX_BEACON_BYTES = 500;
+export const MAX_BLOCK_SEATS = 1000;
+export const MAX_STOPS = 65;
+export const MAX_STOP_BYTES = 64;

@@ -36,6 +36,8 @@ const presentRoute = () => ROUTES.find(({ part }) => part === (parts()[0] ?? "sa
 
 /** @type {View | undefined} */
 let view;
+/** Of the view that is on the page, even if `view` is to be made anew. @type {View["end"]} */
+let endShown;
 /** The parts of the address of `view`. */
 let shownAt = "";
 /** Counts the views that were asked for, so that a slow one does not replace a later one. */
@@ -65,7 +67,7 @@ async function open() {
   if (isLocked || !live.overview) return;
   const [turn, at] = [++opened, JSON.stringify(parts())];
   const made = await make();
-  if (turn !== opened) return;
+  if (turn !== opened) return made.end?.();
   const isFirst = !view;
   show(made);
   if (at !== shownAt) scrollTo(0, 0);
@@ -75,7 +77,8 @@ async function open() {
 
 /** @param {View} shown */
 function show(shown) {
-  view = shown;
+  endShown?.();
+  [view, endShown] = [shown, shown.end];
   closeDialog();
   fill(find("#view"), shown.element);
   drawTitle(shown.title);

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | this one | the frame, the addresses of the views, the calls, signing in |
 //! | `sales` | the list of sales, the page of one with its tabs, and creating them |
+//! | `seats` | the map of a sale or item with a plan, blocking its seats, and the plan of a new sale |
 //! | `orders` | finding, showing, cancelling and exporting orders |
 //! | `sheet` | reading a list of items with its preview, and writing CSV |
 //! | `cluster` | the page of the cluster, and the rates that other views show too |
@@ -52,6 +53,11 @@ const FILES: &[(&str, &str)] = files![
     "sales/settings.js",
     "sales/state.js",
     "sales/table.js",
+    "seats/block.js",
+    "seats/map.js",
+    "seats/new.js",
+    "seats/picker.js",
+    "seats/tab.js",
     "sheet/cells.js",
     "sheet/columns.js",
     "sheet/input.js",

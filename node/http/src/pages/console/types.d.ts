@@ -72,6 +72,32 @@ export interface Row {
   goods: number;
   presale?: string;
   line?: "arrival" | "draw";
+  seating?: Seating;
+}
+
+/** Only the SKU that has the plan itself has this. */
+export interface Seating {
+  plan: string;
+  seats: number;
+  blocked: number;
+  /** Of a train. */
+  stops?: string[];
+}
+
+/** Both are absent for a hall. */
+export interface Journey {
+  from?: string;
+  to?: string;
+}
+
+export interface Plan {
+  id: string;
+  rows: { name: string; seats: string[]; at?: number[][] }[];
+}
+
+export interface SeatMap extends Journey {
+  free: string;
+  blocked?: string;
 }
 
 export interface Table {
@@ -107,6 +133,7 @@ export interface Sku extends Settings {
   unlimited?: boolean;
   held: number;
   confirmed: number;
+  seating?: Seating;
 }
 
 export interface Board {
@@ -138,9 +165,16 @@ export interface Place {
   choices?: string[];
   goods?: string;
   final?: boolean;
+  order?: { lines: Lines } | null;
 }
 
-export type Lines = { sku: string; quantity: number }[];
+export interface Line extends Journey {
+  sku: string;
+  quantity: number;
+  seats?: string[];
+}
+
+export type Lines = Line[];
 
 export interface Order {
   id: string;
@@ -181,6 +215,8 @@ export interface FeedEvent {
   sku?: string;
   delta?: number;
   reason?: string;
+  blocked?: string[];
+  unblocked?: string[];
 }
 
 /** What happened between two overviews. Rates are per second, times in milliseconds. */
@@ -207,12 +243,15 @@ export interface View {
   refresh?: () => Promise<void> | void;
   /** Whether `refresh` follows the parameters of the address. Otherwise other parameters make the view anew. */
   followsParameters?: boolean;
+  /** Frees what would outlive `element`. */
+  end?: () => void;
 }
 
 /** A part of a sale's page. `refresh` gets the sale's present row. */
 export interface Tab {
   element: HTMLElement;
   refresh?: (row: Row) => Promise<void> | void;
+  end?: () => void;
 }
 
 /** Something that is done after a confirmation. */

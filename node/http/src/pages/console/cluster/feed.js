@@ -2,7 +2,7 @@
 
 import { h } from "../ui/dom.js";
 import { card } from "../ui/parts.js";
-import { number } from "../ui/words.js";
+import { counted, number } from "../ui/words.js";
 import { clock } from "../ui/zones.js";
 
 /** @import { FeedEvent } from "../types.js" */
@@ -45,7 +45,9 @@ export function feed() {
 }
 
 /** @param {FeedEvent} event @returns {[text: string, tone: string]} */
-function sentence({ type, order, returned, sku = "", delta, reason }) {
+function sentence({ type, order, returned, sku = "", delta, reason, blocked, unblocked }) {
+  const seats = blocked ?? unblocked;
+  if (seats) return [`${counted(seats.length, "seat")} of ${sku} ${blocked ? "blocked" : "unblocked"}: ${reason}`, "quiet"];
   if (delta) return [`${number(Math.abs(delta))} × ${sku} ${delta > 0 ? "added" : "removed"}: ${reason}`, "quiet"];
   const [words, tone] = KINDS[type] ?? [type, "quiet"];
   const units = (returned ?? order?.lines)?.map((line) => `${line.quantity} × ${line.sku}`).join(", ");

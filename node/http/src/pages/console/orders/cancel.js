@@ -10,11 +10,11 @@ import { now } from "../cluster/watch.js";
 import { REPEAT_WITHIN_MS } from "../limits.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
-import { Wrong, numberField, radios } from "../ui/forms.js";
+import { Wrong, numberField, option, radios } from "../ui/forms.js";
 import { notice } from "../ui/parts.js";
-import { counted } from "../ui/words.js";
+import { counted, journeyText, seatsText } from "../ui/words.js";
 
-/** @import { Act, Lines, Order } from "../types.js" */
+/** @import { Act, Line, Lines, Order } from "../types.js" */
 /** @typedef {{step: "cancel" | "release", lines?: Lines, key: string, at: number, anyAge?: true}} Request */
 
 /** @param {Order} order */
@@ -33,11 +33,11 @@ function pending(order) {
 const sending = new Set();
 
 /** @param {Lines} lines */
-const unitsIn = (lines) =>
-  counted(
-    lines.reduce((sum, { quantity }) => sum + quantity, 0),
-    "unit",
-  );
+function unitsIn(lines) {
+  const units = lines.reduce((sum, { quantity }) => sum + quantity, 0);
+  const seats = lines.flatMap((line) => line.seats ?? []);
+  return counted(units, "unit") + (seats.length > 0 ? ` (${seatsText(seats)})` : "");
+}
 
 /** @param {Order} order */
 const stepFor = ({ status }) => (status === "held" ? "release" : status === "confirmed" ? "cancel" : undefined);
@@ -61,7 +61,8 @@ async function send(order, request) {
       return await send(order, { ...request, anyAge: true });
     }
     // "Not now" says nothing about an earlier attempt. A refusal by the order itself does.
-    const isSettled = isFailure(error) && !error.isUnknown && (!isRepeat || [404, 409].includes(error.status));
+    const isSettled =
+      isFailure(error) && !error.isUnknown && (!isRepeat || [404, 409].includes(error.status) || error.type === "unknown-seat");
     if (isSettled) sessionStorage.removeItem(noteOf(order));
     throw error;
   } finally {
@@ -92,6 +93,27 @@ export function pendingNotice(order) {
   return notice("warn", h("p", {}, `The cancellation of ${what} got no clear answer. It may or may not be done.`), repeat);
 }
 
+/**
+ * The fields that say what goes back of one line: a number of units, or named seats.
+ * @param {Line} line @param {string} title @returns {{element: HTMLElement, read: () => Line, none: () => Wrong}}
+ */
+function partOf(line, title) {
+  const { sku, quantity, seats } = line;
+  if (!seats) {
+    const hint = `${sku}: the order has ${quantity}.`;
+    const { element, read, wrong } = numberField(`Units of ${title}`, 0, quantity, { value: 0, hint });
+    return { element, read: () => ({ sku, quantity: read() ?? 0 }), none: () => wrong("Enter how many units to cancel.") };
+  }
+  const boxes = seats.map((seat) => option(seat, "", {}));
+  const list = boxes.map(({ element }) => element);
+  const element = h("fieldset", {}, h("legend", {}, `Seats of ${title}${journeyText(line)}`), h("div", "options", list));
+  const read = () => {
+    const ticked = seats.filter((_, place) => boxes[place].control.checked);
+    return { sku, quantity: ticked.length, seats: ticked };
+  };
+  return { element, read, none: () => new Wrong("Tick the seats to cancel.") };
+}
+
 /** @param {Order} order @param {Request["step"]} step @param {Map<string, string>} titles @returns {Act} */
 function cancel(order, step, titles) {
   /** @type {[string, string, string][]} */
@@ -100,9 +122,7 @@ function cancel(order, step, titles) {
     ["part", "A part of it", "The buyer keeps the rest."],
   ];
   const extent = radios("What is cancelled?", extents, "whole");
-  const amounts = order.lines.map(({ sku, quantity }) =>
-    numberField(`Units of ${titles.get(sku) || sku}`, 0, quantity, { value: 0, hint: `${sku}: the order has ${quantity}.` }),
-  );
+  const amounts = order.lines.map((line) => partOf(line, titles.get(line.sku) || line.sku));
   const parts = h(
     "div",
     "pair",
@@ -129,10 +149,8 @@ function cancel(order, step, titles) {
       const earlier = pending(order);
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
       if (earlier || extent.value() === "whole") return send(order, earlier ?? { step, key, at });
-      const lines = order.lines
-        .map(({ sku }, place) => ({ sku, quantity: amounts[place].read() ?? 0 }))
-        .filter(({ quantity }) => quantity > 0);
-      if (lines.length === 0) throw amounts[0].wrong("Enter how many units to cancel.");
+      const lines = amounts.map(({ read }) => read()).filter(({ quantity }) => quantity > 0);
+      if (lines.length === 0) throw amounts[0].none();
       return send(order, { step, lines, key, at });
     },
   };

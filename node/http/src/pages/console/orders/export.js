@@ -19,9 +19,13 @@ import { ordersOf, skuField, statusField } from "./find.js";
 /** @typedef {{sku: string, status: string, since: string | null, until: string | null, warn: (text: string) => void}} Filters */
 /** The headings, then the rows, a page at a time. @typedef {AsyncGenerator<(string | number | null | undefined)[][]>} Pages */
 
+/** As the command line writes and reads them. @param {string[]} [names] */
+const seatsCell = (names) => names?.map((name) => name.replaceAll(",", "\\,")).join(", ");
+
 /** The columns of `holdfast order export`, and the time in the chosen zone. @param {Filters} filters @returns {Pages} */
 async function* orders({ sku, status, since, until, warn }) {
-  yield [["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment", `created in ${zone()}`]];
+  const headings = ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment", "seats", "from", "to"];
+  yield [[...headings, `created in ${zone()}`]];
   for (let cursor = /** @type {string | null | undefined} */ (""); typeof cursor === "string"; ) {
     const path = withQuery("/v1/orders", { sku, status, cursor, limit: LARGEST_PAGE });
     /** @type {OrderList} */
@@ -33,7 +37,9 @@ async function* orders({ sku, status, since, until, warn }) {
     const wanted = all.filter(({ created_at }) => (!since || created_at >= since) && (!until || created_at < until));
     yield wanted.flatMap(({ id, status = "unknown", buyer, reference, lines, created_at, expires_at, payment }) => {
       const local = wallTime(Date.parse(created_at)).replace("T", " ");
-      return lines.map((line) => [id, status, buyer, reference, line.sku, line.quantity, created_at, expires_at, payment, local]);
+      return lines.map(({ sku, quantity, seats, from, to }) => {
+        return [id, status, buyer, reference, sku, quantity, created_at, expires_at, payment, seatsCell(seats), from, to, local];
+      });
     });
     cursor = since && all.some(({ created_at }) => created_at < since) ? null : page.next;
   }
@@ -51,7 +57,7 @@ async function* stock({ sku }) {
 
 /** @param {Filters} filters @returns {Pages} */
 async function* places({ sku }) {
-  yield [["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "choices", "goods", "final"]];
+  yield [["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "choices", "goods", "final", "seats"]];
   for (let from = /** @type {number | null | undefined} */ (0); typeof from === "number"; ) {
     const path = withQuery(skuPath(sku, "/line/places"), { from, limit: LARGEST_PAGE });
     /** @type {{places: Place[], next?: number | null}} */
@@ -72,6 +78,7 @@ async function* places({ sku }) {
         choices?.join(", "),
         goods,
         place.final ? "yes" : "",
+        seatsCell(place.order?.lines[0]?.seats),
       ];
     });
     from = page.next;

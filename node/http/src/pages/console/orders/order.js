@@ -4,11 +4,11 @@ import { address, saleAddress } from "../address.js";
 import { call, may, skuPath, unless } from "../api.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
-import { number } from "../ui/words.js";
+import { journeyText, number, seatsText } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
 
-/** @import { History, Lines, Order, View } from "../types.js" */
+/** @import { History, Line, Lines, Order, View } from "../types.js" */
 
 /** The history is read from disk, so it is read again only this often while the order stays the same. */
 const HISTORY_EVERY_MS = 15_000;
@@ -36,9 +36,17 @@ const EVENTS = {
 /** @param {Order} order */
 export const statusChip = ({ status }) => chip(...(STATUSES.get(status ?? "") ?? [status ?? "unknown", "quiet"]));
 
+/** Empty without seats. @param {Line} line */
+const placesText = (line) => seatsText(line.seats ?? []) + journeyText(line);
+
 /** @param {Lines} lines @param {string[]} [retired] */
-export const linesText = (lines, retired = []) =>
-  lines.map(({ sku, quantity }) => `${number(quantity)} × ${sku}${retired.includes(sku) ? " (retired)" : ""}`).join(", ");
+export function linesText(lines, retired = []) {
+  const texts = lines.map((line) => {
+    const notes = [placesText(line), retired.includes(line.sku) && "retired"].filter(Boolean).join("; ");
+    return `${number(line.quantity)} × ${line.sku}${notes && ` (${notes})`}`;
+  });
+  return texts.join(", ");
+}
 
 /** No name has a space, so none reads like an erased one. @param {Order} order */
 export const buyerText = ({ buyer, erased }) => (erased ? "an erased buyer" : buyer);
@@ -61,14 +69,16 @@ export async function orderView(id) {
       const history = await /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)).catch(unless());
       past = { history, of: history ? state : "", at: performance.now() };
     }
-    const lines = order.lines.map(({ sku, quantity }) => {
+    const lines = order.lines.map((line) => {
+      const { sku, quantity } = line;
+      const seats = line.seats && h("p", {}, line.seats.length > 1 ? "Seats " : "Seat ", h("bdi", {}, placesText(line)));
       const isRetired = order.retired?.includes(sku);
       if (isRetired) titles.delete(sku);
       const name = titles.has(sku) ? link(saleAddress(sku), h("bdi", {}, titles.get(sku) || sku)) : sku;
       return h(
         "tr",
         { "data-key": sku },
-        h("th", { scope: "row" }, name, titles.get(sku) && h("p", "soft", sku), isRetired && h("p", "soft", "retired")),
+        h("th", { scope: "row" }, name, titles.get(sku) && h("p", "soft", sku), isRetired && h("p", "soft", "retired"), seats),
         amount("units", quantity),
       );
     });

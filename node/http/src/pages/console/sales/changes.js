@@ -57,7 +57,10 @@ export function rowButtons(row) {
     );
   const switches = row.stopped || !(isOver(row) || isDraft(row));
   return [
-    may("adjustStock") && h("button", { type: "button", "data-key": "adjust", "aria-label": `${text}: ${row.sku}`, onclick }, text),
+    // The stock of a SKU with a plan changes only by blocking seats.
+    may("adjustStock") &&
+      !row.seating &&
+      h("button", { type: "button", "data-key": "adjust", "aria-label": `${text}: ${row.sku}`, onclick }, text),
     may("closeSku", "openSku") &&
       switches &&
       offer(row.stopped ? "Resume" : "Stop", row.sku, () => (row.stopped ? resume(row) : stop(row))),

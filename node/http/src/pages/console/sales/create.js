@@ -3,6 +3,7 @@
 import { address, go } from "../address.js";
 import { insist, unless } from "../api.js";
 import { MAX_LINE_SKUS, MAX_SALE_SKUS, MAX_STOCK, MAX_TITLE_CHARS } from "../limits.js";
+import { seatingFields } from "../seats/new.js";
 import { problemOfName } from "../sheet/cells.js";
 import { itemsInput } from "../sheet/input.js";
 import { slug } from "../sheet/read.js";
@@ -58,11 +59,13 @@ export function createView() {
   const name = textField("SKU of the sale", { hint: "Its name in links and in your shop. It cannot be changed later." });
   const capacity = numberField("Capacity", 1, MAX_STOCK, {
     isOptional: true,
-    hint: "Most units of all items together, such as the seats of a hall.",
+    hint: "Most units of all items together, such as the guests of a club.",
   });
   const limit = limitField("");
   const hold = holdField(undefined, true);
-  const items = itemsInput(() => ({ prefix: isSale() ? name.text().normalize() : "", mayLackUnits: isSale() && capacity.text() !== "" }));
+  const seating = seatingFields();
+  const isBounded = () => capacity.text() !== "" || seating.isWanted();
+  const items = itemsInput(() => ({ prefix: isSale() ? name.text().normalize() : "", mayLackUnits: isSale() && isBounded() }));
   const schedule = scheduleFields({ opens_at: DRAFT });
   const names = pair(title, name);
 
@@ -72,7 +75,7 @@ export function createView() {
     suggested = slug([...slug(title.text())].slice(0, SUGGESTED_NAME_CHARS).join(""));
     if (isSuggested) name.control.value = suggested;
   });
-  for (const { control } of [title, name, capacity]) control.addEventListener("input", items.follow);
+  for (const { control } of [title, name, capacity, seating]) control.addEventListener("input", items.follow);
 
   async function createSale() {
     const sale = name.text().normalize();
@@ -83,16 +86,18 @@ export function createView() {
       throw name.wrong(
         isIncomplete(taken) ? "An incomplete sale has this SKU. Finish or delete it on its page." : "This SKU exists already.",
       );
+    const seats = await seating.read();
     const entries = await items.read((all) => {
       if (all.length > MAX_SALE_SKUS)
         throw new Wrong(`A sale can have ${MAX_SALE_SKUS} items, not ${number(all.length)}. Choose “Separate items”, or split the list.`);
       return comparing(sale)(all);
     });
     if (entries.length === 0) throw new Wrong("The list has no item to create.");
-    if (sale !== name.text().normalize() || (!capacity.text() && entries.some(({ units }) => units === undefined))) {
+    if (seats && capacity.text()) throw capacity.wrong("The seats of the plan are the capacity. Leave this empty.");
+    if (sale !== name.text().normalize() || (!seats && !capacity.text() && entries.some(({ units }) => units === undefined))) {
       throw new Wrong("The form was changed while it was checked. Look at the preview, and try again.");
     }
-    const creates = { title: title.text(), per_buyer_limit: limit.read(), stock: capacity.read() ?? undefined };
+    const creates = { title: title.text(), per_buyer_limit: limit.read(), stock: capacity.read() ?? undefined, ...seats };
     const [shared, hours] = [{ hold_ttl_ms: hold.read() ?? undefined }, schedule.read()];
     start({ label: quoted(title.text()), sale, creates, schedule: hours, shared, items: entries.map(itemOf) });
   }
@@ -106,13 +111,14 @@ export function createView() {
 
   const cards = [
     card("Basics", kind.element, names),
+    seating.element,
     card("Items", items.element),
     card("Limits", pair(limit, capacity), pair(hold)),
     card("Schedule", schedule.element),
   ];
   const creating = form("", cards, () => (isSale() ? createSale() : createSeparately()));
   kind.watch(() => {
-    for (const element of [names, capacity.element]) element.hidden = !isSale();
+    for (const element of [names, capacity.element, seating.element]) element.hidden = !isSale();
     // Each of thousands of drafts would have to be scheduled by itself.
     schedule.when.offer("draft", isSale());
     say(limit.note, isSale() ? "Over all items together: with 1, a buyer gets one size." : "For each item by itself.");
@@ -128,7 +134,7 @@ export function createView() {
 /** @param {Row} row @param {Sku} sale @returns {Promise<Tab>} */
 export async function addTab(row, sale) {
   const present = await listSkus(sale.sku);
-  const items = itemsInput(() => ({ prefix: sale.sku, mayLackUnits: !sale.unlimited }));
+  const items = itemsInput(() => ({ prefix: sale.sku, mayLackUnits: !sale.unlimited || sale.seating !== undefined }));
   const hold = holdField(present.find(({ kind }) => !kind)?.hold_ttl_ms, true);
   const most = row.line ? MAX_LINE_SKUS : MAX_SALE_SKUS;
   const effect = isIncomplete(sale)

@@ -13,7 +13,7 @@ import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { FORMATS, numberCard, spellingOf } from "./draw.js";
 import { anyNameOption } from "./presales.js";
-import { isDraft, isIncomplete, nameOf } from "./state.js";
+import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
 
 /** @import { Board, Row, Sku, Tab } from "../types.js" */
 
@@ -29,6 +29,7 @@ export async function lineTab(row, sku) {
       ?.map((presale) => [presale.closes_at, sku.opens_at].flatMap((time) => time ?? []).sort()[0])
       .sort()
       .at(-1);
+    if (isTrain(row)) return only("A train cannot have a line. Its seats go to the first who order.");
     if (!may("setLine")) return only("This sale has no line. Its units go to the first who order.");
     if (isIncomplete(row)) return only("A line can be set up when the sale has all its items.");
     if (isDraft(row)) return only("Schedule the sale first, in its settings. The shop page lets nobody join the line of a draft.");

@@ -2,6 +2,7 @@
 
 import { address, saleAddress } from "../address.js";
 import { may } from "../api.js";
+import { seatsTab } from "../seats/tab.js";
 import { h, patch } from "../ui/dom.js";
 import { button, card, facts, figures, heading, link, messageView, notice } from "../ui/parts.js";
 import { counted, duration, number } from "../ui/words.js";
@@ -20,6 +21,7 @@ import { readTable, skuTable } from "./table.js";
 /** @type {{part: string, name: string, has: (row: Row) => boolean, open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]} */
 const TABS = [
   { part: "", name: "Overview", has: () => true, open: overviewTab },
+  { part: "seats", name: "Seats", has: (row) => row.seating !== undefined && may("readMap", "readPlan"), open: seatsTab },
   { part: "add", name: "Add items", has: (row) => row.is_sale && may("createSku"), open: addTab },
   { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
   { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
@@ -56,7 +58,7 @@ export async function saleView(name, part = "") {
   }
 
   const element = h("div", "stack", top, h("nav", { class: "tabs", "aria-label": "This sale" }, links, others), tab.element);
-  return { title: `${nameOf(first)}${part ? `: ${chosen.name}` : ""}`, element, refresh, followsParameters: part === "" };
+  return { title: `${nameOf(first)}${part ? `: ${chosen.name}` : ""}`, element, refresh, end: tab.end, followsParameters: part === "" };
 }
 
 /** What the sale waits for. @param {Row} row @param {string} [job] that creates it, if this browser has one */
@@ -119,14 +121,16 @@ function overviewTab(first) {
 function termsOf(row, sku) {
   const opens = isDraft(row) ? "not scheduled" : row.opens_at ? fullMoment(row.opens_at) : "at once";
   const way = row.line === "draw" ? "by a draw" : row.line ? "in a line" : "to the first who order";
+  const stock = sku.unlimited ? (row.is_sale ? "what its items have" : "that of its sale") : counted(sku.stock, "unit");
+  const { seating } = sku;
   return facts(
     ["Opens", opens],
     ["Closes", row.closes_at ? fullMoment(row.closes_at) : "never"],
     ["Time zone", zoneName()],
-    [
-      row.is_sale ? "Capacity" : "Stock",
-      sku.unlimited ? (row.is_sale ? "what its items have" : "that of its sale") : counted(sku.stock, "unit"),
-    ],
+    [row.is_sale ? "Capacity" : "Stock", !seating && stock],
+    ["Seats", seating && `${number(seating.seats)}, with ${number(seating.blocked)} blocked`],
+    ["Stops", seating?.stops?.join(" – ")],
+    ["Plan", seating && h("code", {}, seating.plan)],
     ["Per buyer", sku.per_buyer_limit ? `at most ${counted(sku.per_buyer_limit, "unit")}` : row.sale ? "as in its sale" : "no limit"],
     ["Time to pay", !row.is_sale && (sku.hold_ttl_ms ? duration(sku.hold_ttl_ms) : "none: orders are sold at once")],
     ["Presales", sku.presales?.map(({ name }) => name).join(", ")],

@@ -9,7 +9,7 @@ import { chip } from "../ui/parts.js";
 import { number } from "../ui/words.js";
 import { moment } from "../ui/zones.js";
 
-/** @import { Row } from "../types.js" */
+/** @import { Row, Seating } from "../types.js" */
 
 export const INCOMPLETE = "9999-01-01T00:00:00.000Z";
 export const DRAFT = "9998-01-01T00:00:00.000Z";
@@ -23,8 +23,11 @@ export const isDraft = (sku) => sku.opens_at === DRAFT || isIncomplete(sku);
 /** @param {{sku: string, title?: string | null}} sku */
 export const nameOf = (sku) => sku.title || sku.sku;
 
+/** @param {{seating?: Seating}} sku */
+export const isTrain = (sku) => sku.seating?.stops !== undefined;
+
 /** @param {Row} row */
-export const leftText = (row) => (row.left === null ? "no limit" : number(row.left));
+export const leftText = (row) => (isTrain(row) ? "by journey" : row.left === null ? "no limit" : number(row.left));
 
 /** @param {Row} row */
 export const isOver = (row) => row.closes_at !== undefined && Date.parse(row.closes_at) <= now();

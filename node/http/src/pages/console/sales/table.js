@@ -118,6 +118,7 @@ function tableRow(row, sale, mayAct) {
     { scope: "row" },
     link(saleAddress(row.sku), h("bdi", {}, nameOf(row))),
     h("p", "soft", details.filter(Boolean).join(" · ")),
+    row.seating && h("p", "soft", link(saleAddress(row.sku, "seats"), counted(row.seating.seats, "seat"))),
     bar(row),
   );
   const numbers = [amount("sold", row.confirmed), amount("held", row.held), amount("left", leftText(row))];

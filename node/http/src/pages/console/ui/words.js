@@ -1,4 +1,6 @@
-// Numbers and durations as people read them.
+// Numbers, durations and seats as people read them.
+
+import { NAMED_SEATS } from "../limits.js";
 
 const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const SMALL = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
@@ -24,6 +26,13 @@ export function duration(ms) {
   const [size, name] = units.find(([size]) => ms >= 2 * size || ms === size) ?? [1000, "second"];
   return counted(Math.round(ms / size), name);
 }
+
+/** @param {string[]} names */
+export const seatsText = (names) =>
+  names.slice(0, NAMED_SEATS).join(", ") + (names.length > NAMED_SEATS ? ` and ${number(names.length - NAMED_SEATS)} more` : "");
+
+/** Empty for a hall. Otherwise it begins with a space. @param {import("../types.js").Journey} journey */
+export const journeyText = ({ from, to }) => (from ? ` from ${from} to ${to}` : "");
 
 /** Text of a user inside a sentence. @param {string} text */
 export const quoted = (text) => `“${text.length > 60 ? `${text.slice(0, 60).replace(/[\ud800-\udbff]$/, "")}…` : text}”`;

@@ -1,0 +1,31 @@
+// Reads what each seat of a plan is now.
+
+import { call, skuPath, withQuery } from "../api.js";
+import { bitsOf, hasSeat } from "../ui/seat-plan.js";
+
+/** @import { Journey, SeatMap } from "../types.js" */
+
+/** `PARTLY` is free for the journey and taken on another leg, so it cannot be blocked. A map does not tell held from sold. */
+export const [FREE, PARTLY, TAKEN, BLOCKED] = [0, 1, 2, 3];
+
+/** For each state: its word on a button, its words in the legend, and how the plan draws it. */
+export const STATES = [
+  { word: "free", words: "free", fill: "--pool", ink: "--ink" },
+  { word: "partly taken", words: "free, but taken on another leg", fill: "--slice", ink: "--ink" },
+  { word: "taken", words: "held or sold", fill: "--sold", ink: "--on-brand" },
+  { word: "blocked", words: "blocked", fill: "--bad", ink: "--card", mark: "×" },
+];
+
+/**
+ * The state of each seat, by its number, and the journey that they are about.
+ * @param {string} sku @param {number} count of the plan's seats @param {Journey} journey empty for the whole route
+ */
+export async function readStates(sku, count, journey) {
+  /** @type {(query: Record<string, string | undefined>) => Promise<SeatMap>} */
+  const read = (query) => call(withQuery(skuPath(sku, "/map"), query));
+  const [map, route] = await Promise.all([read({ ...journey, blocked: "true" }), journey.from || journey.to ? read({}) : undefined]);
+  const [free, blocked, allFree] = [map.free, map.blocked, (route ?? map).free].map((bits) => bitsOf(bits));
+  const stateOf = (/** @type {number} */ seat) =>
+    hasSeat(blocked, seat) ? BLOCKED : !hasSeat(free, seat) ? TAKEN : hasSeat(allFree, seat) ? FREE : PARTLY;
+  return { states: new Uint8Array(count).map((_, seat) => stateOf(seat)), from: map.from, to: map.to };
+}

@@ -1,0 +1,106 @@
+// Shows one row of a plan as buttons, and keeps the seats that are chosen there or on the picture. It is the way for keyboards and screen
+// readers.
+
+import { may } from "../api.js";
+import { MAX_BLOCK_SEATS } from "../limits.js";
+import { ask } from "../ui/acts.js";
+import { h, patch, say } from "../ui/dom.js";
+import { selectField } from "../ui/forms.js";
+import { card } from "../ui/parts.js";
+import { counted, number, seatsText } from "../ui/words.js";
+import { blocking } from "./block.js";
+import { BLOCKED, FREE, STATES } from "./map.js";
+
+/** @import { Row } from "../types.js" */
+/** @import { Layout } from "../ui/seat-plan.js" */
+
+/** @param {Row} row @param {Layout} layout @param {{repaint: () => void, showSeat: (seat: number) => void}} picture */
+export function seatPicker(row, layout, picture) {
+  const mayChoose = may("adjustStock");
+  /** With the state that each had when it was chosen. @type {Map<number, number>} */
+  const chosen = new Map();
+  /** @type {Uint8Array} */
+  let states = new Uint8Array(layout.count);
+  const rows = selectField(
+    "Row",
+    layout.rows.map(({ name, seats }, at) => [`${at}`, `${name}: ${seats[0]}${seats.length > 1 ? ` to ${seats.at(-1)}` : ""}`]),
+  );
+  const [list, tools] = [h("div", { class: "seats live", role: "group", "aria-label": "Seats of this row" }), h("div", "buttons start")];
+  const [summary, note] = [h("p", { id: "chosen", role: "status" }), h("p", { class: "error", role: "alert" })];
+  const actions = h("div", "buttons start");
+
+  const shownRow = () => layout.rows[Number(rows.text())];
+  const seatsOfRow = () => shownRow().seats.map((_, offset) => shownRow().first + offset);
+  const namesOf = (/** @type {number[]} */ seats) => [...seats].sort((a, b) => a - b).map((seat) => layout.nameOf(seat));
+  const canChoose = (/** @type {number} */ seat) => mayChoose && [FREE, BLOCKED].includes(states[seat]);
+
+  /** @param {number[]} seats */
+  function choose(seats) {
+    const more = seats.filter((seat) => canChoose(seat) && !chosen.has(seat));
+    const fits = chosen.size + more.length <= MAX_BLOCK_SEATS;
+    if (fits) for (const seat of more) chosen.set(seat, states[seat]);
+    say(note, fits ? "" : `At most ${number(MAX_BLOCK_SEATS)} seats can be chosen at once.`);
+    draw();
+  }
+
+  /** @param {number[]} seats */
+  function drop(seats) {
+    for (const seat of seats) chosen.delete(seat);
+    say(note, "");
+    draw();
+  }
+
+  /** @param {number} seat */
+  function toggle(seat) {
+    rows.control.value = `${layout.rowAt[seat]}`;
+    if (chosen.has(seat)) return drop([seat]);
+    choose([seat]);
+    if (mayChoose && !canChoose(seat)) say(note, `${layout.nameOf(seat)} cannot be blocked: an order has it.`);
+  }
+
+  /** @param {number} seat @param {number} offset in its row */
+  function seatButton(seat, offset) {
+    const { word, fill } = STATES[states[seat]];
+    const marks = { "aria-pressed": mayChoose && `${chosen.has(seat)}`, "aria-disabled": !canChoose(seat) && "true" };
+    const attributes = { type: "button", style: `--tone: var(${fill})`, onclick: () => toggle(seat), ...marks };
+    return h("button", attributes, h("bdi", {}, shownRow().seats[offset]), " ", h("span", {}, word));
+  }
+
+  /** It stays when it is idle, to keep the focus. @param {string} text @param {number[]} seats @param {() => void} run */
+  const action = (text, seats, run) =>
+    h("button", { type: "button", "aria-disabled": seats.length === 0 && "true", onclick: () => seats.length > 0 && run() }, text);
+
+  /** @param {string} text @param {"block" | "unblock"} step @param {number} state of the chosen seats that it is for */
+  function stepButton(text, step, state) {
+    const seats = [...chosen.keys()].filter((seat) => chosen.get(seat) === state);
+    return action(text, seats, () => ask(blocking(row, step, namesOf(seats), () => drop(seats))));
+  }
+
+  function draw() {
+    const [all, ofRow] = [[...chosen.keys()], seatsOfRow()];
+    patch(list, ofRow.map(seatButton));
+    patch(tools, action("Choose the whole row", ofRow.filter(canChoose), () => choose(ofRow)));
+    say(summary, all.length > 0 ? `${counted(all.length, "seat")} chosen: ${seatsText(namesOf(all))}` : "No seat is chosen.");
+    const none = action("Choose none", all, () => drop(all));
+    patch(actions, stepButton("Block", "block", FREE), stepButton("Unblock", "unblock", BLOCKED), none);
+    picture.repaint();
+  }
+
+  /** @param {Uint8Array} present the states of all seats */
+  function follow(present) {
+    states = present;
+    const changed = [...chosen.keys()].filter((seat) => chosen.get(seat) !== states[seat]);
+    for (const seat of changed) chosen.delete(seat);
+    if (changed.length > 0) say(note, `Changed meanwhile, and no longer chosen: ${seatsText(namesOf(changed))}.`);
+    draw();
+  }
+
+  rows.control.onchange = () => {
+    draw();
+    picture.showSeat(shownRow().first + (shownRow().seats.length >> 1));
+  };
+  const element = card(mayChoose ? "Block or unblock" : "Row by row", rows.element, list, mayChoose && [tools, summary, actions, note]);
+  /** A chosen seat has the tone after those of the states. */
+  const toneOf = (/** @type {number} */ seat) => (chosen.has(seat) ? STATES.length : states[seat]);
+  return { element, follow, toggle, toneOf };
+}
