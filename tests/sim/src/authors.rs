@@ -65,9 +65,10 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
         OperatorCommand::RaiseLevel { to } => Command::RaiseLevel { to },
         OperatorCommand::Member(record) => Command::Member(record),
         OperatorCommand::Line(line) => Command::Line(line),
-        inner @ (OperatorCommand::SetParams(_) | OperatorCommand::RetireSku { .. } | OperatorCommand::Erase(_)) => {
-            Command::Operate(Box::new(inner))
-        }
+        inner @ (OperatorCommand::SetParams(_)
+        | OperatorCommand::RetireSku { .. }
+        | OperatorCommand::Erase(_)
+        | OperatorCommand::Block(_)) => Command::Operate(Box::new(inner)),
         _ => command,
     }
 }
@@ -160,6 +161,8 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::SetParams(_) => "settings set",
         OperatorCommand::RetireSku { .. } => "sku retire",
         OperatorCommand::Erase(_) => "buyer erase",
+        OperatorCommand::Block(block) if block.blocked => "sku block",
+        OperatorCommand::Block(_) => "sku unblock",
         _ => "sku change",
     }
 }

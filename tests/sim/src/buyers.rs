@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use holdfast_inventory::{
-    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, Line, Lines, LogIndex, Millis, Moment, OrderOption, OrderRef,
-    PatchSku, SettingsPatch, SkuId, Stamp, codec,
+    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, Line, Lines, LogIndex, Millis, Moment, OrderOption,
+    OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Stamp, codec,
 };
 
 use super::World;
@@ -72,6 +72,7 @@ impl World {
             Operation::Retire => self.retire(),
             Operation::Erase => self.erase(),
             Operation::Restore => self.restore(),
+            Operation::Block => self.block(),
         }
     }
 
@@ -88,11 +89,12 @@ impl World {
         let buyer = format!("buyer-{}", self.random.below(self.plan.buyers));
         let key = format!("key-{}", self.intents.len());
         let lines = self.some_lines();
-        let terms = if operation == Operation::OwnTerms {
+        let mut terms = if operation == Operation::OwnTerms {
             self.own_terms()
         } else {
             Terms { confirm: self.random.chance(if self.plan.has_years() { 800 } else { 300 }), ..Terms::default() }
         };
+        terms.options.set_wishes(self.seat_wishes(&lines));
         self.intents.push(Intent { wish: Wish::Order { key, buyer, lines, terms }, tries: 0 });
         let intent = self.intents.len() - 1;
         self.tally.did(operation);
@@ -120,11 +122,20 @@ impl World {
         }
         let intent = self.random.place(self.intents.len());
         let wish = match self.intents[intent].wish.clone() {
-            Wish::Order { key, buyer, terms, .. } => Wish::Order { key, buyer, lines: self.some_lines(), terms },
+            Wish::Order { key, buyer, lines, mut terms } => {
+                let lines = if self.plan.has_seats() && self.random.chance(500) { lines } else { self.some_lines() };
+                terms.options = terms.options.only(|option| !matches!(option, OrderOption::SeatWish(_)));
+                terms.options.set_wishes(self.seat_wishes(&lines));
+                Wish::Order { key, buyer, lines, terms }
+            }
+            Wish::Part { key, order, cancels, lines, seats } if !seats.is_empty() => {
+                let seats = self.seats_to_return(order, &lines);
+                Wish::Part { key, order, cancels, lines, seats }
+            }
             Wish::Part { key, order, cancels, .. } => {
                 let mut lines = self.some_lines();
                 lines.sort_unstable();
-                Wish::Part { key, order, cancels, lines }
+                Wish::Part { key, order, cancels, lines, seats: Vec::new() }
             }
             Wish::Step { .. } | Wish::Line(_) => return,
         };
@@ -175,11 +186,13 @@ impl World {
             Some(order) if order.index > applied => return None,
             order => order.and_then(|order| self.ledger.orders.get(&order)).map(|sold| sold.content_at(applied)),
         };
-        Some(self.admit(at, wish, content, None))
+        let mut read = OrderOptions::NONE;
+        read.set_seats(wish.order().map_or(&[][..], |order| self.ledger.maps.seats_at(order, applied)));
+        Some(self.admit(at, wish, content, &read))
     }
 
     /// Hands a request to a node's Desk, with the order as the node has read it. Gives the attempt.
-    pub(super) fn admit(&mut self, at: usize, wish: Wish, content: Option<Content<'static>>, read: Option<OrderOption>) -> usize {
+    pub(super) fn admit(&mut self, at: usize, wish: Wish, content: Option<Content<'static>>, read: &OrderOptions) -> usize {
         let (applied, time) = (self.nodes[at].inventory.last_index(), self.time_at(at));
         let ttl = self.plan.desk.request_ttl;
         let asked_for = if self.random.chance(200) { Millis(self.random.between(1, ttl.0)) } else { ttl };
@@ -189,7 +202,7 @@ impl World {
         self.history.attempts[attempt].stamp = self.stamp_now();
         self.history.attempts[attempt].known = self.nodes[at].untold.first().map_or(applied, |untold| LogIndex(untold.index.0 - 1));
         self.history.attempts[attempt].options = self.options_of(attempt, at);
-        self.history.attempts[attempt].options.extend(read);
+        self.history.attempts[attempt].options.extend(read.iter().cloned());
         let ask = self.history.ask(attempt);
         self.trace.note(self.now, || format!("attempt {attempt} at node {}: {:?}", at + 1, self.history.attempts[attempt].wish));
         self.on_node(at, |desk, records, now| desk.admit(now, time, ask, attempt, records));

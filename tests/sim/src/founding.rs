@@ -13,9 +13,11 @@ use super::random::Random;
 pub(super) fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory {
     let mut head = Inventory::new();
     let bootstrap = Bootstrap { params: plan.params.clone(), secret: plan.secret };
-    let raise = (plan.sales > 0).then(|| raising(Level::SALES, members.iter().map(|id| (*id, Node::founders_disk(*id)))));
+    let level = if plan.has_seats() { Some(Level::SEATS) } else { (plan.sales > 0).then_some(Level::SALES) };
+    let raise = level.map(|level| raising(level, members.iter().map(|id| (*id, Node::founders_disk(*id)))));
     let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
-    let commands = [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(skus);
+    let commands =
+        [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(plan.seat_plan().map(|seats| seats.command())).chain(skus);
     let entries: Vec<_> =
         [Entry::Members(members.into())].into_iter().chain(commands.map(|command| Entry::Command(BEGIN, command))).collect();
     for entry in &entries {

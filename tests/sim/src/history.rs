@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use holdfast_inventory::{
     Answer, Ask, Author, ChangePlace, Choices, Content, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis, Moment, OrderOption,
-    OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition,
+    OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition, Wish as SeatWish,
 };
 
 use super::tally::Operation;
@@ -18,7 +18,7 @@ pub(super) enum Wish {
     /// A step in the life of an order that a buyer knows of.
     Step { step: Operation, order: OrderRef },
     /// Some units of an order go back, under a key of their own. The lines are sorted, so that equal returns are equal wishes.
-    Part { key: String, order: OrderRef, cancels: bool, lines: Lines },
+    Part { key: String, order: OrderRef, cancels: bool, lines: Lines, seats: Vec<SeatWish> },
     /// A place in a line, or no longer.
     Line(LineWish),
 }
@@ -82,6 +82,15 @@ impl Wish {
         }
     }
 
+    /// What it says of seats.
+    pub(super) fn seats(&self) -> &[SeatWish] {
+        match self {
+            Wish::Order { terms, .. } => terms.options.wishes(),
+            Wish::Part { seats, .. } => seats,
+            Wish::Step { .. } | Wish::Line(_) => &[],
+        }
+    }
+
     /// The level that the cluster needs for it.
     pub(super) fn level(&self) -> Level {
         match self {
@@ -100,7 +109,7 @@ pub(super) struct Attempt {
     pub(super) wish: Wish,
     /// The order that it changes, as its node knew it.
     pub(super) content: Option<Content<'static>>,
-    /// What it says beside its wish: its payment, its author, or its presale.
+    /// What it says beside its wish: its payment, its author, its presale, or the seats of its order.
     pub(super) options: OrderOptions,
     pub(super) node: usize,
     /// The last entry that its Desk had been told of.
@@ -226,13 +235,14 @@ impl History {
                 let request = Request::ChangePlace(ChangePlace { place, change, apply_before: *apply_before });
                 if is_own { request.with(OrderOption::By(Author::Buyer).into()) } else { request }
             }
-            Wish::Part { key, order, cancels, lines } => {
+            Wish::Part { key, order, cancels, lines, .. } => {
                 let (caller, key, lines) = (Cow::Borrowed(""), Cow::Owned(key.clone()), lines.clone());
                 let part = Box::new(Part { step: step(order), caller, key, lines });
                 if *cancels { Request::CancelPart(part) } else { Request::ReleasePart(part) }
             }
         };
-        let options = request.options().iter().chain(options.iter()).cloned().collect();
+        let mut options: OrderOptions = request.options().iter().chain(options.iter()).cloned().collect();
+        options.set_wishes(wish.seats().to_vec());
         Ask::new(request.with(options), &self.hashes)
     }
 }

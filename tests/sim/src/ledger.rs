@@ -12,6 +12,7 @@ use super::history::{History, Wish};
 use super::offers::Offers;
 use super::parts::Returned;
 use super::sales::{shape, sums};
+use super::seats::Maps;
 use super::sold::{Sold, values_at};
 use super::tally::{Seen, Tally};
 use super::turns::Turns;
@@ -73,6 +74,7 @@ pub(super) struct Ledger {
     pub(super) sessions: BTreeMap<SessionId, Track>,
     pub(super) turns: Turns,
     pub(super) years: Years,
+    pub(super) maps: Maps,
     adjusted: BTreeMap<Box<str>, Stamp>,
     last_order: Option<OrderRef>,
     /// Buyers whose units this entry changed, and what they have now.
@@ -98,6 +100,7 @@ impl Ledger {
             adjusted: BTreeMap::new(),
             turns: Turns::default(),
             years: Years::new(head),
+            maps: Maps::new(head),
             last_order: None,
             recounted: Vec::new(),
         };
@@ -173,6 +176,7 @@ impl Ledger {
             }
             self.note_event(&event.kind, applied, head, history, &makers, tally)?;
         }
+        self.note_seats(command.map(|(_, command)| command), applied, head, (history, &makers), tally)?;
         sums::compare(self.offers.at(applied.index), applied, head)?;
         self.compare(applied, head, history, tally)?;
         self.note_years(command.map(|(_, command)| command), applied, head, tally)?;
@@ -355,6 +359,7 @@ impl Ledger {
             | EventKind::Restocked { .. }
             | EventKind::Served { .. }
             | EventKind::Drawn { .. }
+            | EventKind::Blocked { .. }
             | EventKind::Acted(_) => Ok(()),
         }
     }

@@ -27,6 +27,7 @@
 //! | `ledger`, `offers`, `sold`, `units`, `parts`, `audit`, `life`, `verdict`, `invariants`, `settle` | checks |
 //! | `sales` | sales and presales, and their checks |
 //! | `years` | cancels at any age, settings, retiring and erasing, and their checks |
+//! | `seats` | halls and trains, and their checks |
 //! | `turns` | checks of the lines |
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
@@ -63,6 +64,7 @@ pub mod regressions;
 mod roster;
 pub mod runner;
 mod sales;
+mod seats;
 mod settle;
 mod shops;
 mod sold;
@@ -82,7 +84,7 @@ use holdfast_client::oracle::Judgement;
 use holdfast_inventory::{Answer, Moment, SkuId};
 
 use plan::Plan;
-pub use plan::{LINES_FROM, SALES_FROM, YEARS_FROM};
+pub use plan::{LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
 #[cfg(feature = "planted-bugs")]
 pub use planting::plant;
 use random::Random;

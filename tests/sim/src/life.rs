@@ -37,6 +37,10 @@ pub(super) fn is_noted(order: OrderRef, attempt: &Attempt, events: &[Event]) -> 
     let asked = (terms.options.reference(), terms.options.metadata());
     let noted = events.iter().find_map(|event| match &event.kind {
         EventKind::Noted { order: of, reference, metadata } if *of == order => Some((reference.as_deref(), metadata.as_deref())),
+        // An order with seats has one annotation for all.
+        EventKind::Annotated { order: of, options } if *of == order => {
+            Some((options.reference(), options.metadata())).filter(|noted| *noted != (None, None))
+        }
         _ => None,
     });
     let is_asked = noted.map_or(asked == (None, None), |noted| noted == asked && asked != (None, None));

@@ -14,8 +14,8 @@ struct Options {
     /// How many seeds.
     #[arg(long, default_value_t = 10_000)]
     seeds: u64,
-    /// The first of them. The million from 1000000000 on all have lines, those from 2000000000 on have sales, and those from
-    /// 3000000000 on cancel at any age.
+    /// The first of them. The million from 1000000000 on all have lines, those from 2000000000 on have sales, those from
+    /// 3000000000 on cancel at any age, and those from 4000000000 on have seats.
     #[arg(long, default_value_t = 0)]
     from: u64,
     /// Only this one, told step by step.

@@ -37,6 +37,7 @@ impl World {
             && self.plan.sales == 0
             && !self.plan.pays()
             && !self.plan.has_years()
+            && !self.plan.has_seats()
             && !self.plan.drift
             && !bends_time.iter().any(|fault| self.plan.faults.contains(fault))
             && self.ledger.forgotten.is_empty()
@@ -168,7 +169,8 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::NotAChoice { .. }
         | Refusal::NoChoice { .. }
         | Refusal::PresaleFull { .. }
-        | Refusal::Erased => unreachable!("the oracle judges no run with lines, sales or erasures"),
+        | Refusal::Seats { .. }
+        | Refusal::Erased => unreachable!("the oracle judges no run with lines, sales, seats or erasures"),
     };
     let sku = about.map(|sku| sku_name(sku, names));
     let available = if let Refusal::InsufficientStock { available, .. } = refusal { Some(available) } else { None };
@@ -194,6 +196,7 @@ fn ledger_of(feed: &[(LogIndex, Stamp, Vec<Event>)], names: &mut Names) -> Ledge
                 | EventKind::Acted(_)
                 | EventKind::Served { .. }
                 | EventKind::Drawn { .. }
+                | EventKind::Blocked { .. }
                 | EventKind::Reduced { .. } => continue,
                 EventKind::Changed { order, status, .. } => {
                     let Some(number) = ledger.number(order_name(*order, names)) else { continue };

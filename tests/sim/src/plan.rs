@@ -34,6 +34,8 @@ pub(super) struct Plan {
     pub(super) sales: usize,
     /// Goods that are created during the run.
     pub(super) late_goods: Option<(CreateSku, SkuOptions)>,
+    /// The lengths of the rows of its seating plan. Empty without seats.
+    pub(super) rows: Vec<u64>,
     /// Whether orders name presales.
     pub(super) entitles: bool,
     pub(super) params: Params,
@@ -108,6 +110,9 @@ pub const SALES_FROM: u64 = 2_000_000_000;
 /// The million seeds from this one on all cancel at any age. Of the others, but for the two ranges above, six in thirteen do.
 pub const YEARS_FROM: u64 = 3_000_000_000;
 
+/// The million seeds from this one on all have seats. Of the others, but for the three ranges above, four in seventeen have.
+pub const SEATS_FROM: u64 = 4_000_000_000;
+
 impl Plan {
     /// The run of a seed. Half of all seeds also use a random half of what `Level::SHOPS` added. A quarter changes members, in a random
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
@@ -150,6 +155,9 @@ impl Plan {
         let is_ordinary = !(super::regressions::is_before_years(seed) || is_from(LINES_FROM) || is_from(SALES_FROM));
         if is_ordinary && seed % 13 >= 7 || is_from(YEARS_FROM) {
             plan.draw_years(random);
+        }
+        if is_ordinary && !super::regressions::is_before_seats(seed) && !is_from(YEARS_FROM) && seed % 17 >= 13 || is_from(SEATS_FROM) {
+            plan.draw_seats(random);
         }
         plan
     }
@@ -226,6 +234,7 @@ impl Plan {
             skus,
             sales: 0,
             late_goods: None,
+            rows: Vec::new(),
             entitles: false,
             desk: desk(random, &params, request_ttl),
             params,

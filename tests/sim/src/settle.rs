@@ -1,7 +1,8 @@
 //! The end of a run: faults are over, every request gets an answer, and all remaining units can be sold at any node.
 
 use holdfast_inventory::{
-    Answer, Command, Line, Lines, Millis, Moment, PatchSku, Refusal, SettingsPatch, Sku, SkuId, SkuOption, SkuOptions, codec,
+    Answer, Command, Line, Lines, MAX_PARTY, Millis, Moment, PatchSku, Refusal, SeatList, SettingsPatch, Sku, SkuId, SkuOption, SkuOptions,
+    Wish as SeatWish, codec,
 };
 
 use super::World;
@@ -160,8 +161,10 @@ impl World {
         self.violation.is_none()
     }
 
+    /// What one order can get of a SKU: of a train, for one leg.
     fn left(&self, sku: SkuId) -> u64 {
-        self.shop().path(sku).map(|on| self.head.sku(on).map_or(0, Sku::available)).min().unwrap_or(0)
+        let seats = self.emptiest_leg(sku).map(|(_, free)| free);
+        self.shop().path(sku).map(|on| self.head.sku(on).map_or(0, Sku::available)).chain(seats).min().unwrap_or(0)
     }
 
     /// The bound on remembered orders is reached, which is nobody's fault.
@@ -216,9 +219,12 @@ impl World {
 
     /// One order, bought at once, and its answer; none if it was given none in time.
     pub(super) fn buy_at(&mut self, at: usize, sku: SkuId, units: u64, key: &str) -> Option<Answer> {
-        let units = u32::try_from(units.min(u64::from(self.plan.params.max_line_units))).unwrap_or(u32::MAX);
+        let (leg, mut terms) = (self.emptiest_leg(sku).map(|(leg, _)| leg), Terms::at_once());
+        terms.options.set_wishes(leg.map(|leg| SeatWish { sku, journey: Some(leg), seats: SeatList::new(), apart: true }));
+        let most = if leg.is_some() { MAX_PARTY } else { self.plan.params.max_line_units };
+        let units = u32::try_from(units.min(u64::from(most))).unwrap_or(u32::MAX);
         let lines = Lines::from_slice(&[Line { sku, units }]);
-        let attempt = self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms: Terms::at_once() })?;
+        let attempt = self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms })?;
         self.await_answer(attempt)
     }
 
@@ -262,8 +268,9 @@ impl World {
             let Some(now) = self.head.order(*order) else { continue };
             let same = now.status.status == sold.status() || sold.status().is_live() && !now.status.status.is_live();
             hold!(OneLife, same, "{order} is {:?}, history tells {:?}", now.status.status, sold.status());
-            let is_current = self.head.is_current(&sold.order(*order)) == Some(true);
-            hold!(OneLife, is_current, "{order} has other lines than {:?}, which history tells", sold.lines_now());
+            let is_current =
+                self.head.is_current(&sold.order(*order), self.ledger.maps.seats_at(*order, self.head.last_index())) == Some(true);
+            hold!(OneLife, is_current, "{order} has other lines or seats than {:?}, which history tells", sold.lines_now());
         }
         for attempt in &self.history.attempts {
             if let Some((_, Answer::Accepted { order, .. } | Answer::Replayed { order })) = attempt.answer {

@@ -54,7 +54,8 @@ impl World {
     /// Sometimes the same request goes to two nodes.
     fn return_lines(&mut self, order: OrderRef, cancels: bool, lines: Lines) {
         let key = format!("part-{}", self.intents.len());
-        self.intents.push(Intent { wish: Wish::Part { key, order, cancels, lines }, tries: 0 });
+        let seats = self.seats_to_return(order, &lines);
+        self.intents.push(Intent { wish: Wish::Part { key, order, cancels, lines, seats }, tries: 0 });
         let intent = self.intents.len() - 1;
         self.tally.did(Operation::ReturnPart);
         self.try_order(intent);

@@ -1,6 +1,6 @@
 //! Counts what happened in a run. A run without faults proves nothing.
 
-use holdfast_inventory::Refusal;
+use holdfast_inventory::{Refusal, SeatRefusal};
 
 macro_rules! counted {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $words:literal,)* }) => {
@@ -57,6 +57,7 @@ counted! {
         Retire = "SKUs to retire",
         Erase = "buyers to erase",
         Restore = "restores beside the run",
+        Block = "seats to block or unblock",
     }
 }
 
@@ -238,6 +239,19 @@ counted! {
         ErasureResumed = "the rest of a partly erased buyer found",
         ErasedCancelled = "an erased order cancelled",
         PartOfErased = "a part of an erased order refused",
+        SeatedTogether = "a party seated side by side",
+        SeatedApart = "a party seated apart",
+        SeatsChosen = "an order of chosen seats",
+        SeatShared = "a seat sold for two journeys",
+        SeatedBySale = "goods seated by the plan of their sale",
+        SeatedByLine = "a place served with seats",
+        SeatsTakenAgain = "a late confirm that took its seats again",
+        NamedSeatsReturned = "named seats returned",
+        OldSeatsCancelled = "a forgotten order with seats cancelled",
+        SeatsBlocked = "seats blocked or unblocked",
+        JourneyFull = "too few seats left for a journey",
+        SeatsTaken = "seats refused as taken, or as not side by side",
+        WrongWish = "a wrong wish for seats refused",
     }
 }
 
@@ -257,6 +271,8 @@ impl Seen {
             Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
             Refusal::OtherPayment => Self::OtherPayment,
             Refusal::Erased => Self::PartOfErased,
+            Refusal::Seats { why: SeatRefusal::Taken(_) | SeatRefusal::NotTogether { .. }, .. } => Self::SeatsTaken,
+            Refusal::Seats { .. } => Self::WrongWish,
             Refusal::HoldTooLong { .. } => Self::HoldTooLong,
             Refusal::OrderChanged => Self::OrderChanged,
             Refusal::MoreThanLeft { .. } => Self::MoreThanLeft,

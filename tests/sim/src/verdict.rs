@@ -99,7 +99,8 @@ impl Court<'_> {
             return Ok(());
         };
         let key = self.history.key(buyer, key);
-        let same = self.ledger.orders.get(&order).is_some_and(|sold| sold.key == key && sold.lines == *lines);
+        let has_wish = |sold: &Sold| self.history.attempts[sold.attempt].wish.seats() == self.history.attempts[at].wish.seats();
+        let same = self.ledger.orders.get(&order).is_some_and(|sold| sold.key == key && sold.lines == *lines && has_wish(sold));
         hold!(OneOrderPerKey, same, "attempt {at} was replayed {order}, which is {:?}", self.ledger.orders.get(&order));
         Ok(())
     }
@@ -124,7 +125,8 @@ impl Court<'_> {
         tally.saw(Seen::of(&refusal, judged));
         self.see_sale(attempt, refusal, (index, judged), tally);
         self.owns_nothing(attempt, refusal, (index, stamp))?;
-        if let Some(checked) = self.judge_any_age(attempt, refusal, index, tally) {
+        if let Some(checked) = self.judge_any_age(attempt, refusal, index, tally).or_else(|| self.judge_journey(at, refusal, index, tally))
+        {
             return checked;
         }
         match refusal {
@@ -213,6 +215,7 @@ impl Court<'_> {
             Refusal::OrderChanged => self.had_changed(attempt, index),
             Refusal::MoreThanLeft { sku, left } => self.had_less(attempt, sku, left, index),
             Refusal::Erased => self.is_part_of_erased(attempt, index),
+            Refusal::Seats { sku, why } => self.judge_seats(at, sku, why, index),
         }
     }
 
@@ -270,7 +273,7 @@ impl Court<'_> {
     }
 
     /// The first entry that the answer does not know of is younger than the bound on staleness, or than the question.
-    fn is_fresh(&self, attempt: &Attempt, sku: SkuId, index: LogIndex) -> Checked {
+    pub(super) fn is_fresh(&self, attempt: &Attempt, sku: SkuId, index: LogIndex) -> Checked {
         let Some(next) = self.log.committed_at(LogIndex(index.0 + 1)) else { return Ok(()) };
         let is_fresh = self.now <= next.after(self.fresh_for) || next >= attempt.invoked;
         hold!(HonestRefusal, is_fresh, "what is told of {sku} at {index} is {} old", self.now.since(next));

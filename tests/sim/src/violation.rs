@@ -81,7 +81,7 @@ pub enum Invariant {
     SaleShape,
     /// Units are taken only while their whole path sells; before an opening only by entitled buyers, within the presale's bounds.
     OnSale,
-    /// An order for what its Desk knows to be sold out writes no entry.
+    /// An order for what its Desk knows to be sold out, or to have no seats for it, writes no entry.
     QuietWhenSoldOut,
     /// A place gets its first choice that has room.
     BestChoice,
@@ -95,6 +95,14 @@ pub enum Invariant {
     ErasedIsGone,
     /// After any part of an erasure, a repetition finds the rest of the buyer's orders.
     ErasureFinishes,
+    /// On each leg a seat has one live order at most, and none if it is blocked.
+    OneOwner,
+    /// A live order has one seat for each unit of a line with a map, and returns exactly its own.
+    OwnSeats,
+    /// A party gets its chosen seats, or the best ones by a search seat by seat. A wrong wish gets none.
+    BestSeats,
+    /// The state and its snapshots show each seat on each leg as history has it.
+    TrueMap,
     /// The core did not stop itself by an assertion.
     NoPanic,
 }

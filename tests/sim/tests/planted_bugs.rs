@@ -4,7 +4,7 @@ use holdfast_client::oracle::Invariant as Judged;
 use holdfast_inventory::planted::Planted;
 use holdfast_sim::{self as sim, Invariant};
 
-/// A bug is found within so many seeds, or as many that all have lines, sales, or cancels at any age.
+/// A bug is found within so many seeds, or as many that all have lines, sales, cancels at any age, or seats.
 const SEEDS: u64 = 200;
 
 /// What a bug is named for: any of these tells of it.
@@ -17,7 +17,9 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::ReturnStockTwice => &[Invariant::Conservation],
         Planted::HashOrder => &[Invariant::ReplicasAgree],
         Planted::LimitOffByOne | Planted::LateConfirmUncounted | Planted::JudgeLinesApart => &[Invariant::BuyerLimit],
-        Planted::LimitTooStrict | Planted::SoldOutWhileCutOff | Planted::ProofFromItsAnswer => &[Invariant::HonestRefusal],
+        Planted::LimitTooStrict | Planted::SoldOutWhileCutOff | Planted::ProofFromItsAnswer | Planted::KeepFailedSearch => {
+            &[Invariant::HonestRefusal]
+        }
         Planted::EvictKeysEarly => &[Invariant::KeysKept],
         Planted::KeepProvisional | Planted::StrandSlices => &[Invariant::NothingStranded],
         Planted::ConfirmPastDeadline => &[Invariant::LogTime],
@@ -36,7 +38,11 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::ReadDeadlinesLate | Planted::ForgetAside => &[Invariant::SnapshotIsReplay],
         Planted::QueueWithoutBound | Planted::TicketsWithoutShare => &[Invariant::Bounded],
         Planted::ForgetWaitersOfSession => &[Invariant::Live],
-        Planted::ReturnUnitTooMany | Planted::LateConfirmSkipsSale => &[Invariant::NoPanic],
+        Planted::ReturnUnitTooMany
+        | Planted::LateConfirmSkipsSale
+        | Planted::LateConfirmTakesSold
+        | Planted::SameSeatTwice
+        | Planted::LateConfirmWithoutSeats => &[Invariant::NoPanic],
         Planted::KeepSessionOfRemoved => &[Invariant::RemovedHasNothing],
         Planted::ChangeTwoVotes => &[Invariant::OneVoteAtATime],
         Planted::StayJoint => &[Invariant::ChangesEnd],
@@ -52,12 +58,16 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::KeepBothPayments => &[Invariant::OnePayment],
         Planted::ReturnSkipsSale | Planted::MoveSoldGoods => &[Invariant::SaleAddsUp],
         Planted::LateConfirmPastPresale | Planted::PresaleIgnoresStop => &[Invariant::OnSale],
-        Planted::DeskForgetsSale => &[Invariant::QuietWhenSoldOut],
+        Planted::DeskForgetsSale | Planted::DeskSkipsMap => &[Invariant::QuietWhenSoldOut],
         Planted::ServeLastChoice => &[Invariant::BestChoice],
         Planted::FinalDespiteHolds => &[Invariant::LosersKnow],
         Planted::LowerLongestHold => &[Invariant::SettingsHold],
         Planted::MaskOnlyAccepted => &[Invariant::ErasedIsGone],
         Planted::EraseNewestFirst => &[Invariant::ErasureFinishes],
+        Planted::SkipLastLeg | Planted::SnapshotForgetsBlocks | Planted::ReturnOtherSeat | Planted::ReturnUnitsOnly => {
+            &[Invariant::TrueMap]
+        }
+        Planted::JoinOverAisle | Planted::StrandSingle => &[Invariant::BestSeats],
     }
 }
 
@@ -73,7 +83,7 @@ fn every_planted_bug_is_caught_by_what_it_breaks() {
 /// Looks for the bug seed by seed, on this thread, where it is planted. Prints what caught it.
 fn search(bug: Planted) -> bool {
     sim::plant(Some(bug));
-    for seed in [0, sim::LINES_FROM, sim::SALES_FROM, sim::YEARS_FROM].into_iter().flat_map(|first| first..first + SEEDS) {
+    for seed in [0, sim::LINES_FROM, sim::SALES_FROM, sim::YEARS_FROM, sim::SEATS_FROM].into_iter().flat_map(|first| first..first + SEEDS) {
         if let Some(violation) = sim::run(seed, false).violation.filter(|violation| named_for(bug).contains(&violation.invariant)) {
             println!("{bug:?} → seed {seed} → {violation}");
             return true;

@@ -101,6 +101,6 @@ impl Ledger {
         };
         let sold_out = lines.iter().flat_map(|line| then.path(line.sku)).find(was_sold_out);
         hold!(QuietWhenSoldOut, sold_out.is_none(), "entry {index} carries {lines:?}; {sold_out:?} is sold out since {}", attempt.known);
-        Ok(())
+        self.could_be_seated(attempt, lines, index)
     }
 }

@@ -6,6 +6,7 @@ use holdfast_inventory::{ChoiceBoard, Inventory, PlaceRef, Rank, Sku, SkuId, Tic
 use super::{Queue, Spot};
 use crate::offers::Shop;
 use crate::sales::sums::reach;
+use crate::seats::together;
 use crate::tally::{Seen, Tally};
 use crate::violation::{Checked, hold};
 
@@ -17,7 +18,10 @@ impl Queue {
         }
         let with_holds = |goods| reach(shop, goods, head, |sku| sku.pool + sku.held);
         let is_over = |on| shop.get(on).and_then(|offer| offer.settings.closes_at).is_some_and(|at| at <= head.clock());
-        let at_most: Vec<u64> = shop.ids().map(|goods| if shop.path(goods).any(is_over) { 0 } else { with_holds(goods) }).collect();
+        // Without a hold, no longer run of seats can come back.
+        let seats = |on: SkuId| together(head, on, &[]).filter(|_| head.sku(on).is_some_and(|map| map.held == 0));
+        let prospect = |goods: SkuId| shop.path(goods).filter_map(seats).fold(with_holds(goods), u64::min);
+        let at_most: Vec<u64> = shop.ids().map(|goods| if shop.path(goods).any(is_over) { 0 } else { prospect(goods) }).collect();
         let may_get = |spot: &Spot, goods: SkuId| at_most[goods.0 as usize] >= spot.wants.0.into();
         for (ticket, spot) in (0..).map(Ticket).zip(&mut self.places) {
             let has_lost = spot.waits && !spot.choices.iter().any(|goods| may_get(spot, *goods));

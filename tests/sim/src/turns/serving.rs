@@ -1,13 +1,14 @@
 //! Checks who was served in an entry and with which goods, and who was not. A line of plain goods is one whose places have one choice.
 
 use holdfast_inventory::{
-    Applied, EventKind, Fate, Inventory, Level, Line, Millis, Mode, OrderRef, PlaceRef, PlaceStatus, Refusal, SaleState, Sku, SkuId, Stamp,
-    Ticket,
+    Applied, EventKind, Fate, Inventory, Level, Line, Millis, Mode, OrderRef, PlaceRef, PlaceStatus, Refusal, SaleState, Seat, Sku, SkuId,
+    Stamp, Ticket,
 };
 
 use super::guards::fate_of;
 use super::{Queue, Spot, served};
 use crate::offers::Shop;
+use crate::seats::together;
 use crate::tally::{Seen, Tally};
 use crate::violation::{Checked, hold};
 
@@ -18,11 +19,14 @@ const PAUSE: Millis = Millis(1_000);
 struct Pools<'a> {
     shop: Shop<'a>,
     free: Vec<u64>,
+    head: &'a Inventory,
+    /// Seats that count as free although `head` has given them away, each with its map.
+    freed: Vec<(SkuId, Seat)>,
 }
 
 impl<'a> Pools<'a> {
-    fn of(shop: Shop<'a>, head: &Inventory) -> Self {
-        Self { shop, free: shop.ids().map(|id| head.sku(id).map_or(0, |sku| sku.pool)).collect() }
+    fn of(shop: Shop<'a>, head: &'a Inventory) -> Self {
+        Self { shop, free: shop.ids().map(|id| head.sku(id).map_or(0, |sku| sku.pool)).collect(), head, freed: Vec::new() }
     }
 
     fn change(&mut self, lines: &[Line], by: fn(u64, u64) -> u64) {
@@ -32,10 +36,10 @@ impl<'a> Pools<'a> {
         }
     }
 
-    /// The room of each SKU: the least pool on its path, and zero while a SKU there does not sell.
+    /// The room of each SKU: the least pool on its path, at most the seats side by side, and zero while a SKU there does not sell.
     fn rooms(&self, at: Stamp) -> Vec<u64> {
         let sells = |sku| self.shop.get(sku).is_some_and(|offer| offer.state(None, at) == SaleState::Open);
-        let own = |sku: SkuId| if sells(sku) { self.free[sku.0 as usize] } else { 0 };
+        let own = |sku: SkuId| if sells(sku) { together(self.head, sku, &self.freed).unwrap_or(self.free[sku.0 as usize]) } else { 0 };
         self.shop.ids().map(|sku| self.shop.path(sku).map(own).min().unwrap_or(0)).collect()
     }
 }
@@ -100,8 +104,9 @@ impl Queue {
             return Ok(());
         }
         let mut pools = Pools::of(shop, head);
-        for (_, _, lines) in &orders {
+        for (_, order, lines) in &orders {
             pools.change(lines, u64::saturating_add);
+            pools.freed.extend(seats_of(*order, applied));
         }
         for (ticket, order, lines) in orders {
             let rooms = pools.rooms(applied.stamp);
@@ -118,6 +123,7 @@ impl Queue {
                 spot.mark.fate = head.order(order).map(|order| fate_of(order.status.status));
             }
             pools.change(lines, u64::saturating_sub);
+            pools.freed.retain(|freed| !seats_of(order, applied).any(|seat| seat == *freed));
             let gap = self.terms.per_second.map_or(0, |pace| 1_000_u64.div_ceil(pace.into()));
             self.rests_until = self.rests_until.max(applied.stamp + Millis(gap));
             tally.saw(Seen::Served);
@@ -148,6 +154,11 @@ impl Queue {
         }
         Ok(())
     }
+}
+
+fn seats_of(order: OrderRef, applied: &Applied) -> impl Iterator<Item = (SkuId, Seat)> {
+    let lines = applied.seats_of(order).map_or(&[][..], |seats| &seats[..]);
+    lines.iter().flat_map(|seated| seated.seats.iter().map(move |seat| (seated.map, *seat)))
 }
 
 fn lines_of(at: OrderRef, applied: &Applied) -> &[Line] {

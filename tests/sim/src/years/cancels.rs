@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{Answer, Content, Level, LogIndex, Millis, Moment, OrderOption, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, Content, Level, LogIndex, Millis, Moment, OrderOption, OrderOptions, OrderRef, Refusal, Status};
 
 use crate::World;
 use crate::buyers::Intent;
@@ -25,7 +25,7 @@ pub(crate) struct Cancel {
     life: u64,
     wish: Wish,
     read_at: LogIndex,
-    read: Option<(Content<'static>, Status)>,
+    read: Option<(Content<'static>, OrderOptions)>,
 }
 
 /// Why a node cannot read an order.
@@ -92,7 +92,7 @@ impl World {
         if !node.is_running(self.now) {
             return self.later(cancel);
         }
-        let Some((content, status)) = cancel.read.take() else {
+        let Some((content, read)) = cancel.read.take() else {
             match self.read(at, order, cancel.read_at) {
                 Ok(read) => cancel.read = Some(read),
                 Err(Unread::Behind) => self.tally.saw(Seen::OrderLogBehind),
@@ -106,7 +106,7 @@ impl World {
         if !self.reaches(at, Level::YEARS) {
             return self.asks_later(&cancel.wish);
         }
-        self.admit(at, cancel.wish, Some(content), Some(OrderOption::Forgotten { read_at: cancel.read_at, status }));
+        self.admit(at, cancel.wish, Some(content), &read);
         if !self.plan.faults.is_empty() && self.random.chance(40) {
             let soon = Moment(self.now.0 + self.random.between(1, 5_000));
             self.at(soon, Event::Strike(at));
@@ -128,8 +128,8 @@ impl World {
         if self.random.chance(600) { self.crash(at) } else { self.fall_behind(at) }
     }
 
-    /// The state has the status of an order that it remembers, and tells whether the order log has its last lines.
-    fn read(&mut self, at: usize, order: OrderRef, read_at: LogIndex) -> Result<(Content<'static>, Status), Unread> {
+    /// The state has the status of an order that it remembers, and tells whether the order log has its last lines and seats.
+    fn read(&mut self, at: usize, order: OrderRef, read_at: LogIndex) -> Result<(Content<'static>, OrderOptions), Unread> {
         self.write_pages(at);
         let node = &self.nodes[at];
         if node.orders.reached < read_at {
@@ -139,12 +139,14 @@ impl World {
         if self.lacks(at, order.index, if remembered.is_some() { order.index } else { LogIndex(u64::MAX) }) {
             return Err(Unread::Gap);
         }
-        let (stored, status) = self.stored(at, order).ok_or(Unread::Gap)?;
-        if node.inventory.is_current(&stored) == Some(false) {
+        let (stored, status, seats) = self.stored(at, order).ok_or(Unread::Gap)?;
+        if node.inventory.is_current(&stored, &seats) == Some(false) {
             return Err(Unread::Behind);
         }
         let content = Content { buyer: stored.buyer.into_string().into(), lines: stored.lines, created: stored.created, node: stored.node };
-        Ok((content, remembered.unwrap_or(status)))
+        let mut read = OrderOptions::from(OrderOption::Forgotten { read_at, status: remembered.unwrap_or(status) });
+        read.set_seats(&seats);
+        Ok((content, read))
     }
 
     /// Without faults a cancel succeeds, however old its order is, and whether it is erased or its SKU retired.
@@ -168,9 +170,9 @@ impl World {
     fn cancel_at_once(&mut self, order: OrderRef) -> Option<Answer> {
         let at = self.random.pick(&self.present()).filter(|at| self.reaches(*at, Level::YEARS))?;
         let read_at = self.nodes[at].inventory.last_index();
-        let (content, status) = self.read(at, order, read_at).ok()?;
+        let (content, read) = self.read(at, order, read_at).ok()?;
         let wish = Wish::Step { step: Operation::Cancel, order };
-        let attempt = self.admit(at, wish, Some(content), Some(OrderOption::Forgotten { read_at, status }));
+        let attempt = self.admit(at, wish, Some(content), &read);
         self.await_answer(attempt)
     }
 }

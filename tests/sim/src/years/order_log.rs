@@ -2,7 +2,7 @@
 //!
 //! It has only what `apply` recorded, masked by the product's function. So a change without an event is missing here too.
 
-use holdfast_inventory::{EventKind, Gap, LogIndex, Millis, Moment, Order, OrderRef, Status, mask};
+use holdfast_inventory::{EventKind, Gap, LogIndex, Millis, Moment, Order, OrderOption, OrderRef, Seated, Status, mask};
 
 use crate::World;
 
@@ -60,14 +60,19 @@ impl World {
         kinds
     }
 
-    /// An order with the lines that are left of it, and its status, as a node's order log has them.
-    pub(super) fn stored(&self, at: usize, order: OrderRef) -> Option<(Order, Status)> {
+    /// An order with the lines that are left of it, its status and its seats, as a node's order log has them.
+    pub(super) fn stored(&self, at: usize, order: OrderRef) -> Option<(Order, Status, Vec<Seated>)> {
         let mut stored = None;
         for kind in self.events_at(at, order.index, |kind| order_of(kind) == Some(order)) {
             match (kind, &mut stored) {
-                (EventKind::Accepted { order, status }, _) => stored = Some((order, status)),
+                (EventKind::Accepted { order, status }, _) => stored = Some((order, status, Vec::new())),
                 (EventKind::Changed { status, .. }, Some(stored)) => stored.1 = status,
                 (EventKind::Reduced { left, .. }, Some(stored)) => stored.0.lines = left,
+                (EventKind::Annotated { options, .. }, Some(stored))
+                    if options.iter().any(|option| matches!(option, OrderOption::Seats(_))) =>
+                {
+                    stored.2 = options.seats().to_vec()
+                }
                 _ => {}
             }
         }
@@ -91,6 +96,7 @@ pub(super) fn order_of(kind: &EventKind) -> Option<OrderRef> {
         | EventKind::BackInStock { .. }
         | EventKind::Restocked { .. }
         | EventKind::Drawn { .. }
+        | EventKind::Blocked { .. }
         | EventKind::Acted(_) => None,
     }
 }

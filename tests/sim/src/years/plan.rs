@@ -50,8 +50,8 @@ impl Plan {
         }
     }
 
-    /// Few orders are refused, so that there are many to cancel.
-    fn sell_freely(&mut self) {
+    /// Few orders are refused, so that there are many to cancel or to seat.
+    pub(crate) fn sell_freely(&mut self) {
         (self.params.max_orders, self.params.max_orders_per_buyer) = (1_000, 1_000);
         for (create, _) in &mut self.skus {
             create.stock = create.stock.max(20);

@@ -35,6 +35,8 @@ impl World {
         let mut state = node::copy(&state)?;
         let is_kept = state.erased() == self.head.erased() && state.params() == self.head.params();
         hold!(SnapshotIsReplay, is_kept, "a restored cluster has {:?} and {:?}", state.params(), state.erased());
+        let selling = state.skus().find(|sku| sku.has_plan() && sku.stopped.is_none());
+        hold!(OneOwner, selling.is_none(), "a restored cluster sells the seats of {selling:?}");
         let (session, stamp) = (SessionId(index + 1), state.clock());
         let open = Command::OpenSession(OpenSession { node, incarnation: Incarnation(1), attempt: Attempt(1) });
         let cancels = (0..self.history.attempts.len()).filter(|attempt| self.history.attempts[*attempt].options.forgotten().is_some());
