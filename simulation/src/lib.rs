@@ -19,6 +19,7 @@
 //! | `line` | with some seeds a sale by line, and its checks |
 //! | `tour`, `choices` | with some seeds a sale over several goods, with presales; a line over a sale |
 //! | `past` | with some seeds forgotten orders that are cancelled; settings, retiring, erasing; and their checks |
+//! | `seats` | with some seeds a hall, a train and a sale with a plan |
 //! | `secrets` | the cluster secret, and the steps of its rotation |
 //! | `keys` | with some seeds keys, tokens and the log of acts, and their checks |
 //! | `operator`, `acts`, `wishes`, `settle` | changes of members: who asks for them, what a seed draws, what must become of them |
@@ -45,6 +46,7 @@ mod payments;
 mod plan;
 mod progress;
 mod recorder;
+mod seats;
 mod secrets;
 mod settle;
 mod shop;
@@ -57,5 +59,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
-pub use plan::{LINES_FROM, SALES_FROM, YEARS_FROM};
+pub use plan::{LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
 pub use world::run;

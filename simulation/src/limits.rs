@@ -59,7 +59,7 @@ pub(crate) const OFFER_MS: u64 = 300;
 /// Returning buyers of the tour.
 pub(crate) const FANS: usize = 8;
 
-/// How long a ticket of the tour is held. So short that buyers pay late within a run.
+/// How long a ticket of the tour, or a seat, is held. So short that buyers pay late within a run.
 pub(crate) const TICKET_HOLD_MS: u64 = 400;
 
 /// Of a hundred actions of a buyer, those in the tour.
@@ -67,6 +67,15 @@ pub(crate) const TOUR_PERCENT: u32 = 50;
 
 /// Buyers who join the line over a sale.
 pub(crate) const CHOOSERS: u32 = 16;
+
+/// Buyers who order seats.
+pub(crate) const VISITORS: u32 = 5;
+
+/// Most seats that one of them orders at once.
+pub(crate) const LARGEST_PARTY: u32 = 4;
+
+/// Pause before a seat is blocked or unblocked, in milliseconds.
+pub(crate) const BLOCK_PAUSE_MS: std::ops::Range<u64> = 20..300;
 
 /// Longest frame between buyers and nodes.
 pub(crate) const MAX_FRAME_BYTES: usize = 64 << 20;

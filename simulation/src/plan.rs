@@ -21,6 +21,10 @@ pub const SALES_FROM: u64 = 2_000_000_000;
 /// found a bug.
 pub const YEARS_FROM: u64 = 3_000_000_000;
 
+/// The million seeds from this one on have seats, unless time is skipped during their sale. Of the others four in nineteen have, but none
+/// that once found a bug.
+pub const SEATS_FROM: u64 = 4_000_000_000;
+
 /// What a seed does with a past season.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Years {
@@ -228,6 +232,14 @@ impl Plan {
             (self.standby, self.acts) = (Some(self.nodes + 1), acts::for_standby(self.nodes + 1));
             self.load = self.load.max(Duration::from_secs(3));
         }
+    }
+
+    /// Whether halls and trains are sold too. The remainders are those of no seed that once found a bug.
+    pub(crate) fn sells_seats(&self, seed: u64) -> bool {
+        // Hours that pass between two attempts of a key would let it order twice.
+        let skips_time = self.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_some());
+        let is_ordinary = ![LINES_FROM, SALES_FROM, YEARS_FROM].into_iter().any(|first| is_among(seed, first));
+        !skips_time && (is_among(seed, SEATS_FROM) || is_ordinary && matches!(seed % 19, 2 | 5 | 8 | 13))
     }
 
     /// Number of nodes that may join.

@@ -25,6 +25,7 @@ use crate::payments::{Payer, is_of_the_payer};
 use crate::plan::Plan;
 use crate::progress::Progress;
 use crate::recorder::{Attempted, Recorder};
+use crate::seats::{Theatre, is_of_the_theatre};
 use crate::settle::{Members, settle};
 use crate::shop::{BRIEF, HELD, TINY, WARES, Ware};
 use crate::tour::{self, FLOOR, Hours, TOUR};
@@ -35,6 +36,14 @@ const THE_END: &str = "the-end";
 
 /// An error means that something took too long, which is a violation.
 type Timely<T> = Result<T, String>;
+
+/// The parts of a run that judge their own events.
+#[derive(Clone, Copy)]
+struct Judges<'a> {
+    sizes: Option<&'a SizeLine<'a>>,
+    past: Option<&'a Past<'a>>,
+    theatre: Option<&'a Theatre<'a>>,
+}
 
 pub(crate) struct Shopkeeper {
     pub(crate) plan: Plan,
@@ -74,6 +83,7 @@ impl Shopkeeper {
         if payer.is_some() {
             self.until("the SKU that is paid twice", QUIET_WITHIN, async || self.create(&Payer::creation()).await).await?;
         }
+        let theatre = OptionFuture::from(self.plan.sells_seats(self.seed).then(|| Theatre::open(self))).await.transpose()?;
         let warden = Warden::new(&self.cluster, &self.directory, &self.progress, self.seed);
         let mut keys = None;
         if keys::are_asked_for(self.seed) {
@@ -90,8 +100,9 @@ impl Shopkeeper {
         let paying = OptionFuture::from(payer.as_ref().map(|payer| payer.run(self.plan.load)));
         let choosing = OptionFuture::from(sizes.as_ref().map(SizeLine::run));
         let aging = OptionFuture::from(past.as_ref().map(Past::run));
-        let ((), _, _, members, failover, ended, aged) =
-            tokio::join!(buyers, paying, choosing, self.change_members(), failover::demand(self), key_work, aging);
+        let seating = OptionFuture::from(theatre.as_ref().map(Theatre::run));
+        let ((), _, _, _, members, failover, ended, aged) =
+            tokio::join!(buyers, paying, choosing, seating, self.change_members(), failover::demand(self), key_work, aging);
         failover.and(aged.transpose())?;
         let members = members?;
         OptionFuture::from(past.as_ref().map(|past| past.finish(&members.present))).await.transpose()?;
@@ -107,7 +118,8 @@ impl Shopkeeper {
             Some(sizes) => Some((sizes, self.until("I17: a result for every place", QUIET_WITHIN, async || sizes.at_rest().await).await?)),
             None => None,
         };
-        let (histories, closing) = self.close(&members, sizes.as_ref(), past.as_ref()).await?;
+        let (histories, closing) =
+            self.close(&members, Judges { sizes: sizes.as_ref(), past: past.as_ref(), theatre: theatre.as_ref() }).await?;
         for (payer, node) in payer.iter().cycle().zip(&members.present) {
             self.until("the paid orders", QUIET_WITHIN, async || payer.check(*node).await).await?;
         }
@@ -271,12 +283,7 @@ impl Shopkeeper {
     }
 
     /// The ledger of every node, and their final reports.
-    async fn close(
-        &self,
-        members: &Members,
-        sizes: Option<&SizeLine<'_>>,
-        past: Option<&Past<'_>>,
-    ) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
+    async fn close(&self, members: &Members, judges: Judges<'_>) -> Timely<(Vec<(Ledger, Vec<Event>)>, Closing)> {
         let first = members.present.first().copied().unwrap_or(1);
         for sku in [BRIEF.sku, TINY.sku].into_iter().chain(self.plan.selling.tour.then_some(FLOOR.sku)) {
             self.until("brief holds to end", QUIET_WITHIN, async || self.audit(first, sku).await.filter(|audit| audit.held == 0)).await?;
@@ -285,7 +292,7 @@ impl Shopkeeper {
         let closing = self.until("audits under the same sessions", QUIET_WITHIN, async || self.books(members).await).await?;
         let mut ledgers = Vec::new();
         for node in &members.present {
-            ledgers.push(self.until("a ledger", QUIET_WITHIN, async || self.ledger(*node, sizes, past).await).await?);
+            ledgers.push(self.until("a ledger", QUIET_WITHIN, async || self.ledger(*node, judges).await).await?);
         }
         Ok((ledgers, closing))
     }
@@ -326,13 +333,13 @@ impl Shopkeeper {
     }
 
     /// A node's ledger, and apart from it the events of the line.
-    async fn ledger(&self, node: u64, sizes: Option<&SizeLine<'_>>, past: Option<&Past<'_>>) -> Option<(Ledger, Vec<Event>)> {
+    async fn ledger(&self, node: u64, Judges { sizes, past, theatre }: Judges<'_>) -> Option<(Ledger, Vec<Event>)> {
         let call = Call::get("/v1/events?from=1").admin().until(&format!("\"{THE_END}\""));
         let feed = call.ask(&host(node), ATTEMPT_WITHIN).await.ok()?.body;
         let (mut ledger, mut history) = (Ledger::default(), self.recorder.history.borrow_mut());
         let mut of_the_line = Vec::new();
-        for line in feed.lines() {
-            let Some(data) = line.strip_prefix("data:").filter(|data| !is_of_the_past(data)) else { continue };
+        let events = || feed.lines().filter_map(|line| line.strip_prefix("data:"));
+        for (at, data) in events().enumerate().filter(|(_, data)| !is_of_the_past(data) && !is_of_the_theatre(data)) {
             let event: Event = serde_json::from_str(data).ok()?;
             if is_of_the_line(&event) || sizes.is_some_and(|sizes| sizes.concerns(&event)) {
                 of_the_line.push(event);
@@ -343,7 +350,8 @@ impl Shopkeeper {
             }
             ledger.push(&event, &mut history.names);
             if matches!(&event.change, Change::StockAdjusted { reference: Some(reference), .. } if reference == THE_END) {
-                if let Some(Err(flaw)) = past.map(|past| past.check_feed(&feed)) {
+                let checked = [past.map(|past| past.check_feed(&feed)), theatre.map(|theatre| theatre.check_feed(events().take(at)))];
+                for flaw in checked.into_iter().flatten().filter_map(Result::err) {
                     self.progress.violation(format!("{flaw}, at {}", host(node)));
                 }
                 return Some((ledger, of_the_line));

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use holdfast_inventory::planted::{self, Planted as Core};
 use holdfast_raft::planted::{self as in_raft, Planted as Raft};
-use holdfast_simulation::{LINES_FROM, Outcome, Planted, SALES_FROM, YEARS_FROM, plant, run, trace};
+use holdfast_simulation::{LINES_FROM, Outcome, Planted, SALES_FROM, SEATS_FROM, YEARS_FROM, plant, run, trace};
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
 /// A planted bug must be found within this many seeds.
@@ -128,6 +128,24 @@ fn planted_bugs_of_the_years_are_found() {
     assert_eq!((core, raft, storage), Default::default(), "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that have seats. No wrong wish passes the HTTP interface, and the oracle does not know the best seats.
+const IN_SEATS: [Core; 8] = [
+    Core::SkipLastLeg,
+    Core::LateConfirmTakesSold,
+    Core::SnapshotForgetsBlocks,
+    Core::ReturnOtherSeat,
+    Core::ReturnUnitsOnly,
+    Core::LateConfirmWithoutSeats,
+    Core::JoinOverAisle,
+    Core::KeepFailedSearch,
+];
+
+#[test]
+fn planted_bugs_of_seats_are_found() {
+    let missed: Vec<Core> = IN_SEATS.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// The environment variable that passes the bug to the child process.
 const PLANTED: &str = "HOLDFAST_PLANT";
 
@@ -152,7 +170,7 @@ fn search_for_what_is_planted() {
     let Ok(name) = std::env::var(PLANTED) else { return };
     let name = name.as_str();
     plant(named(name, Planted::ALL));
-    planted::plant(named(name, IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST)));
+    planted::plant(named(name, IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS)));
     in_raft::plant(named(name, IN_RAFT));
     in_storage::plant(named(name, IN_STORAGE));
     let first = if named(name, Planted::ALL).is_some() || named(name, IN_THE_CORE).is_some() {
@@ -161,6 +179,8 @@ fn search_for_what_is_planted() {
         LINES_FROM
     } else if named(name, IN_SALES).is_some() {
         SALES_FROM
+    } else if named(name, IN_SEATS).is_some() {
+        SEATS_FROM
     } else {
         YEARS_FROM
     };
