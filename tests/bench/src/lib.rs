@@ -9,12 +9,15 @@
 //! | `changes` | what changes of members cost while the cluster sells |
 //! | `drop` | a million buyers for few pairs in twelve sizes, with the leader killed at the opening |
 //! | `failover` | the time without an acknowledgement after the leader was killed |
-//! | `generator`, `start` | load from `holdfast bench`; what the programs share |
+//! | `seats` | a stadium and a hundred trains sell out, with the leader killed |
+//! | `crowd`, `generator`, `start` | many buyers; load from `holdfast bench`; what the programs share |
 
 pub mod cancels;
 pub mod changes;
 pub mod compare;
+mod crowd;
 pub mod drop;
 pub mod failover;
 pub mod generator;
+pub mod seats;
 pub mod start;

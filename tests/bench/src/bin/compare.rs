@@ -17,8 +17,8 @@ use tokio::signal::unix::{SignalKind, signal};
 
 /// Measure Holdfast, a bare handler, its peers and the disk in turn, and tell their ratios.
 ///
-/// Exit code 1: an error, failed requests, or a collapse under --floor. 3: `builds`, `builds-batches`, `keys`, `sales`, `reads` or
-/// `encryption` missed a bound.
+/// Exit code 1: an error, failed requests, or a collapse under --floor. 3: `builds`, `builds-batches`, `keys`, `sales`, `seats`,
+/// `reads` or `encryption` missed a bound.
 #[derive(Debug, Parser)]
 struct Args {
     /// How often everything is measured.

@@ -26,6 +26,9 @@ pub const LADDER_SECONDS: u32 = 2;
 /// Units of the SKU that is sold: more than any run sells.
 pub const STOCK: u64 = 100_000_000_000;
 
+/// Stadiums that are on sale together, for each second of a round: more seats than any run sells.
+pub const STADIUMS_PER_SECOND: u32 = 4;
+
 /// Bytes of the file that each writer syncs into.
 pub const SYNCED_FILE_BYTES: u64 = 4 * 1024 * 1024;
 

@@ -17,7 +17,7 @@
 //! | `syncs` | the disk alone |
 //! | `overload`, `held_back` | ten times more than can be served |
 //! | `growth`, `space` | millions of orders |
-//! | `sides`, `encryption` | two builds, keys, reads and encrypted peers, in turn |
+//! | `sides`, `encryption` | two builds, keys, sales, seats, reads and encrypted peers, in turn |
 //! | `extra` | figures that are no ratios of cells |
 
 pub mod bare;

@@ -35,6 +35,8 @@ pub enum Part {
     Keys,
     /// Orders of twelve sizes in a sale ÷ orders of a plain SKU. Not in a usual run.
     Sales,
+    /// Orders of the best seat in a stadium ÷ orders of a plain SKU. Not in a usual run.
+    Seats,
     /// Orders behind nginx with 1 % reads ÷ without. Not in a usual run.
     Reads,
     /// Orders with encrypted traffic between the nodes ÷ with plain. Not in a usual run.

@@ -46,6 +46,7 @@ impl Results {
                 Part::BuildsBatches,
                 Part::Keys,
                 Part::Sales,
+                Part::Seats,
                 Part::Reads,
                 Part::Encryption,
                 Part::Floor,

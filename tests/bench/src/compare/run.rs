@@ -107,6 +107,7 @@ impl Run<'_> {
                 Part::Keys => sides::keys(asked, turn).await,
                 Part::Encryption => sides::encryption(asked, turn).await,
                 Part::Sales => sides::sales(asked, turn).await,
+                Part::Seats => sides::seats(asked, turn).await,
                 _ => {
                     let holdfast = Holdfast::start(turn, &asked.holdfast).await?;
                     let rows = if part == Part::Reads {

@@ -1,7 +1,9 @@
-//! The product beside itself, in turn: two builds, with keys and without, in a sale and outside, with reads and without,
-//! encrypted and plain.
+//! The product beside itself, in turn: two builds, with keys and without, in a sale and outside, with seats and without, with
+//! reads and without, encrypted and plain.
 //!
 //! Both sides get the same bytes from prepared requests, so the generator does the same work for both.
+
+use std::cell::Cell;
 
 use anyhow::{Context, Result, ensure};
 use holdfast_harness::admission::{Admission, Admissions};
@@ -20,17 +22,18 @@ use super::cell::{GENERATOR, Measured, System};
 use super::encryption;
 use super::extra::{Extra, Pairs};
 use super::holdfast::{Holdfast, SKU};
-use super::limits::{PREPARED_BUYERS, STOCK, TRAILING};
+use super::limits::{PREPARED_BUYERS, STADIUMS_PER_SECOND, STOCK, TRAILING};
 use super::row::Target;
 use super::run::Compare;
 use super::subject::Subject;
 use super::wrk::Wrk;
+use crate::seats::plans::STADIUM;
 use crate::start::Verdict;
 
 /// Connections of the rows for keys and reads.
 const CONNECTIONS: u32 = 100;
 
-/// Connections of the rows for sales and encryption.
+/// Connections of the rows for sales, seats and encryption.
 const SPREAD_CONNECTIONS: u32 = 256;
 
 /// One request in this many is a read.
@@ -107,6 +110,40 @@ pub async fn sales(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let side = async |side: usize| send(&sides[side].subject(System::Spread)?, &requests[side], SPREAD_CONNECTIONS, asked.seconds).await;
     let (pairs, what) = (warm(asked, side).await?, "in a sale ÷ of a plain SKU");
     let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.85)));
+    rows.push(processor_time(what, &pairs));
+    end(sides).await.map(|()| rows)
+}
+
+/// Orders of the best seat in a stadium ÷ those of a plain SKU, on all three nodes.
+///
+/// A search takes longer as its map fills. So the stadiums stay on sale until a round might sell them out, and only then new ones open.
+pub async fn seats(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let sides = [Holdfast::start(turn, &asked.holdfast).await?, Holdfast::start(turn, &asked.holdfast).await?];
+    let (plan, at_once) = (STADIUM.add(sides[0].admin()).await?, asked.seconds * STADIUMS_PER_SECOND);
+    let (opened, left, best_round) = (Cell::new(0_u32), Cell::new(0.0_f64), Cell::new(0.0_f64));
+    let plain = prepare(|buyer| Some(order(buyer, "")))?;
+    let side = async |side: usize| {
+        let subject = sides[side].subject(System::Spread)?;
+        if side == 1 {
+            return send(&subject, &plain, SPREAD_CONNECTIONS, asked.seconds).await;
+        }
+        if left.get() <= 2.0 * best_round.get() {
+            for number in opened.get()..opened.get() + at_once {
+                create_sku_with(sides[0].admin(), &json!({ "sku": format!("stadium-{number}"), "plan": plan })).await?;
+            }
+            opened.set(opened.get() + at_once);
+            left.set(f64::from(at_once) * f64::from(STADIUM.seats()));
+        }
+        let requests = prepare(|buyer| Some(order_of(&format!("stadium-{}", opened.get() - 1 - buyer % at_once), buyer, "")))?;
+        let measured = send(&subject, &requests, SPREAD_CONNECTIONS, asked.seconds).await?;
+        // The last order of each connection gets a seat and no answer.
+        let sold = measured.per_second * f64::from(asked.seconds) + f64::from(SPREAD_CONNECTIONS);
+        left.set(left.get() - sold);
+        best_round.set(best_round.get().max(sold));
+        Ok(measured)
+    };
+    let (pairs, what) = (warm(asked, side).await?, "with a seat ÷ of a plain SKU");
+    let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.7)));
     rows.push(processor_time(what, &pairs));
     end(sides).await.map(|()| rows)
 }

@@ -10,8 +10,8 @@ use holdfast_harness::operator;
 use holdfast_harness::turn::Turn;
 use serde_json::json;
 
-use super::crowd::{self, Caller};
 use super::{Plan, Stage, name_of, wishes};
+use crate::crowd::{self, Caller};
 
 /// One buyer in so many orders both sizes.
 const GREEDY: u32 = 10;

@@ -10,7 +10,8 @@ use holdfast_harness::wait;
 use hyper::Method;
 use serde_json::json;
 
-use super::{Plan, SALE, Stage, crowd, name_of, wishes};
+use super::{Plan, SALE, Stage, name_of, wishes};
+use crate::crowd;
 
 const SERVED_WITHIN: Duration = Duration::from_mins(10);
 

@@ -4,7 +4,6 @@
 //! a draw: the front must pass everybody before the losers can know.
 
 mod button;
-mod crowd;
 mod draw;
 
 use std::collections::BTreeMap;
@@ -21,6 +20,8 @@ use serde_json::{Value, json};
 
 pub use button::by_button;
 pub use draw::by_draw;
+
+use crate::crowd;
 
 const SALE: &str = "drop";
 

@@ -15,14 +15,14 @@ const CONNECTIONS: usize = 512;
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// One connection, and the nodes that it may use.
-pub(super) struct Caller<'a> {
+pub(crate) struct Caller<'a> {
     nodes: &'a [SocketAddr],
     at: usize,
     connection: Connection,
 }
 
 impl Caller<'_> {
-    pub(super) async fn ask(&mut self, call: &Call) -> Result<Answer> {
+    pub(crate) async fn ask(&mut self, call: &Call) -> Result<Answer> {
         let deadline = Instant::now() + LEADER_WITHIN;
         loop {
             let answer = self.connection.send(call, CALL_WITHIN).await;
@@ -41,7 +41,7 @@ impl Caller<'_> {
 }
 
 /// Lets each buyer act once, in the order of their numbers.
-pub(super) async fn each(nodes: &[SocketAddr], buyers: Range<u32>, act: impl AsyncFn(&mut Caller<'_>, u32) -> Result<()>) -> Result<()> {
+pub(crate) async fn each(nodes: &[SocketAddr], buyers: Range<u32>, act: impl AsyncFn(&mut Caller<'_>, u32) -> Result<()>) -> Result<()> {
     let next = Cell::new(buyers.start);
     let run = async |at: usize| {
         let mut caller = Caller { nodes, at, connection: Connection::to(nodes[at % nodes.len()]) };
@@ -54,6 +54,6 @@ pub(super) async fn each(nodes: &[SocketAddr], buyers: Range<u32>, act: impl Asy
 }
 
 /// The number of the buyer `buyer-7`.
-pub(super) fn number_of(name: &Value) -> Result<u32> {
+pub(crate) fn number_of(name: &Value) -> Result<u32> {
     name.as_str().and_then(|name| name.strip_prefix("buyer-")?.parse().ok()).with_context(|| format!("{name} is no buyer of this drop"))
 }
