@@ -8,6 +8,9 @@ use thiserror::Error;
 
 use crate::config::ConfigError;
 
+/// The advice of consensus to a node that is no member.
+const OWN_CONFIGURATION: &str = "give it the configuration of its own cluster";
+
 /// Why a node did not start, or stopped by itself.
 #[derive(Debug, Error)]
 pub enum ServeError {
@@ -29,6 +32,15 @@ impl ServeError {
             Self::Failed(_) => Exit::Failed,
             Self::Disk(_) => Exit::Disk,
             Self::DataDirectory(_) => Exit::DataDirectory,
+        }
+    }
+
+    /// The error of a start with `--bootstrap`. Consensus takes a founder whom the cluster lacks for a node of another cluster.
+    pub(crate) fn of_founder(self) -> Self {
+        let way_out = format!("to add it, start it with --join instead of --bootstrap. Otherwise {OWN_CONFIGURATION}");
+        match self {
+            Self::DataDirectory(text) => Self::DataDirectory(text.replace(OWN_CONFIGURATION, &way_out)),
+            other => other,
         }
     }
 }
@@ -63,5 +75,21 @@ impl From<Fatal> for ServeError {
             Fatal::Fault(reason) => Self::Disk(reason),
             Fatal::Refused(reason) => Self::DataDirectory(reason),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_inventory::NodeId;
+
+    use super::*;
+
+    #[test]
+    fn a_late_founder_is_told_to_join() {
+        assert!(include_str!("../../../raft/src/members/hello.rs").contains(OWN_CONFIGURATION), "consensus has other words now");
+        let refused = |reason: &str| ServeError::from(StartError::Refused { by: NodeId(1), reason: reason.into() }).of_founder();
+        let late = refused(OWN_CONFIGURATION);
+        assert!(late.to_string().contains("--join instead of --bootstrap") && matches!(late.exit(), Exit::DataDirectory), "{late}");
+        assert!(!refused("the cluster knows this node with another disk").to_string().contains("--join"));
     }
 }

@@ -116,7 +116,9 @@ async fn run(options: ServeOptions) -> Result<(), ServeError> {
     let Node { runtime, raft, gate, metrics } = tokio::select! {
         biased;
         () = options.stop.cancelled() => return Ok(()),
-        started = start(&options, data, listeners.peer.into()) => started?,
+        started = start(&options, data, listeners.peer.into()) => {
+            started.map_err(|error| if options.bootstrap { error.of_founder() } else { error })?
+        }
     };
     let mut fatal = raft.fatal();
     last_resort::watch(fatal.clone()).map_err(|error| ServeError::Failed(format!("cannot start a thread: {error}")))?;

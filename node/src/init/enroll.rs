@@ -36,6 +36,9 @@ pub(crate) struct EnrollArgs {
     /// Id of the new node. Default: the highest in the folder, plus one.
     #[arg(long, value_name = "ID", conflicts_with = "renew", value_parser = clap::value_parser!(u32).range(1..))]
     node: Option<u32>,
+    /// The node that has this host so far, and whose disk is lost. Without it, a host that has a node is refused.
+    #[arg(long, value_name = "ID", conflicts_with = "renew")]
+    replace: Option<u64>,
     /// Replace `cert.pem` in the folder of this node. Its key stays.
     #[arg(long, value_name = "ID", group = "what")]
     renew: Option<u64>,
@@ -58,13 +61,17 @@ struct Top<'a> {
 
 /// Writes one folder or one file, whole or not at all. Blocks.
 pub(crate) fn run(args: &EnrollArgs) -> Result<(), Failure> {
+    output::line(&write(args)?)
+}
+
+/// Returns what to tell the operator.
+pub(super) fn write(args: &EnrollArgs) -> Result<String, Failure> {
     let top = Top::read(&args.dir)?;
-    let said = match (&args.host, args.renew) {
-        (Some(host), _) => top.add(host, args.node, args.life),
+    match (&args.host, args.renew) {
+        (Some(host), _) => top.add(host, args.node, args.replace.map(NodeId), args.life),
         (None, Some(id)) => top.renew(NodeId(id), args.life),
         (None, None) => Err(Failure::Usage("name a host, or a node with --renew".into())),
-    };
-    output::line(&said?)
+    }
 }
 
 impl<'a> Top<'a> {
@@ -89,31 +96,43 @@ impl<'a> Top<'a> {
         Ok(Self { dir, table, config, members, authority: Authority::open(dir)? })
     }
 
-    fn add(&self, host: &Host, id: Option<u32>, life: Life) -> Result<String, Failure> {
+    fn add(&self, host: &Host, id: Option<u32>, replaced: Option<NodeId>, life: Life) -> Result<String, Failure> {
         let next = self.members.keys().last().map_or(1, |id| id.0 + 1);
         let new = host.member(NodeId(id.map_or(next, u64::from)));
         if self.members.contains_key(&new.id) {
             return Err(Failure::Failed(format!("the id {} is taken, and an id belongs to one disk for ever: take {next}", new.id)));
         }
-        // Of nodes with the same addresses, only the newest can still run.
-        let (mut members, mut replaced) = (Vec::<Member>::new(), None);
-        for member in self.members.values().chain([&new]) {
-            replaced = members.iter().find(|older| host::collide(older, member)).map(|older| older.id);
-            members.retain(|older| !host::collide(older, member));
-            members.push(member.clone());
-        }
+        self.check_host(host, &new, replaced)?;
+        let (members, left_out) = current(self.members.values().chain([&new]));
         let (settings, now) = (Settings::new(&self.dir.join(CONFIG), self.table.clone(), &members)?, SystemTime::now());
         let folder = self.dir.join(node_folder(new.id));
         let draft = Draft::begin(&folder, "choose another --node")?;
         settings.fill(draft.path(), self.dir, &self.authority.new_pair(&new, settings.further_names(), life.end(now), now)?)?;
         draft.finish()?;
         let start = match replaced {
-            Some(old) => {
-                format!("It has the addresses of node {old}: stop that, and start node {} once with --join --replace {old}", new.id)
-            }
+            Some(old) => format!("Stop node {old}, and start node {} once with --join --replace {old}", new.id),
             None => format!("Start node {} once with --join", new.id),
         };
-        Ok(format!("{} is written: copy it to {}. {start}.", folder.display(), host.name()))
+        let mut lines = vec![format!("{} is written: copy it to {}. {start}.", folder.display(), host.name())];
+        lines.extend(left_out.iter().map(|(old, by)| format!("Its {CONFIG} leaves out node {old}, because node {by} has its addresses.")));
+        lines.push("To undo an enroll, delete the folder of that node before its first start.".into());
+        Ok(lines.join("\n"))
+    }
+
+    /// A host that has a node is more often a slip than a lost disk, and the new node would push the other out of all later files.
+    fn check_host(&self, host: &Host, new: &Member, replaced: Option<NodeId>) -> Result<(), Failure> {
+        let (members, _) = current(self.members.values());
+        let there: Vec<NodeId> = members.iter().filter(|member| host::collide(member, new)).map(|member| member.id).collect();
+        Err(Failure::Failed(match (there.first(), replaced) {
+            (None, None) => return Ok(()),
+            (_, Some(old)) if there.contains(&old) => return Ok(()),
+            (None, Some(old)) => format!("node {old} does not have these addresses: give --replace only to `holdfast serve --join`"),
+            (Some(old), _) => format!(
+                "node {old} has these addresses on {}, so nothing was written. Its folder is {}. If its disk is lost, add --replace {old}",
+                host.name(),
+                self.dir.join(node_folder(*old)).display()
+            ),
+        }))
     }
 
     /// The key stays, so a node needs one new file that is no secret, and never sees half of a pair.
@@ -135,6 +154,16 @@ impl<'a> Top<'a> {
         let (file, host) = (file.display(), host::of_address(&member.admin));
         Ok(format!("{file} is valid until {}: copy it to {host}. The node needs no restart.", pair.ends_at))
     }
+}
+
+/// Of nodes with the same addresses, only the last can still run. Returns those that can, and each other with the one that took its place.
+fn current<'a>(all: impl Iterator<Item = &'a Member>) -> (Vec<Member>, Vec<(NodeId, NodeId)>) {
+    let (mut members, mut left_out) = (Vec::<Member>::new(), Vec::new());
+    for member in all {
+        left_out.extend(members.extract_if(.., |older| host::collide(older, member)).map(|older| (older.id, member.id)));
+        members.push(member.clone());
+    }
+    (members, left_out)
 }
 
 /// Not [`Config::load`], which takes a secret from the environment.

@@ -100,6 +100,10 @@ fn a_refusal_changes_nothing_and_leaves_nothing() {
     refused(&new.join("deeper"), "init a", "cannot write");
     refused(&new, "enroll d", "has no ca.key");
     refused(&top, "enroll d --node 2", "take 4");
+    for line in ["enroll b", "enroll B:7111", "enroll b --replace 1"] {
+        refused(&top, line, "add --replace 2");
+    }
+    refused(&top, "enroll d --replace 2", "node 2 does not have these addresses");
     refused(&top, "enroll --renew 4", "has no node 4");
     // The first secret is copied by then.
     fs::remove_file(top.join("access.secret")).unwrap();
@@ -114,7 +118,7 @@ fn a_later_node_gets_the_operators_settings_and_knows_the_others() {
     let edited = fs::read_to_string(top.join(CONFIG)).unwrap() + "\n[raft]\nheartbeat_ms = 60\n";
     fs::write(top.join(CONFIG), edited).unwrap();
     let before = tree(&top);
-    for line in ["enroll d", "enroll b --node 9", "enroll ::1"] {
+    for line in ["enroll d", "enroll b --node 9 --replace 2", "enroll ::1"] {
         typed(&top, line).unwrap();
     }
     let config = loaded(&top, 10);
@@ -123,6 +127,21 @@ fn a_later_node_gets_the_operators_settings_and_knows_the_others() {
     assert!(is_trusted(&top, 10, "::1", 0) && is_trusted(&top, 9, "b", 0));
     let after = tree(&top);
     assert!(before.iter().all(|(path, content)| after[path] == *content));
+}
+
+#[test]
+fn a_node_that_is_left_out_is_named_and_deleting_a_folder_undoes_an_enroll() {
+    let (_room, top) = written("init a b c");
+    typed(&top, "enroll b --replace 2").unwrap();
+    assert!(typed(&top, "enroll b").unwrap_err().to_string().contains("add --replace 4"));
+    let Typed::Enroll(args) = Typed::parse_from(["holdfast", "enroll", "d", "--dir", top.to_str().unwrap()]) else { panic!("no enroll") };
+    let said = enroll::write(&args).unwrap();
+    assert!(said.contains("leaves out node 2, because node 4") && said.contains("delete the folder"), "{said}");
+    for node in ["node-4", "node-5"] {
+        fs::remove_dir_all(top.join(node)).unwrap();
+    }
+    assert!(!enroll::write(&args).unwrap().contains("leaves out"));
+    assert_eq!(loaded(&top, 4).members.iter().map(|member| member.id.0).collect::<Vec<_>>(), [1, 2, 3, 4]);
 }
 
 #[test]

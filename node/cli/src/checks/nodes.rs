@@ -19,7 +19,13 @@ pub(super) fn alarms(look: &Look, check: Check) -> Vec<Finding> {
 fn treatment(look: &Look, cause: Cause) -> Option<(Check, String)> {
     let member = |node| look.members().find(move |member| member.id == node);
     Some(match cause {
-        Cause::Down(node) => (Check::Nodes, format!("`systemctl start holdfast@{node}` on its machine; see docs/operating/failures.md")),
+        Cause::Down(node) => (
+            Check::Nodes,
+            format!(
+                "`systemctl start holdfast@{node}` on its machine. If it runs, read `journalctl -u holdfast@{node}`, and check the network \
+                 to its peer port and its cluster secret: docs/operating/failures.md"
+            ),
+        ),
         // A standby is not meant to sell.
         Cause::Unready(node) if member(node).is_some_and(is_standby) => return None,
         Cause::Unready(node) if member(node).is_some_and(|member| member.drained) => {
@@ -28,7 +34,7 @@ fn treatment(look: &Look, cause: Cause) -> Option<(Check, String)> {
         Cause::Unready(node) | Cause::Behind(node) => (Check::Nodes, format!("if it lasts, `journalctl -u holdfast@{node}` says why")),
         Cause::NoLeader => (Check::Nodes, "`systemctl start holdfast@ID` for each voter that is down".into()),
         Cause::Clocks => (Check::Clocks, "`timedatectl set-ntp true` there, or a sale may open and holds may end at a wrong time".into()),
-        Cause::Disk => (Check::Disk, "enlarge the disk, or remove other files: `df -h /var/lib/holdfast` shows its room".into()),
+        Cause::Disk => (Check::Disk, "enlarge the disk, or remove other files: `df -h DIR` shows the room for a data directory".into()),
         _ => (Check::Nodes, "see docs/operating/failures.md, until `holdfast status --check` passes".into()),
     })
 }

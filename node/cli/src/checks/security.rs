@@ -84,7 +84,8 @@ pub(super) fn traffic(look: &Look) -> Vec<Finding> {
         Finding::on(
             &look.with(|facts| facts.accepts_other_secret),
             "a second cluster secret is accepted, so anybody who has that one can pose as a node",
-            "finish the rotation by removing `cluster.other_secret_file`: docs/operating/peer-traffic.md",
+            "finish the rotation: first every node must run with the new secret in `cluster.secret_file`, and only then remove \
+             `cluster.other_secret_file`. The rounds are in docs/operating/peer-traffic.md",
         ),
     ];
     findings.into_iter().flatten().chain(Finding::unknown(look)).collect()

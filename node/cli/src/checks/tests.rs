@@ -107,6 +107,14 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
 }
 
 #[test]
+fn a_fix_assumes_neither_the_round_of_a_rotation_nor_the_place_of_a_directory() {
+    let rotation = found(Verdict::Fault, |case| facts(case).accepts_other_secret = true).concat();
+    assert!(rotation.contains("the new secret in `cluster.secret_file`, and only then remove"), "{rotation}");
+    let scrub = found(Verdict::Fault, |case| facts(case).orders_unscrubbed = true).concat();
+    assert!(scrub.contains("`holdfast scrub --data DIR`"), "{scrub}");
+}
+
+#[test]
 fn what_a_silent_node_would_report_is_not_checked() {
     let silence = |case: &mut Case| {
         let member = &mut health(case).members[1];
@@ -114,6 +122,7 @@ fn what_a_silent_node_would_report_is_not_checked() {
     };
     let faults = found(Verdict::Fault, silence);
     assert!(checks(&faults) == "nodes voters" && faults[0].contains("systemctl start holdfast@2"), "{faults:?}");
+    assert!(["journalctl -u holdfast@2", "network", "secret"].iter().all(|cause| faults[0].contains(cause)), "it may run: {faults:?}");
     assert_eq!(checks(&found(Verdict::Unchecked, silence)), "access traffic certificates sync memory disk settings scrub");
 }
 

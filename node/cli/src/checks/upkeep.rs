@@ -49,7 +49,7 @@ pub(super) fn scrub(look: &Look) -> Vec<Finding> {
     let finding = |dirty: Unscrubbed| {
         let node = dirty.node;
         let fix = if dirty.orders {
-            format!("stop it, run `holdfast scrub --data /var/lib/holdfast/node-{node}` as its user, and start it: one node at a time")
+            "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
         } else {
             format!("it cleans that within a day, or at once after `systemctl restart holdfast@{node}`")
         };

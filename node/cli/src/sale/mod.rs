@@ -115,7 +115,8 @@ pub(crate) async fn run(args: SaleArgs) -> Result<(), Failure> {
         SaleCommand::Show(args) => return show::one(&client, &args.sale, json).await,
         SaleCommand::List(_) => return show::all(&client, json).await,
         SaleCommand::Retire(args) => {
-            return args.run_for_sale(&client, find(&client, &args.name).await?, under(&client, &args.name).await?).await;
+            let sale = find(&client, &args.name).await.map_err(sku::maybe_retired)?;
+            return args.run_for_sale(&client, sale, under(&client, &args.name).await?).await;
         }
         SaleCommand::Set(args) => Change::from(args.rules).send(&client, &find(&client, &args.sale).await?.sku).await?,
     };

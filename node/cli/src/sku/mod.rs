@@ -23,7 +23,7 @@ use self::import::ImportArgs;
 pub use self::import::fuzz;
 pub(crate) use self::list::{all, matching, path};
 use self::remove::RemoveSkuArgs;
-pub(crate) use self::retire::RetireArgs;
+pub(crate) use self::retire::{RetireArgs, maybe_retired};
 use self::set::SetArgs;
 pub(crate) use self::set::{Change, Rules, patch, patch_by};
 use crate::endpoints::Endpoints;

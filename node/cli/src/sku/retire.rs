@@ -123,5 +123,27 @@ async fn carry_out(client: &Client, skus: &[SkuInfo]) -> (Vec<Retirement>, Resul
 }
 
 fn failure(sku: &str, error: ClientError) -> Failure {
-    Failure::of_newer_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku)))
+    maybe_retired(Failure::of_newer_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku))))
+}
+
+/// A retired name is as unknown as a mistyped one.
+pub(crate) fn maybe_retired(mut failure: Failure) -> Failure {
+    if let Failure::Client(ClientError::Refused(problem)) = &mut failure
+        && problem.kind() == Some(ProblemType::UnknownSku)
+    {
+        problem.detail = format!("{} It may be retired already: `holdfast audit log` would show that.", problem.detail).into();
+    }
+    failure
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_unknown_name_may_be_retired_already() {
+        let said = |kind| failure("tour", ClientError::Refused(Problem::new(kind, "No.").into())).message(false);
+        assert!(said(ProblemType::UnknownSku).starts_with("refused, unknown-sku: No. It may be retired already"));
+        assert!(!said(ProblemType::Capacity).contains("retired"));
+    }
 }

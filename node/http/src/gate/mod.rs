@@ -42,3 +42,4 @@ pub(crate) use endpoints::{endpoints, route};
 pub(crate) use ordering::{Admitted, Limited};
 pub(crate) use policy_change::Changed;
 pub(crate) use shares::Share;
+pub(crate) use upkeep::key_gone_by;

@@ -1,7 +1,9 @@
 //! Runs the commands that change settings and erase buyers. The audit log records them in every mode, because they cannot be seen elsewhere.
 
-use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{Command, CommandOutcome, MAX_ERASED_ORDERS, OperatorCommand, UpkeepDone, UpkeepRefusal, Who};
+use holdfast_api::{ProblemKind, ProblemType, Time};
+use holdfast_inventory::{
+    Command, CommandOutcome, Inventory, MAX_ERASED_ORDERS, OperatorCommand, OrderRef, Stamp, Status, UpkeepDone, UpkeepRefusal, Who,
+};
 
 use super::Caller;
 use crate::port::Port;
@@ -37,11 +39,16 @@ impl<P: Port> Caller<P> {
             }
             UpkeepRefusal::BuyerActive { order } => {
                 let id = self.seal().map(|seal| seal.token(order)).unwrap_or_default();
-                let kept = self.port.inventory().params().idempotency_ttl;
-                let detail = format!(
-                    "The buyer's order {id} is held, or its idempotency key is still remembered, which lasts at least {kept}. Repeat the \
-                     request after that."
-                );
+                let detail = match key_gone_by(&self.port.inventory(), order) {
+                    Some(Stamp(at)) => format!(
+                        "The idempotency key of the buyer's order {id} is still remembered. Repeat the request at {} or later.",
+                        Time(at)
+                    ),
+                    None => format!(
+                        "The buyer's order {id} is held, and its idempotency key outlasts the hold. Release the order or wait for its \
+                         end. Then repeat the request to learn how long the key stays."
+                    ),
+                };
                 Reply::new(ProblemKind::BuyerActive, detail)
             }
             UpkeepRefusal::TooManyErased => {
@@ -53,4 +60,19 @@ impl<P: Port> Caller<P> {
             }
         }
     }
+}
+
+/// A time by which the order has lost its key, unless it takes another step. None while it is held.
+///
+/// It is an upper bound, because the state does not tell the deadline. That is rounded up to a minute, and the sweep gets one more.
+pub(crate) fn key_gone_by(state: &Inventory, order: OrderRef) -> Option<Stamp> {
+    const MINUTE_MS: u64 = 60_000;
+    let params = state.params();
+    let end = match state.order(order).map(|order| (order.status.status, order.status.since)) {
+        Some((Status::Held { .. }, _)) => return None,
+        Some((Status::Released | Status::Expired, since)) => since + params.idempotency_after_end,
+        Some((Status::Confirmed | Status::Cancelled, since)) => since + params.idempotency_ttl.max(params.idempotency_after_end),
+        None => state.clock(),
+    };
+    Some(Stamp((end.0.div_ceil(MINUTE_MS) + 1).saturating_mul(MINUTE_MS)))
 }

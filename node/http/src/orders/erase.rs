@@ -8,13 +8,13 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{self as api, EraseBuyer, HistoryGap, ProblemType};
-use holdfast_inventory::{Erasure, Inventory, OperatorCommand, UpkeepDone, check_visible};
+use holdfast_inventory::{Erasure, Inventory, OperatorCommand, OrderRef, UpkeepDone, UpkeepRefusal, check_visible};
 use holdfast_storage::BuyerChain;
 use http::StatusCode;
 
 use super::find::{behind, blocking};
 use crate::app::Lacks;
-use crate::gate::Caller;
+use crate::gate::{Caller, key_gone_by};
 use crate::port::Port;
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
@@ -75,8 +75,21 @@ fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::i
     };
     let gaps = found.lost.iter().map(|range| lacks.name(range)).collect();
     let erasure = Erasure { orders: found.orders, places: state.tickets_of(buyer) };
-    let judged = state.judge_erasure(&erasure).map_err(|refusal| caller.upkeep_refused(refusal).at(state.last_index(), state.clock()));
+    let refused = |refusal| caller.upkeep_refused(longest(state, &erasure, refusal)).at(state.last_index(), state.clock());
+    let judged = state.judge_erasure(&erasure).map_err(refused);
     Ok(judged.map(|judged| Traces { erasure, judged, gaps }))
+}
+
+/// The state names the oldest order that has its key. The time to repeat the request is that of the order which keeps it longest.
+fn longest(state: &Inventory, erasure: &Erasure, refusal: UpkeepRefusal) -> UpkeepRefusal {
+    let UpkeepRefusal::BuyerActive { order } = refusal else { return refusal };
+    let has_key = |order: &OrderRef| {
+        let alone = Erasure { orders: vec![*order], places: Vec::new() };
+        matches!(state.judge_erasure(&alone), Err(UpkeepRefusal::BuyerActive { .. }))
+    };
+    let keyed = erasure.orders.iter().copied().filter(has_key).chain([order]);
+    let last = keyed.max_by_key(|order| key_gone_by(state, *order).map_or(u64::MAX, |at| at.0));
+    UpkeepRefusal::BuyerActive { order: last.unwrap_or(order) }
 }
 
 async fn carry_out<P: Port>(caller: &Caller<P>, erasure: Erasure, answer: &mut api::Erasure) -> Result<(), Reply> {

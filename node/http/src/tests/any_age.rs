@@ -58,6 +58,7 @@ async fn an_old_order_needs_the_field_and_a_repeated_cancel_gets_the_same_answer
     for (key, body) in [("", ""), ("", r#"{"any_age":false}"#), ("k", &*ONE_UNIT.replace("true", "false"))] {
         let refused = cancel(&shop, &id, key, body).await;
         assert_eq!((refused.problem(), fields(&refused.body, "pointer limit")), ("unknown-order", value!(["/any_age", 30 * DAY])));
+        assert!(refused.body["detail"].as_str().unwrap().contains("its cancel window has ended"), "{refused:?}");
     }
     shop.node.has_older_member.store(true, Ordering::Relaxed);
     assert_eq!(cancel(&shop, &id, "", WHOLE).await.problem(), "older-member");

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_api::{Order, OrderList};
+use holdfast_api::{Order, OrderList, Time};
 use holdfast_inventory::{Level, MAX_ERASED_AT_ONCE, SettingsPatch};
 use http_body_util::BodyExt as _;
 use serde_json::json as value;
@@ -45,6 +45,23 @@ async fn an_active_buyer_and_a_dry_run_lose_nothing() {
     }
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["reference"], "private-reference");
     assert!(shop.node.inventory().level() < Level::YEARS);
+}
+
+#[tokio::test]
+async fn a_refusal_names_the_time_at_which_all_orders_can_be_erased() {
+    let shop = Shop::selling(9);
+    paid(&shop).await;
+    shop.node.pass(DAY / 2);
+    let held = shop.buy("later", &basket(NAME, &[("tee", 1)]).to_string()).await.body["id"].as_str().unwrap().to_owned();
+    let detail = async || erase(&shop, false).await.body["detail"].as_str().unwrap().to_owned();
+    assert!(detail().await.contains(&format!("{held} is held")));
+    assert_eq!(shop.api(json("POST", &format!("/v1/orders/{held}/confirm"), &[], "{}")).await.status, 200);
+    let now = shop.node.inventory().clock().0;
+    let at = (now + DAY).next_multiple_of(60_000) + 60_000;
+    let said = detail().await;
+    assert!(said.contains(&held) && said.contains(&format!("at {} or later", Time(at))), "{said}");
+    shop.node.pass(at - now);
+    assert_eq!(erase(&shop, false).await.body["orders"], 2);
 }
 
 #[tokio::test]
