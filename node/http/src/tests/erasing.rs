@@ -52,10 +52,11 @@ async fn a_refusal_names_the_time_at_which_all_orders_can_be_erased() {
     let shop = Shop::selling(9);
     paid(&shop).await;
     shop.node.pass(DAY / 2);
-    let held = shop.buy("later", &basket(NAME, &[("tee", 1)]).to_string()).await.body["id"].as_str().unwrap().to_owned();
+    shop.node.create("cap", 1, SettingsPatch::default());
+    let held = shop.buy("later", &basket(NAME, &[("cap", 1)]).to_string()).await.body["id"].as_str().unwrap().to_owned();
     let detail = async || erase(&shop, false).await.body["detail"].as_str().unwrap().to_owned();
     assert!(detail().await.contains(&format!("{held} is held")));
-    assert_eq!(shop.api(json("POST", &format!("/v1/orders/{held}/confirm"), &[], "{}")).await.status, 200);
+    assert_eq!(shop.api(json("POST", &format!("/v1/orders/{held}/confirm"), &[], r#"{"payment":"later"}"#)).await.status, 200);
     let now = shop.node.inventory().clock().0;
     let at = (now + DAY).next_multiple_of(60_000) + 60_000;
     let said = detail().await;
