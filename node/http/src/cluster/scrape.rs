@@ -23,14 +23,25 @@ pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8"), (CACHE_CONTROL, NO_STORE)], page).into_response()
 }
 
+/// The SKUs that get series. Removed and retired ones do not count, or each season would push out what is sold all year.
+fn newest_skus<P: Port>(app: &App<P>) -> Vec<SkuId> {
+    let (mut newest, mut end) = (Vec::new(), app.port.inventory().sku_numbers());
+    while end > 0 && newest.len() < MAX_SKU_SERIES {
+        let (inventory, first) = (app.port.inventory(), end.saturating_sub(SKUS_PER_LOCK));
+        let present = (first..end).rev().map(SkuId).filter(|id| inventory.sku(*id).is_some());
+        newest.extend(present.take(MAX_SKU_SERIES - newest.len()));
+        end = first;
+    }
+    newest
+}
+
 fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
     let silent: BTreeSet<NodeId> = view.members.iter().filter(|member| member.is_alive == Some(false)).map(|member| member.node).collect();
+    let newest = newest_skus(caller);
     let (skus, expiry_lag, records, params, gone) = {
         let inventory = caller.port.inventory();
         let session = inventory.session_of(caller.port.node()).filter(|session| session.open).map(|session| session.id);
-        let count = inventory.sku_numbers();
-        let first = count.saturating_sub(u32::try_from(MAX_SKU_SERIES).unwrap_or(u32::MAX));
-        let newest: BTreeSet<SkuId> = (first..count).flat_map(|id| inventory.path(SkuId(id))).collect();
+        let newest: BTreeSet<SkuId> = newest.into_iter().flat_map(|id| inventory.path(id)).collect();
         let skus = newest.into_iter().filter_map(|id| inventory.sku(id));
         let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
         let records = inventory.member_records();

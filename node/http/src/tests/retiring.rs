@@ -6,7 +6,8 @@ use serde_json::{Value, json as value};
 
 use super::any_age::{ONE_UNIT, WHOLE, age, bought, cancel};
 use super::sales::{create, fields, rows};
-use super::{Reply, Shop, json, one};
+use super::{Reply, Shop, get, json, one};
+use crate::metrics::MAX_SKU_SERIES;
 use crate::port::Port;
 
 const DRY_RUN: &str = r#"{"dry_run":true}"#;
@@ -104,4 +105,16 @@ async fn a_repeated_order_gets_its_order_after_its_sku_is_retired_or_replaced() 
         assert_eq!(bought(&shop, "ann", "tee", 2).await, first);
         assert_eq!(shop.buy("tee", &one("ann")).await.problem(), "idempotency-key-reused");
     }
+}
+
+#[tokio::test]
+async fn retired_skus_push_no_older_one_out_of_the_metrics() {
+    let shop = Shop::selling(9);
+    for _ in 0..MAX_SKU_SERIES {
+        shop.admin(create(&value!({ "sku": "season", "stock": 1 }))).await;
+        close(&shop, "season").await;
+        assert_eq!(retire(&shop, "season", "").await.status, 200);
+    }
+    let metrics = shop.admin(get("/metrics")).await.body;
+    assert!(metrics.as_str().unwrap().contains("holdfast_held_units{sku=\"tee\"} 0"), "{metrics}");
 }
