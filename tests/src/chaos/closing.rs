@@ -23,6 +23,9 @@ use crate::{operator, wait};
 /// Reference of the adjustment that marks the end of the change feed.
 pub(super) const THE_END: &str = "the-end";
 
+/// Most SKUs that have series in the metrics, as docs/reference/metrics.md says.
+const SKUS_WITH_SERIES: usize = 200;
+
 /// Waits until all short holds have expired.
 pub(super) async fn holds_end(site: &Site) -> Result<()> {
     let admins = site.nodes.admins();
@@ -115,7 +118,11 @@ async fn counters(node: u64, admin: SocketAddr, recorder: &Recorder, wares: &[Wa
     let answer = http::call(admin, &Call::get("/metrics")).await?;
     let accepted = answer.sample("holdfast_orders_total{outcome=\"accepted\"}").unwrap_or(0);
     let mut skus = Vec::new();
-    for ware in wares {
+    // The shop's SKUs are the oldest, so they lose their series if the routines of a round have created that many.
+    let page = String::from_utf8_lossy(&answer.body);
+    let series = page.lines().filter(|line| line.starts_with("holdfast_held_units{") || line.starts_with("holdfast_sale_held_units{"));
+    let is_full = series.count() >= SKUS_WITH_SERIES;
+    for ware in wares.iter().filter(|_| !is_full) {
         let units = |name: &str| {
             let (prefix, label) = if ware.is_sale { ("sale_", "sale") } else { ("", "sku") };
             let series = format!("holdfast_{prefix}{name}_units{{{label}=\"{}\"}}", ware.sku);

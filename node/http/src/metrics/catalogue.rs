@@ -186,7 +186,7 @@ metrics! {
 /// The metrics reference, in Markdown.
 pub fn reference() -> String {
     let mut page = String::from(
-        "# Metrics\n\nEvery node exports these at `/metrics` on its admin listener, in Prometheus text format. Counters start at zero when the process\nstarts. The [alerts](../operating/alerts.md) are built on them.\n\n| name | kind | labels | meaning |\n|---|---|---|---|\n",
+        "# Metrics\n\nEvery node exports these at `/metrics` on its admin listener, in Prometheus text format. Counters start at zero when the process\nstarts. The [alerts](../operating/alerts.md) are built on them.\nGauges with the label `sku` or `sale` cover the newest 200 SKUs, and the sales above them.\n\n| name | kind | labels | meaning |\n|---|---|---|---|\n",
     );
     for metric in CATALOGUE {
         let kind = format!("{:?}", metric.kind).to_lowercase();
