@@ -11,7 +11,7 @@ use crate::desk::place::Placement;
 use crate::desk::sales::certain_refusal;
 use crate::desk::{Desk, Records};
 use crate::planted::{self, Planted};
-use crate::state::{Room, SeatParty, stricter};
+use crate::state::{Room, SeatParty};
 use crate::{Inventory, Journey, LogIndex, Moment, Refusal, SkuId};
 
 /// The room of journeys, each with the entry that had last changed its map. So a sold-out train is not scanned for every buyer.
@@ -44,15 +44,17 @@ impl<W> Desk<W> {
             return by_lines;
         }
         let state = records.state();
-        let by_seats = match state.parties(&order.lines, pending.ask.request.options().wishes()) {
-            Ok(parties) => parties.iter().find_map(|party| self.rooms.refusal(party, state)),
-            Err(wrong) => Some(wrong),
+        let by_seats: Vec<Refusal> = match state.parties(&order.lines, pending.ask.request.options().wishes()) {
+            Ok(parties) => parties.iter().filter_map(|party| self.rooms.refusal(party, state)).collect(),
+            Err(wrong) => vec![wrong],
         };
-        match (by_lines, by_seats) {
+        match (by_lines, by_seats.first().copied()) {
             (Placement::WaitForProof(_), _) | (_, None) => by_lines,
-            (Placement::Refuse(refusal), Some(by_seats)) => Placement::Refuse(stricter(refusal, by_seats)),
+            (Placement::Refuse(refusal), Some(_)) => Placement::Refuse(state.stricter(refusal, by_seats)),
             (_, Some(_)) if !self.is_fresh(now) => Placement::WaitForProof(first.sku),
-            (_, Some(by_seats)) => Placement::Refuse(certain_refusal(pending, records).map_or(by_seats, |first| stricter(first, by_seats))),
+            (_, Some(of_map)) => {
+                Placement::Refuse(certain_refusal(pending, records).map_or(of_map, |of_line| state.stricter(of_line, by_seats)))
+            }
         }
     }
 }

@@ -48,7 +48,7 @@ use std::sync::Arc;
 
 pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
-pub(crate) use maps::{Room, SeatParty, stricter};
+pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
 pub use snapshot::reader::{SnapshotError, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;

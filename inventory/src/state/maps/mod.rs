@@ -31,7 +31,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) use map::{Map, Use};
-pub(crate) use party::{SeatParty, stricter};
+pub(crate) use party::SeatParty;
 pub(crate) use search::Room;
 
 use super::hashing::{Keyed, StateHash};

@@ -36,7 +36,7 @@ impl Inventory {
         by_lines: Result<Cow<'a, [Line]>, Refusal>,
     ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
         let parties =
-            self.parties(lines, wishes).map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| stricter(*first, wrong)))?;
+            self.parties(lines, wishes).map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| self.stricter(*first, [wrong])))?;
         let words: usize = parties.iter().map(|party| self.words_of_map(party.map)).sum();
         let is_affordable = *scanned + words <= MAX_SCAN_WORDS;
         match (by_lines, parties.first()) {
@@ -49,10 +49,21 @@ impl Inventory {
             }
             (Err(first @ (Refusal::InsufficientStock { .. } | Refusal::PresaleFull { .. })), _) if is_affordable => {
                 *scanned += words;
-                Err(parties.iter().find_map(|party| self.pick(party).err()).map_or(first, |by_seats| stricter(first, by_seats)))
+                Err(self.stricter(first, parties.iter().filter_map(|party| self.pick(party).err())))
             }
             (Err(first), _) => Err(first),
         }
+    }
+
+    /// The refusal of an order that its lines refuse, and perhaps its maps too. Otherwise a buyer would read "1 left" of a sold-out journey.
+    ///
+    /// Counts are compared only on one path: a map on another one may be in a sale that has fewer still.
+    pub(crate) fn stricter(&self, by_lines: Refusal, by_seats: impl IntoIterator<Item = Refusal>) -> Refusal {
+        let decides = |by_seats: &Refusal| match (by_lines, by_seats) {
+            (Refusal::SoldOut { .. }, Refusal::InsufficientStock { .. }) => false,
+            _ => by_seats.precedence() < by_lines.precedence() || self.is_stricter(by_seats, &by_lines),
+        };
+        by_seats.into_iter().find(decides).unwrap_or(by_lines)
     }
 
     /// The seats of a place whose turn has come; none without a map.
@@ -184,15 +195,4 @@ pub(super) fn judge_named(lines: &[Line], wishes: &[Wish]) -> Result<(), Refusal
         .enumerate()
         .find(|(at, wish)| is_stray(*at, wish.sku))
         .map_or(Ok(()), |(_, wish)| Err(Refusal::UnknownSku { sku: wish.sku }))
-}
-
-/// The refusal of an order that both its lines and a map refuse. Otherwise a buyer would read "1 left" of a sold-out journey.
-pub(crate) fn stricter(by_lines: Refusal, by_seats: Refusal) -> Refusal {
-    let is_stricter = match (by_lines, by_seats) {
-        (Refusal::InsufficientStock { available, .. }, Refusal::InsufficientStock { available: fewer, .. }) => fewer < available,
-        (Refusal::InsufficientStock { .. }, Refusal::SoldOut { .. }) => true,
-        (Refusal::SoldOut { .. }, Refusal::InsufficientStock { .. }) => false,
-        _ => by_seats.precedence() < by_lines.precedence(),
-    };
-    if is_stricter { by_seats } else { by_lines }
 }

@@ -88,7 +88,7 @@ impl Inventory {
     }
 
     /// Whether both refusals are of one kind and on one path, and `one` leaves the buyer less.
-    fn is_stricter(&self, one: &Refusal, other: &Refusal) -> bool {
+    pub(in crate::state) fn is_stricter(&self, one: &Refusal, other: &Refusal) -> bool {
         let share_a_path = |one: SkuId, other: SkuId| self.path(one).contains(&other) || self.path(other).contains(&one);
         match (*one, *other) {
             (Refusal::NotOpen { sku: one, opens_at: later }, Refusal::NotOpen { sku, opens_at }) => {

@@ -97,6 +97,24 @@ pub(super) fn a_wrong_wish_is_refused_and_changes_nothing() {
 }
 
 #[test]
+fn a_refusal_never_counts_more_than_is_left_on_its_path() {
+    let mut venue = Venue::new();
+    let plan = venue.add_plan(&[2]);
+    let shirt = venue.create("shirt", 2, &[]).unwrap();
+    let gala = venue.create("gala", 1, &[SkuOption::IsSale]).unwrap();
+    let hall = venue.create("hall", 0, &[plan.clone(), SkuOption::InSale(Some(gala))]).unwrap();
+    venue.sell(&[(hall, 1)], &[]).unwrap();
+    // The hall has a seat left, but its sale is sold out.
+    assert_eq!(venue.hold(&[(shirt, 3), (hall, 2)], &[]), Err(Refusal::InsufficientStock { sku: shirt, available: 2 }));
+
+    let train = venue.create("train", 0, &[plan, stops(2), SkuOption::IsSale]).unwrap();
+    let saver = venue.create("saver", 3, &[SkuOption::InSale(Some(train))]).unwrap();
+    venue.sell(&[(saver, 2)], &[]).unwrap();
+    // A saver ticket is left, but no seat for it. The map that refuses first is on another path.
+    assert_eq!(venue.hold(&[(hall, 2), (saver, 2)], &[]), Err(Refusal::SoldOut { sku: train, is_final: true }));
+}
+
+#[test]
 fn a_key_covers_its_wish_and_one_annotation_has_seats_and_reference() {
     let (mut venue, hall) = Venue::with(&[4], &[]);
     let noted = OrderOptions::of_order(None, Some("A-1"), None);
