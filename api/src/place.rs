@@ -69,7 +69,7 @@ pub struct Place {
     pub rank: Option<u32>,
     /// The order of a served place, for as long as the cluster remembers idempotency keys. Later the buyer's list of orders has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<crate::OrderInfo>)]
+    #[schema(value_type = Option<OrderInfo>)]
     pub order: Option<Order>,
     /// Log index at which the answer was true.
     pub index: u64,

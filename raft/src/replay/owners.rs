@@ -38,7 +38,7 @@ impl Owners {
             (EventKind::Accepted { order, status }, _) => self.last = Some((order.at, *status)),
             (EventKind::Changed { order, status, .. } | EventKind::Reduced { order, status, .. }, _) => self.last = Some((*order, *status)),
             (EventKind::Annotated { order, options }, Some((of, status))) if of == *order => {
-                self.annotate(inventory, of, status, options)?
+                self.annotate(inventory, of, status, options)?;
             }
             (EventKind::Annotated { options, .. }, _) if !options.seats().is_empty() => {
                 return Err("seats follow no event of their order".into());

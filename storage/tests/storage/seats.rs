@@ -97,8 +97,8 @@ fn lines_and_seats_agree_while_the_page_with_the_seats_of_a_return_is_missing() 
     append(&peer, 1, &[accepted(order(ANN, "ann", &[1, 2], None)), annotated(1, &[7], None)]);
     // The buyer's name fills the first page, so that the annotation begins the next one.
     let filler = accepted(order(at(2, 0), &"x".repeat(3_500), &[3], None));
-    let long = OrderOption::Metadata("y".repeat(1_000).into());
-    append(&peer, 2, &[filler, reduced(1, ANN, &[(2, 1)]), annotated(2, &[], Some(long))]);
+    let metadata = OrderOption::Metadata("y".repeat(1_000).into());
+    append(&peer, 2, &[filler, reduced(1, ANN, &[(2, 1)]), annotated(2, &[], Some(metadata))]);
     log.jump_to(LogIndex(2)).unwrap();
     let mut seen = Vec::new();
     while let Some(gap) = log.missing().first().copied() {

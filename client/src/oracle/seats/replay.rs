@@ -54,7 +54,7 @@ impl<'a> Replay<'a> {
                 self.block(index, sku, unblocked, (Use::Blocked, Use::Free));
             }
             (FeedChange::OrderReduced { order, returned, .. }, _) if self.orders.contains_key(&*order.id) => {
-                self.reduce(index, order, returned)
+                self.reduce(index, order, returned);
             }
             (_, Some(order)) if self.orders.contains_key(&*order.id) || self.book.concerns(event) => self.step(index, order),
             _ => {}

@@ -101,7 +101,7 @@ impl Stream {
 
 /// The type of an event, and the caps of its order and those that were returned.
 fn caps(event: &Event) -> (&'static str, u32, u32) {
-    let units = |lines: &[holdfast_api::LineInfo]| lines.iter().map(|line| line.quantity).sum();
+    let units = |lines: &[holdfast_api::Line]| lines.iter().map(|line| line.quantity).sum();
     let (order, returned) = match &event.change {
         Change::OrderReduced { order, returned } => (order, units(returned)),
         Change::OrderHeld { order }
@@ -293,7 +293,7 @@ async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
     let order = OrderRef { index: LogIndex(accepted.index), position: accepted.position };
     let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });
-    let answer = node.shop.node.judge(Ask { request: cancel, key: None, fingerprint: None, buyer: None });
+    let answer = node.shop.node.judge(Ask { request: cancel, key: None, fingerprint: None, buyer: None }).answer;
     let core::Answer::Transitioned { index, .. } = answer else { panic!("{answer:?}") };
 
     let mut stream = node.follow(&format!("?buyer=ann&from={}", index.0), None).await;

@@ -54,7 +54,7 @@ impl OrderView<'_> {
             put_escaped(out, names.name(line.sku));
             out.put_slice(b"\",\"quantity\":");
             put_number(out, line.units.into());
-            if let Some((seated, seating)) = seats_of(line, self.seats, names) {
+            if let Some((seated, seating)) = seats_of(*line, self.seats, names) {
                 put_seats(out, seated, seating);
             }
             out.put_u8(b'}');
@@ -110,7 +110,7 @@ impl OrderView<'_> {
 pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) -> Vec<LineInfo> {
     let to_api = |line: &Line| {
         let mut shown = LineInfo::new(names.name(line.sku), line.units);
-        if let Some((seated, seating)) = seats_of(line, seats, names) {
+        if let Some((seated, seating)) = seats_of(*line, seats, names) {
             shown.seats = seating.names(&seated.seats);
             (shown.from, shown.to) = seating.ends(seated.journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
         }
@@ -119,7 +119,7 @@ pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) 
     lines.iter().map(to_api).collect()
 }
 
-fn seats_of<'a>(line: &Line, seats: &'a [Seated], names: &'a Names<'_>) -> Option<(&'a Seated, &'a Seating)> {
+fn seats_of<'a>(line: Line, seats: &'a [Seated], names: &'a Names<'_>) -> Option<(&'a Seated, &'a Seating)> {
     let seated = seats.iter().find(|seated| seated.sku == line.sku)?;
     Some((seated, names.seating(seated.map)?))
 }

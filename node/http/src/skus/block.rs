@@ -13,9 +13,9 @@ use crate::request::seats::NamedSeats;
 /// Blocks or unblocks seats of the SKU called `name`, once per key.
 pub(super) async fn run<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, body: NewAdjustment, key: &str) -> Result<SkuDone, Reply> {
     let blocked = !body.block.is_empty();
-    let (at, names) = if blocked { ("/block", &body.block) } else { ("/unblock", &body.unblock) };
+    let (at, wanted) = if blocked { ("/block", &body.block) } else { ("/unblock", &body.unblock) };
     let (seating, mut named) = (own_seating(caller, name, sku, at)?, NamedSeats::default());
-    let mut seats = named.add(at, names, name, &seating)?;
+    let mut seats = named.add(at, wanted, name, &seating)?;
     // A repetition may list them in another order.
     seats.sort_unstable();
     let block = Block { sku, seats, blocked, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };

@@ -121,11 +121,11 @@ pub async fn seats(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let sides = [Holdfast::start(turn, &asked.holdfast).await?, Holdfast::start(turn, &asked.holdfast).await?];
     let (plan, at_once) = (STADIUM.add(sides[0].admin()).await?, asked.seconds * STADIUMS_PER_SECOND);
     let (opened, left, best_round) = (Cell::new(0_u32), Cell::new(0.0_f64), Cell::new(0.0_f64));
-    let plain = prepare(|buyer| Some(order(buyer, "")))?;
+    let unseated = prepare(|buyer| Some(order(buyer, "")))?;
     let side = async |side: usize| {
         let subject = sides[side].subject(System::Spread)?;
         if side == 1 {
-            return send(&subject, &plain, SPREAD_CONNECTIONS, asked.seconds).await;
+            return send(&subject, &unseated, SPREAD_CONNECTIONS, asked.seconds).await;
         }
         if left.get() <= 2.0 * best_round.get() {
             for number in opened.get()..opened.get() + at_once {

@@ -71,7 +71,7 @@ impl World {
                 (EventKind::Annotated { options, .. }, Some(stored))
                     if options.iter().any(|option| matches!(option, OrderOption::Seats(_))) =>
                 {
-                    stored.2 = options.seats().to_vec()
+                    stored.2 = options.seats().to_vec();
                 }
                 _ => {}
             }
