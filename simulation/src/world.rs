@@ -241,7 +241,7 @@ impl World {
             let broke = machine.disk.take_broke();
             let left = machine.left.borrow_mut().take();
             let expected = self.ending.get(&node).copied();
-            let is_refused = left.is_some() && self.shall_leave(node);
+            let is_refused = left.as_ref().is_some_and(|reason| reason != STOPPED) && self.shall_leave(node);
             let end = match (broke, left) {
                 (None, Some(_)) if is_refused => End::Left,
                 (Some(Broken::Killed), _) => End::Killed,

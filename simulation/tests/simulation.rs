@@ -13,12 +13,13 @@ use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 const SEEDS: u64 = 200;
 
 /// Seeds that once found a bug.
-const REGRESSIONS: [(u64, &str); 10] = [
+const REGRESSIONS: [(u64, &str); 11] = [
     (102, "one failed sync of a small received snapshot kept its node from selling for five seconds"),
     (247, "a node whose hello a leader had not answered before it lost power waited five seconds for that answer"),
     (248, "a node that was removed soon after a restart kept the units of its earlier process for ten seconds"),
     (282, "a leader waited for a peer without power to install its snapshot, and sent nothing after it came back"),
     (649, "units that were granted to a node while it was drained stayed there for ten seconds"),
+    (852, "the simulator took two stops of a joining node for refusals, and never started it again"),
     (1038, "a leader without a quorum said that it had queued what consensus dropped: its node sold nothing for five seconds"),
     (1111, "the oracle did not know that a hold is over by the stamp before it is swept"),
     (2403, "a session that was opened while audits were asked for was judged by those before"),
