@@ -31,9 +31,9 @@ pub fn fields(fields: &[(&str, String)]) -> Result<(), Failure> {
     lines(&field_lines(fields))
 }
 
-/// Writes several lines.
+/// Writes several lines at once: standard output would make a system call for each.
 pub fn lines(lines: &[String]) -> Result<(), Failure> {
-    lines.iter().try_for_each(|text| line(text))
+    if lines.is_empty() { Ok(()) } else { line(&lines.join("\n")) }
 }
 
 /// The lines that [`fields`] writes.

@@ -1,7 +1,7 @@
 //! `holdfast sku list`: lists all SKUs.
 
 use holdfast_client::Client;
-use holdfast_client::api::limits::MAX_PATH;
+use holdfast_client::api::limits::{MAX_PAGE, MAX_PATH};
 use holdfast_client::api::{SkuInfo, SkuKind, SkuQuery};
 
 use crate::failure::Failure;
@@ -18,6 +18,7 @@ pub(crate) async fn all(client: &Client) -> Result<Vec<SkuInfo>, Failure> {
 /// Reads the SKUs that `query` asks for, page by page.
 pub(crate) async fn matching(client: &Client, mut query: SkuQuery) -> Result<Vec<SkuInfo>, Failure> {
     let mut skus = Vec::new();
+    query.limit = Some(MAX_PAGE);
     loop {
         let page = client.sku_page(&query).await?;
         skus.extend(page.skus);

@@ -1,5 +1,7 @@
 //! What an import into a sale checks and says, beyond any other import.
 
+use std::collections::HashMap;
+
 use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{SaleState, SkuInfo, SkuKind};
 
@@ -11,12 +13,15 @@ pub(crate) struct Target<'a> {
     sale: &'a SkuInfo,
     /// All SKUs of the cluster.
     existing: &'a [SkuInfo],
+    /// The sales among them, by name.
+    sales: HashMap<&'a str, &'a SkuInfo>,
 }
 
 impl<'a> Target<'a> {
     pub(crate) fn find(name: &str, existing: &'a [SkuInfo]) -> Result<Self, String> {
+        let sales = existing.iter().filter(|sku| sku.kind == SkuKind::Sale).map(|sale| (sale.sku.as_str(), sale)).collect();
         match existing.iter().find(|sku| sku.sku == name) {
-            Some(sale) if sale.kind == SkuKind::Sale => Ok(Self { sale, existing }),
+            Some(sale) if sale.kind == SkuKind::Sale => Ok(Self { sale, existing, sales }),
             Some(_) => Err(format!("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales")),
             None => Err(format!("there is no sale {name}: first run `holdfast sale create {}`", word(name))),
         }
@@ -74,7 +79,7 @@ impl<'a> Target<'a> {
     }
 
     fn path(&self, sku: &'a SkuInfo) -> impl Iterator<Item = &'a SkuInfo> {
-        let above = |sku: &&SkuInfo| sku.sale.as_ref().and_then(|sale| self.existing.iter().find(|other| other.sku == *sale));
+        let above = |sku: &&SkuInfo| sku.sale.as_deref().and_then(|sale| self.sales.get(sale).copied());
         std::iter::successors(Some(sku), above).take(MAX_PATH)
     }
 }
