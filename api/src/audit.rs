@@ -46,6 +46,18 @@ pub struct AuditInfo {
     pub skus: Vec<SkuUnits>,
 }
 
+/// Answer to `GET /v1/audits`. Each audit is linearizable, and has its own log index.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct AuditPage {
+    /// The audits of this page, in order of creation. The SKUs that the audit of a sale lists count towards `limit`, so a page that has a
+    /// sale may end early.
+    pub audits: Vec<AuditInfo>,
+    /// Cursor of the next page. Absent on the last page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
 /// The units of a SKU under a sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]

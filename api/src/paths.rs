@@ -16,6 +16,8 @@ pub const OPEN: &str = "/v1/skus/{sku}/open";
 pub const RETIRE: &str = "/v1/skus/{sku}/retire";
 /// Audit a SKU: where every unit is.
 pub const AUDIT: &str = "/v1/skus/{sku}/audit";
+/// Audit all SKUs, page by page.
+pub const AUDITS: &str = "/v1/audits";
 /// Read how many units of a SKU are left.
 pub const AVAILABILITY: &str = "/v1/skus/{sku}/availability";
 /// Read which seats of a SKU are free.

@@ -2,7 +2,9 @@
 //!
 //! A sale is a SKU with other SKUs under it, so it has no calls of its own. The methods of `skus` send the same requests in the released types.
 
-use holdfast_api::{AdjustStock, AuditInfo, AvailabilityInfo, Consistency, NewSku, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths};
+use holdfast_api::{
+    AdjustStock, AuditInfo, AuditPage, AvailabilityInfo, Consistency, NewSku, PageQuery, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths,
+};
 use http::Method;
 
 use crate::call::Call;
@@ -74,6 +76,13 @@ impl Client {
     /// Like [`audit`](Self::audit). That of a sale also has the units of everything under it, at the same log index.
     pub async fn audit_info(&self, sku: &str) -> Result<AuditInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::AUDIT, sku))).await
+    }
+
+    /// One page of the audits of all SKUs. Pass the answer's `next` as the cursor of the next page. A node of an older build answers
+    /// `not-found`.
+    pub async fn audit_page(&self, page: &PageQuery) -> Result<AuditPage, ClientError> {
+        let values = [("cursor", page.cursor.clone()), ("limit", page.limit.map(|limit| limit.to_string()))];
+        self.answer(&Call::read(Listener::Admin, with_query(paths::AUDITS, &values))).await
     }
 
     /// Like [`availability`](Self::availability), with the presales. That of a sale also has everything under it, at the same log index.

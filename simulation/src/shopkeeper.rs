@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::{OptionFuture, join_all, try_join_all};
-use holdfast_client::api::{Audit, Change, ClusterStatus, Event};
+use holdfast_client::api::{Audit, AuditPage, Change, ClusterStatus, Event};
 use holdfast_client::oracle::{self, Asked, Closing, Heard, Ledger, Sales};
 use serde_json::json;
 use tokio::time::Instant;
@@ -302,8 +302,11 @@ impl Shopkeeper {
     async fn books(&self, members: &Members) -> Option<Closing> {
         let mut closing = Closing { sessions: self.sessions(members).await?, ..Closing::default() };
         for node in &members.present {
+            let answer = Call::get("/v1/audits?limit=1000").admin().ask(&host(*node), ATTEMPT_WITHIN).await.ok()?;
+            let page: AuditPage = serde_json::from_str(&answer.body).ok()?;
             for ware in self.wares() {
-                closing.audits.push((self.recorder.name(ware.sku), self.audit(*node, ware.sku).await?));
+                let audit = page.audits.iter().find(|audit| audit.sku == ware.sku)?;
+                closing.audits.push((self.recorder.name(ware.sku), Audit::from(audit.clone())));
             }
         }
         (self.sessions(members).await? == closing.sessions).then_some(closing)

@@ -18,6 +18,8 @@ mod deploy;
 mod doctor;
 pub mod endpoints;
 pub mod failure;
+#[cfg(test)]
+mod fake_node;
 mod history;
 pub mod key;
 mod leader;

@@ -28,6 +28,8 @@ pub const VERIFY_ORDERS_WITHIN: Duration = Duration::from_secs(5);
 pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
 /// Log indices for which `verify` keeps the reports of the nodes.
 pub const MAX_DIGESTS_COMPARED: usize = 4_096;
+/// Audits of single SKUs that a command has under way. If it needs more, it reads pages of all audits.
+pub const AUDITS_AT_ONCE: u32 = 16;
 /// Pause between two redraws of a progress line.
 pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
 /// An export writes its text when it has this many bytes.

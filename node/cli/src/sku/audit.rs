@@ -4,7 +4,7 @@ use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::{AuditInfo, SkuKind};
 
-use super::list::all;
+use super::audits::audits;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units};
@@ -38,15 +38,6 @@ impl AuditArgs {
             None => Ok(()),
         }
     }
-}
-
-/// Audits every SKU.
-pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
-    let mut audits = Vec::new();
-    for sku in all(client).await? {
-        audits.push(client.audit_info(&sku.sku).await?);
-    }
-    Ok(audits)
 }
 
 /// Whether the units add up, and those of a sale are the sums under it. The node's own verdict is checked against its numbers.

@@ -2,6 +2,7 @@
 
 mod adjust;
 mod audit;
+mod audits;
 mod block;
 mod create;
 pub(crate) mod import;
@@ -18,7 +19,8 @@ use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
 
 use self::adjust::AdjustArgs;
 use self::audit::AuditArgs;
-pub(crate) use self::audit::{audits, conserved};
+pub(crate) use self::audit::conserved;
+pub(crate) use self::audits::{audits, audits_of};
 use self::block::BlockArgs;
 use self::create::CreateArgs;
 pub(crate) use self::create::Terms;

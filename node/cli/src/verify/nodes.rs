@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditInfo, OrderQuery, ProblemType, SkuKind, limits::MAX_PAGE};
+use holdfast_client::api::{AuditInfo, OrderQuery, SkuKind, limits::MAX_PAGE};
 use holdfast_client::{Client, ClientConfig, ClientError, Trust};
 use tokio::time::{Instant, sleep};
 
@@ -51,16 +51,12 @@ impl Node {
         Ok(self.client.cluster().await?.digest.index)
     }
 
-    /// Audits a SKU; none if the node does not know it. Fails if its units do not add up.
-    async fn audit(&self, name: &str) -> Result<Option<AuditInfo>, Failure> {
-        let audit = match self.client.audit_info(name).await {
-            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::UnknownSku) => return Ok(None),
-            audit => audit?,
-        };
-        if sku::conserved(&audit) {
-            return Ok(Some(audit));
+    /// Fails if the units of one of its audits do not add up.
+    fn ensure_conserved(&self, audit: &AuditInfo) -> Result<(), Failure> {
+        if sku::conserved(audit) {
+            return Ok(());
         }
-        let (index, units) = (audit.index, Units::from(&audit));
+        let (name, index, units) = (&audit.sku, audit.index, Units::from(audit));
         let sums = if audit.kind == SkuKind::Sale { ", or are not the sums under it" } else { "" };
         Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up{sums}: {units}", self.id)))
     }
@@ -257,10 +253,14 @@ enum Observed {
 async fn ask(node: &Node, skus: &[String]) -> Result<Vec<Observed>, Failure> {
     let digest = node.client.cluster().await?.digest;
     let mut observed = vec![Observed::Digest(node.id, digest.index, digest.value)];
-    for name in skus {
-        let audit = node.audit(name).await?;
-        observed.push(audit.map_or_else(|| Observed::Unknown(node.id, name.clone()), |audit| Observed::Units(node.id, Box::new(audit))));
+    let mut missing: BTreeSet<&str> = skus.iter().map(String::as_str).collect();
+    for audit in sku::audits_of(&node.client, skus).await? {
+        if missing.remove(audit.sku.as_str()) {
+            node.ensure_conserved(&audit)?;
+            observed.push(Observed::Units(node.id, Box::new(audit)));
+        }
     }
+    observed.extend(missing.into_iter().map(|name| Observed::Unknown(node.id, name.to_owned())));
     Ok(observed)
 }
 

@@ -1,9 +1,9 @@
-//! `GET /v1/skus/{sku}/audit`: shows where every unit is (linearizable).
+//! `GET /v1/skus/{sku}/audit` and `GET /v1/audits`: show where every unit is (linearizable).
 
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{Audit, AuditInfo, SkuUnits, SliceUnits};
-use holdfast_inventory::{Inventory, Sku};
+use holdfast_api::{Audit, AuditInfo, AuditPage, PageQuery, SkuUnits, SliceUnits};
+use holdfast_inventory::{Inventory, Sku, SkuId};
 use http::{HeaderValue, StatusCode};
 
 use super::reply::{is_unlimited, kind, sale_above};
@@ -12,7 +12,8 @@ use crate::app::App;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, problem};
-use crate::request::params::PathParam;
+use crate::request::paging::{bad_cursor, page_limit};
+use crate::request::params::{PathParam, QueryOf};
 
 /// Audits a SKU.
 pub(crate) async fn audit<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
@@ -33,6 +34,32 @@ async fn run<P: Port>(app: &App<P>, name: &PathParam) -> Result<Response, Reply>
     let mut response = json_answer(StatusCode::OK, &body);
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
     Ok(response)
+}
+
+/// Audits all SKUs, in the order of their creation.
+pub(crate) async fn list<P: Port>(caller: Caller<P>, query: QueryOf<PageQuery>) -> Response {
+    let outcome = async { page(&caller, &query.get()?).await }.await;
+    caller.respond(outcome.map(|page| json_answer(StatusCode::OK, &page)))
+}
+
+async fn page<P: Port>(app: &App<P>, query: &PageQuery) -> Result<AuditPage, Reply> {
+    let mut room = page_limit(query.limit)?;
+    let first = query.cursor.as_deref().map_or(Ok(0), str::parse::<u32>).map_err(|_| bad_cursor())?;
+    app.port.linearize().await.map_err(problem::of_unavailable)?;
+    let (end, mut page) = (app.port.inventory().sku_numbers(), AuditPage::default());
+    for number in first..end {
+        // One lock for each SKU, so that no apply waits for a page.
+        let inventory = app.port.inventory();
+        let Some(sku) = inventory.sku(SkuId(number)) else { continue };
+        if room == 0 {
+            page.next = Some(number.to_string());
+            break;
+        }
+        let audit = to_api(sku, &inventory);
+        room = room.saturating_sub(1 + audit.skus.len());
+        page.audits.push(audit);
+    }
+    Ok(page)
 }
 
 fn to_api(sku: &Sku, inventory: &Inventory) -> AuditInfo {

@@ -21,7 +21,8 @@ pub(crate) use command::{known as known_sku, run as run_on_sku};
 pub(crate) use reply::{is_unlimited, kind, name_of, sale_above, sale_state, state_word};
 
 use holdfast_api::{
-    AuditInfo, NewAdjustment, NewSku, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage, SkuPatch, SkuQuery,
+    AuditInfo, AuditPage, NewAdjustment, NewSku, PageQuery, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage,
+    SkuPatch, SkuQuery,
 };
 
 use crate::gate::endpoints;
@@ -83,5 +84,9 @@ endpoints! {
     /// Shows where every unit of a SKU is (linearizable).
     AUDIT_SKU = "auditSku" GET AUDIT => audit::audit {
         may: Permission::ReadSales, answer: json::<AuditInfo>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLeader, P::Stale],
+    }
+    /// Audits all SKUs, in the order of their creation (linearizable).
+    LIST_AUDITS = "listAudits" GET AUDITS => audit::list {
+        may: Permission::ReadSales, query: query::<PageQuery>(), answer: json::<AuditPage>(), problems: &[P::NoLeader, P::Stale],
     }
 }

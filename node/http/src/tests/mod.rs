@@ -3,6 +3,7 @@
 mod access;
 mod any_age;
 mod asked;
+mod audits;
 mod backup;
 mod bad_input;
 mod batch;

@@ -12,6 +12,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("closeSku", "mo"),
     ("openSku", "mo"),
     ("auditSku", "vmo"),
+    ("listAudits", "vmo"),
     ("readAvailability", "nbsvmko"),
     ("addPlan", "mo"),
     ("readPlan", "nbsvmko"),

@@ -1,23 +1,12 @@
 //! The command says what is left to do if a node fails it.
 
-use std::time::Duration;
-
 use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::{get, post};
 use holdfast_api::paths;
-use holdfast_client::ClientConfig;
-use tokio::net::TcpListener;
 
 use super::*;
-
-async fn client_of(node: Router) -> Client {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    tokio::spawn(async { axum::serve(listener, node).await });
-    let config = ClientConfig::with_api([url.clone()]).and_admin([url]);
-    Client::new(ClientConfig { retry_for: Duration::from_millis(100), ..config }).unwrap()
-}
+use crate::fake_node::client_of;
 
 #[tokio::test]
 async fn a_failure_after_the_close_says_that_the_sale_is_closed() {

@@ -1,0 +1,129 @@
+//! Reads the audits of many SKUs.
+//!
+//! A few SKUs are audited by name, and more by pages. Nodes of older builds have no such pages, so they are always asked by name.
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use holdfast_client::api::limits::MAX_PAGE;
+use holdfast_client::api::{AuditInfo, PageQuery, ProblemType, SkuQuery};
+use holdfast_client::{Client, ClientError};
+
+use super::list::all;
+use crate::failure::Failure;
+use crate::limits::AUDITS_AT_ONCE;
+
+/// Audits every SKU, in the order of creation. Needs no majority if there is none to audit.
+pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
+    let mut few = SkuQuery::default();
+    few.limit = Some(AUDITS_AT_ONCE);
+    let first = client.sku_page(&few).await?;
+    let skus = if first.next.is_none() {
+        first.skus
+    } else if let Some(audits) = by_pages(client).await? {
+        return Ok(audits);
+    } else {
+        all(client).await?
+    };
+    by_names(client, &skus.into_iter().map(|sku| sku.sku).collect::<Vec<_>>()).await
+}
+
+/// Audits those of these SKUs that the node knows, and perhaps others.
+pub(crate) async fn audits_of(client: &Client, names: &[String]) -> Result<Vec<AuditInfo>, Failure> {
+    if names.len() > AUDITS_AT_ONCE as usize
+        && let Some(audits) = by_pages(client).await?
+    {
+        return Ok(audits);
+    }
+    by_names(client, names).await
+}
+
+/// None if the node does not know the call.
+async fn by_pages(client: &Client) -> Result<Option<Vec<AuditInfo>>, ClientError> {
+    let (mut audits, mut query) = (Vec::new(), PageQuery { cursor: None, limit: Some(MAX_PAGE) });
+    loop {
+        let Some(page) = unless(ProblemType::NotFound, client.audit_page(&query).await)? else { return Ok(None) };
+        audits.extend(page.audits);
+        query.cursor = page.next;
+        if query.cursor.is_none() {
+            return Ok(Some(audits));
+        }
+    }
+}
+
+/// Leaves out the SKUs that the node does not know: they may have been removed since they were listed.
+async fn by_names(client: &Client, names: &[String]) -> Result<Vec<AuditInfo>, Failure> {
+    let asked = names.iter().map(|name| async move { unless(ProblemType::UnknownSku, client.audit_info(name).await) });
+    let audits: Vec<_> = stream::iter(asked).buffered(AUDITS_AT_ONCE as usize).try_collect().await?;
+    Ok(audits.into_iter().flatten().collect())
+}
+
+fn unless<T>(refusal: ProblemType, answer: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
+    match answer {
+        Err(ClientError::Refused(problem)) if problem.kind() == Some(refusal) => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use axum::http::{StatusCode, Uri};
+    use axum::{Json, Router};
+    use holdfast_client::api::{Problem, paths};
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::fake_node::client_of;
+
+    /// The SKU that is listed, and removed before it is audited by name.
+    const REMOVED: usize = 7;
+
+    /// Has the fields of a SKU and those of its audit.
+    fn sku(number: usize) -> Value {
+        json!({ "sku": number.to_string(), "stock": 8, "available": 8, "pool": 8, "slices": [], "held": 0, "confirmed": 0, "mode": "sliced",
+                "state": "open", "hold_ttl_ms": 0, "late_confirm": "refuse", "version": 1, "index": 1, "conserved": true, "digest": "0" })
+    }
+
+    fn answer(uri: &Uri, skus: usize, has_pages: bool) -> Result<Value, ProblemType> {
+        let page = |field: &str| {
+            let value = |name: &str| uri.query()?.split('&').find_map(|pair| pair.strip_prefix(name)?.parse::<usize>().ok());
+            let first = value("cursor=").unwrap_or(0);
+            let end = skus.min(first + value("limit=").unwrap());
+            json!({ field: (first..end).map(sku).collect::<Vec<_>>(), "next": (end < skus).then(|| end.to_string()) })
+        };
+        match uri.path() {
+            paths::SKUS => Ok(page("skus")),
+            paths::AUDITS if has_pages => Ok(page("audits")),
+            paths::AUDITS => Err(ProblemType::NotFound),
+            path => match path.split('/').nth(3).unwrap().parse().unwrap() {
+                REMOVED => Err(ProblemType::UnknownSku),
+                number => Ok(sku(number)),
+            },
+        }
+    }
+
+    /// The numbers of the audited SKUs, and the requests that this took.
+    async fn audited(skus: usize, has_pages: bool) -> (Vec<usize>, usize) {
+        let requests = Arc::new(AtomicUsize::new(0));
+        let counted = Arc::clone(&requests);
+        let node = Router::new().fallback(move |uri: Uri| {
+            counted.fetch_add(1, Ordering::Relaxed);
+            let answer = answer(&uri, skus, has_pages);
+            std::future::ready(answer.map(Json).map_err(|kind| (StatusCode::NOT_FOUND, Json(Problem::new(kind, "")))))
+        });
+        let audits = audits(&client_of(node).await).await.unwrap();
+        (audits.iter().map(|audit| audit.sku.parse().unwrap()).collect(), requests.load(Ordering::Relaxed))
+    }
+
+    #[tokio::test]
+    async fn many_skus_take_one_request_for_each_thousand() {
+        assert_eq!(audited(2_001, true).await, ((0..2_001).collect(), 4));
+        assert_eq!(audited(0, true).await, (Vec::new(), 1));
+    }
+
+    #[tokio::test]
+    async fn an_older_node_is_asked_by_name() {
+        assert_eq!(audited(40, false).await, ((0..40).filter(|number| *number != REMOVED).collect(), 43));
+    }
+}
