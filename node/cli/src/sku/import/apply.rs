@@ -1,25 +1,68 @@
-//! Carries a plan out, one SKU after the other. An import that broke off can be repeated.
+//! Carries a plan out. An import that broke off can be repeated.
+//!
+//! Each change takes a round through the log. Changes that are under way together share their rounds, but reach the log in any order. So
+//! only a long sheet is imported that way, and never the new goods of a sale: buyers see those in the order of their creation.
 
-use holdfast_client::Client;
+use std::cell::RefCell;
+use std::future::ready;
 
+use futures_util::{StreamExt, stream};
+use holdfast_client::{Client, ClientError};
+
+use super::limits::{CHANGES_AT_ONCE, MAX_CHANGES_IN_ORDER};
 use super::plan::{Action, Entry, Plan};
 use crate::failure::Failure;
 use crate::progress::Progress;
 use crate::sku::create::Terms;
 use crate::sku::stock;
 
-/// Stops at the first failure. The plan then shows what was done.
+/// Begins no change after a failure, and waits for those under way. The plan then shows what was done.
 pub(super) async fn all(client: &Client, plan: &mut Plan, terms: &Terms, sale: Option<&str>) -> Result<(), Failure> {
-    let progress = Progress::of_items("importing", Some(plan.count(Action::New) + plan.count(Action::Update)));
-    for entry in plan.entries.iter_mut().filter(|entry| matches!(entry.action, Action::New | Action::Update)) {
-        entry.action = one(client, entry, terms, sale).await.map_err(|failure| {
-            let cause = failure.detail();
-            let way_out = "The lines before it are done. Repeat the command to continue: it does nothing twice";
-            Failure::Failed(format!("line {}, {}: {}. {way_out}", entry.line, entry.sku, cause.trim_end_matches('.')))
-        })?;
-        progress.add(1);
+    let changes = plan.count(Action::New) + plan.count(Action::Update);
+    let keeps_order = changes <= MAX_CHANGES_IN_ORDER || (sale.is_some() && plan.count(Action::New) > 0);
+    let job = Job { client, terms, sale, progress: Progress::of_items("importing", Some(changes)) };
+    let mut failed = job.run(plan, if keeps_order { 1 } else { CHANGES_AT_ONCE }).await;
+    // The node may allow fewer connections than that.
+    if !keeps_order && failed.iter().all(|failed| matches!(failed.failure, Failure::Client(ClientError::Unavailable { .. }))) {
+        failed = job.run(plan, 1).await;
     }
-    Ok(())
+    let Some(Failed { line, sku, failure }) = failed.into_iter().min_by_key(|failed| failed.line) else { return Ok(()) };
+    let way_out = "The lines before it are done. Repeat the command to continue: it does nothing twice";
+    Err(Failure::Failed(format!("line {line}, {sku}: {}. {way_out}", failure.detail().trim_end_matches('.'))))
+}
+
+struct Job<'a> {
+    client: &'a Client,
+    terms: &'a Terms,
+    sale: Option<&'a str>,
+    progress: Progress,
+}
+
+struct Failed {
+    line: u64,
+    sku: String,
+    failure: Failure,
+}
+
+impl Job<'_> {
+    /// Begins the changes that are not done yet in the order of the sheet, until one fails.
+    async fn run(&self, plan: &mut Plan, at_once: usize) -> Vec<Failed> {
+        let failed = &RefCell::new(Vec::new());
+        let changes = plan.entries.iter_mut().filter(|entry| matches!(entry.action, Action::New | Action::Update));
+        let changes = stream::iter(changes).take_while(|_| ready(failed.borrow().is_empty()));
+        changes
+            .for_each_concurrent(at_once, |entry| async move {
+                match one(self.client, entry, self.terms, self.sale).await {
+                    Ok(done) => {
+                        entry.action = done;
+                        self.progress.add(1);
+                    }
+                    Err(failure) => failed.borrow_mut().push(Failed { line: entry.line, sku: entry.sku.clone(), failure }),
+                }
+            })
+            .await;
+        failed.take()
+    }
 }
 
 async fn one(client: &Client, entry: &Entry, terms: &Terms, sale: Option<&str>) -> Result<Action, Failure> {

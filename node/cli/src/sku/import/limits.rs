@@ -30,3 +30,7 @@ pub(super) const MAX_GUESSED_BYTES: usize = 256 << 10;
 pub(super) const SURE_GUESS_BYTES: usize = 40;
 /// Most characters of a title in the table of an import.
 pub(super) const MAX_SHOWN_TITLE_CHARS: usize = 40;
+/// An import of up to this many changes makes them one after the other, so that the SKUs are listed in the order of the sheet.
+pub(super) const MAX_CHANGES_IN_ORDER: u64 = 256;
+/// Changes that a longer import has under way. Each takes one of the node's `http.max_admin_connections`.
+pub(super) const CHANGES_AT_ONCE: usize = 32;

@@ -1,5 +1,6 @@
 //! Sheets are read as they were meant, or the line is named.
 
+mod applying;
 mod encodings;
 mod into_sale;
 mod shops;

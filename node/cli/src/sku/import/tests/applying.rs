@@ -1,0 +1,93 @@
+//! How many changes an import has under way, and where it stops.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use axum::http::StatusCode;
+use axum::routing::post;
+use axum::{Json, Router};
+use holdfast_api::{NewSku, Problem, ProblemType, paths};
+use tokio::sync::Barrier;
+
+use crate::fake_node::client_of;
+use crate::sku::create::Terms;
+use crate::sku::import::hints::Hints;
+use crate::sku::import::limits::{CHANGES_AT_ONCE, MAX_CHANGES_IN_ORDER};
+use crate::sku::import::plan::Action;
+use crate::sku::import::{apply, sheet};
+
+const SKU: &str = r#"{"sku":"s","stock":8,"available":8,"held":0,"confirmed":0,"mode":"sliced","state":"open","hold_ttl_ms":0,
+                      "late_confirm":"refuse","version":1,"index":1}"#;
+const LONG: u64 = 10 * CHANGES_AT_ONCE as u64;
+const _: () = assert!(LONG > MAX_CHANGES_IN_ORDER);
+
+/// A node that creates the SKUs `s0`, `s1` and so on.
+struct Node {
+    /// It answers only when so many requests wait.
+    together: Barrier,
+    /// The refusal of a SKU.
+    refuses: fn(u64) -> Option<ProblemType>,
+    created: Mutex<Vec<u64>>,
+}
+
+impl Node {
+    fn new(together: usize, refuses: fn(u64) -> Option<ProblemType>) -> Arc<Self> {
+        Arc::new(Self { together: Barrier::new(together), refuses, created: Mutex::default() })
+    }
+
+    async fn create(self: Arc<Self>, sku: NewSku) -> Result<&'static str, (StatusCode, Json<Problem>)> {
+        self.together.wait().await;
+        let (number, mut created) = (sku.sku[1..].parse().unwrap(), self.created.lock().unwrap());
+        if let Some(kind) = (self.refuses)(number) {
+            // A pause that is longer than the client's patience.
+            let problem = Problem { retry_after_ms: Some(60_000), ..Problem::new(kind, "No.") };
+            return Err((StatusCode::from_u16(problem.status).unwrap(), Json(problem)));
+        }
+        created.push(number);
+        Ok(SKU)
+    }
+}
+
+/// Returns what was created, in its order, and the failure. Checks that the plan shows the same.
+async fn import(node: Arc<Node>, rows: u64, sale: Option<&str>) -> (Vec<u64>, Option<String>) {
+    let text = format!("sku,stock\n{}", (0..rows).map(|number| format!("s{number},8")).collect::<Vec<_>>().join("\n"));
+    let mut plan = sheet::read(text.as_bytes(), &Hints::default()).unwrap();
+    let serving = Arc::clone(&node);
+    let router = Router::new().route(paths::SKUS, post(move |Json(sku): Json<NewSku>| Arc::clone(&serving).create(sku)));
+    let failure = apply::all(&client_of(router).await, &mut plan, &Terms::default(), sale).await.err();
+    let created = node.created.lock().unwrap().clone();
+    assert!((0..).zip(&plan.entries).all(|(number, entry)| (entry.action == Action::Created) == created.contains(&number)));
+    (created, failure.map(|failure| failure.detail()))
+}
+
+#[tokio::test]
+async fn a_long_import_has_many_changes_under_way() {
+    let (created, failure) = import(Node::new(CHANGES_AT_ONCE, |_| None), LONG, None).await;
+    assert_eq!((created.len() as u64, failure), (LONG, None));
+}
+
+#[tokio::test]
+async fn a_short_import_and_one_into_a_sale_keep_their_order_and_stop_at_once() {
+    for (rows, sale) in [(MAX_CHANGES_IN_ORDER, None), (LONG, Some("tour"))] {
+        let (created, failure) = import(Node::new(1, |number| (number == 40).then_some(ProblemType::SkuExists)), rows, sale).await;
+        assert_eq!(created, (0..40).collect::<Vec<_>>());
+        assert!(failure.unwrap().starts_with("line 42, s40: "));
+    }
+}
+
+#[tokio::test]
+async fn a_long_import_names_its_first_failed_line_and_begins_no_more() {
+    let node = Node::new(1, |number| (40..40 + CHANGES_AT_ONCE as u64).contains(&number).then_some(ProblemType::SkuExists));
+    let (mut created, failure) = import(node, LONG, None).await;
+    created.sort_unstable();
+    assert_eq!(created, (0..40).collect::<Vec<_>>());
+    assert!(failure.unwrap().starts_with("line 42, s40: "));
+}
+
+#[tokio::test]
+async fn an_import_goes_on_after_its_node_had_no_room_for_all_changes() {
+    static IS_FULL: AtomicBool = AtomicBool::new(true);
+    let node = Node::new(1, |number| (number == 20 && IS_FULL.swap(false, Ordering::Relaxed)).then_some(ProblemType::Overloaded));
+    let (created, failure) = import(node, LONG, None).await;
+    assert_eq!((created.len() as u64, failure), (LONG, None));
+}
