@@ -63,10 +63,10 @@ pub(crate) fn recover(dir: &Path) -> Result<Recovered, OpenError> {
     if numbers.is_empty() {
         refuse_lost(dir, is_made)?;
     }
-    let mut ready = None;
+    let (mut ready, mut buffer) = (None, Vec::new());
     for number in &numbers {
         let segment = Segment::open(dir, *number).map_err(|error| segment_error(dir, *number, error))?;
-        ready = scan.segment(segment, numbers.last() == Some(number)).map_err(|error| open_error(dir, error))?;
+        ready = scan.segment(segment, &mut buffer, numbers.last() == Some(number)).map_err(|error| open_error(dir, error))?;
     }
     let seen = LogSeen::new(dir);
     scan.check_end(&seen).map_err(|error| open_error(dir, error))?;
@@ -129,21 +129,21 @@ struct Scan {
 
 impl Scan {
     /// Reads the next segment. Gives it back if it is empty, which only the last one may be.
-    fn segment(&mut self, segment: Segment, is_last: bool) -> io::Result<Option<Segment>> {
+    fn segment(&mut self, segment: Segment, buffer: &mut Vec<u8>, is_last: bool) -> io::Result<Option<Segment>> {
         let is_first = self.last_number == 0;
         if !is_first && segment.number != self.last_number + 1 {
             return Err(damaged(&format!("segment {} is missing", self.last_number + 1)));
         }
         self.last_number = segment.number;
-        let bytes = read_whole(&segment)?;
-        let holds_one = self.group_at(&bytes, LOG_SECTOR_BYTES, &segment)?.is_some();
+        let bytes = read_whole(&segment, buffer)?;
+        let holds_one = self.group_at(bytes, LOG_SECTOR_BYTES, &segment)?.is_some();
         if !holds_one {
-            return self.without_group(segment, &bytes, is_first, is_last);
+            return self.without_group(segment, bytes, is_first, is_last);
         }
         let segment = Arc::new(segment);
         self.image.segments.push_back(Arc::clone(&segment));
         let mut at = LOG_SECTOR_BYTES;
-        while let Some((header, edits)) = self.group_at(&bytes, at, &segment)? {
+        while let Some((header, edits)) = self.group_at(bytes, at, &segment)? {
             for edit in edits {
                 self.image.apply(edit, segment.number, u32::try_from(at).map_err(io::Error::other)?)?;
             }
@@ -152,7 +152,7 @@ impl Scan {
             self.position.last = Some((Arc::clone(&segment), at as u64, end as u64));
             at = end;
         }
-        self.refuse_later_groups(&bytes, at, &segment)?;
+        self.refuse_later_groups(bytes, at, &segment)?;
         self.position.end = at as u64;
         Ok(None)
     }
@@ -208,10 +208,14 @@ impl Scan {
     }
 }
 
-fn read_whole(segment: &Segment) -> io::Result<Vec<u8>> {
-    let length = segment.file.metadata()?.len();
-    let mut bytes = vec![0; usize::try_from(length).map_err(io::Error::other)?];
-    segment.file.read_exact_at(&mut bytes, 0)?;
+/// All segments share `buffer`: the kernel takes longer to provide fresh memory than to read into it.
+fn read_whole<'a>(segment: &Segment, buffer: &'a mut Vec<u8>) -> io::Result<&'a [u8]> {
+    let length = usize::try_from(segment.file.metadata()?.len()).map_err(io::Error::other)?;
+    if buffer.len() < length {
+        *buffer = vec![0; length];
+    }
+    let bytes = &mut buffer[..length];
+    segment.file.read_exact_at(bytes, 0)?;
     Ok(bytes)
 }
 
