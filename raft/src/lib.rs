@@ -19,7 +19,7 @@
 //! |---|---|
 //! | `limits`, `planted` | every bound; bugs for tests of the tests, empty without its feature |
 //! | `platform` | the socket option that only Linux has |
-//! | `names`, `net`, `blocking`, `chance` | host names, sockets, blocking work, random numbers: the system's, or those of a simulation |
+//! | `names`, `net`, `blocking`, `threads`, `chance` | host names, sockets, blocking and parallel work, random numbers: the system's, or those of a simulation |
 //! | `config`, `error`, `status`, `observer` | what callers pass, implement and get |
 //! | `alarm`, `sync_times`, `entry_ages` | the fault or refusal that stops the node; how long syncs take; how old entries are |
 //! | `runtime`, `types`, `mirror` | openraft's runtime and type parameters; versioned forms for disk and wire |
@@ -90,6 +90,7 @@ mod sync_times;
 mod tenure;
 #[cfg(test)]
 mod testing;
+mod threads;
 mod trim;
 mod types;
 mod watcher;

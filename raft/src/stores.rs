@@ -5,11 +5,11 @@
 use holdfast_inventory::{Inventory, LogIndex, NodeId};
 use holdfast_storage::{DataDir, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, Snapshots};
 
-use crate::StartError;
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
 use crate::mirror::{SnapshotMetaV1, from_disk};
 use crate::snapshot::read_state;
+use crate::{StartError, threads};
 
 pub(crate) struct Stores {
     pub(crate) log: LogStore,
@@ -25,8 +25,7 @@ impl Stores {
         let data = data.clone();
         let opening = blocking(move || -> Result<_, StartError> {
             let identity = Self::begin(&data, node)?;
-            let damage = data.suspect_orders()?;
-            let stores = Self::read(&data)?;
+            let (damage, stores) = Self::read_after(&data, || data.suspect_orders())?;
             stores.refuse(&identity, &data)?;
             Ok((identity, stores.mend(&data, damage)?))
         });
@@ -43,9 +42,15 @@ impl Stores {
 
     /// Opens the stores, and reads the newest good snapshot.
     pub(crate) fn read(data: &DataDir) -> Result<Self, OpenError> {
-        let (log, orders) = (data.log()?, data.orders()?);
-        let (snapshots, loaded) = data.snapshots_read(read_state)?;
-        Ok(Self { log, orders, snapshots, loaded: loaded.map(Box::new) })
+        Self::read_after(data, || Ok(())).map(|((), stores)| stores)
+    }
+
+    /// Calls `first` before the logs are opened. The snapshot is read meanwhile: with millions of orders both take seconds.
+    fn read_after<T: Send>(data: &DataDir, first: impl FnOnce() -> Result<T, OpenError> + Send) -> Result<(T, Self), OpenError> {
+        let open_logs = || -> Result<_, OpenError> { Ok((first()?, data.log()?, data.orders()?)) };
+        let (logs, snapshots) = threads::both(open_logs, || data.snapshots_read(read_state));
+        let ((found, log, orders), (snapshots, loaded)) = (logs?, snapshots?);
+        Ok((found, Self { log, orders, snapshots, loaded: loaded.map(Box::new) }))
     }
 
     /// Fails if the stores do not belong to this disk, or not together.
