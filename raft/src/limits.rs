@@ -97,6 +97,9 @@ pub const SNAPSHOT_PART_BYTES: usize = 512 << 10;
 /// Parts of a snapshot that wait between disk and network.
 pub const SNAPSHOT_PARTS_AHEAD: usize = 4;
 
+/// Chunks of a snapshot file that are read and checked while earlier ones are decoded.
+pub const SNAPSHOT_CHUNKS_AHEAD: usize = 32;
+
 /// A snapshot transfer is cancelled after this long without progress.
 pub const SNAPSHOT_STALL_MS: u64 = 10_000;
 

@@ -9,11 +9,11 @@ use openraft::storage::RaftSnapshotBuilder;
 use tokio_util::sync::CancellationToken;
 
 use crate::blocking::blocking;
-use crate::limits;
 use crate::mirror::{SnapshotMetaV1, from_disk, to_disk};
 use crate::planted::{self, Planted};
 use crate::replica::Replica;
 use crate::types::{SnapshotMeta, TypeConfig, log_index};
+use crate::{limits, threads};
 
 /// A snapshot as openraft carries it: a file, never its bytes.
 #[derive(Debug)]
@@ -108,9 +108,16 @@ fn copy(from: &mut impl io::Read, to: &mut SnapshotReceiver) -> io::Result<()> {
 /// The state in a snapshot file. Intact chunks that do not form a state are no damage of the disk, so the error has another kind.
 pub(crate) fn read_state(chunks: &mut StoredReader) -> io::Result<Inventory> {
     let mut reader = SnapshotReader::new();
-    for chunk in chunks {
-        reader.push(&chunk?).map_err(no_state)?;
-    }
+    // The file bypasses the page cache, so the kernel reads nothing ahead.
+    threads::ahead(chunks, limits::SNAPSHOT_CHUNKS_AHEAD, |chunks| {
+        let mut pushed = Ok(());
+        // To the end even after an error: damage of the file must not be lost with the chunks that were read ahead.
+        for chunk in chunks {
+            let chunk = chunk?;
+            pushed = pushed.and_then(|()| reader.push(&chunk));
+        }
+        pushed.map_err(no_state)
+    })?;
     reader.finish().map_err(no_state)
 }
 

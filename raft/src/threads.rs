@@ -15,6 +15,26 @@ pub(crate) fn both<A: Send, B>(other: impl FnOnce() -> A + Send, own: impl FnOnc
     (other(), own())
 }
 
+/// Passes `items` to `take`, while another thread makes up to `most` of them ahead. Items that `take` leaves may be lost.
+#[cfg(not(feature = "simulation"))]
+pub(crate) fn ahead<T: Send, R>(
+    mut items: impl Iterator<Item = T> + Send,
+    most: usize,
+    take: impl FnOnce(&mut dyn Iterator<Item = T>) -> R,
+) -> R {
+    let (made, taken) = std::sync::mpsc::sync_channel(most);
+    both(move || items.all(|item| made.send(item).is_ok()), move || take(&mut taken.into_iter())).1
+}
+
+#[cfg(feature = "simulation")]
+pub(crate) fn ahead<T: Send, R>(
+    mut items: impl Iterator<Item = T> + Send,
+    _: usize,
+    take: impl FnOnce(&mut dyn Iterator<Item = T>) -> R,
+) -> R {
+    take(&mut items)
+}
+
 #[cfg(all(test, not(feature = "simulation")))]
 mod tests {
     use std::sync::Barrier;
@@ -25,5 +45,13 @@ mod tests {
     fn both_run_at_the_same_time() {
         let met = Barrier::new(2);
         assert_eq!(both(|| (met.wait(), 1).1, || (met.wait(), 2).1), (1, 2));
+    }
+
+    #[test]
+    fn items_come_in_order_and_only_a_few_are_made_in_vain() {
+        assert!(ahead(0..100, 4, |items| items.eq(0..100)));
+        let mut endless = 0..;
+        assert_eq!(ahead(&mut endless, 4, |items| items.nth(9)), Some(9));
+        assert!(endless.start <= 10 + 4 + 1, "{endless:?}");
     }
 }
