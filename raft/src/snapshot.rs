@@ -2,7 +2,7 @@
 
 use std::io;
 
-use holdfast_inventory::{Inventory, LogIndex, SnapshotChunks, SnapshotError, SnapshotReader};
+use holdfast_inventory::{Inventory, LogIndex, SnapshotChunks, SnapshotError, SnapshotJob, SnapshotReader};
 use holdfast_storage::{Loaded, SnapshotInfo, SnapshotReader as StoredReader, SnapshotReceiver, Snapshots};
 use openraft::alias::SnapshotOf;
 use openraft::storage::RaftSnapshotBuilder;
@@ -118,7 +118,12 @@ pub(crate) fn read_state(chunks: &mut StoredReader) -> io::Result<Inventory> {
         }
         pushed.map_err(no_state)
     })?;
-    reader.finish().map_err(no_state)
+    reader.finish_with(side_by_side).map_err(no_state)
+}
+
+fn side_by_side([first, second, third]: [SnapshotJob<'_>; 3]) -> [bool; 3] {
+    let (first, (second, third)) = threads::both(first, || threads::both(second, third));
+    [first, second, third]
 }
 
 fn no_state(error: SnapshotError) -> io::Error {

@@ -50,7 +50,7 @@ pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
-pub use snapshot::reader::{SnapshotError, SnapshotReader};
+pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;
 pub use tables::session::Session;

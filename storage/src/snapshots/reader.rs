@@ -1,6 +1,6 @@
 //! Reading a snapshot file, chunk by chunk. Its layout is described in `writer.rs`.
 //!
-//! A start builds the state while it checks the file, so it reads the file once. Keyed hashes of the records take 45 % of that time.
+//! A start builds the state while it checks the file, so it reads the file once.
 
 use std::io::{self, Read};
 use std::path::Path;

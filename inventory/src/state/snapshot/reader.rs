@@ -46,6 +46,9 @@ pub struct SnapshotReader {
     end: Option<Sums>,
 }
 
+/// A part of the work that ends the reading of a snapshot. It shares no data with the others. Returns whether its table is sound.
+pub type SnapshotJob<'a> = Box<dyn FnOnce() -> bool + Send + 'a>;
+
 const PREFIX_BYTES: usize = MAGIC.len() + size_of::<u16>();
 
 impl SnapshotReader {
@@ -77,15 +80,19 @@ impl SnapshotReader {
 
     /// The state, if the snapshot was complete.
     pub fn finish(self) -> Result<Inventory, SnapshotError> {
+        self.finish_with(|jobs| jobs.map(|job| job()))
+    }
+
+    /// Like [`finish`](Self::finish). Hashing and indexing the records is half of all the work: `run` does these jobs, on any threads.
+    pub fn finish_with(self, run: impl FnOnce([SnapshotJob<'_>; 3]) -> [bool; 3]) -> Result<Inventory, SnapshotError> {
         let (Some(mut state), Some(shards), Some(end), true) = (self.state, self.shards, self.end, self.buffer.is_empty()) else {
             return Err(SnapshotError::Damaged("it is incomplete"));
         };
+        let has_parts = self.return_keys.is_none_or(|keys| state.parts.place_all(keys.shards) && state.parts.sum() == keys.sum);
+        let placed = run(state.jobs(&shards)) == [true; 3];
         if state.sums() != end {
             return Err(SnapshotError::Damaged("records are missing or changed"));
         }
-        let Shards { keys, buyers, adjustments } = shards;
-        let placed = state.keys.place_all(keys) && state.buyers.place_all(buyers) && state.adjustments.place_all(adjustments);
-        let has_parts = self.return_keys.is_none_or(|keys| state.parts.sum() == keys.sum && state.parts.place_all(keys.shards));
         if !placed || !has_parts || state.buyer_cursor >= state.buyers.shards() {
             return Err(SnapshotError::Damaged("a key occurs twice, or the number of shards is impossible"));
         }
@@ -217,8 +224,8 @@ impl Inventory {
             Part::Keys(records) => self.keys.push_page(records),
             Part::Buyers(records) => records.iter().all(|(_, buyer)| buyer.is_normal()) && self.buyers.push_page(records),
             Part::Adjustments(records) => self.adjustments.push_page(records),
-            Part::Orders(first, records) => self.orders.push_page(first, records),
-            Part::Held(first, records) => self.held.push_page(first, records),
+            Part::Orders(first, records) => self.orders.push_page_unsummed(first, records),
+            Part::Held(first, records) => self.held.push_page_unsummed(first, records),
             Part::HoldsDue(bucket, entries) => self.hold_deadlines.push_chunk(bucket, entries),
             Part::KeysDue(bucket, entries) if planted::is(Planted::ReadDeadlinesLate) => {
                 self.key_deadlines.push_chunk(bucket.saturating_add(1), entries)
@@ -236,6 +243,17 @@ impl Inventory {
             Part::ReturnKeys(records) => self.parts.push_page(records),
             Part::ReturnKeysDue(bucket, entries) => self.part_deadlines.push_chunk(bucket, entries),
         }
+    }
+
+    /// What is left to do for the large tables once all parts are read.
+    fn jobs<'a>(&'a mut self, shards: &'a Shards) -> [SnapshotJob<'a>; 3] {
+        let Self { keys, buyers, adjustments, orders, held, .. } = self;
+        let others = move || {
+            orders.add_up();
+            held.add_up();
+            adjustments.place_all(shards.adjustments)
+        };
+        [Box::new(move || keys.place_all(shards.keys)), Box::new(move || buyers.place_all(shards.buyers)), Box::new(others)]
     }
 
     /// Whether each SKU's held units are those of the holds. Otherwise a hold would return units that the SKU does not count as held.

@@ -140,15 +140,27 @@ impl<V: Clone + StateHash> Pages<V> {
         self.by_first.get(&first)
     }
 
-    /// Appends a page of a snapshot; false if it is empty or out of order.
+    /// Appends a page of a snapshot; false if it is empty or out of order. Discard the map then.
     pub(in crate::state) fn push_page(&mut self, first: Packed, records: Page<V>) -> bool {
+        self.sum = self.sum.wrapping_add(self.sum_of(&records));
+        self.push_page_unsummed(first, records)
+    }
+
+    /// Computes the sum anew.
+    pub(in crate::state) fn add_up(&mut self) {
+        self.sum = self.by_first.values().fold(0, |sum: u128, page| sum.wrapping_add(self.sum_of(page)));
+    }
+
+    fn sum_of(&self, records: &[(Packed, V)]) -> u128 {
+        records.iter().fold(0, |sum: u128, (at, value)| sum.wrapping_add(self.hash(*at, value)))
+    }
+
+    /// Like [`push_page`](Self::push_page), but the sum is wrong until [`add_up`](Self::add_up).
+    pub(in crate::state) fn push_page_unsummed(&mut self, first: Packed, records: Page<V>) -> bool {
         let after_last = self.by_first.last_key_value().and_then(|(_, page)| page.last()).is_none_or(|&(last, _)| last < first);
         let sorted = records.windows(2).all(|pair| pair[0].0 < pair[1].0);
         if !after_last || !sorted || records.first().is_none_or(|&(at, _)| at < first) {
             return false;
-        }
-        for (at, value) in &records {
-            self.sum = self.sum.wrapping_add(self.hash(*at, value));
         }
         self.len += records.len();
         self.by_first.insert(first, Arc::new(records));

@@ -8,7 +8,7 @@ use crate::state::tables::dense::Dense;
 use crate::state::tables::shard::{Shard, Tagged};
 
 impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
-    /// An empty map, to be filled by [`GradualMap::push_page`]. Look-ups work only after [`GradualMap::place_all`].
+    /// An empty map, to be filled by [`GradualMap::push_page`]. Look-ups and the sum work only after [`GradualMap::place_all`].
     pub(in crate::state) fn unfilled(secret: Secret) -> Self {
         Self { shards: Vec::new(), records: Dense::new(), sum: 0, secret }
     }
@@ -18,15 +18,14 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         if self.len() + records.len() >= MOST_SHARDS * SHARD_RECORDS {
             return false;
         }
-        let sum = records.iter().fold(self.sum, |sum, (key, value)| sum.wrapping_add(self.hash(*key, value)));
-        self.sum = sum;
         self.records.push_all(records);
         true
     }
 
-    /// Puts all records into this number of shards. False if the number is impossible or a key occurs twice; discard the map then. Needs
-    /// eight more bytes per record while it runs.
+    /// Adds all records up, and puts them into this number of shards. False if the number is impossible or a key occurs twice; only the sum
+    /// is of use then. Needs eight more bytes per record while it runs.
     pub(in crate::state) fn place_all(&mut self, shards: usize) -> bool {
+        self.sum = self.records.iter().fold(0, |sum: u128, (key, value)| sum.wrapping_add(self.hash(*key, value)));
         if !(FIRST_SHARDS..=MOST_SHARDS).contains(&shards) || self.len() > shards * SHARD_RECORDS {
             return false;
         }
