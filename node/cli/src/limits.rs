@@ -30,6 +30,8 @@ pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
 pub const MAX_DIGESTS_COMPARED: usize = 4_096;
 /// Audits of single SKUs that a command has under way. If it needs more, it reads pages of all audits.
 pub const AUDITS_AT_ONCE: u32 = 16;
+/// Reads of availability that `sale list` and `presale list` have under way.
+pub const READS_AT_ONCE: usize = 16;
 /// Pause between two redraws of a progress line.
 pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
 /// An export writes its text when it has this many bytes.

@@ -111,10 +111,7 @@ async fn list(client: &Client, name: Option<&str>, json: bool) -> Result<(), Fai
     if json {
         return output::json(&sales);
     }
-    let mut availabilities = Vec::new();
-    for sale in &sales {
-        availabilities.push(client.availability_info(&sale.sku, Consistency::Linearizable).await?);
-    }
+    let availabilities = sku::availabilities(client, &sales, Consistency::Linearizable).await?;
     output::lines(&table(&sales.iter().zip(availabilities.iter().map(Some)).collect::<Vec<_>>()))
 }
 

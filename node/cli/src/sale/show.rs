@@ -43,11 +43,12 @@ pub(super) async fn one(client: &Client, name: &str, json: bool) -> Result<(), F
 }
 
 pub(super) async fn all(client: &Client, json: bool) -> Result<(), Failure> {
-    let (mut query, mut sales) = (SkuQuery::default(), Vec::new());
+    let mut query = SkuQuery::default();
     query.kind = Some(SkuKind::Sale);
-    for sale in sku::matching(client, query).await? {
-        sales.push(Shown { availability: client.availability_info(&sale.sku, Consistency::Local).await?, sale, skus: None });
-    }
+    let sales = sku::matching(client, query).await?;
+    let availabilities = sku::availabilities(client, &sales, Consistency::Local).await?;
+    let sales: Vec<_> =
+        sales.into_iter().zip(availabilities).map(|(sale, availability)| Shown { sale, availability, skus: None }).collect();
     if json {
         return output::json(&sales);
     }

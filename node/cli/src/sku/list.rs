@@ -1,10 +1,12 @@
 //! `holdfast sku list`: lists all SKUs.
 
+use futures_util::{StreamExt, TryStreamExt, stream};
 use holdfast_client::Client;
 use holdfast_client::api::limits::{MAX_PAGE, MAX_PATH};
-use holdfast_client::api::{SkuInfo, SkuKind, SkuQuery};
+use holdfast_client::api::{AvailabilityInfo, Consistency, SkuInfo, SkuKind, SkuQuery};
 
 use crate::failure::Failure;
+use crate::limits::READS_AT_ONCE;
 use crate::output::{self, units};
 
 const OWN_NUMBERS: &str =
@@ -27,6 +29,12 @@ pub(crate) async fn matching(client: &Client, mut query: SkuQuery) -> Result<Vec
             return Ok(skus);
         }
     }
+}
+
+/// The availability of each of these SKUs, in their order.
+pub(crate) async fn availabilities(client: &Client, skus: &[SkuInfo], consistency: Consistency) -> Result<Vec<AvailabilityInfo>, Failure> {
+    let asked = skus.iter().map(|sku| client.availability_info(&sku.sku, consistency));
+    Ok(stream::iter(asked).buffered(READS_AT_ONCE).try_collect().await?)
 }
 
 /// A SKU, followed by the sales above it.

@@ -27,7 +27,7 @@ pub(crate) use self::create::Terms;
 use self::import::ImportArgs;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use self::import::fuzz;
-pub(crate) use self::list::{all, matching, path};
+pub(crate) use self::list::{all, availabilities, matching, path};
 use self::map::MapArgs;
 use self::remove::RemoveSkuArgs;
 pub(crate) use self::retire::{RetireArgs, maybe_retired};
