@@ -3,9 +3,12 @@
 The script plays a trusted proxy. It writes each request when it is due, without waiting for earlier answers, so what the nodes have not read
 yet waits in the sockets. Bots send everything at the first moment, each order under a new name. Each person has an address and one order.
 The stock is half of the requests. The plateau is the rate of the same generator with people alone, ample stock and no limits.
+
+Generator and nodes share the processors, so each sale also prints the processor time of both for an accepted order.
 """
 
 import json
+import os
 import re
 import resource
 import socket
@@ -13,6 +16,7 @@ import time
 from collections import Counter
 from contextlib import ExitStack, suppress
 from ipaddress import IPv4Address
+from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
@@ -24,6 +28,21 @@ OVERLOAD = 10
 TICK_SECONDS = 0.025
 ANSWER = b"HTTP/1.1 "
 ACCEPTED = b"HTTP/1.1 201"
+
+
+class Progress(NamedTuple):
+    """Totals from the start of a sale until some tick."""
+
+    seconds: float
+    answered: int
+    accepted: int
+    generator_seconds: float
+    node_seconds: float
+
+    def costs(self) -> str:
+        generator, nodes = (1e6 * seconds / self.accepted for seconds in (self.generator_seconds, self.node_seconds))
+        cores, refused = (self.generator_seconds + self.node_seconds) / self.seconds, self.answered - self.accepted
+        return f"per accepted order: generator {generator:.1f} us, nodes {nodes:.1f} us; {cores:.2f} cores busy; {refused} refusals meanwhile"
 
 
 class Sale(NamedTuple):
@@ -75,14 +94,20 @@ def statuses(lines: list[Line]) -> Counter[int]:
     return Counter(int(status) for line in lines for status in re.findall(ANSWER + rb"(\d{3})", line.heard))
 
 
-def exchange(lines: list[Line]) -> tuple[float, float]:
-    """Runs until every request has its answer. Returns the offered rate and the goodput."""
-    began = time.monotonic()
+def processor_seconds(cluster: Cluster) -> float:
+    """User and system time of all nodes."""
+    stats = (Path(f"/proc/{node.pid}/stat").read_text().rsplit(")", 1)[1].split() for node in cluster.processes.values())
+    return sum(int(stat[11]) + int(stat[12]) for stat in stats) / os.sysconf("SC_CLK_TCK")
+
+
+def exchange(lines: list[Line], cluster: Cluster) -> tuple[float, Progress]:
+    """Runs until every request has its answer. Returns the offered rate, and the progress when nine tenths of the orders were accepted."""
+    began, generator_began, nodes_began = time.monotonic(), time.process_time(), processor_seconds(cluster)
     writing, reading, written_at = lines, lines, 0.0
-    progress: list[tuple[int, float]] = []
+    progress = [Progress(0, 0, 0, 0, 0)]
     while reading:
         now = time.monotonic() - began
-        if now > PATIENCE_SECONDS:
+        if now > progress[-1].seconds + PATIENCE_SECONDS:
             raise TimeoutError(f"{len(reading)} connections still wait for answers")
         if writing:
             writing = [line for line in writing if not line.write(time.monotonic() - began)]
@@ -90,10 +115,13 @@ def exchange(lines: list[Line]) -> tuple[float, float]:
         for line in reading:
             line.read()
         reading = [line for line in reading if line.answered < len(line.requests)]
-        progress.append((sum(line.accepted for line in lines), time.monotonic() - began))
+        answered, accepted = sum(line.answered for line in lines), sum(line.accepted for line in lines)
+        if answered > progress[-1].answered:
+            used = time.process_time() - generator_began, processor_seconds(cluster) - nodes_began
+            progress.append(Progress(time.monotonic() - began, answered, accepted, *used))
         time.sleep(max(0.0, began + now + TICK_SECONDS - time.monotonic()))
-    goodput = next(accepted / at for accepted, at in progress if accepted >= 0.9 * progress[-1][0])
-    return sum(len(line.requests) for line in lines) / written_at, goodput
+    most = next(tick for tick in progress if tick.accepted >= 0.9 * progress[-1].accepted)
+    return sum(len(line.requests) for line in lines) / written_at, most
 
 
 class Shop:
@@ -116,10 +144,12 @@ class Shop:
                 sockets.enter_context(line.socket).connect((HOST, self.cluster.port(NODES[n % len(NODES)])))
                 line.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 line.socket.setblocking(False)
-            offered, goodput = exchange(bot_lines + people_lines)
+            offered, most = exchange(bot_lines + people_lines, self.cluster)
+        goodput = most.accepted / most.seconds
         sale = Sale(offered, goodput, statuses(people_lines), statuses(bot_lines))
         kind = "plateau" if not bots else "flash, limited" if limited else "flash, no limit"
         print(f"{kind:15} offered {offered:9,.0f}/s, goodput {goodput:7,.0f}/s, people {dict(sale.people)}, bots {dict(sale.bots)}", flush=True)
+        print(f"{'':15} {most.costs()}", flush=True)
         return sale
 
 

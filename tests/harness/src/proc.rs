@@ -33,7 +33,17 @@ pub fn children(id: u32) -> Vec<u32> {
 
 /// Its processor time in seconds, in user and kernel mode, with that of its ended children.
 pub fn processor_seconds(id: u32) -> f64 {
-    stat(id).split(' ').skip(USER_TIME).take(4).filter_map(|field| field.parse::<f64>().ok()).sum::<f64>() / TICKS
+    seconds(id, 4)
+}
+
+/// The same without its children.
+pub fn own_processor_seconds(id: u32) -> f64 {
+    seconds(id, 2)
+}
+
+/// The sum of so many times, from the user time on.
+fn seconds(id: u32, fields: usize) -> f64 {
+    stat(id).split(' ').skip(USER_TIME).take(fields).filter_map(|field| field.parse::<f64>().ok()).sum::<f64>() / TICKS
 }
 
 /// The first word of a field of its status, such as `VmRSS`.

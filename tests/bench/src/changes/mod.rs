@@ -12,7 +12,7 @@
 //! | `site`, `members` | a cluster with its buyers; the calls of operators |
 //! | `load`, `pool` | the buyers; their connections |
 //! | `wares`, `book`, `closing` | what is sold; every order; the checks at the end |
-//! | `row`, `limits` | the report; bounds and deadlines |
+//! | `row`, `usage`, `limits` | the report; processor time; bounds and deadlines |
 
 mod book;
 mod closing;
@@ -26,6 +26,7 @@ mod restarts;
 mod row;
 mod site;
 mod steps;
+mod usage;
 mod wares;
 
 use std::time::Duration;

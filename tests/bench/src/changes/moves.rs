@@ -18,6 +18,7 @@ use super::limits::{BETWEEN, CHANGED_WITHIN, GAP, LADDER, P99_FACTOR, SLICES_FOL
 use super::members;
 use super::row::{Row, Table, tell};
 use super::site::Site;
+use super::usage::Usage;
 use super::wares::MANY;
 use super::{Plan, closing};
 use crate::generator;
@@ -32,6 +33,14 @@ struct Change {
     took: Duration,
     /// From then on until the slices fitted the members.
     slices: Duration,
+    /// Who used the processors in its span.
+    cores: String,
+}
+
+/// The start of a change.
+struct Began {
+    at: Duration,
+    usage: Usage,
 }
 
 struct Moves {
@@ -44,9 +53,10 @@ pub(super) async fn run(turn: &Turn, plan: &Plan) -> Result<Table> {
     let plateau = plateau(turn, &plan.program).await?;
     let rate = plateau * plan.part_of_plateau;
     let site = Site::open(turn, ClusterOptions::new(&plan.program), rate).await?;
-    let from = site.load.now();
+    let (from, usage) = (site.load.now(), Usage::now(&site.cluster));
     sleep(plan.before).await;
     let before = Span { from, to: site.load.now() };
+    let cores = Usage::now(&site.cluster).cores_since(&usage);
     let mut moves = Moves { site, changes: Vec::new() };
     moves.join().await?;
     moves.join().await?;
@@ -60,7 +70,7 @@ pub(super) async fn run(turn: &Turn, plan: &Plan) -> Result<Table> {
     let title = format!("changes of members at {rate:.0} orders/s, of {plateau:.0} at the plateau");
     let mut table = Table { title, ..Table::default() };
     let (cluster, book) = closing::close(site, &mut table).await?;
-    tell_all(&mut table, &book, before, &changes);
+    tell_all(&mut table, &book, before, &cores, &changes);
     closing::end(cluster, table).await
 }
 
@@ -73,8 +83,12 @@ async fn plateau(turn: &Turn, program: &str) -> Result<f64> {
 }
 
 impl Moves {
+    fn begin(&self) -> Began {
+        Began { at: self.site.load.now(), usage: Usage::now(&self.site.cluster) }
+    }
+
     async fn join(&mut self) -> Result<()> {
-        let began = self.site.load.now();
+        let began = self.begin();
         let node = self.site.cluster.add()?;
         self.site.cluster.join(node, &["--vote"])?;
         self.site.cluster.ready(node).await?;
@@ -84,11 +98,11 @@ impl Moves {
     }
 
     async fn remove(&mut self, node: u64, who: &str) -> Result<()> {
-        let began = self.site.load.now();
+        let began = self.begin();
         members::change(&self.site.cluster, node, Wanted::Drained(true)).await?;
         self.site.list_all_but(&[node]);
         self.note(format!("node {node}{who} is drained"), began).await?;
-        let began = self.site.load.now();
+        let began = self.begin();
         members::change(&self.site.cluster, node, Wanted::Gone).await?;
         left_with(self.site.cluster.left(node, STOPPED_WITHIN).await?, EXIT_REMOVED)?;
         self.note(format!("node {node}{who} is removed"), began).await
@@ -98,7 +112,7 @@ impl Moves {
         let dead = self.site.cluster.follower().await?;
         self.site.cluster.kill(dead).await?;
         sleep(BETWEEN).await;
-        let began = self.site.load.now();
+        let began = self.begin();
         let node = self.site.cluster.add()?;
         self.site.cluster.join(node, &["--replace", &dead.to_string()])?;
         self.site.cluster.ready(node).await?;
@@ -108,14 +122,15 @@ impl Moves {
     }
 
     /// Waits for the slices, and a moment more.
-    async fn note(&mut self, what: String, began: Duration) -> Result<()> {
+    async fn note(&mut self, what: String, Began { at: began, usage }: Began) -> Result<()> {
         let (took, done) = (self.site.load.now().saturating_sub(began), Instant::now());
         slices_follow(&self.site.cluster).await?;
         let slices = done.elapsed();
         sleep(SPAN_AT_LEAST.saturating_sub(self.site.load.now().saturating_sub(began))).await;
         let span = Span { from: began, to: self.site.load.now() };
         println!("{what}: {}, slices after {}", tell(took), tell(slices));
-        self.changes.push(Change { what, span, took, slices });
+        let cores = Usage::now(&self.site.cluster).cores_since(&usage);
+        self.changes.push(Change { what, span, took, slices, cores });
         sleep(BETWEEN).await;
         Ok(())
     }
@@ -133,14 +148,14 @@ async fn slices_follow(cluster: &Cluster) -> Result<()> {
     fit.await.with_context(|| format!("{newest:?}"))
 }
 
-fn tell_all(table: &mut Table, book: &Book, before: Span, changes: &[Change]) {
+fn tell_all(table: &mut Table, book: &Book, before: Span, cores: &str, changes: &[Change]) {
     let usual = book.p99(before);
     let (mut p99, mut gap, mut slices) = (Duration::ZERO, Duration::ZERO, Duration::ZERO);
-    table.notes.push(format!("before: p99 {}, longest gap {}", tell(usual), tell(book.longest_gap(before))));
+    table.notes.push(format!("before: p99 {}, longest gap {}; {cores}", tell(usual), tell(book.longest_gap(before))));
     for change in changes {
         let (own_p99, own_gap) = (book.p99(change.span), book.longest_gap(change.span));
         let figures = format!("p99 {}, longest gap {}, slices after {}", tell(own_p99), tell(own_gap), tell(change.slices));
-        table.notes.push(format!("{}: {}, {figures}", change.what, tell(change.took)));
+        table.notes.push(format!("{}: {}, {figures}; {}", change.what, tell(change.took), change.cores));
         (p99, gap, slices) = (p99.max(own_p99), gap.max(own_gap), slices.max(change.slices));
     }
     table.rows.extend([
