@@ -22,12 +22,14 @@
 //! | `app` | what the handlers share |
 //! | `request`, `spec`, `reply` | reading requests; the row of an endpoint and the documents made from it; answers |
 //! | `port`, `throttle`, `metrics` | the interface to the node; rate limits; what operators observe |
+//! | `digits` | numbers as text |
 
 mod access;
 mod app;
 mod availability;
 mod cluster;
 mod cors;
+mod digits;
 mod fast;
 mod feed;
 mod front;

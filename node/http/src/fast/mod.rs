@@ -28,13 +28,14 @@ use self::plain_head::Read;
 use crate::app::App;
 use crate::app::sku_names::Names;
 use crate::availability::{self, READ_AVAILABILITY};
+use crate::digits::put_number;
 use crate::gate::{Caller, Gate, Limited};
 use crate::orders::create::{self, Accepted, Placed, Prepared};
 use crate::orders::order_json::OrderView;
 use crate::orders::transition::{self, Said, Step, Stepped};
 use crate::orders::{CREATE_ORDER, reply};
 use crate::port::Port;
-use crate::reply::{NO_STORE, Reply, put_number};
+use crate::reply::{NO_STORE, Reply};
 use crate::request::deadline::Deadline;
 use crate::spec as calls;
 

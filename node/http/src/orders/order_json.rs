@@ -7,8 +7,8 @@ use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, Seat
 
 use crate::app::App;
 use crate::app::sku_names::Names;
+use crate::digits::put_number;
 use crate::port::Port;
-use crate::reply::put_number;
 use crate::reply::status_word;
 
 /// For an answer that repeats no options.

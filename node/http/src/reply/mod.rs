@@ -13,7 +13,7 @@ pub(crate) mod sale_problems;
 pub(crate) mod seat_problems;
 
 use axum::response::{IntoResponse, Response};
-use bytes::{BufMut, Bytes};
+use bytes::Bytes;
 use holdfast_api::OrderStatus;
 use holdfast_inventory::Status;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
@@ -40,21 +40,6 @@ pub(crate) fn json_bytes(status: StatusCode, body: impl Into<Bytes>) -> Response
     response.headers_mut().insert(CONTENT_TYPE, JSON);
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(NO_STORE));
     response
-}
-
-/// Appends a number in decimal digits.
-pub(crate) fn put_number(out: &mut impl BufMut, mut number: u64) {
-    let mut digits = [0_u8; 20];
-    let mut at = digits.len();
-    loop {
-        at -= 1;
-        digits[at] = b"0123456789"[(number % 10) as usize];
-        number /= 10;
-        if number == 0 {
-            break;
-        }
-    }
-    out.put_slice(&digits[at..]);
 }
 
 /// The contract's status of an order.

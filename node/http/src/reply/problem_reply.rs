@@ -7,7 +7,8 @@ use holdfast_inventory::{LogIndex, Stamp};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderName, HeaderValue, StatusCode};
 
-use super::{NO_STORE, put_number};
+use super::NO_STORE;
+use crate::digits::put_number;
 use crate::throttle::Allowance;
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");

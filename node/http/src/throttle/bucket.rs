@@ -5,6 +5,7 @@ use http::{HeaderMap, HeaderValue};
 
 use super::Salt;
 use super::debts::TICKS_PER_MS;
+use crate::digits::put_number;
 
 /// Whose orders a bucket counts. The numbers go into hashes that nodes send each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +35,9 @@ pub(crate) struct Allowance {
     /// Time until it is one more.
     pub(crate) more_in_ms: u32,
 }
+
+/// The parameters of a header's value, by their letters.
+type Parameters = [(u8, u32); 2];
 
 impl Counted {
     /// The name of the rule in problems, headers and metrics.
@@ -77,27 +81,39 @@ impl Allowance {
 
     /// Appends `RateLimit` and `RateLimit-Policy`, each with a line break before it.
     pub(crate) fn write_head(self, out: &mut Vec<u8>) {
-        for (name, value) in self.fields() {
-            for part in ["\r\n", name, ": ", &value] {
+        for (name, parameters) in self.fields() {
+            for part in ["\r\n", name, ": "] {
                 out.extend_from_slice(part.as_bytes());
             }
+            self.write_value(parameters, out);
         }
     }
 
     /// Sets the same headers as [`write_head`](Self::write_head).
     pub(crate) fn set_headers(self, headers: &mut HeaderMap) {
-        for (name, value) in self.fields() {
+        for (name, parameters) in self.fields() {
+            let mut value = Vec::new();
+            self.write_value(parameters, &mut value);
             if let Ok(value) = HeaderValue::try_from(value) {
                 headers.insert(name, value);
             }
         }
     }
 
-    fn fields(self) -> [(&'static str, String); 2] {
-        let rule = self.counted.rule();
+    fn fields(self) -> [(&'static str, Parameters); 2] {
         [
-            (headers::RATE_LIMIT, format!("\"{rule}\";r={};t={}", self.left, self.more_in_ms.div_ceil(1_000))),
-            (headers::RATE_LIMIT_POLICY, format!("\"{rule}\";q={};w={}", self.rate.orders, self.rate.seconds)),
+            (headers::RATE_LIMIT, [(b'r', self.left), (b't', self.more_in_ms.div_ceil(1_000))]),
+            (headers::RATE_LIMIT_POLICY, [(b'q', self.rate.orders), (b'w', self.rate.seconds)]),
         ]
+    }
+
+    fn write_value(self, parameters: Parameters, out: &mut Vec<u8>) {
+        out.push(b'"');
+        out.extend_from_slice(self.counted.rule().as_bytes());
+        out.push(b'"');
+        for (name, number) in parameters {
+            out.extend_from_slice(&[b';', name, b'=']);
+            put_number(out, number.into());
+        }
     }
 }
