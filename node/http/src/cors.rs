@@ -13,7 +13,7 @@ use std::task::{Context, Poll};
 
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use holdfast_node_listen::{FastPath, Parsed};
+use holdfast_node_listen::{FastPath, Parsed, Throttled};
 use http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS,
     ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD, ORIGIN, VARY,
@@ -103,6 +103,11 @@ impl<F: FastPath> FastPath for Cors<F> {
 
     fn answer(&self, request: F::Request) -> impl Future<Output = F::Answer> + Send {
         self.way.answer(request)
+    }
+
+    #[inline]
+    fn throttled(&self, answer: &F::Answer) -> Option<Throttled> {
+        self.way.throttled(answer)
     }
 
     #[inline]

@@ -12,7 +12,7 @@ use std::task::{Context, Poll};
 use axum::body::Body;
 use axum::response::Response;
 use holdfast_api::{Health, ProblemType, paths};
-use holdfast_node_listen::{FastPath, Parsed};
+use holdfast_node_listen::{FastPath, Parsed, Throttled};
 use http::{Request, StatusCode};
 use tower_service::Service;
 
@@ -76,6 +76,10 @@ impl<F: FastPath> FastPath for Entrance<F> {
             // Cannot happen: only an open entrance has parsed a request.
             None => pending().await,
         }
+    }
+
+    fn throttled(&self, answer: &F::Answer) -> Option<Throttled> {
+        self.0.get()?.throttled(answer)
     }
 
     fn write(&self, answer: F::Answer, last: bool, out: &mut Vec<u8>) {

@@ -8,6 +8,8 @@
 
 use std::future::Future;
 
+use crate::Throttled;
+
 /// The requests that are served without the ordinary handlers.
 pub trait FastPath: Clone + Send + Sync + 'static {
     /// A parsed request.
@@ -21,6 +23,9 @@ pub trait FastPath: Clone + Send + Sync + 'static {
     /// Processes a request. Runs to its end even if the client has disconnected, which shows only when the answer is written. It is dropped
     /// only if a shutdown reaches the drain timeout.
     fn answer(&self, request: Self::Request) -> impl Future<Output = Self::Answer> + Send;
+
+    /// Whether the answer asks its client to slow down. A connection with several such answers in a row may be paused.
+    fn throttled(&self, answer: &Self::Answer) -> Option<Throttled>;
 
     /// Appends the whole answer, head and body, with `connection: close` if `last`.
     fn write(&self, answer: Self::Answer, last: bool, out: &mut Vec<u8>);
@@ -70,6 +75,10 @@ impl FastPath for NoFastPath {
 
     async fn answer(&self, request: Self::Request) -> Self::Answer {
         request
+    }
+
+    fn throttled(&self, answer: &Self::Answer) -> Option<Throttled> {
+        match *answer {}
     }
 
     fn write(&self, answer: Self::Answer, _: bool, _: &mut Vec<u8>) {

@@ -13,7 +13,7 @@
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
-//! | `requests`, `waits`, `fast_path`, `plain`, `answer` | what the loop reads, waits for and writes |
+//! | `requests`, `waits`, `pauses`, `fast_path`, `plain`, `answer` | what the loop reads, waits for and writes |
 //! | `library`, `stream`, `body`, `phase` | what the HTTP library serves, with its timeouts and bounds |
 //! | `refusal`, `linger`, `signal` | connections that are not served, closing, shutdown |
 //! | `platform` | what only Linux has |
@@ -30,6 +30,7 @@ mod library;
 pub mod limits;
 mod linger;
 mod memory;
+mod pauses;
 mod peer;
 mod phase;
 mod plain;
@@ -54,6 +55,7 @@ pub use connection::in_memory;
 pub use fast_path::{FastPath, NoFastPath, Parsed};
 pub use kinds::Ordinary;
 pub use memory::{MemoryFull, RequestMemory};
+pub use pauses::Throttled;
 pub use peer::{peer, with_peer};
 pub use tls::validity::of as validity;
 pub use tls::{Tls, TlsError, TlsSection, TlsStatus};

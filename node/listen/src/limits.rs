@@ -28,3 +28,7 @@ pub const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
 pub const MAX_REFUSED_BYTES: usize = 64 << 10;
 /// The same for a connection after its last answer, for requests that the client sent ahead.
 pub const MAX_UNSERVED_BYTES: usize = 1 << 20;
+/// Pause of a connection after its second refusal in a row by a rate limit or by shedding.
+pub const FIRST_REFUSAL_PAUSE: Duration = Duration::from_millis(1);
+/// Each further refusal doubles the pause, up to this.
+pub const MAX_REFUSAL_PAUSE: Duration = Duration::from_millis(64);

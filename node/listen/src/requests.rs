@@ -96,6 +96,11 @@ impl<'a, F: FastPath> Requests<'a, F> {
         self.waits.answered()
     }
 
+    /// Whether the client has sent more than the current request.
+    pub(crate) fn is_pipelined(&self) -> bool {
+        !self.rest.is_empty()
+    }
+
     /// Hands over a connection whose last request has this answer.
     ///
     /// The library wants to read a request before it sends an answer, so it gets a stand-in for the one that was answered.

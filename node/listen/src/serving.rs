@@ -29,6 +29,7 @@ use tokio::io::AsyncWriteExt;
 use crate::answer::{Length, put_head};
 use crate::kinds::{Ordinary, Stream};
 use crate::limits::{FAST_PATH_BYTES, MAX_UNSERVED_BYTES};
+use crate::pauses::Pauses;
 use crate::plain::PlainRequest;
 use crate::requests::{End, Next, Requests};
 use crate::signal::SignalReceiver;
@@ -48,10 +49,13 @@ pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
     finish: &mut SignalReceiver,
 ) -> End {
     let mut requests = Requests::new(fast, config, finish);
+    let mut pauses = Pauses::default();
     loop {
+        let mut throttled = None;
         let sent = match requests.next(stream).await {
             Next::Fast(request) => {
                 let answer = fast.answer(request).await;
+                throttled = fast.throttled(&answer);
                 let last = requests.answered();
                 send(stream, |out| fast.write(answer, last, out)).await.map(|()| last)
             }
@@ -64,7 +68,13 @@ pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
             Next::End(end) => return end,
         };
         let closed = match sent {
-            Ok(false) => continue,
+            Ok(false) => {
+                let pause = pauses.after(throttled, requests.is_pipelined());
+                if !pause.is_zero() {
+                    tokio::time::sleep(pause).await;
+                }
+                continue;
+            }
             Ok(true) => linger::close(stream, MAX_UNSERVED_BYTES).await,
             Err(error) => Err(error),
         };

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use holdfast_api::{AvailabilityInfo, headers as names, paths};
 use holdfast_inventory::{OrderRef, SkuId, Stamp};
 use holdfast_node_listen::limits::{FAST_PATH_BYTES, MAX_PLAIN_HEAD_BYTES};
-use holdfast_node_listen::{FastPath, Length, Parsed, put_date, put_head, put_status};
+use holdfast_node_listen::{FastPath, Length, Parsed, Throttled, put_date, put_head, put_status};
 use http::response::Parts;
 use http_body_util::BodyExt;
 
@@ -109,6 +109,10 @@ impl<P: Port> FastPath for FastOrders<P> {
         }
         let answer = caller.caught(run(&caller, call)).await.unwrap_or_else(Kind::Refused);
         FastAnswer(caller, answer)
+    }
+
+    fn throttled(&self, FastAnswer(caller, kind): &FastAnswer<P>) -> Option<Throttled> {
+        if let Kind::Refused(reply) = kind { caller.throttled(reply) } else { None }
     }
 
     fn write(&self, FastAnswer(caller, kind): FastAnswer<P>, last: bool, out: &mut Vec<u8>) {

@@ -6,11 +6,12 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use holdfast_api::{Limits, ProblemType, headers};
 use holdfast_inventory::{self as core, Answer, Ask, BuyerHash, KeyHash, Line, SkuId};
 use holdfast_node_access::Identity;
-use holdfast_node_listen::peer;
+use holdfast_node_listen::{Throttled, peer};
 use http::{HeaderMap, HeaderValue};
 
 use super::Caller;
@@ -19,7 +20,7 @@ use super::refusal::Refusal;
 use crate::port::{Port, Work};
 use crate::reply::Reply;
 use crate::reply::problem::of_answer;
-use crate::throttle::{Allowance, Bucket, Counted, Pass, Puzzles, Stop, caller_address};
+use crate::throttle::{Allowance, Bucket, Counted, Network, Pass, Puzzles, Stop, caller_address, is_trusted};
 
 /// The limits on the orders of one request, and what they need of its head.
 pub(crate) struct Limited {
@@ -51,7 +52,7 @@ impl<P: Port> Caller<P> {
     /// The limits on this request; `None`, after two atomic reads, while all are off. `lines` returns the lines of a header.
     pub(crate) fn limited<'a, L: DoubleEndedIterator<Item = &'a [u8]>>(&self, lines: impl Fn(&'static str) -> L) -> Option<Box<Limited>> {
         let limits = self.gate.policy.limits(&self.port)?;
-        let trusted = self.gate.proxies.get().map_or(&[][..], Vec::as_slice);
+        let trusted = self.proxies();
         let unreadable = || self.metrics.unreadable_forwarded.increment(1);
         let address =
             limits.address.and_then(|_| peer()).map(|peer| caller_address(trusted, peer, lines(headers::FORWARDED_FOR), unreadable));
@@ -118,6 +119,19 @@ impl<P: Port> Caller<P> {
         let Some(rule) = rule else { return reply };
         self.metrics.limit_refusals.add(rule, 1);
         reply.with(|problem| problem.rule = Some(rule.to_owned()))
+    }
+
+    /// What the listener needs to know of a finished reply, if that refuses a request because of its rate or the node's load.
+    pub(crate) fn throttled(&self, reply: &Reply) -> Option<Throttled> {
+        let is_throttled = matches!(reply.kind.released(), Some(ProblemType::RateLimited | ProblemType::Overloaded));
+        let retry_after = Duration::from_millis(reply.problem.retry_after_ms.filter(|_| is_throttled)?);
+        // Only a limit by address needs the proxies to be named. With any other, the peer may be one.
+        let is_by_address = reply.allowance.is_some_and(|empty| empty.counted == Counted::Address);
+        Some(Throttled { retry_after, is_of_peer: is_by_address && peer().is_some_and(|peer| !is_trusted(self.proxies(), peer)) })
+    }
+
+    fn proxies(&self) -> &[Network] {
+        self.gate.proxies.get().map_or(&[], Vec::as_slice)
     }
 
     fn identity(&self) -> Option<&Identity> {

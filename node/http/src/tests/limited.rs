@@ -101,8 +101,10 @@ async fn the_fast_path_and_the_router_count_the_same_address() {
             body.len()
         );
         let Parsed::Complete(request, _) = path.parse(request.as_bytes()) else { panic!("not fast") };
-        path.write(path.answer(request).await, false, &mut out);
-        String::from_utf8(out).unwrap()
+        let answer = path.answer(request).await;
+        let throttled = path.throttled(&answer).map(|throttled| (throttled.retry_after.as_secs(), throttled.is_of_peer));
+        path.write(answer, false, &mut out);
+        (String::from_utf8(out).unwrap(), throttled)
     };
     let (proxy, stranger) = ([10, 0, 0, 1].into(), [10, 0, 0, 2].into());
     for (peer, buyer, forwarded, status) in [
@@ -112,7 +114,8 @@ async fn the_fast_path_and_the_router_count_the_same_address() {
         (stranger, "d", "192.0.2.3", "201"),
         (stranger, "e", "192.0.2.4", "429"),
     ] {
-        let answer = with_peer(peer, fast(buyer, forwarded)).await;
+        let (answer, throttled) = with_peer(peer, fast(buyer, forwarded)).await;
+        assert_eq!(throttled, (status == "429").then_some((60, peer == stranger)), "{buyer}");
         assert!(answer[9..].starts_with(status) && answer.contains("\r\nratelimit: \"address\";r=0;t=60\r\n"), "{buyer}: {answer}");
     }
     let request = json("POST", "/v1/orders", &[("idempotency-key", "k"), ("x-forwarded-for", "192.0.2.2")], &one("f"));

@@ -31,5 +31,6 @@ pub use meter::{Charge, Meter};
 pub(crate) use meter::{Pass, Stop};
 pub use proxies::Network;
 pub use proxies::caller_address;
+pub(crate) use proxies::is_trusted;
 pub(crate) use puzzle::Puzzles;
 pub(crate) use salt::Salt;

@@ -44,6 +44,11 @@ impl From<Network> for String {
     }
 }
 
+/// Whether `address` is that of a trusted proxy.
+pub(crate) fn is_trusted(trusted: &[Network], address: IpAddr) -> bool {
+    trusted.iter().any(|network| network.contains(address.to_canonical()))
+}
+
 /// The address that limits count for a request from `peer` with these lines of `X-Forwarded-For`. Of an IPv6 address it is the first half,
 /// because one household has all of the second. If a trusted proxy wrote something that is no address, it is that proxy's, and `unreadable` is called.
 pub fn caller_address<'a>(
@@ -54,7 +59,7 @@ pub fn caller_address<'a>(
 ) -> IpAddr {
     let mut hops = forwarded.rev().flat_map(|line| line.rsplit(|byte| *byte == b','));
     let mut caller = peer.to_canonical();
-    while trusted.iter().any(|network| network.contains(caller))
+    while is_trusted(trusted, caller)
         && let Some(earlier) = hops.next().map(read_hop)
     {
         let Some(earlier) = earlier else {

@@ -15,10 +15,10 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::{SOON, bounds, rest};
-use crate::{FastPath, ListenConfig, Parsed, bind, serve};
+use crate::{FastPath, ListenConfig, Parsed, Throttled, bind, serve};
 
 /// Accepts `ask:<word>;` and answers `<word>;`, in capitals if it is the last answer. `big` gets ten megabytes, and `wait` waits until the
-/// gate opens.
+/// gate opens. `no` counts as a refusal of some caller behind the peer.
 #[derive(Clone)]
 struct Words {
     gate: Arc<Semaphore>,
@@ -46,6 +46,10 @@ impl FastPath for Words {
             self.gate.acquire().await.unwrap().forget();
         }
         if request == "big" { "x".repeat(10 << 20) } else { request }
+    }
+
+    fn throttled(&self, answer: &String) -> Option<Throttled> {
+        (answer == "no").then_some(Throttled { retry_after: SOON, is_of_peer: false })
     }
 
     fn write(&self, answer: String, last: bool, out: &mut Vec<u8>) {
@@ -102,6 +106,25 @@ async fn requests_are_answered_one_after_the_other_however_they_arrive() {
         send(&mut client, &byte.to_string()).await;
     }
     expect(&mut client, "four;").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_sends_ahead_of_its_refusals_is_paused_and_gets_every_answer() {
+    let words = Words { gate: Arc::new(Semaphore::new(0)), waiting: Arc::new(Semaphore::new(0)) };
+    let mut client = super::connect(Router::<()>::new(), words);
+    let mut paused_ms = async |requests: &str| {
+        let (began, expected) = (tokio::time::Instant::now(), requests.replace("ask:", ""));
+        client.write_all(requests.as_bytes()).await.unwrap();
+        let mut received = vec![0; expected.len()];
+        client.read_exact(&mut received).await.unwrap();
+        assert_eq!(received, expected.as_bytes());
+        began.elapsed().as_millis()
+    };
+    assert_eq!(paused_ms(&"ask:no;ask:yes;".repeat(5)).await, 0);
+    assert_eq!(paused_ms("ask:no;ask:no;ask:no;ask:no;ask:yes;").await, 1 + 2 + 4);
+    for _ in 0..5 {
+        assert_eq!(paused_ms("ask:no;").await, 0, "as a proxy asks");
+    }
 }
 
 #[tokio::test]
