@@ -44,6 +44,18 @@ pub const APPEND_BYTES: usize = 2 << 20;
 /// Entries in one append.
 pub const APPEND_ENTRIES: u64 = 1_024;
 
+/// Rate at which a new member gets the log. Applying that much takes a fifth of a core.
+pub const CATCH_UP_BYTES_PER_SECOND: u64 = 4 << 20;
+
+/// It gets the log in pieces of this size, plus the rest of the last entry.
+pub const CATCH_UP_PIECE_BYTES: usize = 32 << 10;
+
+/// Longest pause after a piece. A member that gets its vote during a pause waits no longer than this.
+pub const CATCH_UP_PAUSE_MS: u64 = 50;
+
+/// A new member gets the log faster if that rate would not bring it level within this time.
+pub const CATCH_UP_MS: u64 = 15_000;
+
 /// Most entries that are applied before their proposers and the observer are notified.
 pub const APPLY_CHUNK: usize = 64;
 

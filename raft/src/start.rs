@@ -25,7 +25,7 @@ use crate::clean::Cleaner;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
 use crate::members::{ClusterKeys, Dialer, Gate, HandshakeError, Known, Purpose, Roll, founding, join};
-use crate::network::{Calls, Network, Spares, Transfers, Waiting};
+use crate::network::{Calls, Network, Newcomers, Spares, Transfers, Waiting};
 use crate::node::{Handle, RaftNode};
 use crate::replica::Replica;
 use crate::server::{self, Host, Running};
@@ -90,8 +90,14 @@ async fn start(
     let replica = Replica::new(&stores, observer, Arc::clone(&levels), Arc::clone(&roll), alarm.clone(), config.snapshots);
     let machine = Machine::new(replica.clone(), stores.loaded.take());
     let (transfers, waiting, spares) = (Transfers::default(), Waiting::default(), Spares::new(dialer.clone()));
-    let network =
-        Network { spares: spares.clone(), snapshots: stores.snapshots, transfers: transfers.clone(), waiting: waiting.clone(), alarm };
+    let network = Network {
+        spares: spares.clone(),
+        snapshots: stores.snapshots,
+        transfers: transfers.clone(),
+        waiting: waiting.clone(),
+        newcomers: Newcomers::default(),
+        alarm,
+    };
     let consensus = run(&config, machine, network).await?;
     host.open(Running { consensus: consensus.clone(), syncs: replica.log.syncs.clone(), timing: config.timing });
     initialize(&config, &identity, &consensus).await?;
@@ -250,8 +256,11 @@ async fn inquire(dialer: &Dialer) -> Result<(), StartError> {
 
 async fn run(config: &RaftConfig, machine: Machine, network: Network) -> Result<Consensus, StartError> {
     let settings = Arc::new(settings(config).validate().map_err(|error| StartError::Raft(error.to_string()))?);
-    let log = machine.replica.log.clone();
-    Consensus::new(config.node.0, settings, network, log, machine).await.map_err(|error| StartError::Raft(error.to_string()))
+    let (log, inventory, newcomers) = (machine.replica.log.clone(), Arc::clone(&machine.replica.inventory), network.newcomers.clone());
+    let consensus =
+        Consensus::new(config.node.0, settings, network, log, machine).await.map_err(|error| StartError::Raft(error.to_string()))?;
+    newcomers.follow(consensus.metrics(), inventory);
+    Ok(consensus)
 }
 
 fn settings(config: &RaftConfig) -> openraft::Config {

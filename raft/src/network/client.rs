@@ -17,6 +17,7 @@ use openraft::raft::{
 
 use super::append::End;
 use super::notices::Waiting;
+use super::pace::{Newcomers, paced};
 use super::snapshot::{self, SendError, Target};
 use super::spares::Spares;
 use super::transfers::Transfers;
@@ -39,6 +40,7 @@ pub(crate) struct Network {
     pub(crate) snapshots: Snapshots,
     pub(crate) transfers: Transfers,
     pub(crate) waiting: Waiting,
+    pub(crate) newcomers: Newcomers,
     pub(crate) alarm: Alarm,
 }
 
@@ -156,7 +158,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                     spares.dialer.report_failure(to, &error.into());
                 }
             };
-            Ok(append::stream(connection, futures_util::stream::iter([first]).chain(input), self.network.waiting.notices(to), ended))
+            let newcomers = self.network.newcomers.clone();
+            let input = paced(futures_util::stream::iter([first]).chain(input), move || newcomers.has(to));
+            Ok(append::stream(connection, input, self.network.waiting.notices(to), ended))
         })
     }
 

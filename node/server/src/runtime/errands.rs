@@ -46,8 +46,19 @@ impl Runtime {
 
     /// Opens a session. The Desk requests one only after it has caught up with a read index, so it never sells from stale state.
     async fn open_session(&self, open: OpenSession) -> bool {
+        if self.is_new_and_behind() {
+            return false;
+        }
         self.metrics.sessions.increment(1);
         self.command(&Command::OpenSession(open)).await.is_ok()
+    }
+
+    /// Whether this is a new member that is still far behind. The read index that it has reached is old then. A session would end the pace at which
+    /// the leader sends the log, long before the end of that log.
+    fn is_new_and_behind(&self) -> bool {
+        let own = self.config.node;
+        self.is_behind.load(Ordering::Acquire)
+            && self.state().is_some_and(|state| state.session_of(own).is_none() && !state.member_records().membership().votes(own))
     }
 
     /// Closes the session, which returns the remaining slices.

@@ -1,0 +1,188 @@
+//! Paces the log that a new member gets.
+//!
+//! A new member applies the whole log. At full speed that takes one of its cores, and its disk, until it is done. Buyers notice that wherever it
+//! shares a machine, a disk or a link with other nodes. Nobody waits for a member that neither votes nor sells, so it gets the log in small pieces
+//! at [`limits::CATCH_UP_BYTES_PER_SECOND`]. openraft takes the response to a piece as a partial success of its request.
+//!
+//! **The pace never keeps a member behind.** Its lag must shrink evenly to nothing within [`limits::CATCH_UP_MS`]. While it is behind that
+//! schedule, because the log is long or grows fast, the pieces leave without pauses.
+//!
+//! **A voter is never paced**, and neither is a member that has had a session. A member that becomes one of these gets the rest at once.
+
+use std::fmt;
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
+use std::time::Duration;
+
+use futures_util::{Stream, StreamExt, stream};
+use holdfast_inventory::{Inventory, NodeId};
+use openraft::EntryPayload;
+use openraft::alias::WatchReceiverOf;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::metrics::RaftMetrics;
+use openraft::raft::AppendEntriesRequest;
+use tokio::time::{Instant, sleep_until};
+
+use crate::limits;
+use crate::types::{LogEntry, LogId, TypeConfig, log_index};
+
+type Request = AppendEntriesRequest<TypeConfig>;
+type Metrics = WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>;
+
+/// Knows which members neither vote nor have ever had a session; a cheap handle. There are none until it [follows](Self::follow) consensus.
+#[derive(Clone, Default)]
+pub(crate) struct Newcomers(Arc<OnceLock<(Metrics, Arc<RwLock<Inventory>>)>>);
+
+impl Newcomers {
+    pub(crate) fn follow(&self, metrics: Metrics, inventory: Arc<RwLock<Inventory>>) {
+        self.0.get_or_init(|| (metrics, inventory));
+    }
+
+    pub(super) fn has(&self, node: u64) -> bool {
+        let Some((metrics, inventory)) = self.0.get() else { return false };
+        // Not the voters in the state: the entry that gives a member its vote may need that vote to commit.
+        let votes = metrics.borrow_watched().membership_config.membership().voter_ids().any(|voter| voter == node);
+        !votes && inventory.read().unwrap_or_else(PoisonError::into_inner).session_of(NodeId(node)).is_none()
+    }
+}
+
+impl fmt::Debug for Newcomers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Newcomers")
+    }
+}
+
+/// The requests of `input`, in paced pieces for as long as `is_new` says so.
+pub(super) fn paced<S>(input: S, is_new: impl Fn() -> bool + Send + 'static) -> impl Stream<Item = Request> + Send + Unpin + 'static
+where
+    S: Stream<Item = Request> + Send + Unpin + 'static,
+{
+    if !is_new() {
+        return input.left_stream();
+    }
+    let pace = Pace { input, is_new, rest: None, start: None, due: Instant::now() };
+    stream::unfold(pace, |mut pace| async move { pace.next().await.map(|piece| (piece, pace)) }).boxed().right_stream()
+}
+
+struct Pace<S, F> {
+    input: S,
+    is_new: F,
+    /// What is left of a request.
+    rest: Option<Request>,
+    /// The time of the first piece, and the lag before it.
+    start: Option<(Instant, u64)>,
+    /// When the pause after the last piece ends.
+    due: Instant,
+}
+
+impl<S: Stream<Item = Request> + Unpin, F: Fn() -> bool> Pace<S, F> {
+    async fn next(&mut self) -> Option<Request> {
+        let mut request = match self.rest.take() {
+            Some(rest) => rest,
+            None => self.input.next().await?,
+        };
+        if request.entries.is_empty() || !(self.is_new)() {
+            return Some(request);
+        }
+        if self.is_ahead(lag(&request)) {
+            sleep_until(self.due).await;
+        }
+        self.rest = split_off(&mut request);
+        self.due = Instant::now() + pause_after(&request);
+        Some(request)
+    }
+
+    /// Whether a member that lacks so many committed entries is ahead of its schedule.
+    fn is_ahead(&mut self, lag: u64) -> bool {
+        let (began, first_lag) = *self.start.get_or_insert_with(|| (Instant::now(), lag));
+        let whole = Duration::from_millis(limits::CATCH_UP_MS);
+        lag > 0 && u128::from(lag) * whole.as_millis() < u128::from(first_lag) * whole.saturating_sub(began.elapsed()).as_millis()
+    }
+}
+
+/// The committed entries that the member lacks before it gets `request`.
+fn lag(request: &Request) -> u64 {
+    let entries = |last: Option<&LogId>| last.map_or(0, |last| log_index(last).0);
+    entries(request.leader_commit.as_ref()).saturating_sub(entries(request.prev_log_id.as_ref()))
+}
+
+/// Shortens `request` to its first piece, and returns the request for the other entries.
+fn split_off(request: &mut Request) -> Option<Request> {
+    let mut bytes = 0;
+    let last = request.entries.iter().position(|entry| {
+        bytes += payload_bytes(entry);
+        bytes >= limits::CATCH_UP_PIECE_BYTES
+    })?;
+    let (prev_log_id, entries) = (Some(request.entries[last].log_id), request.entries.split_off(last + 1));
+    (!entries.is_empty()).then_some(Request { vote: request.vote, prev_log_id, entries, leader_commit: request.leader_commit })
+}
+
+fn pause_after(piece: &Request) -> Duration {
+    let bytes: usize = piece.entries.iter().map(payload_bytes).sum();
+    Duration::from_micros(bytes as u64 * 1_000_000 / limits::CATCH_UP_BYTES_PER_SECOND)
+        .min(Duration::from_millis(limits::CATCH_UP_PAUSE_MS))
+}
+
+fn payload_bytes(entry: &LogEntry) -> usize {
+    if let EntryPayload::Normal(payload) = &entry.payload { payload.0.len() } else { 0 }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::network::notices::tests::{id, notice};
+    use crate::types::Payload;
+
+    const ENTRY_BYTES: usize = limits::CATCH_UP_PIECE_BYTES / 4;
+    const ENTRIES_PER_SECOND: u64 = limits::CATCH_UP_BYTES_PER_SECOND / ENTRY_BYTES as u64;
+
+    /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each request, and
+    /// the time on the paused clock.
+    async fn catch_up(length: u64, growth: u64, is_new: impl Fn() -> bool + Send + 'static) -> (Vec<usize>, Duration) {
+        let (began, payload, mut sent) = (Instant::now(), Payload(Bytes::from(vec![0; ENTRY_BYTES])), 0);
+        let requests = std::iter::from_fn(move || {
+            let committed = length + growth * u64::try_from(began.elapsed().as_millis()).unwrap() / 1_000;
+            let last = committed.min(sent + 100);
+            let prev = std::mem::replace(&mut sent, last);
+            let entries = (prev + 1..=last).map(|index| LogEntry { log_id: id(index), payload: EntryPayload::Normal(payload.clone()) });
+            (prev < last).then(|| Request { entries: entries.collect(), leader_commit: Some(id(committed)), ..notice(prev) })
+        });
+        let (mut pieces, mut sizes, mut has) = (paced(stream::iter(requests), is_new), Vec::new(), 0);
+        while let Some(piece) = pieces.next().await {
+            assert_eq!(piece.prev_log_id, Some(id(has)));
+            for entry in &piece.entries {
+                has += 1;
+                assert_eq!(entry.log_id, id(has));
+            }
+            sizes.push(piece.entries.len());
+        }
+        assert!(has >= length);
+        (sizes, began.elapsed())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_new_member_gets_every_entry_once_in_small_pieces_at_the_rate() {
+        let (sizes, took) = catch_up(2 * ENTRIES_PER_SECOND, 0, || true).await;
+        assert_eq!(sizes.iter().max(), Some(&4));
+        assert!((1_900..2_400).contains(&took.as_millis()), "{took:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_catch_up_ends_in_time_however_long_the_log_is_and_however_fast_it_grows() {
+        for (length, growth) in [(100, 0), (1, 1), (1, 10), (30, 3)] {
+            let (_, took) = catch_up(length * ENTRIES_PER_SECOND, growth * ENTRIES_PER_SECOND, || true).await;
+            let most = Duration::from_millis(limits::CATCH_UP_MS + limits::CATCH_UP_PAUSE_MS);
+            assert!((most / 2..=most).contains(&took), "{length} s of log, growing {growth} times as fast as the pace: {took:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_voter_gets_whole_requests_at_once_from_the_moment_that_it_votes() {
+        assert_eq!(catch_up(200, 0, || false).await, (vec![100, 100], Duration::ZERO));
+        let asked = AtomicU32::new(0);
+        assert_eq!(catch_up(200, 0, move || asked.fetch_add(1, Ordering::Relaxed) < 3).await.0, [4, 4, 92, 100]);
+    }
+}
