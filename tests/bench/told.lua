@@ -36,10 +36,15 @@ function orders_of(seed, of, many)
   skus = tonumber(many)
 end
 
+-- HOLDFAST_BENCH_KEY is the key that they carry, if any.
+local key = os.getenv("HOLDFAST_BENCH_KEY")
+local authorization = key and "Bearer " .. key
+
 function order()
   n = n + 1
   local id = prefix .. n
   local of = skus and sku .. "-" .. n % skus or sku
   local body = '{"buyer":"b' .. id .. '","lines":[{"sku":"' .. of .. '","quantity":1}]}'
-  return wrk.format("POST", "/v1/orders", { ["Content-Type"] = "application/json", ["Idempotency-Key"] = "k" .. id }, body)
+  local headers = { ["Content-Type"] = "application/json", ["Idempotency-Key"] = "k" .. id, Authorization = authorization }
+  return wrk.format("POST", "/v1/orders", headers, body)
 end

@@ -1,5 +1,6 @@
 //! Load from the product's own generator, `holdfast bench`.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -7,7 +8,7 @@ use holdfast_harness::command_line::{against, succeed};
 use holdfast_harness::nodes::Node;
 use serde_json::Value;
 
-use crate::compare::limits::{BATCH_ORDERS, BATCHES_IN_FLIGHT, GENERATOR_OVERTIME};
+use crate::compare::limits::{BATCH_ORDERS, BATCHES_IN_FLIGHT, FILL_SECONDS, GENERATOR_OVERTIME, OPEN_LOOP_CONNECTIONS};
 use crate::compare::wrk::Told;
 
 /// Runs `holdfast bench` with this line of words against `nodes`, and returns its report. It sells SKUs of its own.
@@ -22,14 +23,40 @@ pub fn figure(report: &Value, pointer: &str) -> Result<f64> {
     report.pointer(pointer).and_then(Value::as_f64).with_context(|| format!("no {pointer} in {report}"))
 }
 
-/// Full batches without pause, held or confirmed at once. The counts include the warm-up, whose processor time the caller measures too.
-pub async fn batches(program: &str, nodes: &[Node], seconds: u32, confirm: bool) -> Result<Told> {
+/// The report of batches of `size` without pause, held or confirmed at once.
+pub async fn batches(program: &str, nodes: &[Node], size: u32, seconds: u32, confirm: bool) -> Result<Value> {
     let (connections, hold) = (nodes.len() * BATCHES_IN_FLIGHT, if confirm { "--hold-ms 0" } else { "" });
-    let report = run(program, nodes, &format!("batch --sizes {BATCH_ORDERS} --connections {connections} {hold}"), seconds).await?;
-    let (counts, per_second) = (&report["points"][0]["counts"], figure(&report, "/points/0/acknowledged_per_second")?);
-    ensure!(per_second > 0.0, "no batch was accepted in {seconds} s: {counts}");
+    run(program, nodes, &format!("batch --sizes {size} --connections {connections} {hold}"), seconds).await
+}
+
+/// Confirms at least so many orders, and returns how many. Fails when some batches stored nothing: it would never end.
+pub async fn fill(program: &str, nodes: &[Node], orders: f64) -> Result<f64> {
+    let mut added = 0.0;
+    while added < orders {
+        added += told(&batches(program, nodes, BATCH_ORDERS, FILL_SECONDS, true).await?)?.expected as f64;
+        eprintln!("  {added} orders added");
+    }
+    Ok(added)
+}
+
+/// Orders at a fixed rate. Latencies count from the time when each was due.
+pub async fn open_loop(program: &str, nodes: &[Node], per_second: f64, seconds: u32) -> Result<Told> {
+    told(&run(program, nodes, &format!("rate --plateau {per_second} --at 100 --connections {OPEN_LOOP_CONNECTIONS}"), seconds).await?)
+}
+
+/// The first row of a report. The counts include the warm-up, whose processor time the caller measures too.
+pub fn told(report: &Value) -> Result<Told> {
+    let (counts, per_second) = (&report["points"][0]["counts"], figure(report, "/points/0/acknowledged_per_second")?);
+    ensure!(per_second > 0.0, "no order was accepted: {counts}");
     let others = ["refused", "unknown"].into_iter().filter_map(|kind| counts[kind].as_object()).flat_map(|problems| problems.values());
     let unexpected = others.chain([&counts["errors"]]).filter_map(Value::as_u64).sum();
     let expected = counts["acknowledged"].as_u64().context("no count of orders")?;
-    Ok(Told { expected, unexpected, seconds: expected as f64 / per_second, p50_ms: None, p99_ms: None })
+    let [p50_ms, p99_ms] = ["p50_ms", "p99_ms"].map(|name| report["points"][0]["latency"]["acknowledged"][name].as_f64());
+    Ok(Told { expected, unexpected, seconds: expected as f64 / per_second, p50_ms, p99_ms })
+}
+
+/// Microseconds for an order in each serial part, in the first row of a report.
+pub fn serial_us(report: &Value) -> BTreeMap<String, f64> {
+    let parts = report["points"][0]["serial"].as_object().into_iter().flatten();
+    parts.filter_map(|(name, us)| Some((name.strip_suffix("_us")?.to_owned(), us.as_f64()?))).collect()
 }

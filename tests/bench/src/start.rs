@@ -70,12 +70,12 @@ fn suffices(most: Option<u64>) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compare::limits::HOLDFAST_LADDER;
+    use crate::compare::limits::LADDER;
 
     #[test]
     fn too_few_open_files_are_told_and_enough_hold_the_longest_ladder_beside_what_a_node_keeps() {
         assert!(suffices(Some(1024)).unwrap_err().to_string().starts_with("1024 files"));
         assert!(suffices(Some(OPEN_FILES)).is_ok() && suffices(None).is_ok());
-        assert!(OPEN_FILES >= u64::from(HOLDFAST_LADDER.into_iter().max().unwrap()) + 1024);
+        assert!(OPEN_FILES >= u64::from(LADDER.into_iter().max().unwrap()) + 1024);
     }
 }

@@ -30,11 +30,15 @@ impl Dev {
     }
 
     /// Like [`Dev::start`], with more arguments.
-    pub async fn start_with(_turn: &Turn, program: &str, data: &Path, base: u16, more: &[&str]) -> Result<Dev> {
+    pub async fn start_with(turn: &Turn, program: &str, data: &Path, base: u16, more: &[&str]) -> Result<Dev> {
+        Dev::start_by(turn, Command::new(program), data, base, more).await
+    }
+
+    /// The same with a command that runs the program, and has none of its arguments yet.
+    pub async fn start_by(_turn: &Turn, mut command: Command, data: &Path, base: u16, more: &[&str]) -> Result<Dev> {
         let output = data.with_extension("output");
         // Remove the output of an earlier run.
         std::fs::write(&output, "")?;
-        let mut command = Command::new(program);
         command.arg("dev").arg("--data").arg(data).args(["--base-port", &base.to_string()]).args(more);
         let process = Process::start(command, &output)?;
         let mut dev = Dev { process, base, data: data.to_owned(), output };

@@ -33,21 +33,24 @@ struct Args {
     /// Only these parts; all but the long ones if not given.
     #[arg(long, value_delimiter = ',')]
     only: Vec<Part>,
-    /// Orders that `growth` stores.
+    /// Orders that `growth` and `builds-restart` store.
     #[arg(long, default_value_t = 10_000_000)]
     stored: u64,
-    /// SKUs that `growth` puts on sale.
+    /// SKUs that `growth` puts on sale, and that `builds-skus` imports.
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..))]
     skus: u64,
     #[command(flatten)]
     program: Program,
-    /// The `holdfast` that `builds`, `builds-batches` and `keys` divide by.
+    /// The `holdfast` that `keys` and the parts `builds…` divide by.
     #[arg(long)]
     against: Option<String>,
     /// Connections at which `builds` compares.
     #[arg(long, value_delimiter = ',', default_value = "100", value_parser = clap::value_parser!(u32).range(1..))]
     connections: Vec<u32>,
-    /// Lets `builds` ask a follower instead of the leader.
+    /// Milliseconds added to each sync, one after the other: for the peers, `builds` and `builds-latency`.
+    #[arg(long, value_delimiter = ',', default_value = "0,2,8", value_parser = clap::value_parser!(u32).range(..=100))]
+    syncs: Vec<u32>,
+    /// Lets `builds`, and the lone order of `builds-latency`, ask a follower instead of the leader.
     #[arg(long)]
     follower: bool,
     /// The lowest ratio of rates for `builds` and `builds-batches`, such as 0.97.
@@ -129,8 +132,9 @@ async fn whole(args: &Args) -> Result<Verdict> {
     let (rounds, seconds, batch_seconds) = (args.rounds, args.seconds, args.batch_seconds);
     let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
     let (program, holdfast, against, connections) = (program()?, args.program.find()?, args.against.clone(), args.connections.clone());
-    let (follower, at_least) = (args.follower, args.at_least);
-    let asked = Compare { program, holdfast, against, connections, follower, at_least, rounds, seconds, batch_seconds, parts, growth };
+    let (syncs, follower, at_least) = (args.syncs.clone(), args.follower, args.at_least);
+    let asked =
+        Compare { program, holdfast, against, connections, syncs, follower, at_least, rounds, seconds, batch_seconds, parts, growth };
     let results = asked.run().await?;
     if !results.rounds.is_empty() {
         println!("{}\n{}", results.durabilities(), results.cells());

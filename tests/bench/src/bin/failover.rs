@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Parser;
+use holdfast_bench::compare::disk::Disk;
 use holdfast_bench::compare::spread::Spread;
 use holdfast_bench::failover::{Etcd, Holdfast, System, kill_leader};
 use holdfast_bench::start::{self, Program, Verdict};
@@ -30,7 +31,7 @@ async fn failover(args: &Args) -> Result<Verdict> {
     let turn = Turn::take().await?;
     let mut holdfast = Holdfast::start(&turn, &program).await?;
     let mut etcd = match Etcd::why_not().await {
-        None => Some(Etcd::start().await?),
+        None => Some(Etcd::start(Disk::default()).await?),
         Some(reason) => skip::not_run(&reason).map(|()| None)?,
     };
     let (mut own, mut others) = (Vec::new(), Vec::new());

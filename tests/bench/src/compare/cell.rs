@@ -16,12 +16,16 @@ pub enum System {
     Follower,
     /// The same, all three asked at once.
     Spread,
+    /// The same with a shop's key, and with encryption between the nodes confirmed.
+    Recommended,
     /// Three members of etcd.
     Etcd,
     /// An axum service before Redis.
     Redis,
-    /// One `PostgreSQL`, without HTTP before it.
-    PostgreSql,
+    /// One `PostgreSQL`, without HTTP before it, with one row for the stock.
+    HotRow,
+    /// The same with a row for each unit.
+    SkipLocked,
     /// The disk alone.
     Disk,
 }
@@ -31,10 +35,14 @@ impl System {
     pub fn durability(self) -> &'static str {
         match self {
             System::Bare(_) => "nothing: no state, no disk",
-            System::Leader | System::Follower | System::Spread => "fdatasync on a majority of three nodes, and applied, before the answer",
+            System::Leader | System::Follower | System::Spread | System::Recommended => {
+                "fdatasync on a majority of three nodes, and applied, before the answer"
+            }
             System::Etcd => "fdatasync on a majority of three members before the answer",
             System::Redis => "append-only file synced before the answer (appendfsync always); one copy",
-            System::PostgreSql => "write-ahead log synced before the commit returns (fsync and synchronous_commit on); one copy; no HTTP",
+            System::HotRow | System::SkipLocked => {
+                "write-ahead log synced before the commit returns (fsync and synchronous_commit on); one copy; no HTTP"
+            }
             System::Disk => "fdatasync of 4 KiB within a preallocated file",
         }
     }
@@ -48,9 +56,11 @@ impl fmt::Display for System {
             System::Leader => f.write_str("Holdfast, leader"),
             System::Follower => f.write_str("Holdfast, follower"),
             System::Spread => f.write_str("Holdfast, all three"),
+            System::Recommended => f.write_str("Holdfast, all three, keys, encrypted peers"),
             System::Etcd => f.write_str("etcd"),
             System::Redis => f.write_str("axum + Redis"),
-            System::PostgreSql => f.write_str("PostgreSQL"),
+            System::HotRow => f.write_str("PostgreSQL, one hot row"),
+            System::SkipLocked => f.write_str("PostgreSQL, SKIP LOCKED"),
             System::Disk => f.write_str("disk"),
         }
     }
@@ -65,6 +75,10 @@ pub enum Load {
     Plateau,
     /// The same over one connection.
     Single,
+    /// The plateau with so many milliseconds added to each sync.
+    PlateauOn(u32),
+    /// One connection with so many milliseconds added to each sync.
+    SingleOn(u32),
     /// Orders of a SKU that is sold out.
     SoldOut,
     /// What is left of a SKU.
@@ -87,6 +101,8 @@ impl fmt::Display for Load {
             Load::Orders(connections) => write!(f, "orders, {connections} connections"),
             Load::Plateau => f.write_str("orders, at the plateau"),
             Load::Single => f.write_str("orders, 1 connection"),
+            Load::PlateauOn(added_ms) => write!(f, "orders, at the plateau, syncs +{added_ms} ms"),
+            Load::SingleOn(added_ms) => write!(f, "orders, 1 connection, syncs +{added_ms} ms"),
             Load::SoldOut => f.write_str("sold-out refusals, 256 connections"),
             Load::Availability => f.write_str("availability, 256 connections"),
             Load::ManySkus(skus) => write!(f, "orders of {skus} SKUs"),
@@ -121,6 +137,8 @@ pub struct Measured {
     pub unexpected: u64,
     /// Processor time in microseconds for each answer as expected, by process.
     pub processor_us: BTreeMap<String, f64>,
+    /// The same by serial part, at the node where each is longest. Only for batches.
+    pub serial_us: BTreeMap<String, f64>,
     /// How it was asked, where that was chosen: connections, batches in flight.
     pub how: String,
     /// Threads of `wrk` that asked; none if something else did.

@@ -13,7 +13,9 @@ use super::holdfast::SKU;
 use super::limits::STOCK;
 use super::subject::Subject;
 
-const ALLOCATOR: &str = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432";
+/// What `holdfast dev` and the systemd unit set.
+pub(super) const ALLOCATOR: &str =
+    "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432";
 
 /// Three nodes with one SKU on sale, and all of them as the subject. Fails unless they report the traffic that was asked for.
 pub(super) async fn start(turn: &Turn, program: &str, is_encrypted: bool) -> Result<(Cluster, Subject)> {

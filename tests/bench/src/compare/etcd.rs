@@ -4,7 +4,7 @@ use anyhow::Result;
 
 use super::cell::{Load, Measured, System};
 use super::limits::LADDER;
-use super::peer::Peer;
+use super::peer::{Peer, Site};
 use super::subject::Subject;
 use crate::failover;
 use crate::failover::System as _;
@@ -24,8 +24,8 @@ impl Peer for Etcd {
         failover::Etcd::why_not().await
     }
 
-    async fn start(_program: &str) -> Result<Etcd> {
-        let members = failover::Etcd::start().await?;
+    async fn start(site: &Site<'_>) -> Result<Etcd> {
+        let members = failover::Etcd::start(site.disk.clone()).await?;
         let leader = members.leader().await?;
         let watched = roles(leader).into_iter().map(str::to_owned).zip(members.process_ids()).collect();
         let subject = Subject { system: System::Etcd, targets: vec![members.nodes()[leader]], watched };

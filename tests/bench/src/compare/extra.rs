@@ -41,20 +41,55 @@ impl Extra {
 
 /// Two things that were measured in turn.
 #[derive(Debug)]
-pub struct Pairs(pub Vec<[Measured; 2]>);
+pub struct Pairs<T = Measured>(pub Vec<[T; 2]>);
 
-impl Pairs {
+impl<T> Pairs<T> {
     /// Measures side 0 and side 1. Each goes first in every other round, because a cluster slows down as its state grows.
-    pub async fn measure(rounds: u32, side: impl AsyncFn(usize) -> Result<Measured>) -> Result<Pairs> {
+    pub async fn in_turn(rounds: u32, side: impl AsyncFn(usize) -> Result<T>) -> Result<Self> {
         let mut pairs = Vec::new();
         for round in 0..rounds as usize {
             let mut pair = [side((round + 1) % 2).await?, side(round % 2).await?];
             pair.rotate_left((round + 1) % 2);
-            eprintln!("  {:.0}/s beside {:.0}/s", pair[0].per_second, pair[1].per_second);
-            ensure!(pair[1].per_second > 0.0, "there is nothing to compare with: no request succeeded");
             pairs.push(pair);
         }
         Ok(Pairs(pairs))
+    }
+
+    /// Joins series of at most `longest` rounds. `series` gets its number of rounds.
+    pub async fn in_series(rounds: u32, longest: u32, series: impl AsyncFn(u32) -> Result<Self>) -> Result<Self> {
+        let mut pairs = Vec::new();
+        for done in (0..rounds).step_by(longest as usize) {
+            pairs.extend(series((rounds - done).min(longest)).await?.0);
+        }
+        Ok(Pairs(pairs))
+    }
+
+    /// A figure of two builds: its ratio, and its value on each side.
+    pub fn rows(&self, name: &str, unit: &str, figure: impl Fn(&T) -> Option<f64>) -> [Extra; 3] {
+        let side = |side: usize| self.0.iter().filter_map(|pair| figure(&pair[side])).collect();
+        let ratios = self.0.iter().filter_map(|[one, other]| Some(figure(one)? / figure(other)?)).collect();
+        [
+            Extra::new(format!("{name} ÷ the other build"), ratios, None),
+            Extra::new(format!("… {unit}, this build"), side(0), None),
+            Extra::new(format!("… {unit}, the other build"), side(1), None),
+        ]
+    }
+}
+
+impl Pairs {
+    /// [`Pairs::in_turn`] for rates.
+    pub async fn measure(rounds: u32, side: impl AsyncFn(usize) -> Result<Measured>) -> Result<Pairs> {
+        let mut pairs = Pairs(Vec::new());
+        Pairs::in_turn(rounds, side).await?.0.into_iter().try_for_each(|pair| pairs.add(pair))?;
+        Ok(pairs)
+    }
+
+    /// Prints a round and keeps it. Fails if side 1 has no rate to divide by.
+    pub fn add(&mut self, pair: [Measured; 2]) -> Result<()> {
+        eprintln!("  {:.0}/s beside {:.0}/s", pair[0].per_second, pair[1].per_second);
+        ensure!(pair[1].per_second > 0.0, "there is nothing to compare with: no request succeeded");
+        self.0.push(pair);
+        Ok(())
     }
 
     /// The rate of side 0 ÷ that of side 1, for each round.
@@ -77,5 +112,12 @@ mod tests {
         assert_eq!(Pairs::measure(2, side).await.unwrap().ratios(), [0.5, 0.5]);
         assert_eq!(order.into_inner(), [1, 0, 0, 1]);
         assert!(Pairs::measure(1, async |_| Ok(Measured::default())).await.is_err());
+    }
+
+    #[tokio::test]
+    async fn series_add_up_to_all_rounds_and_a_figure_has_its_ratio_and_both_sides() {
+        let series = async |rounds: u32| Pairs::in_turn(rounds, async |side| Ok([f64::from(rounds), 4.0][side])).await;
+        let rows = Pairs::in_series(3, 2, series).await.unwrap().rows("start", "s", |seconds| Some(*seconds));
+        assert_eq!(rows.map(|row| row.values), [[0.5, 0.5, 0.25], [2.0, 2.0, 1.0], [4.0; 3]]);
     }
 }

@@ -13,14 +13,11 @@ use super::cell::{Load, System};
 use super::extra::{Extra, Pairs};
 use super::floor::over_bare;
 use super::holdfast::{Holdfast, SKU};
-use super::limits::{CREATED_AT_ONCE, FILL_SECONDS};
+use super::limits::{CREATED_AT_ONCE, UNITS_EACH};
 use super::row::{Target, USUAL_CONNECTIONS};
 use super::space;
 use super::spread::Spread;
 use crate::generator;
-
-/// Stock of each of many SKUs: more than a cell sells of it.
-const UNITS_EACH: u64 = 1_000_000;
 
 /// One order of a batch, as long as the generator's.
 const ORDER: &str =
@@ -52,7 +49,8 @@ impl Growth {
         let holdfast = Holdfast::start(turn, program).await?;
         let empty = Spread::of(&self.ratios(bares, &holdfast).await?).context("nothing was measured")?.median;
         let before = space::memory(&holdfast)?;
-        let filled = holdfast.with_testimony(self.fill(&holdfast, program).await).await?;
+        let missing = self.orders as f64 - stored(&holdfast).await?;
+        let filled = holdfast.with_testimony(generator::fill(program, &holdfast.nodes(System::Spread), missing).await).await?;
         let after = space::memory(&holdfast)?;
         let grown = self.ratios(bares, &holdfast).await?.into_iter().map(|ratio| ratio / empty).collect();
         let all = stored(&holdfast).await? + filled;
@@ -78,16 +76,6 @@ impl Growth {
     /// Orders on the leader ÷ bare, now, once for each round.
     async fn ratios(self, bares: &Bares, holdfast: &Holdfast) -> Result<Vec<f64>> {
         over_bare(bares, holdfast, USUAL_CONNECTIONS, self.rounds, self.seconds).await
-    }
-
-    /// Sends batches until so many orders are stored, and returns how many it added. Fails when some stored nothing: it would never end.
-    async fn fill(self, holdfast: &Holdfast, program: &str) -> Result<f64> {
-        let (before, mut added) = (stored(holdfast).await?, 0.0);
-        while before + added < self.orders as f64 {
-            added += generator::batches(program, &holdfast.nodes(System::Spread), FILL_SECONDS, true).await?.expected as f64;
-            eprintln!("  {} orders stored", before + added);
-        }
-        Ok(added)
     }
 
     /// On a new cluster: orders of many SKUs in turn ÷ orders of one, once for each round.

@@ -1,24 +1,27 @@
 //! Three nodes of the product, as a newcomer starts them.
 
-use std::fs::File;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use holdfast_harness::admission::{Admission, Admissions};
+use holdfast_harness::buyer::Wanted;
 use holdfast_harness::dev::Dev;
 use holdfast_harness::http::{self, Call};
+use holdfast_harness::keys::Keys;
 use holdfast_harness::limits::LEADER_WITHIN;
 use holdfast_harness::nodes::Node;
 use holdfast_harness::turn::Turn;
 use holdfast_harness::{operator, ports, wait};
-use rustix::fs::syncfs;
 use serde_json::json;
 use tempfile::TempDir;
-use tokio::task::spawn_blocking;
+use tokio::time::sleep;
 
 use super::bare::SOLD_OUT;
 use super::cell::{Measured, System};
-use super::limits::{BATCHES_IN_FLIGHT, STOCK};
+use super::disk::{self, Disk};
+use super::limits::{BATCHES_IN_FLIGHT, STOCK, TRAILING};
 use super::refusals;
 use super::subject::{Subject, watch};
 use crate::generator;
@@ -48,8 +51,13 @@ impl Holdfast {
 
     /// Starts them from `program` with one SKU on sale and one sold out.
     pub async fn start(turn: &Turn, program: &str) -> Result<Holdfast> {
+        Holdfast::start_on(turn, program, &Disk::default()).await
+    }
+
+    /// The same on `disk`.
+    pub async fn start_on(turn: &Turn, program: &str, disk: &Disk) -> Result<Holdfast> {
         let dir = TempDir::with_prefix("holdfast-compare-")?;
-        let dev = Dev::start(turn, program, &dir.path().join("dev"), ports::free_base(Self::NODES)?).await?;
+        let dev = Dev::start_by(turn, disk.command(program), &dir.path().join("dev"), ports::free_base(Self::NODES)?, &[]).await?;
         let lead = lead(&dev).await?;
         // As `holdfast sku create` makes one: orders are held.
         operator::create_sku_with(dev.admin(lead.node), &json!({ "sku": SKU, "stock": STOCK })).await?;
@@ -77,11 +85,28 @@ impl Holdfast {
         ids.map(|id| Node { id: id.into(), api: self.dev.api(id), admin: self.dev.admin(id) }).collect()
     }
 
-    /// Orders a second in full batches to all nodes, sent by the generator of `program`.
-    pub async fn batches(&self, program: &str, seconds: u32) -> Result<Measured> {
-        let (watched, nodes) = (self.subject(System::Spread)?.watched, self.nodes(System::Spread));
-        let measured = watch(&watched, generator::batches(program, &nodes, seconds, false)).await?;
-        Ok(Measured { how: format!("{BATCHES_IN_FLIGHT} in flight at each node"), ..measured })
+    /// Changes to mode `keys`. Returns what lets this program call the admin listeners, and a shop's key.
+    pub async fn require_keys(&self, program: &str) -> Result<(Admissions, String)> {
+        let (Keys { operator, shop }, mut admissions) = (Keys::require(program, self.data(), self.admin()).await?, Admissions::default());
+        for node in self.nodes(System::Spread) {
+            admissions.set(node.admin, Admission { tls: None, key: Some(operator.clone()) });
+        }
+        let without_key = http::call(self.dev.api(self.lead.node), &Wanted::one("ann", "mode", SKU).call()).await?;
+        ensure!(without_key.status == 401, "the cluster asks for no key: {without_key:?}");
+        Ok((admissions, shop))
+    }
+
+    /// Orders a second in batches of `size` to all nodes, sent by the generator of `program`.
+    pub async fn batches(&self, program: &str, size: u32, seconds: u32) -> Result<Measured> {
+        let (watched, nodes, mut serial_us) = (self.subject(System::Spread)?.watched, self.nodes(System::Spread), BTreeMap::new());
+        let load = async {
+            let report = generator::batches(program, &nodes, size, seconds, false).await?;
+            serial_us = generator::serial_us(&report);
+            sleep(TRAILING).await;
+            generator::told(&report)
+        };
+        let measured = watch(&watched, load).await?;
+        Ok(Measured { how: format!("{BATCHES_IN_FLIGHT} in flight at each node"), serial_us, ..measured })
     }
 
     /// The node that leads at this moment, or one that follows it.
@@ -112,13 +137,11 @@ impl Holdfast {
         }
     }
 
-    /// Ends them and removes their data. Waits until the disk has done it too: gigabytes after batches, which the syncs of
-    /// whoever is measured next would wait for.
+    /// Ends them and removes their data. Waits until the disk has done it too: gigabytes after batches.
     pub async fn end(self) -> Result<()> {
         self.dev.kill().await?;
         self.dir.close()?;
-        let disk = File::open(std::env::temp_dir())?;
-        Ok(spawn_blocking(move || syncfs(disk)).await??)
+        disk::settle().await
     }
 
     /// Where they keep what they keep.

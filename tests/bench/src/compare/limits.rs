@@ -17,8 +17,29 @@ pub const PREPARED_BUYERS: u32 = 20_000;
 /// Between two cells: what the one before left to write must not fall to the next.
 pub const SETTLES_WITHIN: Duration = Duration::from_millis(300);
 
+/// How long one of two interleaved sides sends at a time.
+pub const SLICE_MS: u32 = 100;
+
+/// Slices of each side that pass while the two `wrk` start.
+pub const IDLE_SLICES: u32 = 2;
+
+/// Rounds after which both sides get new clusters. Two clusters of one build differ, and each takes more snapshots as it grows.
+pub const ROUNDS_A_CLUSTER: u32 = 10;
+
+/// The same for batches, which would soon reach the cap on remembered orders.
+pub const BATCH_ROUNDS_A_CLUSTER: u32 = 2;
+
+/// Connections of an open loop: more than are ever in flight below the plateau.
+pub const OPEN_LOOP_CONNECTIONS: u32 = 512;
+
+/// A start with millions of orders, or a command over many SKUs.
+pub const LONG_STEP_WITHIN: Duration = Duration::from_mins(15);
+
+/// Stock of each of many SKUs: more than a cell sells of it.
+pub const UNITS_EACH: u64 = 1_000_000;
+
 /// Connections that are tried for a plateau.
-pub const LADDER: [u32; 5] = [64, 128, 256, 512, 1024];
+pub const LADDER: [u32; 5] = [64, 256, 512, 1024, 2048];
 
 /// How long each of them is tried.
 pub const LADDER_SECONDS: u32 = 2;
@@ -44,14 +65,14 @@ pub const FLOOR_SECONDS: u32 = 2;
 /// Orders in a batch: the most that one call takes.
 pub const BATCH_ORDERS: u32 = 8192;
 
+/// Orders in a batch when two builds are compared.
+pub const COMPARED_BATCH_ORDERS: u32 = 2048;
+
 /// Batches under way at each node: one is read and answered while the other is committed.
 pub const BATCHES_IN_FLIGHT: usize = 2;
 
 /// Files that a process may have open at least: twice the most connections that are tried, since a node keeps some for itself.
 pub const OPEN_FILES: u64 = 4096;
-
-/// Connections that are tried for the product's plateau.
-pub const HOLDFAST_LADDER: [u32; 4] = [256, 512, 1024, 2048];
 
 /// How long batches fill a cluster between two looks at how much it holds.
 pub const FILL_SECONDS: u32 = 2;
@@ -77,5 +98,14 @@ pub const REDIS_CONNECTIONS: usize = 8;
 /// Orders that wait on each of them at most.
 pub const REDIS_QUEUED: usize = 1024;
 
-/// Clients of pgbench that are tried; more of them only wait longer for the row.
-pub const POSTGRESQL_LADDER: [u32; 5] = [2, 4, 8, 16, 32];
+/// Clients of pgbench that are tried on one hot row; more of them only wait longer for it.
+pub const HOT_ROW_LADDER: [u32; 4] = [2, 4, 8, 16];
+
+/// The same with a row for each unit. Slow syncs need many, so that many commits share one.
+pub const SKIP_LOCKED_LADDER: [u32; 5] = [8, 32, 64, 128, 256];
+
+/// So many new connections of `PostgreSQL` need a second to start and to fill their caches.
+pub const POSTGRESQL_WARMED_A_SECOND: u32 = 128;
+
+/// Rows of units for each second of a run of pgbench: several times what it sells on two cores.
+pub const UNIT_ROWS_A_SECOND: u32 = 50_000;

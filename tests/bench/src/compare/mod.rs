@@ -13,16 +13,19 @@
 //! | `wrk`, `subject` | the generator; one system under it |
 //! | `bare`, `bares` | the yardstick: the handler, and its processes |
 //! | `holdfast`, `refusals` | the product; refusals that are what they should be |
-//! | `peer`, `etcd`, `stack`, `postgresql` | the others |
-//! | `syncs` | the disk alone |
+//! | `peer`, `recommended`, `etcd`, `stack`, `postgresql` | each system in its best form: the product, and the others |
+//! | `syncs`, `disk` | the disk alone; the disk with slower syncs |
 //! | `overload`, `held_back` | ten times more than can be served |
 //! | `growth`, `space` | millions of orders |
-//! | `sides`, `encryption` | two builds, keys, sales, seats, reads and encrypted peers, in turn |
+//! | `builds` | two builds, in turn |
+//! | `sides`, `encryption`, `prepared` | keys, sales, seats, reads and encrypted peers, in turn; the requests of both sides |
 //! | `extra` | figures that are no ratios of cells |
 
 pub mod bare;
 pub mod bares;
+pub mod builds;
 pub mod cell;
+pub mod disk;
 mod encryption;
 pub mod etcd;
 pub mod extra;
@@ -35,6 +38,8 @@ pub mod overload;
 pub mod part;
 pub mod peer;
 pub mod postgresql;
+mod prepared;
+pub mod recommended;
 pub mod refusals;
 pub mod results;
 pub mod row;

@@ -23,14 +23,22 @@ pub enum Part {
     Redis,
     /// One hot row.
     Postgresql,
+    /// A row for each unit.
+    SkipLocked,
     /// Ten times more orders than can be served. Not in a usual run.
     Overload,
     /// Millions of orders, many SKUs, a restart. Not in a usual run.
     Growth,
     /// Single orders ÷ those of the build of --against. Not in a usual run.
     Builds,
-    /// The same for batches. Not in a usual run.
+    /// The same for batches of 2,048, with the serial time of an order. Not in a usual run.
     BuildsBatches,
+    /// The same for the latency of a lone order and of an open loop. Not in a usual run.
+    BuildsLatency,
+    /// The same for the start of a killed node with --stored orders. Not in a usual run.
+    BuildsRestart,
+    /// The same for `sku import`, `status` and `verify --from` with --skus. Not in a usual run.
+    BuildsSkus,
     /// What keys and tokens cost ÷ the build of --against, which knows none. Not in a usual run.
     Keys,
     /// Orders of twelve sizes in a sale ÷ orders of a plain SKU. Not in a usual run.
@@ -48,7 +56,7 @@ pub enum Part {
 
 impl Part {
     /// Every part of a usual run: the others take minutes.
-    pub const USUAL: [Part; 9] = [
+    pub const USUAL: [Part; 10] = [
         Part::Orders,
         Part::SoldOut,
         Part::Availability,
@@ -58,10 +66,16 @@ impl Part {
         Part::Etcd,
         Part::Redis,
         Part::Postgresql,
+        Part::SkipLocked,
     ];
 
     /// Whether it needs Holdfast's orders at their plateau beside it.
     pub fn is_peer(self) -> bool {
-        matches!(self, Part::Etcd | Part::Redis | Part::Postgresql)
+        matches!(self, Part::Etcd | Part::Redis | Part::Postgresql | Part::SkipLocked)
+    }
+
+    /// Whether it runs once for each of `--syncs`.
+    pub fn slows_syncs(self) -> bool {
+        self.is_peer() || matches!(self, Part::Builds | Part::BuildsLatency)
     }
 }

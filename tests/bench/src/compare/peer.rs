@@ -1,9 +1,24 @@
-//! Other systems that sell, or keep what was sold.
+//! Systems that sell, or keep what was sold, each in its best form.
 
 use anyhow::{Context, Result};
+use holdfast_harness::turn::Turn;
 
 use super::cell::{Load, Measured, System};
+use super::disk::Disk;
 use super::limits::LADDER_SECONDS;
+
+/// What a system is started with.
+#[derive(Clone, Copy, Debug)]
+pub struct Site<'a> {
+    /// The right to run it.
+    pub turn: &'a Turn,
+    /// This program.
+    pub program: &'a str,
+    /// The program under test.
+    pub holdfast: &'a str,
+    /// Where it syncs.
+    pub disk: &'a Disk,
+}
 
 /// A system that is started, measured at its plateau, and ended.
 #[allow(async_fn_in_trait, reason = "asked and awaited in one task")]
@@ -14,8 +29,8 @@ pub trait Peer: Sized {
     const LADDER: &'static [u32];
     /// Why it cannot be measured here; none if it can.
     async fn why_not() -> Option<String>;
-    /// Starts it, with the help of `program`, this one.
-    async fn start(program: &str) -> Result<Self>;
+    /// Starts it.
+    async fn start(site: &Site<'_>) -> Result<Self>;
     /// Writes without pause by so many clients.
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured>;
     /// Ends it and removes its data.

@@ -1,4 +1,4 @@
-//! One `PostgreSQL` with one hot row, driven by its own `pgbench`.
+//! One `PostgreSQL` with one hot row or with a row for each unit, driven by its own `pgbench`.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_harness::command_line::succeed;
+use holdfast_harness::command_line::{run_within, succeed, tool};
 use holdfast_harness::limits::{READY_WITHIN, STOPPED_WITHIN};
 use holdfast_harness::process::{Process, Signal};
 use holdfast_harness::wait;
@@ -14,8 +14,9 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use super::cell::{Measured, System};
-use super::limits::{LOAD_OVERTIME, POSTGRESQL_LADDER};
-use super::peer::Peer;
+use super::disk::Disk;
+use super::limits::{HOT_ROW_LADDER, LOAD_OVERTIME, POSTGRESQL_WARMED_A_SECOND, SKIP_LOCKED_LADDER, UNIT_ROWS_A_SECOND};
+use super::peer::{Peer, Site};
 use super::subject::watch;
 use super::wrk::{Told, bench_file};
 
@@ -25,24 +26,34 @@ const VERSIONS: &str = "/usr/lib/postgresql";
 /// Whom it runs as if this program runs as root, which it refuses to.
 const USER: &str = "postgres";
 
+/// For a busy server: the tables fit into memory, no checkpoint falls into a run, and a prepared statement is planned once.
+const SETTINGS: [&str; 5] =
+    ["listen_addresses=", "max_connections=300", "shared_buffers=1GB", "max_wal_size=8GB", "plan_cache_mode=force_generic_plan"];
+
+/// With one row for the stock.
+pub type HotRow = PostgreSql<false>;
+
+/// With a row for each unit.
+pub type SkipLocked = PostgreSql<true>;
+
 /// A server with its data in a temporary directory. Dropped: killed.
 #[derive(Debug)]
-pub struct PostgreSql {
+pub struct PostgreSql<const HAS_UNIT_ROWS: bool> {
     server: Process,
     programs: PathBuf,
     dir: TempDir,
 }
 
-impl Peer for PostgreSql {
-    const SYSTEM: System = System::PostgreSql;
-    const LADDER: &'static [u32] = &POSTGRESQL_LADDER;
+impl<const HAS_UNIT_ROWS: bool> Peer for PostgreSql<HAS_UNIT_ROWS> {
+    const SYSTEM: System = if HAS_UNIT_ROWS { System::SkipLocked } else { System::HotRow };
+    const LADDER: &'static [u32] = if HAS_UNIT_ROWS { &SKIP_LOCKED_LADDER } else { &HOT_ROW_LADDER };
 
     async fn why_not() -> Option<String> {
         let missing = programs().and_then(|_| owner()).err();
         missing.map(|error| format!("{error:#}"))
     }
 
-    async fn start(_program: &str) -> Result<PostgreSql> {
+    async fn start(site: &Site<'_>) -> Result<Self> {
         let (programs, owner) = (programs()?, owner()?);
         let dir = TempDir::with_prefix("holdfast-postgresql-")?;
         let data = dir.path().join("data");
@@ -52,27 +63,41 @@ impl Peer for PostgreSql {
         if let Some((user, group)) = owner {
             chown(&data, Some(user), Some(group))?;
         }
-        let mut command = as_owner(&programs, "initdb", &data, owner);
+        let mut command = as_owner(&Disk::default(), &programs.join("initdb"), &data, owner);
         command.args(["--username", USER, "--auth", "trust", "--no-locale", "--encoding", "UTF8"]);
         succeed(&mut command, READY_WITHIN).await?;
-        let mut command = as_owner(&programs, "postgres", &data, owner);
-        command.args(["-c", "listen_addresses=", "-c"]).arg(format!("unix_socket_directories={}", data.display()));
+        let mut command = as_owner(site.disk, &programs.join("postgres"), &data, owner);
+        command.args(SETTINGS.map(|setting| format!("--{setting}"))).arg(format!("--unix_socket_directories={}", data.display()));
+        if HAS_UNIT_ROWS {
+            // A commit waits a quarter of a slow sync for others to share it. On a hot row there are no others.
+            command.arg(format!("--commit_delay={}", (site.disk.added_ms * 250).min(100_000)));
+        }
         let server = Process::start(command, &dir.path().join("postgresql.log"))?;
         let started = PostgreSql { server, programs, dir };
         wait::until("postgresql", READY_WITHIN, async || succeed(&mut started.client("pg_isready"), READY_WITHIN).await.ok()).await?;
         let mut command = started.client("psql");
-        command.args(["--quiet", "--set", "ON_ERROR_STOP=1", "--file"]).arg(bench_file("hot-row-schema.sql"));
+        command.args(["--quiet", "--set", "ON_ERROR_STOP=1", "--file"]).arg(bench_file("postgresql-schema.sql"));
         succeed(&mut command, READY_WITHIN).await?;
         Ok(started)
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
+        let warm_up = clients.div_ceil(POSTGRESQL_WARMED_A_SECOND);
+        // The report of the last second may be missing.
+        let lasting = warm_up + seconds.max(2);
+        let units = lasting * UNIT_ROWS_A_SECOND;
+        if HAS_UNIT_ROWS {
+            self.restock(units).await?;
+        }
         let mut command = self.client("pgbench");
         // Prepared, over connections that stay, as a pool's do.
-        command.args(["--no-vacuum", "--protocol", "prepared", "--jobs", "2", "--client", &clients.to_string()]);
-        command.args(["--time", &seconds.to_string(), "--file"]).arg(bench_file("hot-row.sql"));
-        let limit = Duration::from_secs(seconds.into()) + LOAD_OVERTIME;
-        let load = async { read(&succeed(&mut command, limit).await?).context("pgbench told nothing that can be read") };
+        command.args(["--no-vacuum", "--protocol", "prepared", "--jobs", "2", "--client", &clients.to_string(), "--progress", "1"]);
+        command.args(["--time", &lasting.to_string(), "--define", &format!("units={units}"), "--file"]);
+        command.arg(bench_file(if HAS_UNIT_ROWS { "skip-locked.sql" } else { "hot-row.sql" }));
+        let load = async {
+            let said = run_within(command, Duration::from_secs(lasting.into()) + LOAD_OVERTIME).await?;
+            read(&said.stdout, &said.stderr, warm_up).filter(|_| said.code == Some(0)).with_context(|| format!("pgbench failed: {said:?}"))
+        };
         let measured = watch(&vec![("server".to_owned(), self.server.id())], load).await?;
         Ok(Measured { how: format!("{clients} clients of pgbench"), ..measured })
     }
@@ -84,7 +109,13 @@ impl Peer for PostgreSql {
     }
 }
 
-impl PostgreSql {
+impl<const HAS_UNIT_ROWS: bool> PostgreSql<HAS_UNIT_ROWS> {
+    /// A new table of units, as after the best vacuum: no dead rows, and fresh statistics.
+    async fn restock(&self, units: u32) -> Result<()> {
+        let fill = format!("TRUNCATE units; INSERT INTO units SELECT 'bench', generate_series(1, {units})");
+        tool(self.client("psql").args(["--set", "ON_ERROR_STOP=1", "-c", &fill, "-c", "VACUUM (FREEZE, ANALYZE) units"])).await
+    }
+
     fn client(&self, program: &str) -> Command {
         let mut command = Command::new(self.programs.join(program));
         command.arg("--host").arg(self.dir.path().join("data")).args(["--username", USER]);
@@ -93,13 +124,13 @@ impl PostgreSql {
     }
 }
 
-/// A program of the server, which owns its data.
-fn as_owner(programs: &Path, program: &str, data: &Path, owner: Option<(u32, u32)>) -> Command {
-    let mut command = Command::new(programs.join(program));
-    command.arg("-D").arg(data).current_dir(data);
+/// A program of the server, which owns its data. The user changes last, so that the disk's helper keeps the priority that root gives it.
+fn as_owner(disk: &Disk, program: &Path, data: &Path, owner: Option<(u32, u32)>) -> Command {
+    let mut command = disk.command("setpriv");
     if let Some((user, group)) = owner {
-        command.uid(user).gid(group);
+        command.args([format!("--reuid={user}"), format!("--regid={group}")]).arg("--clear-groups");
     }
+    command.arg(program).arg("-D").arg(data).current_dir(data);
     command
 }
 
@@ -125,13 +156,22 @@ fn owner() -> Result<Option<(u32, u32)>> {
     Ok(Some((number()?, number()?)))
 }
 
-/// What pgbench tells.
-fn read(text: &str) -> Option<Told> {
-    let after = |begin: &str| text.lines().find_map(|line| line.strip_prefix(begin))?.split_whitespace().next();
+/// What pgbench tells. The rate is that after `warm_up` seconds: the connections of a pool are not new.
+fn read(summary: &str, progress: &str, warm_up: u32) -> Option<Told> {
+    let after = |begin: &str| summary.lines().find_map(|line| line.strip_prefix(begin))?.split_whitespace().next();
     let expected = after("number of transactions actually processed: ")?.parse::<u64>().ok()?;
     let unexpected = after("number of failed transactions: ").map_or(Some(0), |failed| failed.parse().ok())?;
-    let per_second: f64 = after("tps = ")?.parse().ok()?;
-    Some(Told { expected, unexpected, seconds: expected as f64 / per_second, p50_ms: None, p99_ms: None })
+    let (mut last, mut seconds, mut orders) = (0.0, 0.0, 0.0);
+    for line in progress.lines().filter_map(|line| line.strip_prefix("progress: ")) {
+        let mut numbers = line.split_whitespace().filter_map(|word| word.parse::<f64>().ok());
+        let (now, per_second) = (numbers.next()?, numbers.next()?);
+        if last >= f64::from(warm_up) {
+            seconds += now - last;
+            orders += (now - last) * per_second;
+        }
+        last = now;
+    }
+    (orders > 0.0).then(|| Told { expected, unexpected, seconds: expected as f64 * seconds / orders, p50_ms: None, p99_ms: None })
 }
 
 #[cfg(test)]
@@ -139,12 +179,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_pgbench_tells_is_read() {
-        let text = "pgbench (15.8)\nnumber of transactions actually processed: 6000\nnumber of failed transactions: 2 (0.033%)\n\
-            latency average = 4.0 ms\ninitial connection time = 9.1 ms\ntps = 2000.5 (without initial connection time)\n";
-        let told = read(text).unwrap();
-        assert_eq!((told.expected, told.unexpected, told.p50_ms), (6000, 2, None));
-        assert!((told.seconds - 6000.0 / 2000.5).abs() < 1e-9);
-        assert_eq!(read("tps = 1"), None);
+    fn what_pgbench_tells_is_read_without_its_warm_up() {
+        let summary = "pgbench (15.8)\nnumber of transactions actually processed: 6000\nnumber of failed transactions: 2 (0.033%)\n";
+        let progress = "progress: 1.5 s, 90.0 tps, lat 9.0 ms stddev 1.9, 0 failed\nprogress: 2.0 s, 1500.0 tps, lat 4.0 ms\n\
+            progress: 3.0 s, 3750.0 tps, lat 2.0 ms\n";
+        assert_eq!(read(summary, progress, 1), Some(Told { expected: 6000, unexpected: 2, seconds: 2.0, p50_ms: None, p99_ms: None }));
+        assert_eq!(read(summary, progress, 3), None);
+        assert_eq!(read("tps = 1", progress, 1), None);
     }
 }

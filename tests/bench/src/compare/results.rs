@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write as _};
 
+use clap::ValueEnum;
 use serde_json::{Value, json};
 
 use super::cell::{Cell, Measured, Round, System};
@@ -15,6 +16,8 @@ use crate::start::Verdict;
 /// Of a whole comparison.
 #[derive(Clone, Debug, Default)]
 pub struct Results {
+    /// Milliseconds that were added to the syncs of the peers.
+    pub syncs: Vec<u32>,
     /// Cells of each round.
     pub rounds: Vec<Round>,
     /// Who was not measured, and why.
@@ -35,24 +38,11 @@ impl Results {
     /// Without a generator only the disk can be measured.
     #[must_use]
     pub fn nothing_over_http(mut self, reason: &str) -> Results {
-        let rows = row::all();
+        let rows = row::all(&self.syncs);
         let systems = rows.iter().flat_map(Row::systems).filter(|system| *system != System::Disk);
         self.not_run.extend(systems.map(|system| (system, reason.to_owned())));
-        self.parts_not_run.extend(
-            [
-                Part::Overload,
-                Part::Growth,
-                Part::Builds,
-                Part::BuildsBatches,
-                Part::Keys,
-                Part::Sales,
-                Part::Seats,
-                Part::Reads,
-                Part::Encryption,
-                Part::Floor,
-            ]
-            .map(|part| (part, reason.to_owned())),
-        );
+        let long = Part::value_variants().iter().filter(|part| !Part::USUAL.contains(part)).chain([&Part::Floor]);
+        self.parts_not_run.extend(long.map(|part| (*part, reason.to_owned())));
         self
     }
 
@@ -74,7 +64,7 @@ impl Results {
 
     /// The table of ratios, of these parts.
     pub fn table(&self, parts: &[Part]) -> String {
-        let rows: Vec<Row> = row::all().into_iter().filter(|row| parts.contains(&row.part)).collect();
+        let rows: Vec<Row> = row::all(&self.syncs).into_iter().filter(|row| parts.contains(&row.part)).collect();
         let names = rows.iter().map(|row| &row.name).chain(self.extra.iter().map(|extra| &extra.name));
         let width = names.map(|name| name.chars().count()).max().unwrap_or_default();
         let mut table = format!("{:<width$}   median  least–most      target\n", "ratio");
@@ -158,7 +148,7 @@ impl Results {
             let ratios: Vec<Option<f64>> = self.rounds.iter().map(|round| row.within(round)).collect();
             json!({ "name": row.name, "ratios": ratios, "target": row.target.map(|target| target.to_string()) })
         };
-        let rows = row::all().into_iter().filter(|row| parts.contains(&row.part)).map(ratio);
+        let rows = row::all(&self.syncs).into_iter().filter(|row| parts.contains(&row.part)).map(ratio);
         let not_run: BTreeMap<String, &String> = self.not_run.iter().map(|(system, reason)| (system.to_string(), reason)).collect();
         let extra =
             |extra: &Extra| json!({ "name": extra.name, "ratios": extra.values, "target": extra.target.map(|target| target.to_string()) });
@@ -234,7 +224,7 @@ mod tests {
             ])
         };
         let not_run = BTreeMap::from([(System::Etcd, "etcd is not installed".to_owned())]);
-        Results { rounds: vec![round(70.0, 40.0), round(62.0, 50.0), round(50.0, 30.0)], not_run, ..Results::default() }
+        Results { syncs: vec![0], rounds: vec![round(70.0, 40.0), round(62.0, 50.0), round(50.0, 30.0)], not_run, ..Results::default() }
     }
 
     fn line<'a>(table: &'a str, begin: &str) -> &'a str {
@@ -302,7 +292,7 @@ mod tests {
 
     #[test]
     fn without_a_generator_every_line_says_so() {
-        let table = Results::default().nothing_over_http("no wrk").table(&Part::USUAL);
+        let table = Results { syncs: vec![0, 2], ..Results::default() }.nothing_over_http("no wrk").table(&Part::USUAL);
         assert!(table.lines().skip(1).all(|line| line.ends_with("NOT RUN: no wrk")), "{table}");
     }
 }

@@ -101,12 +101,12 @@ impl Row {
     }
 }
 
-/// Every ratio of a usual run.
-pub fn all() -> Vec<Row> {
+/// Every ratio of a usual run, with these milliseconds added to the syncs of the peers.
+pub fn all(syncs: &[u32]) -> Vec<Row> {
     let mut rows = orders();
     rows.extend(beside_bare());
     rows.extend(latencies());
-    rows.extend(peers());
+    rows.extend(syncs.iter().copied().flat_map(peers));
     rows
 }
 
@@ -152,15 +152,17 @@ fn latencies() -> Vec<Row> {
     vec![row("leader", System::Leader, 1.6), row("follower", System::Follower, 2.0)]
 }
 
-fn peers() -> Vec<Row> {
-    let row = |name: &str, part, system, least| {
-        let (over, under) = (Figure::rate(System::Leader, Load::Plateau), Figure::rate(system, Load::Plateau));
-        Row::new(name, part, over, under, Some(Target::AtLeast(least)))
+fn peers(added_ms: u32) -> [Row; 4] {
+    let rate = |system| Figure::rate(system, Load::PlateauOn(added_ms));
+    let row = |name: &str, part, system, least: Option<f64>| {
+        let target = least.filter(|_| added_ms == 0).map(Target::AtLeast);
+        Row::new(format!("orders ÷ {name}, syncs +{added_ms} ms"), part, rate(System::Recommended), rate(system), target)
     };
-    vec![
-        row("orders ÷ etcd's puts", Part::Etcd, System::Etcd, 8.0),
-        row("orders ÷ axum + Redis", Part::Redis, System::Redis, 2.0),
-        row("orders ÷ PostgreSQL, one hot row", Part::Postgresql, System::PostgreSql, 20.0),
+    [
+        row("etcd's puts", Part::Etcd, System::Etcd, Some(8.0)),
+        row("axum + Redis", Part::Redis, System::Redis, Some(2.0)),
+        row("PostgreSQL, one hot row", Part::Postgresql, System::HotRow, Some(20.0)),
+        row("PostgreSQL, SKIP LOCKED", Part::SkipLocked, System::SkipLocked, None),
     ]
 }
 
@@ -195,7 +197,15 @@ mod tests {
 
     #[test]
     fn every_row_has_a_name_of_its_own() {
-        let names: std::collections::BTreeSet<String> = all().into_iter().map(|row| row.name).collect();
-        assert_eq!(names.len(), all().len());
+        let names: std::collections::BTreeSet<String> = all(&[0, 2]).into_iter().map(|row| row.name).collect();
+        assert_eq!(names.len(), all(&[0, 2]).len());
+    }
+
+    #[test]
+    fn a_peer_is_compared_with_the_recommended_cluster_on_the_same_disk() {
+        let cell = |system, added_ms| Cell { load: Load::PlateauOn(added_ms), system };
+        let cells = [(System::Recommended, 0, 90.0), (System::Recommended, 8, 30.0), (System::SkipLocked, 8, 10.0)];
+        let round: Round = cells.into_iter().map(|(system, added_ms, rate)| (cell(system, added_ms), measured(rate, 1.0))).collect();
+        assert_eq!(all(&[0, 8]).iter().filter_map(|row| row.within(&round)).collect::<Vec<_>>(), [3.0]);
     }
 }

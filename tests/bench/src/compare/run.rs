@@ -9,18 +9,20 @@ use holdfast_harness::turn::Turn;
 
 use super::bares::Bares;
 use super::cell::{Cell, Load, Measured, Round, System};
+use super::disk::{self, Disk};
 use super::etcd::Etcd;
 use super::growth::Growth;
 use super::held_back::HeldBack;
 use super::holdfast::Holdfast;
-use super::limits::{HOLDFAST_LADDER, LADDER_SECONDS};
+use super::limits::BATCH_ORDERS;
 use super::part::Part;
-use super::peer::{Peer, best};
-use super::postgresql::PostgreSql;
+use super::peer::{Peer, Site};
+use super::postgresql::{HotRow, SkipLocked};
+use super::recommended::Recommended;
 use super::results::Results;
 use super::row::{BARE, CONNECTIONS, USUAL_CONNECTIONS};
 use super::stack::Redis;
-use super::{floor, overload, refusals, sides, syncs, wrk};
+use super::{builds, floor, overload, refusals, sides, syncs, wrk};
 
 /// A comparison, as it was asked for.
 #[derive(Clone, Debug)]
@@ -33,7 +35,9 @@ pub struct Compare {
     pub against: Option<String>,
     /// Numbers of connections at which two builds are compared.
     pub connections: Vec<u32>,
-    /// Whether they are compared at a follower.
+    /// Milliseconds that are added to each sync, one after the other.
+    pub syncs: Vec<u32>,
+    /// Whether builds are compared at a follower.
     pub follower: bool,
     /// The lowest ratio of their rates.
     pub at_least: Option<f64>,
@@ -55,7 +59,9 @@ pub struct Run<'a> {
     asked: &'a Compare,
     bares: Bares,
     turn: Turn,
-    plateaus: BTreeMap<System, u32>,
+    disks: &'a [Disk],
+    /// The best number of clients, found in the first round.
+    plateaus: BTreeMap<Cell, u32>,
     round: Round,
     /// Which round this is, from 0.
     number: usize,
@@ -63,15 +69,26 @@ pub struct Run<'a> {
 }
 
 impl Compare {
+    /// The programs of side 0 and side 1.
+    pub fn builds(&self) -> Result<[&str; 2]> {
+        Ok([&self.holdfast, self.against.as_deref().context("name the other build with --against")?])
+    }
+
     /// All rounds. Ends every process that it starts, also if it is dropped.
     pub async fn run(&self) -> Result<Results> {
-        let results = Results::default();
+        let results = Results { syncs: self.syncs.clone(), ..Results::default() };
         if let Some(reason) = wrk::why_not().await {
             skip::not_run(&reason)?;
             return Ok(results.nothing_over_http(&reason));
         }
+        let mut disks = Vec::new();
+        if self.parts.iter().any(|part| part.slows_syncs()) {
+            for &added_ms in &self.syncs {
+                disks.push(Disk::slowed_by(added_ms).await?);
+            }
+        }
         let (turn, bares) = (Turn::take().await?, Bares::start(&self.program).await?);
-        let mut run = Run { asked: self, bares, turn, plateaus: BTreeMap::new(), round: Round::new(), number: 0, results };
+        let mut run = Run { asked: self, bares, turn, disks: &disks, plateaus: BTreeMap::new(), round: Round::new(), number: 0, results };
         let rounds = if self.parts.iter().any(|part| Part::USUAL.contains(part)) { self.rounds } else { 0 };
         for number in 0..rounds as usize {
             eprintln!("round {} of {}", number + 1, self.rounds);
@@ -102,8 +119,11 @@ impl Run<'_> {
                 }
                 Part::Overload => overload::measure(turn, &asked.holdfast, asked.rounds, asked.seconds).await,
                 Part::Growth => asked.growth.measure(turn, &asked.holdfast, &self.bares).await,
-                Part::Builds => sides::builds(asked, turn).await,
-                Part::BuildsBatches => sides::batches(asked, turn).await,
+                Part::Builds => builds::orders::single(asked, turn, self.disks).await,
+                Part::BuildsBatches => builds::orders::batches(asked, turn).await,
+                Part::BuildsLatency => builds::orders::latency(asked, turn, self.disks).await,
+                Part::BuildsRestart => builds::restart::measure(asked, turn).await,
+                Part::BuildsSkus => builds::skus::measure(asked, turn).await,
                 Part::Keys => sides::keys(asked, turn).await,
                 Part::Encryption => sides::encryption(asked, turn).await,
                 Part::Sales => sides::sales(asked, turn).await,
@@ -125,6 +145,19 @@ impl Run<'_> {
     }
 
     async fn all(&mut self) -> Result<()> {
+        if self.asked.parts.iter().any(|part| Part::USUAL.contains(part) && !part.is_peer()) {
+            self.own().await?;
+        }
+        if self.asked.parts.iter().any(|part| part.is_peer()) {
+            for disk in self.disks {
+                self.peers(disk).await.with_context(|| disk.to_string())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The product beside the bare handler.
+    async fn own(&mut self) -> Result<()> {
         let holdfast = Holdfast::start(&self.turn, &self.asked.holdfast).await?;
         let measured = self.product(&holdfast).await;
         let whole = holdfast.with_testimony(measured).await;
@@ -134,12 +167,19 @@ impl Run<'_> {
             self.results.leave_out(self.number, &mut self.round, &moved);
         }
         whole?;
-        holdfast.end().await?;
-        for part in in_turn(&[Part::Etcd, Part::Redis, Part::Postgresql], self.number) {
+        holdfast.end().await
+    }
+
+    async fn peers(&mut self, disk: &Disk) -> Result<()> {
+        // None is the product.
+        for part in in_turn(&[Some(Part::Etcd), Some(Part::Redis), None, Some(Part::SkipLocked), Some(Part::Postgresql)], self.number) {
             match part {
-                Part::Etcd => self.peer::<Etcd>(part).await?,
-                Part::Redis => self.peer::<Redis>(part).await?,
-                _ => self.peer::<PostgreSql>(part).await?,
+                None => self.peer::<Recommended>(disk).await?,
+                Some(part) if !self.wants(part) => {}
+                Some(Part::Etcd) => self.peer::<Etcd>(disk).await?,
+                Some(Part::Redis) => self.peer::<Redis>(disk).await?,
+                Some(Part::SkipLocked) => self.peer::<SkipLocked>(disk).await?,
+                Some(_) => self.peer::<HotRow>(disk).await?,
             }
         }
         Ok(())
@@ -161,9 +201,6 @@ impl Run<'_> {
         if self.wants(Part::Pairs) {
             self.beside(holdfast, Load::ReadOrders, &[System::Leader]).await?;
             self.beside(holdfast, Load::Pairs, &[System::Leader]).await?;
-        }
-        if self.asked.parts.iter().any(|part| part.is_peer()) {
-            self.plateau(holdfast).await?;
         }
         if self.wants(Part::Batches) {
             self.batches(holdfast).await?;
@@ -205,45 +242,36 @@ impl Run<'_> {
         self.beside(holdfast, Load::Single, &[BARE, System::Leader, System::Follower]).await
     }
 
-    async fn plateau(&mut self, holdfast: &Holdfast) -> Result<()> {
-        let subject = holdfast.subject(System::Leader)?;
-        let connections = match self.plateaus.get(&System::Leader) {
-            Some(&connections) => connections,
-            None => best(System::Leader, &HOLDFAST_LADDER, async |c| subject.measure(Load::Plateau, c, LADDER_SECONDS).await).await?,
-        };
-        self.plateaus.insert(System::Leader, connections);
-        let measured = subject.measure(Load::Plateau, connections, self.asked.seconds).await?;
-        self.keep(Load::Plateau, System::Leader, measured);
-        Ok(())
-    }
-
     /// Last of all on one cluster: it leaves millions of orders.
     async fn batches(&mut self, holdfast: &Holdfast) -> Result<()> {
         let bare = self.bares.subject(BARE)?.measure(Load::Batches, 0, self.asked.seconds).await?;
         self.keep(Load::Batches, BARE, bare);
-        let measured = holdfast.batches(&self.asked.holdfast, self.asked.batch_seconds).await?;
+        let measured = holdfast.batches(&self.asked.holdfast, BATCH_ORDERS, self.asked.batch_seconds).await?;
         self.keep(Load::Batches, System::Spread, measured);
         Ok(())
     }
 
-    async fn peer<P: Peer>(&mut self, part: Part) -> Result<()> {
-        if !self.wants(part) {
-            return Ok(());
-        }
+    async fn peer<P: Peer>(&mut self, disk: &Disk) -> Result<()> {
         if let Some(reason) = P::why_not().await {
             skip::not_run(&reason)?;
             self.results.not_run.insert(P::SYSTEM, reason);
             return Ok(());
         }
-        let peer = P::start(&self.asked.program).await.with_context(|| format!("{} does not start", P::SYSTEM))?;
-        let clients = match self.plateaus.get(&P::SYSTEM) {
+        let site = Site { turn: &self.turn, program: &self.asked.program, holdfast: &self.asked.holdfast, disk };
+        let peer = P::start(&site).await.with_context(|| format!("{} does not start", P::SYSTEM))?;
+        let lone = peer.measure(1, 1).await?;
+        disk.confirm(&lone).context(P::SYSTEM)?;
+        self.keep(Load::SingleOn(disk.added_ms), P::SYSTEM, lone);
+        let cell = Cell { load: Load::PlateauOn(disk.added_ms), system: P::SYSTEM };
+        let clients = match self.plateaus.get(&cell) {
             Some(&clients) => clients,
             None => peer.plateau().await?,
         };
-        self.plateaus.insert(P::SYSTEM, clients);
+        self.plateaus.insert(cell, clients);
         let measured = peer.measure(clients, self.asked.seconds).await?;
-        self.keep(Load::Plateau, P::SYSTEM, measured);
-        peer.end().await
+        self.keep(cell.load, cell.system, measured);
+        peer.end().await?;
+        disk::settle().await
     }
 
     fn keep(&mut self, load: Load, system: System, measured: Measured) {

@@ -1,37 +1,34 @@
-//! The product beside itself, in turn: two builds, with keys and without, in a sale and outside, with seats and without, with
-//! reads and without, encrypted and plain.
-//!
-//! Both sides get the same bytes from prepared requests, so the generator does the same work for both.
+//! The product beside itself, in turn: with keys and without, in a sale and outside, with seats and without, with reads and without,
+//! encrypted and plain.
 
 use std::cell::Cell;
 
-use anyhow::{Context, Result, ensure};
-use holdfast_harness::admission::{Admission, Admissions};
-use holdfast_harness::buyer::Wanted;
+use anyhow::Result;
+use holdfast_harness::admission::Admissions;
 use holdfast_harness::command_line::{against, succeed};
-use holdfast_harness::http;
-use holdfast_harness::keys::{Keys, token};
+use holdfast_harness::keys::token;
 use holdfast_harness::limits::READY_WITHIN;
 use holdfast_harness::nginx::Nginx;
 use holdfast_harness::operator::{create_sku_with, granted};
 use holdfast_harness::turn::Turn;
 use serde_json::json;
-use tempfile::NamedTempFile;
 
+use super::builds::both;
 use super::cell::{GENERATOR, Measured, System};
+use super::disk::{self, Disk};
 use super::encryption;
 use super::extra::{Extra, Pairs};
-use super::holdfast::{Holdfast, SKU};
-use super::limits::{PREPARED_BUYERS, STADIUMS_PER_SECOND, STOCK, TRAILING};
+use super::holdfast::Holdfast;
+use super::limits::{ROUNDS_A_CLUSTER, STADIUMS_PER_SECOND, STOCK};
+use super::prepared::{interleave, order, order_of, prepare, send};
 use super::row::Target;
 use super::run::Compare;
 use super::subject::Subject;
-use super::wrk::Wrk;
 use crate::seats::plans::STADIUM;
 use crate::start::Verdict;
 
-/// Connections of the rows for keys and reads.
-const CONNECTIONS: u32 = 100;
+/// Connections of the rows for keys, reads and latency.
+pub(super) const CONNECTIONS: u32 = 100;
 
 /// Connections of the rows for sales, seats and encryption.
 const SPREAD_CONNECTIONS: u32 = 256;
@@ -39,59 +36,24 @@ const SPREAD_CONNECTIONS: u32 = 256;
 /// One request in this many is a read.
 const READ_EVERY: u32 = 100;
 
-/// Rate and processor time of single orders ÷ those of the other build.
-pub async fn builds(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
-    let (requests, mut rows) = (prepare(|buyer| Some(order(buyer, "")))?, Vec::new());
-    for &connections in &asked.connections {
-        let (sides, what) = (both(asked, turn).await?, format!("{connections} connections ÷ the other build"));
-        let pairs =
-            warm(asked, async |side| send(&sides[side].subject_now(asked.follower).await?, &requests, connections, asked.seconds).await)
-                .await?;
-        rows.extend(judged(&format!("orders, {what}"), &pairs, asked.at_least));
-        rows.push(processor_time(&what, &pairs));
-        end(sides).await?;
-    }
-    Ok(rows)
-}
-
-/// The same for batches. The generator of the measured build sends those of both.
-pub async fn batches(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
-    let (mut pairs, what) = (Vec::new(), "in batches ÷ the other build");
-    // New clusters for every two rounds: batches would soon reach the cap on remembered orders.
-    for done in (0..asked.rounds).step_by(2) {
-        let sides = both(asked, turn).await?;
-        let side = async |side: usize| sides[side].batches(&asked.holdfast, asked.batch_seconds).await;
-        pairs.extend(Pairs::measure((asked.rounds - done).min(2), side).await?.0);
-        end(sides).await?;
-    }
-    let pairs = Pairs(pairs);
-    let [rate, _] = judged(&format!("orders {what}"), &pairs, asked.at_least);
-    Ok(vec![rate, processor_time(what, &pairs)])
-}
-
 /// Orders in mode `open`, with a shop's key and with tokens ÷ a build that knows no keys, and ignores `Authorization`.
 pub async fn keys(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let mut rows = Vec::new();
     for (what, least, has_keys, has_tokens) in
         [("mode open", 0.98, false, false), ("shop key", 0.95, true, false), ("tokens", 0.9, true, true)]
     {
-        let (sides, mut admissions, mut key) = (both(asked, turn).await?, Admissions::default(), String::new());
-        let nodes = sides[0].nodes(System::Spread);
-        if has_keys {
-            let Keys { operator, shop } = Keys::require(&asked.holdfast, sides[0].data(), sides[0].admin()).await?;
-            for node in &nodes {
-                admissions.set(node.admin, Admission { tls: None, key: Some(operator.clone()) });
-            }
-            key = shop;
-        }
-        let without_key = http::call(sides[0].nodes(System::Leader)[0].api, &Wanted::one("ann", "mode", SKU).call()).await?;
-        ensure!(without_key.status == if has_keys { 401 } else { 201 }, "the cluster is in the wrong mode: {without_key:?}");
-        let requests =
-            prepare(|buyer| Some(order(buyer, &if has_tokens { token(&key, &format!("buyer-{buyer}"))? } else { key.clone() })))?;
-        let pairs =
-            warm(asked, async |side| send(&sides[side].subject_now(false).await?, &requests, CONNECTIONS, asked.seconds).await).await?;
+        let series = async |rounds: u32| {
+            let sides = both(asked, turn, &Disk::default()).await?;
+            let (_admissions, key) =
+                if has_keys { sides[0].require_keys(&asked.holdfast).await? } else { (Admissions::default(), String::new()) };
+            let requests =
+                prepare(|buyer| Some(order(buyer, &if has_tokens { token(&key, &format!("buyer-{buyer}"))? } else { key.clone() })))?;
+            let subject = async |side: usize| sides[side].subject_now(false).await;
+            let pairs = interleave(rounds, asked.seconds, CONNECTIONS, [&requests; 2], subject).await?;
+            end(sides).await.map(|()| pairs)
+        };
+        let pairs = Pairs::in_series(asked.rounds, ROUNDS_A_CLUSTER, series).await?;
         rows.extend(judged(&format!("orders, {what} ÷ the other build"), &pairs, Some(least)));
-        end(sides).await?;
     }
     Ok(rows)
 }
@@ -108,7 +70,7 @@ pub async fn sales(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     granted(sides[1].admin(), "plain-1", Holdfast::NODES.into()).await?;
     let requests = [prepare(|buyer| Some(order_of(&goods(buyer), buyer, "")))?, prepare(|buyer| Some(order_of("plain-1", buyer, "")))?];
     let side = async |side: usize| send(&sides[side].subject(System::Spread)?, &requests[side], SPREAD_CONNECTIONS, asked.seconds).await;
-    let (pairs, what) = (warm(asked, side).await?, "in a sale ÷ of a plain SKU");
+    let (pairs, what) = (warm(asked.rounds, side).await?, "in a sale ÷ of a plain SKU");
     let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.85)));
     rows.push(processor_time(what, &pairs));
     end(sides).await.map(|()| rows)
@@ -142,7 +104,7 @@ pub async fn seats(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
         best_round.set(best_round.get().max(sold));
         Ok(measured)
     };
-    let (pairs, what) = (warm(asked, side).await?, "with a seat ÷ of a plain SKU");
+    let (pairs, what) = (warm(asked.rounds, side).await?, "with a seat ÷ of a plain SKU");
     let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.7)));
     rows.push(processor_time(what, &pairs));
     end(sides).await.map(|()| rows)
@@ -150,16 +112,20 @@ pub async fn seats(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
 
 /// Orders with encrypted traffic between the nodes ÷ those with plain traffic, on all three nodes.
 pub async fn encryption(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
-    let sides = [encryption::start(turn, &asked.holdfast, true).await?, encryption::start(turn, &asked.holdfast, false).await?];
     let requests = prepare(|buyer| Some(order(buyer, "")))?;
-    let side = async |side: usize| send(&sides[side].1, &requests, SPREAD_CONNECTIONS, asked.seconds).await;
-    let (pairs, what) = (warm(asked, side).await?, "with encrypted peers ÷ plain");
+    let series = async |rounds: u32| {
+        let sides = [encryption::start(turn, &asked.holdfast, true).await?, encryption::start(turn, &asked.holdfast, false).await?];
+        let subject = async |side: usize| Ok(sides[side].1.clone());
+        let pairs = interleave(rounds, asked.seconds, SPREAD_CONNECTIONS, [&requests; 2], subject).await?;
+        for (mut cluster, _) in sides {
+            cluster.kill_all().await?;
+            cluster.end().await?;
+        }
+        disk::settle().await.map(|()| pairs)
+    };
+    let (pairs, what) = (Pairs::in_series(asked.rounds, ROUNDS_A_CLUSTER, series).await?, "with encrypted peers ÷ plain");
     let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, Some(0.97)));
     rows.push(processor_time(what, &pairs));
-    for (mut cluster, _) in sides {
-        cluster.kill_all().await?;
-        cluster.end().await?;
-    }
     Ok(rows)
 }
 
@@ -171,67 +137,36 @@ pub async fn reads(asked: &Compare, holdfast: &Holdfast) -> Result<Vec<Extra>> {
     let mixed = prepare(|buyer| Some(if buyer.is_multiple_of(READ_EVERY) { read(buyer) } else { order(buyer, "") }))?;
     let requests = [mixed, prepare(|buyer| Some(order(buyer, "")))?];
     let subject = Subject { targets: vec![nginx.address], ..holdfast.subject(System::Spread)? };
-    let mut pairs = warm(asked, async |side| send(&subject, &requests[side], CONNECTIONS, asked.seconds).await).await?;
+    let mut pairs = interleave(asked.rounds, asked.seconds, CONNECTIONS, requests.each_ref(), async |_| Ok(subject.clone())).await?;
     pairs.0.iter_mut().for_each(|[mixed, _]| mixed.per_second *= 1.0 - 1.0 / f64::from(READ_EVERY));
     Ok(judged("orders behind nginx, with reads ÷ alone", &pairs, Some(0.98)).into())
 }
 
-async fn both(asked: &Compare, turn: &Turn) -> Result<[Holdfast; 2]> {
-    let other = asked.against.as_deref().context("name the other build with --against")?;
-    Ok([Holdfast::start(turn, &asked.holdfast).await?, Holdfast::start(turn, other).await?])
-}
-
-async fn end([one, other]: [Holdfast; 2]) -> Result<()> {
+pub(super) async fn end([one, other]: [Holdfast; 2]) -> Result<()> {
     one.end().await?;
     other.end().await
 }
 
 /// Measures in turn, after one round that only warms up.
-async fn warm(asked: &Compare, side: impl AsyncFn(usize) -> Result<Measured>) -> Result<Pairs> {
-    Ok(Pairs(Pairs::measure(asked.rounds + 1, side).await?.0.split_off(1)))
+pub(super) async fn warm(rounds: u32, side: impl AsyncFn(usize) -> Result<Measured>) -> Result<Pairs> {
+    Ok(Pairs(Pairs::measure(rounds + 1, side).await?.0.split_off(1)))
 }
 
 /// The ratio of the rates, and the requests of both sides that failed.
-fn judged(name: &str, pairs: &Pairs, least: Option<f64>) -> [Extra; 2] {
-    let failed = pairs.0.iter().flatten().map(|measured| measured.unexpected as f64).sum();
-    let failed = Extra::new("… requests without 2xx", vec![failed], Some(Target::AtMost(0.0))).or(Verdict::Violated);
-    [Extra::new(name, pairs.ratios(), least.map(Target::AtLeast)).or(Verdict::Missed), failed]
+pub(super) fn judged(name: &str, pairs: &Pairs, least: Option<f64>) -> [Extra; 2] {
+    [Extra::new(name, pairs.ratios(), least.map(Target::AtLeast)).or(Verdict::Missed), failed(pairs)]
 }
 
-fn processor_time(what: &str, pairs: &Pairs) -> Extra {
+pub(super) fn failed(pairs: &Pairs) -> Extra {
+    let failed = pairs.0.iter().flatten().map(|measured| measured.unexpected as f64).sum();
+    Extra::new("… requests without 2xx", vec![failed], Some(Target::AtMost(0.0))).or(Verdict::Violated)
+}
+
+pub(super) fn processor_time(what: &str, pairs: &Pairs) -> Extra {
     let of_nodes = |measured: &Measured| measured.processor_us.iter().filter(|(name, _)| *name != GENERATOR).map(|(_, us)| us).sum::<f64>();
     Extra::new(
         format!("processor time of an order, {what}"),
         pairs.0.iter().map(|[one, other]| of_nodes(one) / of_nodes(other)).collect(),
         None,
     )
-}
-
-async fn send(to: &Subject, requests: &NamedTempFile, connections: u32, seconds: u32) -> Result<Measured> {
-    let wrk =
-        Wrk { script: "prepared", connections, seconds, targets: to.targets.clone(), words: vec![requests.path().display().to_string()] };
-    let load = async {
-        let told = wrk.run().await;
-        tokio::time::sleep(TRAILING).await;
-        told
-    };
-    to.watch_wrk(&wrk, load).await
-}
-
-/// A file for `prepared.lua`, with one request for each buyer.
-fn prepare(request: impl Fn(u32) -> Option<String>) -> Result<NamedTempFile> {
-    let file = NamedTempFile::with_prefix("holdfast-requests-")?;
-    std::fs::write(file.path(), (0..PREPARED_BUYERS).map(request).collect::<Option<String>>().context("cannot make a request")?)?;
-    Ok(file)
-}
-
-fn order(buyer: u32, key: &str) -> String {
-    order_of(SKU, buyer, key)
-}
-
-fn order_of(sku: &str, buyer: u32, key: &str) -> String {
-    let body = format!(r#"{{"buyer":"buyer-{buyer}","lines":[{{"sku":"{sku}","quantity":1}}]}}"#);
-    let authorization = if key.is_empty() { String::new() } else { format!("Authorization: Bearer {key}\r\n") };
-    let head = format!("POST /v1/orders HTTP/1.1\r\nHost: 127.0.0.1\r\n{authorization}Content-Type: application/json\r\n");
-    format!("{head}Content-Length: {}\r\nIdempotency-Key: \x0c\r\n\r\n{body}\x0c", body.len())
 }

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use holdfast_harness::admission::Admission;
 use holdfast_harness::command_line::succeed;
 use tokio::process::Command;
 
@@ -57,14 +58,16 @@ impl Wrk {
 
     /// How many threads it asks with.
     pub fn threads(&self) -> usize {
-        self.targets.len()
+        self.targets.len().min(self.connections as usize)
     }
 
     fn command(&self) -> Result<Command> {
         let targets: Vec<String> = self.targets.iter().map(SocketAddr::to_string).collect();
         let mut command = Command::new("wrk");
         command.arg(format!("-t{}", self.threads())).arg(format!("-c{}", self.connections)).arg(format!("-d{}s", self.seconds));
-        command.arg("--latency").arg("-s").arg(script(self.script)).arg(format!("http://{}", targets.first().context("no target")?));
+        let first = *self.targets.first().context("no target")?;
+        command.arg("--latency").arg("-s").arg(script(self.script)).arg(format!("http://{first}"));
+        command.envs(Admission::at(first).key.map(|key| ("HOLDFAST_BENCH_KEY", key)));
         command.arg("--").arg(rand::random::<u32>().to_string()).args(&self.words);
         if targets.len() > 1 {
             command.env("HOLDFAST_BENCH_TARGETS", targets.join(","));

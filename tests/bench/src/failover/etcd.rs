@@ -15,6 +15,7 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use super::System;
+use crate::compare::disk::Disk;
 
 const MEMBERS: usize = 3;
 
@@ -32,6 +33,7 @@ pub struct Etcd {
     peers: Vec<SocketAddr>,
     running: Vec<Option<Process>>,
     version: String,
+    disk: Disk,
     /// Behind the members: removed when they are gone.
     dir: TempDir,
 }
@@ -42,12 +44,12 @@ impl Etcd {
         version().await.err().map(|error| format!("{error:#}"))
     }
 
-    /// Starts it.
-    pub async fn start() -> Result<Etcd> {
+    /// Starts it on `disk`.
+    pub async fn start(disk: Disk) -> Result<Etcd> {
         let addresses = ports::free(2 * MEMBERS)?;
         let (clients, peers) = (addresses[..MEMBERS].to_vec(), addresses[MEMBERS..].to_vec());
         let dir = TempDir::with_prefix("holdfast-etcd-")?;
-        let mut etcd = Etcd { clients, peers, running: vec![None, None, None], version: version().await?, dir };
+        let mut etcd = Etcd { clients, peers, running: vec![None, None, None], version: version().await?, disk, dir };
         for member in 0..MEMBERS {
             etcd.spawn(member)?;
         }
@@ -65,7 +67,7 @@ impl Etcd {
     fn spawn(&mut self, member: usize) -> Result<()> {
         let all = (0..MEMBERS).map(|other| format!("m{other}=http://{}", self.peers[other])).collect::<Vec<_>>().join(",");
         let (client, peer) = (format!("http://{}", self.clients[member]), format!("http://{}", self.peers[member]));
-        let mut command = Command::new("etcd");
+        let mut command = self.disk.command("etcd");
         command.arg("--name").arg(format!("m{member}")).arg("--data-dir").arg(self.dir.path().join(format!("m{member}")));
         command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);

@@ -12,7 +12,7 @@ use crate::compare::bares::listens;
 use crate::compare::cell::{Load, Measured, System};
 use crate::compare::holdfast::SKU;
 use crate::compare::limits::{LADDER, STOCK};
-use crate::compare::peer::Peer;
+use crate::compare::peer::{Peer, Site};
 use crate::compare::subject::Subject;
 
 /// Redis, as Debian has it in `redis-server`, and the service before it. Dropped: killed.
@@ -33,11 +33,11 @@ impl Peer for Redis {
         told.err().map(|error| format!("redis-server is not installed (Debian: redis-server): {error}"))
     }
 
-    async fn start(program: &str) -> Result<Redis> {
+    async fn start(site: &Site<'_>) -> Result<Redis> {
         let dir = TempDir::with_prefix("holdfast-redis-")?;
         let found = ports::free(2)?;
         let (at, shop_at) = (found[0], found[1]);
-        let mut command = Command::new("redis-server");
+        let mut command = site.disk.command("redis-server");
         command.args(["--bind", "127.0.0.1", "--port", &at.port().to_string(), "--daemonize", "no"]).arg("--dir").arg(dir.path());
         command.args(["--appendonly", "yes", "--appendfsync", "always"]);
         // Snapshots and rewrites of its file would only take time from it.
@@ -46,7 +46,7 @@ impl Peer for Redis {
         listens("redis", at).await?;
         let stock = Resp::connect(at).await?.ask(&[b"SET", format!("stock:{SKU}").as_bytes(), STOCK.to_string().as_bytes()]).await?;
         ensure!(stock == Reply::Text("OK".into()), "the stock is not taken: {stock:?}");
-        let mut command = Command::new(program);
+        let mut command = Command::new(site.program);
         command.args(["shop", &shop_at.to_string(), &at.to_string()]);
         let shop = Process::start(command, &dir.path().join("shop.log"))?;
         listens("the service before redis", shop_at).await.context("it does not start")?;

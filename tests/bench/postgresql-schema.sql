@@ -1,5 +1,6 @@
--- What hot-row.sql writes to.
+-- What hot-row.sql and skip-locked.sql write to. The first takes from `stock`, the second from `units`.
 CREATE TABLE stock (sku text PRIMARY KEY, units bigint NOT NULL CHECK (units >= 0));
+CREATE TABLE units (sku text, number integer, PRIMARY KEY (sku, number));
 CREATE TABLE orders (
   key text PRIMARY KEY,
   id bigint GENERATED ALWAYS AS IDENTITY,
