@@ -4,39 +4,15 @@
 //! syncs more frequent. With one, checking `seq` is simple: apply answers a repeated `seq` from the outcomes that the session keeps, in
 //! snapshots too, so a node may propose the same bytes again as often as it likes.
 //!
-//! The next batch waits until nine tenths of the buyers just answered have asked again, for at most 2 ms. Launching at the first arrival
-//! would fall into lock-step: one buyer launches a batch of one, and all others wait a cycle. A lone buyer never waits.
+//! `gather` says what the next batch waits for.
 
 use crate::desk::flight::{self, Flight};
+use crate::desk::gather::LaunchRule;
 use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, DeskConfig, Effect, Records};
 use crate::planted::{self, Planted};
 use crate::{LogIndex, MAX_SCAN_WORDS, Moment, NodeId, OrderRef, Seq, Status};
-
-/// How many requests a batch waits for, and how long.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct LaunchRule {
-    expected: usize,
-    gather_until: Moment,
-}
-
-impl Default for LaunchRule {
-    fn default() -> Self {
-        Self { expected: 1, gather_until: Moment(0) }
-    }
-}
-
-impl LaunchRule {
-    /// The rule after a batch completed: buyers just answered are expected to ask again, so wait for a part of them and of those waiting.
-    fn after_batch(answered: usize, forming: usize, per_cent: usize, gather_until: Moment) -> Self {
-        Self { expected: (answered + forming) * per_cent / 100, gather_until }
-    }
-
-    fn allows(self, now: Moment, forming: usize) -> bool {
-        forming >= self.expected || now >= self.gather_until
-    }
-}
 
 impl<W> Desk<W> {
     /// The leader changed. A batch in flight is proposed to the new one at once: the old one may have lost it.
@@ -103,6 +79,7 @@ impl<W> Desk<W> {
             return;
         }
         let mut items: Vec<_> = self.forming.drain(..self.cut()).collect();
+        self.launch_rule.batch_left(now, items.len());
         let bytes = flight::encode(session, seq, &items);
         self.effects.push(Effect::Propose(bytes.clone()));
         if planted::is(Planted::AcceptGap) {
@@ -149,11 +126,6 @@ impl<W> Desk<W> {
         self.effects.push(Effect::Propose(flight.bytes.clone()));
     }
 
-    /// Sets the launch rule after a batch that answered `answered` waiters, while `forming` requests waited.
-    pub(super) fn batch_completed(&mut self, now: Moment, answered: usize, forming: usize) {
-        self.launch_rule = LaunchRule::after_batch(answered, forming, self.config.gather_per_cent, now.after(self.config.gather));
-    }
-
     /// Applies the replicated bounds of a batch; apply refuses what exceeds them. Smaller configured bounds stay.
     pub fn bound_batches(&mut self, requests: usize, entry_bytes: usize) {
         self.config.max_batch_requests = self.config.max_batch_requests.min(requests);
@@ -181,25 +153,5 @@ impl<W> Desk<W> {
     pub(super) fn resend_at(&self) -> Option<Moment> {
         self.leader?;
         self.flight.as_ref().map(|flight| flight.resend_at)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_part_of_those_answered_and_waiting_is_waited_for() {
-        let rule = LaunchRule::after_batch(60, 40, 50, Moment(1_000));
-        assert!(!rule.allows(Moment(999), 49));
-        assert!(rule.allows(Moment(0), 50));
-        assert!(rule.allows(Moment(1_000), 1), "it gathers no longer than allowed");
-    }
-
-    #[test]
-    fn one_or_two_buyers_wait_for_nobody() {
-        for answered in 0..=2 {
-            assert!(LaunchRule::after_batch(answered, 0, 50, Moment(1_000)).allows(Moment(0), 1), "{answered}");
-        }
     }
 }

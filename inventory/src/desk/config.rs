@@ -20,9 +20,10 @@ pub struct DeskConfig {
     pub settle_at_once: usize,
     /// A batch waits for this percentage of the buyers just answered and those already waiting.
     pub gather_per_cent: usize,
-    /// Longest time that a batch gathers requests while none is in flight. Waiting 4 or 8 ms instead of 2 gives no more orders and a longer
-    /// tail.
+    /// Longest time that a batch gathers requests while none is in flight, unless it waits for all buyers of a closed loop.
     pub gather: Millis,
+    /// Most buyers of a closed loop that a batch waits for.
+    pub gather_all_up_to: usize,
     /// First pause before an unanswered batch is proposed again; doubles each time. Not below the longest election timeout.
     pub resend_after: Millis,
     /// Longest pause before an unanswered batch is proposed again.
@@ -68,6 +69,7 @@ impl DeskConfig {
             settle_at_once: limits::SETTLE_AT_ONCE,
             gather_per_cent: limits::GATHER_PER_CENT,
             gather: Millis(2),
+            gather_all_up_to: limits::GATHER_ALL_UP_TO,
             resend_after: Millis(400),
             resend_at_most: Millis(5_000),
             resend_after_refusal: Millis(20),

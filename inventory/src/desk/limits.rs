@@ -14,6 +14,12 @@ pub const ENTRY_HEADER_BYTES: usize = 64;
 /// A batch waits for this percentage of the buyers just answered and those already waiting. With 60 instead, 100 connections get a quarter
 /// fewer orders.
 pub const GATHER_PER_CENT: usize = 90;
+/// Most buyers of a closed loop that a batch waits for. Larger batches take so long to apply that the next one should form meanwhile.
+pub const GATHER_ALL_UP_TO: usize = 512;
+/// Longest time that a batch waits for all buyers of a closed loop.
+pub const GATHER_ALL_AT_MOST: Millis = Millis(20);
+/// The number of buyers must repeat this often at most before a batch waits for all of them.
+pub const GATHER_ALL_STREAK: u32 = 32;
 /// Proofs of freshness that wait until their index is applied.
 pub const MAX_UNREACHED_PROOFS: usize = 4;
 /// Journeys whose room a Desk remembers. With more it forgets them all.

@@ -21,7 +21,7 @@
 //! | `place` | where a request goes: batch, queue of a SKU, lobby, or refused |
 //! | `sales` | orders in a sale or a presale |
 //! | `seats` | orders for seats |
-//! | `batch` | when a batch is sent, and when it is proposed again |
+//! | `batch`, `gather` | when a batch is sent, and when it is proposed again; what it waits for |
 //! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their answers, in pieces |
 //! | `session` | opening and losing the session; snapshots |
 //! | `refill` | asking the leader for units, giving them back, drain |
@@ -37,6 +37,7 @@ mod batch;
 mod config;
 mod demand;
 mod flight;
+mod gather;
 mod keys;
 pub mod limits;
 mod outcomes;
@@ -62,8 +63,8 @@ use std::collections::{BTreeSet, VecDeque};
 
 use crate::planted::{self, Planted};
 use crate::{Attempt, LogIndex, Moment, NodeId, SessionId, SkuId, Stamp};
-use batch::LaunchRule;
 use flight::Flight;
+use gather::LaunchRule;
 use keys::KeysInProgress;
 use pending::Pending;
 use proofs::Proofs;

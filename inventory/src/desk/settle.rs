@@ -82,7 +82,7 @@ impl<W> Desk<W> {
             // Requests were left behind, perhaps the rest of one call: send them without waiting for others.
             self.reset_launch_rule();
         } else {
-            self.batch_completed(now, batch.answered, batch.forming);
+            self.launch_rule.batch_completed(now, batch.answered + batch.forming, &self.config);
         }
     }
 

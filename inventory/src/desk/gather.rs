@@ -1,0 +1,156 @@
+//! Decides how many requests the next batch waits for, and how long.
+//!
+//! A node's *buyers* are the requests that it has when a batch completes: those just answered, and those that wait for the next batch.
+//!
+//! **As a rule**, a batch waits for nine tenths of that number, for at most 2 ms. Launching at the first arrival would fall into lock-step:
+//! one buyer launches a batch of one, and all others wait a cycle. A lone buyer never waits.
+//!
+//! **In a closed loop**, such as a busy pool of connections, each buyer asks again when it has its answer. There the rule above always
+//! leaves some buyers out, and most of them if they need more than 2 ms. These then take two commits for each order. So a batch waits for
+//! all of them, and the slower commits are, the longer it may wait.
+//!
+//! Independent buyers would only lose by that wait. Their number varies from batch to batch, and that of a closed loop does not. So a batch
+//! waits for all only after a streak of equal numbers. Each wait without success doubles the streak that is needed, and a success halves it.
+
+use crate::desk::DeskConfig;
+use crate::desk::limits::{GATHER_ALL_AT_MOST, GATHER_ALL_STREAK};
+use crate::{Millis, Moment};
+
+/// How many requests a batch waits for, and how long.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LaunchRule {
+    expected: usize,
+    pub(super) gather_until: Moment,
+    /// When the last batch left, and whether it had the expected requests.
+    launched: (Moment, bool),
+    /// Number of buyers after the last batch.
+    buyers: usize,
+    /// How often in a row that number has repeated.
+    streak: u32,
+    streak_needed: u32,
+    waits_for_all: bool,
+}
+
+impl Default for LaunchRule {
+    fn default() -> Self {
+        Self {
+            expected: 1,
+            gather_until: Moment(0),
+            launched: (Moment(0), false),
+            buyers: 0,
+            streak: 0,
+            streak_needed: 2,
+            waits_for_all: false,
+        }
+    }
+}
+
+impl LaunchRule {
+    pub(super) fn allows(&self, now: Moment, forming: usize) -> bool {
+        forming >= self.expected || now >= self.gather_until
+    }
+
+    /// Records that a batch of `requests` requests has left.
+    pub(super) fn batch_left(&mut self, now: Moment, requests: usize) {
+        self.launched = (now, requests >= self.expected);
+    }
+
+    /// Sets the rule for the next batch.
+    pub(super) fn batch_completed(&mut self, now: Moment, buyers: usize, config: &DeskConfig) {
+        let (launched_at, had_all) = self.launched;
+        let repeats = buyers == self.buyers;
+        self.buyers = buyers;
+        self.streak = if repeats { self.streak.saturating_add(1) } else { 0 };
+        if self.waits_for_all && had_all && repeats {
+            self.streak_needed = (self.streak_needed / 2).max(1);
+        } else if self.waits_for_all {
+            self.streak_needed = (self.streak_needed * 2).min(GATHER_ALL_STREAK);
+            self.streak = 0;
+        }
+        self.waits_for_all = self.streak >= self.streak_needed && (2..=config.gather_all_up_to).contains(&buyers);
+        let (expected, wait) = if self.waits_for_all {
+            // A buyer who is left out needs two commits and two usual waits. One commit and a longer wait than this would be no faster.
+            (buyers, Millis(now.since(launched_at).0 + 2 * config.gather.0).min(GATHER_ALL_AT_MOST))
+        } else {
+            (buyers * config.gather_per_cent / 100, config.gather)
+        };
+        self.expected = expected;
+        self.gather_until = now.after(wait);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Incarnation, NodeId};
+
+    /// A rule whose batches take `commit`.
+    struct Rig {
+        rule: LaunchRule,
+        now: Moment,
+        commit: Millis,
+    }
+
+    impl Rig {
+        fn new(commit: u64) -> Self {
+            Self { rule: LaunchRule::default(), now: Moment(0), commit: Millis(commit) }
+        }
+
+        /// Commits a batch of `sent` requests while `late` more arrive. Returns the number and the milliseconds that the next waits for.
+        fn cycle(&mut self, sent: usize, late: usize) -> (usize, u64) {
+            self.rule.batch_left(self.now, sent);
+            self.now = self.now.after(self.commit);
+            self.rule.batch_completed(self.now, sent + late, &DeskConfig::new(NodeId(1), Incarnation(1)));
+            (self.rule.expected, self.rule.gather_until.since(self.now).0)
+        }
+    }
+
+    #[test]
+    fn a_part_of_those_answered_and_waiting_is_waited_for() {
+        let mut rig = Rig::new(8);
+        rig.cycle(60, 40);
+        assert!(!rig.rule.allows(Moment(9_999), 89));
+        assert!(rig.rule.allows(Moment(8_000), 90));
+        assert!(rig.rule.allows(Moment(10_000), 1), "it gathers no longer than allowed");
+    }
+
+    #[test]
+    fn a_lone_buyer_waits_for_nobody() {
+        let mut rig = Rig::new(8);
+        for _ in 0..10 {
+            rig.cycle(1, 0);
+            assert!(rig.rule.allows(rig.now, 1));
+        }
+    }
+
+    #[test]
+    fn a_closed_loop_is_waited_for_whole_and_longer_with_slow_commits() {
+        for (commit, wait) in [(1, 5), (9, 13), (700, GATHER_ALL_AT_MOST.0)] {
+            let mut rig = Rig::new(commit);
+            let waits = [(89, 11), (11, 89), (89, 11), (100, 0), (100, 0)].map(|(sent, late)| rig.cycle(sent, late));
+            assert_eq!(waits, [(90, 2), (90, 2), (100, wait), (100, wait), (100, wait)]);
+            assert_eq!(
+                [rig.cycle(40, 60), rig.cycle(60, 40), rig.cycle(40, 60)],
+                [(90, 2), (90, 2), (100, wait)],
+                "one pause costs little"
+            );
+        }
+    }
+
+    #[test]
+    fn varying_numbers_and_large_ones_get_the_usual_wait() {
+        let mut rig = Rig::new(8);
+        for (sent, late) in [(20, 17), (23, 14), (19, 21), (25, 15), (18, 18)].into_iter().chain([(2_000, 0); 5]) {
+            assert_eq!(rig.cycle(sent, late).1, 2);
+        }
+    }
+
+    #[test]
+    fn evenly_paced_buyers_are_seldom_waited_for_and_a_closed_loop_after_them_is_found() {
+        let mut rig = Rig::new(8);
+        let long_waits = (0..1_000).filter(|_| rig.cycle(20, 16).1 > 2).count();
+        assert!((25..40).contains(&long_waits), "{long_waits}");
+        let short_waits = (0..1_000).filter(|_| rig.cycle(100, 0).1 == 2).count();
+        assert_eq!(short_waits, GATHER_ALL_STREAK as usize);
+    }
+}
