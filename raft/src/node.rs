@@ -279,6 +279,11 @@ impl RaftNode {
         self.voters().too_far().filter(|_| self.0.leader.borrow().is_self)
     }
 
+    /// The median time of the latest syncs of this node's log; zero before the first.
+    pub fn sync_time(&self) -> Duration {
+        self.0.syncs.typical().unwrap_or_default()
+    }
+
     fn voters(&self) -> Voters {
         let members = Arc::clone(&self.0.consensus.metrics().borrow_watched().membership_config);
         let (own, others): (Vec<u64>, Vec<u64>) = members.voter_ids().partition(|voter| *voter == self.0.own.0);

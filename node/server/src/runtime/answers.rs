@@ -38,7 +38,7 @@ impl Runtime {
         match message::decode::<Message>(&body) {
             Ok(Message::Propose(command)) => {
                 raft.peer_awaits_batch(from);
-                self.log_unwatched(raft, command).await
+                self.log_unwatched(raft, from, command).await
             }
             Ok(Message::Command(command)) => self.log_watched(raft, command).await,
             Ok(Message::ReadIndex) => {
@@ -59,10 +59,10 @@ impl Runtime {
         }
     }
 
-    async fn log_unwatched(&self, raft: &RaftNode, command: Bytes) -> Reply {
+    async fn log_unwatched(&self, raft: &RaftNode, from: NodeId, command: Bytes) -> Reply {
         match self.too_long(&command).or_else(|| refuse_unless_batch(&command)) {
             Some(reply) => reply,
-            None => self.log_batch(raft, command).await.map_or_else(refused, |()| Reply::Queued),
+            None => self.log_batch(raft, from, command).await.map_or_else(refused, |()| Reply::Queued),
         }
     }
 

@@ -201,7 +201,7 @@ impl Observer for Runtime {
         for applied in &batch {
             self.observe(applied);
         }
-        self.batches_applied(batch.iter().filter(|applied| matches!(applied.outcome, CommandOutcome::Batch(_))).count());
+        self.batches_applied(&batch);
         if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::SessionOpened(_))) {
             self.bound_batches();
         }

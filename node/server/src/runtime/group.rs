@@ -7,16 +7,20 @@
 //!
 //! The price is that a node may wait for others. The bounds:
 //!
-//! * Each of the two waits ends after [`GROUP_WAIT`](limits::GROUP_WAIT).
+//! * Each of the two waits ends after [`GROUP_WAIT`](limits::GROUP_WAIT). If the nodes are [busy](limits::GROUP_BUSY_REQUESTS), it may last
+//!   two syncs longer. Otherwise it would end before a slow sync does, and each batch would queue behind another node's sync. It does not
+//!   follow the time of a commit: on a slow network, batches that overlap are faster than groups.
 //! * After a wait without success, the next batches pass without waiting: 1 at first, then twice as many each time, up to
-//!   [`GROUP_PASSES`](limits::GROUP_PASSES). A successful wait resets this. So slow nodes or irregular buyers cost little.
+//!   [`GROUP_PASSES`](limits::GROUP_PASSES). Two full groups in a row reset this. So slow nodes or irregular buyers cost little.
 //! * A batch of [`GROUP_BYTES`](limits::GROUP_BYTES) or more never waits.
 //!
 //! Consensus drops a queued batch if no quorum has answered the leader within its lease. Its node got the reply `Queued` and would wait
 //! `stock.resend_after_ms` before it proposes again. So the leader itself proposes dropped batches again: see `run_dropped` in `proposals.rs`.
 
+use std::time::Duration;
+
 use bytes::Bytes;
-use holdfast_inventory::Moment;
+use holdfast_inventory::{Millis, Moment, NodeId};
 use holdfast_raft::ProposeError;
 use tokio::sync::oneshot;
 
@@ -25,6 +29,7 @@ use super::limits;
 /// A batch, and the channel that reports that it was queued.
 #[derive(Debug)]
 pub(super) struct Batch {
+    pub(super) node: NodeId,
     pub(super) bytes: Bytes,
     pub(super) queued: oneshot::Sender<Result<(), ProposeError>>,
 }
@@ -32,11 +37,11 @@ pub(super) struct Batch {
 /// The batches that the leader holds, and what they wait for.
 #[derive(Debug)]
 pub(super) struct Group<T> {
-    held: Vec<T>,
-    /// Batches of the last group that are not applied yet. An estimate: a batch may be lost, or applied twice.
-    in_flight: usize,
-    /// Batches of the last group that are applied.
-    applied: usize,
+    held: Vec<(NodeId, T)>,
+    /// Nodes whose batches are logged and not applied yet. A batch may be lost, so they are forgotten when a wait ends.
+    in_flight: Vec<NodeId>,
+    /// Nodes whose batches were applied since the last group was logged, and that have sent no new ones.
+    answered: Vec<NodeId>,
     /// Number of batches that the next group waits for.
     expected: usize,
     /// End of the current wait. It moves when a group is logged, and when it is applied.
@@ -45,26 +50,54 @@ pub(super) struct Group<T> {
     passing: usize,
     /// Value of `passing` after the next wait without success.
     penalty: usize,
+    /// Number of batches in the last group.
+    last_size: usize,
+    /// Whether a batch that was applied since the last group was logged came from a node that is not busy.
+    has_idle_node: bool,
+    /// How much longer than usual a wait for busy nodes may last.
+    disk_wait: Millis,
 }
 
 impl<T> Default for Group<T> {
     fn default() -> Self {
-        Self { held: Vec::new(), in_flight: 0, applied: 0, expected: 0, until: Moment(0), passing: 0, penalty: 1 }
+        Self {
+            held: Vec::new(),
+            in_flight: Vec::new(),
+            answered: Vec::new(),
+            expected: 0,
+            until: Moment(0),
+            passing: 0,
+            penalty: 1,
+            last_size: 0,
+            has_idle_node: false,
+            disk_wait: Millis(0),
+        }
     }
 }
 
 impl<T> Group<T> {
-    /// Adds a batch of `bytes` bytes. Returns the batches to log now.
-    pub(super) fn offer(&mut self, now: Moment, batch: T, bytes: usize) -> Vec<T> {
+    /// Sets the time that a sync of the leader's log takes.
+    pub(super) fn follow_disk(&mut self, sync: Duration) {
+        let wait = u64::try_from((sync * limits::GROUP_WAIT_SYNCS).as_millis()).unwrap_or(u64::MAX);
+        self.disk_wait = Millis(wait).min(limits::GROUP_DISK_WAIT_AT_MOST);
+    }
+
+    /// Adds a node's batch of `bytes` bytes. Returns the batches to log now.
+    pub(super) fn offer(&mut self, now: Moment, node: NodeId, batch: T, bytes: usize) -> Vec<T> {
         let has_timed_out = now >= self.until && !self.held.is_empty();
-        self.held.push(batch);
+        if now < self.until {
+            // A follower may apply its batch before the leader does.
+            self.landed(now, node);
+        }
+        self.answered.retain(|other| *other != node);
+        self.held.push((node, batch));
         let passes = self.passing > 0;
         self.passing = self.passing.saturating_sub(1);
         if has_timed_out {
             self.wait_failed();
-        } else if self.in_flight == 0 && self.held.len() >= self.expected {
-            // The expected batches came.
-            self.penalty = if self.held.len() > 1 { 1 } else { self.penalty };
+        } else if self.in_flight.is_empty() && self.held.len() >= self.expected {
+            // The expected batches came. One group of several may be chance, as when a node that seldom sells joins a busy one.
+            self.penalty = if self.held.len() > 1 && self.last_size > 1 { 1 } else { self.penalty };
         } else if !passes && now < self.until && bytes < limits::GROUP_BYTES && self.held.len() < limits::GROUP_BATCHES {
             return Vec::new();
         }
@@ -86,10 +119,20 @@ impl<T> Group<T> {
     }
 
     fn take(&mut self, now: Moment) -> Vec<T> {
-        self.in_flight = self.held.len();
-        self.applied = 0;
-        self.until = now.after(limits::GROUP_WAIT);
-        std::mem::take(&mut self.held)
+        if now >= self.until {
+            self.in_flight.clear();
+        }
+        let (nodes, batches): (Vec<NodeId>, Vec<T>) = self.held.drain(..).unzip();
+        self.in_flight.extend(nodes);
+        self.answered.clear();
+        self.last_size = batches.len();
+        self.begin_wait(now);
+        self.has_idle_node = false;
+        batches
+    }
+
+    fn begin_wait(&mut self, now: Moment) {
+        self.until = now.after(limits::GROUP_WAIT).after(if self.has_idle_node { Millis(0) } else { self.disk_wait });
     }
 
     /// When the wait of the held batches ends.
@@ -97,40 +140,48 @@ impl<T> Group<T> {
         (!self.held.is_empty()).then_some(self.until)
     }
 
-    /// Records applied batches. Those that are applied while none is in flight do not belong to this leader's group.
-    pub(super) fn saw_applied(&mut self, now: Moment, batches: usize) {
-        if self.in_flight == 0 {
+    /// Records that a node's batch of `requests` requests was applied.
+    pub(super) fn saw_applied(&mut self, now: Moment, node: NodeId, requests: usize) {
+        self.has_idle_node |= requests < limits::GROUP_BUSY_REQUESTS;
+        self.landed(now, node);
+    }
+
+    /// The node has no batch in flight any more. A batch that this leader does not count as in flight changes nothing.
+    fn landed(&mut self, now: Moment, node: NodeId) {
+        if !self.in_flight.contains(&node) {
             return;
         }
-        self.applied += batches;
-        self.in_flight = self.in_flight.saturating_sub(batches);
-        if self.in_flight == 0 {
+        self.in_flight.retain(|other| *other != node);
+        self.answered.push(node);
+        if self.in_flight.is_empty() {
             // The nodes of this group are expected to send their next batches.
-            self.expected = self.applied + self.held.len();
-            self.until = now.after(limits::GROUP_WAIT);
+            self.expected = self.answered.len() + self.held.len();
+            self.begin_wait(now);
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use holdfast_inventory::Millis;
-
     use super::*;
 
     const NOW: Moment = Moment(1_000_000);
 
     impl Group<()> {
-        fn small(&mut self, now: Moment) -> usize {
-            self.offer(now, (), 5).len()
+        fn small(&mut self, now: Moment, node: u64) -> usize {
+            self.offer(now, NodeId(node), (), 5).len()
+        }
+
+        fn applied(&mut self, now: Moment, node: u64) {
+            self.saw_applied(now, NodeId(node), 1);
         }
     }
 
-    /// A group with one batch in flight and one held.
+    /// A group with the batch of node 1 in flight and that of node 2 held.
     fn one_in_flight_one_held() -> Group<()> {
         let mut group = Group::default();
-        assert_eq!(group.small(NOW), 1);
-        assert_eq!(group.small(NOW), 0, "one is in flight");
+        assert_eq!(group.small(NOW, 1), 1);
+        assert_eq!(group.small(NOW, 2), 0, "one is in flight");
         group
     }
 
@@ -139,33 +190,60 @@ mod tests {
         let mut group = Group::default();
         for step in 0..5 {
             let now = NOW.after(Millis(step));
-            assert_eq!(group.small(now), 1, "{step}");
-            group.saw_applied(now, 1);
+            assert_eq!(group.small(now, 1), 1, "{step}");
+            group.applied(now, 1);
         }
+        assert_eq!([2, 2].map(|node| group.small(NOW.after(Millis(5)), node)), [1, 1], "nor if it applies before the leader");
     }
 
     #[test]
     fn batches_that_meet_are_logged_together_from_then_on() {
         let mut group = one_in_flight_one_held();
-        assert_eq!(group.small(NOW), 0);
-        group.saw_applied(NOW, 1);
+        assert_eq!(group.small(NOW, 3), 0);
+        group.applied(NOW, 1);
         assert!(group.overdue(NOW).is_empty(), "the next batch of the answered node is expected");
-        assert_eq!(group.small(NOW), 3);
-        for _ in 0..3 {
-            group.saw_applied(NOW, 1);
+        assert_eq!(group.small(NOW, 1), 3);
+        for node in 1..=3 {
+            group.applied(NOW, node);
         }
-        assert_eq!((group.small(NOW), group.small(NOW), group.small(NOW)), (0, 0, 3));
+        assert_eq!([1, 2, 3].map(|node| group.small(NOW, node)), [0, 0, 3]);
+    }
+
+    #[test]
+    fn nodes_that_take_turns_come_to_share_a_group() {
+        let mut group = Group { passing: 2, ..Group::default() };
+        assert_eq!([1, 2].map(|node| group.small(NOW, node)), [1, 1]);
+        group.applied(NOW, 1);
+        assert_eq!(group.small(NOW, 1), 0, "the batch of node 2 is still in flight");
+        group.applied(NOW, 2);
+        assert_eq!(group.small(NOW, 2), 2);
+    }
+
+    #[test]
+    fn only_the_waits_for_busy_nodes_follow_the_disk() {
+        for (requests, sync_micros, wait) in [(30, 300, 4), (30, 8_000, 20), (30, 350_000, 104), (3, 8_000, 4)] {
+            let mut group = Group::default();
+            group.follow_disk(Duration::from_micros(sync_micros));
+            group.small(NOW, 1);
+            group.saw_applied(NOW, NodeId(1), requests);
+            assert_eq!([1, 2].map(|node| group.small(NOW, node)), [1, 0]);
+            assert_eq!(group.wake_at(), Some(NOW.after(Millis(wait))), "{requests} requests, {sync_micros} µs");
+            group.saw_applied(NOW.after(Millis(1)), NodeId(1), requests);
+            assert_eq!(group.wake_at(), Some(NOW.after(Millis(1 + wait))), "and so does the second wait");
+        }
     }
 
     #[test]
     fn the_wait_for_an_absent_node_is_short_and_happens_once() {
         let mut group = one_in_flight_one_held();
-        group.saw_applied(NOW, 1);
+        group.applied(NOW, 1);
         let until = group.wake_at().unwrap();
         assert!(until > NOW && group.overdue(Moment(until.0 - 1)).is_empty());
         assert_eq!(group.overdue(until).len(), 1);
-        group.saw_applied(until, 1);
-        assert_eq!(group.small(until), 1, "alone from here on");
+        for _ in 0..3 {
+            group.applied(until, 2);
+            assert_eq!(group.small(until, 2), 1, "alone from here on");
+        }
     }
 
     #[test]
@@ -173,56 +251,79 @@ mod tests {
         let mut group = one_in_flight_one_held();
         let until = group.wake_at().unwrap();
         assert_eq!(group.overdue(until).len(), 1);
-        group.saw_applied(until, 1);
-        assert_eq!(group.small(until), 1, "the lost batch no longer counts as in flight");
+        for _ in 0..3 {
+            group.applied(until, 2);
+            assert_eq!(group.small(until, 2), 1, "the lost batch no longer counts as in flight");
+        }
     }
 
     #[test]
     fn batches_of_other_leaders_do_not_extend_a_wait() {
         let mut group = one_in_flight_one_held();
-        group.saw_applied(NOW, 1);
+        group.applied(NOW, 1);
         let until = group.wake_at().unwrap();
-        group.saw_applied(Moment(until.0 - 1), 1);
+        group.applied(Moment(until.0 - 1), 3);
         assert_eq!(group.wake_at(), Some(until));
     }
 
     #[test]
     fn failed_waits_become_rare_until_a_wait_succeeds() {
         let mut group = Group::default();
-        let (mut now, mut waits, mut batches) = (NOW, 0, 0);
+        let (mut now, mut waits) = (NOW, 0);
         // Two nodes that no longer send at the same time.
-        while batches < 2_000 {
-            for _ in 0..2 {
-                batches += 1;
-                if group.small(now) == 0 {
+        for _ in 0..1_000 {
+            for node in [1, 2] {
+                if group.small(now, node) == 0 {
                     now = group.wake_at().unwrap();
                     waits += usize::from(!group.overdue(now).is_empty());
                 }
             }
-            group.saw_applied(now, 1);
+            group.applied(now, 1);
+            group.applied(now, 2);
             now = now.after(Millis(1));
         }
-        assert!((8..80).contains(&waits), "{waits} failed waits for {batches} batches");
+        assert!((8..80).contains(&waits), "{waits} failed waits for 2,000 batches");
         // Both send together again, until a wait succeeds.
         let mut steps = 0;
         while group.penalty > 1 {
             steps += 1;
             assert!(steps < 200, "{group:?}");
-            let logged: usize = (0..2).map(|_| group.small(now)).sum();
-            group.saw_applied(now, logged.max(1));
+            for node in [1, 2] {
+                group.small(now, node);
+            }
+            group.applied(now, 1);
+            group.applied(now, 2);
         }
+    }
+
+    #[test]
+    fn a_node_that_seldom_sells_is_seldom_waited_for() {
+        let mut group = Group::default();
+        let (mut now, mut waits) = (NOW, 0);
+        for round in 0..1_000 {
+            if group.small(now, 1) == 0 {
+                now = group.wake_at().unwrap();
+                waits += usize::from(!group.overdue(now).is_empty());
+            }
+            if round % 10 == 0 {
+                group.small(now, 2);
+            }
+            group.applied(now, 1);
+            group.applied(now, 2);
+        }
+        assert!((5..30).contains(&waits), "{waits} failed waits for 100 batches of node 2");
     }
 
     #[test]
     fn a_large_batch_does_not_wait_and_takes_the_held_ones_along() {
         let mut group = one_in_flight_one_held();
-        assert_eq!(group.offer(NOW, (), limits::GROUP_BYTES).len(), 2);
+        assert_eq!(group.offer(NOW, NodeId(3), (), limits::GROUP_BYTES).len(), 2);
     }
 
     #[test]
     fn the_number_of_held_batches_is_bounded() {
         let mut group = one_in_flight_one_held();
-        let held = (2..=limits::GROUP_BATCHES).map(|_| group.small(NOW)).max();
+        let held = (2..=limits::GROUP_BATCHES).map(|_| group.small(NOW, 2)).max();
         assert_eq!(held, Some(limits::GROUP_BATCHES));
     }
 }

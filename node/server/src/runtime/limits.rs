@@ -9,6 +9,12 @@ pub const PROPOSALS_QUEUED: usize = 64;
 /// Longest time that the leader holds a batch while a group is in flight, and again while it waits for the next batches of that group's
 /// nodes.
 pub const GROUP_WAIT: Millis = Millis(4);
+/// A node is busy if its last batch had this many requests. Its next batch then comes soon.
+pub const GROUP_BUSY_REQUESTS: usize = 4;
+/// A wait for busy nodes may be longer by this many syncs.
+pub const GROUP_WAIT_SYNCS: u32 = 2;
+/// It may be longer by this time at most. Both waits together stay well below [`PROPOSE_TIMEOUT`].
+pub const GROUP_DISK_WAIT_AT_MOST: Millis = Millis(100);
 /// A batch of this many bytes or more never waits for a group, which would save little in comparison.
 pub const GROUP_BYTES: usize = 8 << 10;
 /// Maximum number of batches that the leader holds.

@@ -121,7 +121,7 @@ pub struct Runtime {
     group: Mutex<Group<Batch>>,
     group_alarm: Alarm,
     /// Batches that this node queued as the leader and that consensus dropped.
-    dropped: mpsc::Sender<Bytes>,
+    dropped: mpsc::Sender<(NodeId, Bytes)>,
     session_wanted: watch::Sender<Option<OpenSession>>,
     probe_wanted: Notify,
     report_wanted: Notify,
@@ -174,7 +174,7 @@ pub struct Proof {
 /// The receivers for [`Runtime::start`].
 pub struct Intake {
     proposals: mpsc::Receiver<Bytes>,
-    dropped: mpsc::Receiver<Bytes>,
+    dropped: mpsc::Receiver<(NodeId, Bytes)>,
 }
 
 impl Runtime {

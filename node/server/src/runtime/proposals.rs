@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use holdfast_inventory::Millis;
+use holdfast_inventory::{Applied, BatchApplied, BatchResult, CommandOutcome, Millis, NodeId};
 use holdfast_node_process::locks::locked;
 use holdfast_raft::limits::BATCH_AWAITED_MS;
 use holdfast_raft::{ProposeError, RaftNode};
@@ -24,7 +24,7 @@ impl Runtime {
             let Some(raft) = self.consensus() else { continue };
             let view = *raft.leader().borrow();
             if view.is_self {
-                if self.log_batch(raft, batch).await.is_err() {
+                if self.log_batch(raft, self.config.node, batch).await.is_err() {
                     self.proposal_refused();
                 }
             } else if let Some(leader) = view.leader {
@@ -57,13 +57,14 @@ impl Runtime {
         self.with_desk(|desk, _, now| desk.proposal_refused(now));
     }
 
-    /// On the leader: queues a batch for the log, alone or in a group, and returns when it is queued. The batch may still be lost.
-    pub(super) async fn log_batch(&self, raft: &RaftNode, bytes: Bytes) -> Result<(), ProposeError> {
+    /// On the leader: queues a node's batch for the log, alone or in a group, and returns when it is queued. The batch may still be lost.
+    pub(super) async fn log_batch(&self, raft: &RaftNode, node: NodeId, bytes: Bytes) -> Result<(), ProposeError> {
         let (queued, result) = oneshot::channel();
-        let (size, now) = (bytes.len(), self.clock.moment());
+        let (size, now, sync) = (bytes.len(), self.clock.moment(), raft.sync_time());
         let (due, wake_at) = {
             let mut group = locked(&self.group);
-            (group.offer(now, Batch { bytes, queued }, size), group.wake_at())
+            group.follow_disk(sync);
+            (group.offer(now, node, Batch { node, bytes, queued }, size), group.wake_at())
         };
         self.group_alarm.set(wake_at);
         self.log_all(raft, due).await;
@@ -78,10 +79,10 @@ impl Runtime {
         if !batches.is_empty() {
             self.metrics.group_batches.record(batches.len() as f64);
         }
-        for Batch { bytes, queued } in batches {
+        for Batch { node, bytes, queued } in batches {
             let dropped = self.dropped.clone();
             // If this queue is full, the batch is lost, and its node proposes it again.
-            let result = raft.propose_unwatched(bytes, move |again| drop(dropped.try_send(again))).await;
+            let result = raft.propose_unwatched(bytes, move |again| drop(dropped.try_send((node, again)))).await;
             // A node that no longer waits for this sees the batch in its own apply, or proposes it again.
             drop(queued.send(result));
         }
@@ -90,16 +91,16 @@ impl Runtime {
     /// While this node leads, proposes batches again that consensus dropped. A batch that is logged twice has no second effect. This has no
     /// test of its own, because consensus drops a queued batch only if a thread stalls between two looks at the clock.
     /// `raft/tests/raft/replication.rs` tests that the drop is reported.
-    pub(super) async fn run_dropped(self: Arc<Self>, mut dropped: mpsc::Receiver<Bytes>) {
+    pub(super) async fn run_dropped(self: Arc<Self>, mut dropped: mpsc::Receiver<(NodeId, Bytes)>) {
         while let Some(first) = dropped.recv().await {
             sleep(limits::DROPPED_PAUSE).await;
             let Some(raft) = self.consensus() else { continue };
             let again = iter::successors(Some(first), |_| dropped.try_recv().ok());
-            join_all(again.map(async |batch| {
+            join_all(again.map(async |(node, batch)| {
                 self.metrics.reproposals.increment(1);
-                if self.log_batch(raft, batch.clone()).await.is_err() && raft.leader().borrow().is_self {
+                if self.log_batch(raft, node, batch.clone()).await.is_err() && raft.leader().borrow().is_self {
                     // If this queue is full, the batch is lost, as above.
-                    drop(self.dropped.try_send(batch));
+                    drop(self.dropped.try_send((node, batch)));
                 }
             }))
             .await;
@@ -122,9 +123,16 @@ impl Runtime {
     }
 
     /// Records applied batches. Must be called before the Desk, which sends its next batch as soon as the last one is applied.
-    pub(super) fn batches_applied(&self, batches: usize) {
-        if batches > 0 {
-            locked(&self.group).saw_applied(self.clock.moment(), batches);
+    pub(super) fn batches_applied(&self, entries: &[Applied]) {
+        let now = self.clock.moment();
+        for entry in entries {
+            if let CommandOutcome::Batch(BatchApplied { node: Some(node), result, .. }) = &entry.outcome {
+                let requests = if let BatchResult::Judged(judged) = result { judged.outcomes.len() } else { 0 };
+                let mut group = locked(&self.group);
+                group.saw_applied(now, *node, requests);
+                // The second wait may end before the first would have.
+                self.group_alarm.set(group.wake_at());
+            }
         }
     }
 }
