@@ -126,7 +126,7 @@ fn pause_after(piece: &Request) -> Duration {
     Duration::from_micros(bytes as u64 * 1_000_000 / *TRIAL_RATE).min(Duration::from_millis(limits::CATCH_UP_PAUSE_MS))
 }
 
-fn payload_bytes(entry: &LogEntry) -> usize {
+pub(super) fn payload_bytes(entry: &LogEntry) -> usize {
     if let EntryPayload::Normal(payload) = &entry.payload { payload.0.len() } else { 0 }
 }
 
