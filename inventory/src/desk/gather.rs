@@ -10,7 +10,7 @@
 //! all of them, and the slower commits are, the longer it may wait.
 //!
 //! Independent buyers would only lose by that wait. Their number varies from batch to batch, and that of a closed loop does not. So a batch
-//! waits for all only after a streak of equal numbers. Each wait without success doubles the streak that is needed, and a success halves it.
+//! waits for all only after a streak of equal numbers. A failed wait doubles the streak that is needed, and a successful one halves it.
 
 use crate::desk::DeskConfig;
 use crate::desk::limits::{GATHER_ALL_AT_MOST, GATHER_ALL_STREAK};
