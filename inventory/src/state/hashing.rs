@@ -2,13 +2,9 @@
 //!
 //! Whatever a client chooses is hashed under the replicated secret before it becomes a key of a map, so nobody can aim at a shard.
 //!
-//! SipHash-1-3 with 128 bits (Aumasson, Bernstein 2012). Numbers are hashed little-endian, texts with their length. An implementation of
-//! our own would make `apply` 10 % faster, which is not worth its maintenance.
+//! Numbers are hashed little-endian, texts with their length.
 
-use std::hash::Hasher;
-
-use siphasher::sip128::{Hash128, Hasher128, SipHasher13};
-
+use super::sip::Sip;
 use crate::{Content, Fingerprint, Line, Order, Seated, Secret};
 
 /// A value that replicas compare by hash.
@@ -47,40 +43,34 @@ pub(super) enum Domain {
     Block = 19,
 }
 
-/// Size of the buffer. Few hashes have more bytes.
-const GATHERED_BYTES: usize = 192;
-
-/// A keyed hash. Buffers its input, since the hasher is several times slower number by number than with all bytes at once.
-pub(super) struct Keyed {
-    key: [u8; 16],
-    /// The hasher, once the buffer has overflowed.
-    hashed: Option<SipHasher13>,
-    gathered: [u8; GATHERED_BYTES],
-    count: usize,
-}
+/// A keyed hash.
+pub(super) struct Keyed(Sip);
 
 impl Keyed {
     #[inline]
     pub(super) fn new(secret: &Secret, domain: Domain) -> Self {
-        let mut hash = Self { key: secret.0, hashed: None, gathered: [0; GATHERED_BYTES], count: 1 };
-        hash.gathered[0] = domain as u8;
-        hash
+        Self(Sip::new(secret, domain as u8))
     }
 
     #[inline]
     pub(super) fn u64(&mut self, value: u64) -> &mut Self {
-        self.gather(&value.to_le_bytes())
+        self.0.word(value);
+        self
     }
 
     #[inline]
+    #[allow(clippy::cast_possible_truncation, reason = "the two halves")]
     pub(super) fn u128(&mut self, value: u128) -> &mut Self {
-        self.gather(&value.to_le_bytes())
+        self.u64(value as u64).u64((value >> 64) as u64)
     }
 
+    #[inline]
     pub(super) fn bytes(&mut self, bytes: &[u8]) -> &mut Self {
-        self.u64(bytes.len() as u64).gather(bytes)
+        self.u64(bytes.len() as u64).0.bytes(bytes);
+        self
     }
 
+    #[inline]
     pub(super) fn lines(&mut self, lines: &[Line]) -> &mut Self {
         self.u64(lines.len() as u64);
         for line in lines {
@@ -93,9 +83,10 @@ impl Keyed {
     #[inline]
     pub(super) fn seats(&mut self, seats: &[Seated]) -> &mut Self {
         for Seated { sku, map, journey, seats } in seats {
-            self.u64(u64::from(sku.0) << 32 | u64::from(map.0)).gather(&[journey.from, journey.to]).u64(seats.len() as u64);
+            self.u64(u64::from(sku.0) << 32 | u64::from(map.0)).0.bytes(&[journey.from, journey.to]);
+            self.u64(seats.len() as u64);
             for seat in seats {
-                self.gather(&seat.0.to_le_bytes());
+                self.0.bytes(&seat.0.to_le_bytes());
             }
         }
         self
@@ -103,42 +94,12 @@ impl Keyed {
 
     #[inline]
     pub(super) fn wide(&self) -> u128 {
-        self.finished().as_u128()
+        self.0.wide()
     }
 
     #[inline]
     pub(super) fn narrow(&self) -> u64 {
-        self.finished().h1
-    }
-
-    #[inline]
-    fn gather(&mut self, bytes: &[u8]) -> &mut Self {
-        if let Some(free) = self.gathered[self.count..].get_mut(..bytes.len()) {
-            free.copy_from_slice(bytes);
-            self.count += bytes.len();
-        } else {
-            self.hash_gathered_and(bytes);
-        }
-        self
-    }
-
-    #[cold]
-    fn hash_gathered_and(&mut self, bytes: &[u8]) {
-        let hasher = self.hashed.get_or_insert_with(|| SipHasher13::new_with_key(&self.key));
-        hasher.write(&self.gathered[..self.count]);
-        hasher.write(bytes);
-        self.count = 0;
-    }
-
-    fn finished(&self) -> Hash128 {
-        let gathered = &self.gathered[..self.count];
-        match self.hashed {
-            None => SipHasher13::new_with_key(&self.key).hash(gathered),
-            Some(mut hasher) => {
-                hasher.write(gathered);
-                hasher.finish128()
-            }
-        }
+        self.0.narrow()
     }
 }
 
@@ -167,19 +128,22 @@ fn content_hash(secret: &Secret, buyer: &str, lines: &[Line], created: u64, node
 
 #[cfg(test)]
 mod tests {
+    use siphasher::sip128::SipHasher13;
+
     use super::*;
 
     #[test]
-    fn the_buffer_never_changes_a_hash() {
+    fn a_hash_is_that_of_domain_numbers_and_texts_with_their_lengths() {
         let secret = Secret([7; 16]);
-        let text: Vec<u8> = (0..=255).cycle().take(3 * GATHERED_BYTES).collect();
-        for cut in [0, 1, GATHERED_BYTES - 10, GATHERED_BYTES - 9, GATHERED_BYTES - 8, GATHERED_BYTES + 1, text.len()] {
+        let text: Vec<u8> = (0..=255).cycle().take(576).collect();
+        for cut in (0..20).chain([text.len()]) {
             let mut hash = Keyed::new(&secret, Domain::Key);
-            hash.bytes(&text[..cut]).u64(9).bytes(b"end");
+            hash.bytes(&text[..cut]).u64(9).u128(u128::MAX / 7).bytes(b"end");
             let mut plain = vec![Domain::Key as u8];
             plain.extend((cut as u64).to_le_bytes());
             plain.extend(&text[..cut]);
             plain.extend(9_u64.to_le_bytes());
+            plain.extend((u128::MAX / 7).to_le_bytes());
             plain.extend(3_u64.to_le_bytes());
             plain.extend(b"end");
             assert_eq!(hash.wide(), SipHasher13::new_with_key(&secret.0).hash(&plain).as_u128(), "cut at {cut}");

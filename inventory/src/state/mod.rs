@@ -24,7 +24,7 @@
 //! | `tables` | the records, and the collections that hold them |
 //! | `snapshot` | writing and reading snapshots |
 //! | `restore` | the first state of a cluster that is made from a backup |
-//! | `hashes`, `hashing`, `digest` | keyed hashes; the digest by which replicas are compared |
+//! | `hashes`, `hashing`, `sip`, `digest` | keyed hashes; the digest by which replicas are compared |
 //! | `read` | read access |
 
 mod apply;
@@ -40,6 +40,7 @@ mod read;
 mod requests;
 mod restore;
 mod sales;
+mod sip;
 mod snapshot;
 mod sweep;
 mod tables;

@@ -105,6 +105,7 @@ impl Buyer {
 }
 
 impl StateHash for Buyer {
+    #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
         let Self { keys, latest, first: _, more: _ } = self;
         hash.u64(u64::from(*keys)).u64(latest.0);

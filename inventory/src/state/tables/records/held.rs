@@ -23,6 +23,7 @@ impl HeldOrder {
 
 impl StateHash for HeldOrder {
     /// Leaves the content out: the order's own record has its fingerprint.
+    #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
         let Self { order: _, until, extended } = self;
         hash.u64(until.0).u64(u64::from(*extended));

@@ -16,6 +16,7 @@ pub(in crate::state) struct KeyEntry {
 }
 
 impl StateHash for KeyEntry {
+    #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
         let Self { order, fingerprint, buyer } = self;
         hash.u64(order.0).u64(fingerprint.0).u128(buyer.0);

@@ -78,6 +78,7 @@ fn flags(phase: Phase, keyed: bool) -> u8 {
 }
 
 impl StateHash for OrderRecord {
+    #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
         let Self { since, content, key_until_minute, phase, keyed } = *self;
         hash.u64(since.0).u64(content).u64(u64::from(key_until_minute) << 32 | u64::from(flags(phase, keyed)));
