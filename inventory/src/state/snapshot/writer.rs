@@ -1,7 +1,5 @@
 //! Writes the state as bytes, chunk by chunk. Taking a snapshot only clones pointers; writing reads the clone while `apply` goes on.
 
-use std::sync::Arc;
-
 use super::part::{MAGIC, PartsOnto, VERSION, VERSION_WITH_LEVEL};
 use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
 use crate::Level;
@@ -198,6 +196,6 @@ fn chunks_of<T: Copy>(deadlines: &Deadlines<T>) -> impl Iterator<Item = (u64, us
     deadlines.bucket_keys().flat_map(|(bucket, chunks)| (0..chunks).map(move |at| (bucket, at)))
 }
 
-fn all<T>(shared: Option<&Arc<Vec<T>>>) -> &[T] {
-    shared.map_or(&[], |shared| shared)
+fn all<T>(page: Option<&[T]>) -> &[T] {
+    page.unwrap_or_default()
 }

@@ -4,13 +4,13 @@
 //! It costs a little memory until then.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
+use super::Shared;
 use crate::state::limits::DEADLINE_CHUNK;
 use crate::{Millis, Stamp};
 
 /// Chunks of one bucket. All but the last are full until the sweep reaches them.
-pub(in crate::state) type Bucket<T> = Vec<Arc<Vec<T>>>;
+type Bucket<T> = Vec<Shared<Vec<T>>>;
 
 /// Entries by deadline. A granule is the width of a bucket in milliseconds.
 #[derive(Clone)]
@@ -33,8 +33,8 @@ impl<T: Copy> Deadlines<T> {
         self.len += 1;
         let bucket = self.buckets.entry(due.0 / self.granule).or_default();
         match bucket.last_mut() {
-            Some(chunk) if chunk.len() < DEADLINE_CHUNK => Arc::make_mut(chunk).push(entry),
-            _ => bucket.push(Arc::new(vec![entry])),
+            Some(chunk) if chunk.len() < DEADLINE_CHUNK => Shared::make_mut(chunk).push(entry),
+            _ => bucket.push(Shared::new(vec![entry])),
         }
     }
 
@@ -57,7 +57,7 @@ impl<T: Copy> Deadlines<T> {
             return None;
         }
         let bucket = oldest.get_mut();
-        let chunk = Arc::make_mut(bucket.last_mut()?);
+        let chunk = Shared::make_mut(bucket.last_mut()?);
         let entry = chunk.pop();
         self.len -= u64::from(entry.is_some());
         if chunk.is_empty() {
@@ -87,8 +87,8 @@ impl<T: Copy> Deadlines<T> {
         self.buckets.iter().map(|(&bucket, chunks)| (bucket, chunks.len()))
     }
 
-    pub(in crate::state) fn chunk(&self, bucket: u64, at: usize) -> Option<&Arc<Vec<T>>> {
-        self.buckets.get(&bucket)?.get(at)
+    pub(in crate::state) fn chunk(&self, bucket: u64, at: usize) -> Option<&[T]> {
+        self.buckets.get(&bucket)?.get(at).map(|chunk| chunk.as_slice())
     }
 
     /// Appends a chunk of a snapshot; false if it is empty.
@@ -97,7 +97,7 @@ impl<T: Copy> Deadlines<T> {
             return false;
         }
         self.len += entries.len() as u64;
-        self.buckets.entry(bucket).or_default().push(Arc::new(entries));
+        self.buckets.entry(bucket).or_default().push(Shared::new(entries));
         true
     }
 }

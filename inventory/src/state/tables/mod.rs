@@ -22,3 +22,7 @@ pub(super) mod sku;
 pub(super) mod sku_table;
 pub(super) mod slots;
 pub(super) mod timeline;
+
+/// What clones of the state share until one of them writes. An order writes to six of these. With the `Arc` of `std` each write would begin
+/// with a locked instruction, which waits for all earlier stores to reach the cache.
+type Shared<T> = triomphe::Arc<T>;

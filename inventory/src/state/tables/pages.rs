@@ -4,8 +4,8 @@
 //! too.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
+use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
 use crate::state::limits::PAGE_RECORDS;
 use crate::{LogIndex, OrderRef, Secret};
@@ -30,7 +30,7 @@ type Page<V> = Vec<(Packed, V)>;
 /// A map from order to record.
 #[derive(Clone)]
 pub(in crate::state) struct Pages<V> {
-    by_first: BTreeMap<Packed, Arc<Page<V>>>,
+    by_first: BTreeMap<Packed, Shared<Page<V>>>,
     len: usize,
     sum: u128,
     secret: Secret,
@@ -65,7 +65,7 @@ impl<V: Clone + StateHash> Pages<V> {
         if let Some(mut last) = self.by_first.last_entry()
             && last.get().len() < PAGE_RECORDS
         {
-            let page = Arc::make_mut(last.get_mut());
+            let page = Shared::make_mut(last.get_mut());
             assert!(page.last().is_none_or(|&(before, _)| before < at), "order ids only grow");
             page.push((at, value));
             return;
@@ -73,7 +73,7 @@ impl<V: Clone + StateHash> Pages<V> {
         assert!(self.by_first.last_key_value().is_none_or(|(&before, _)| before < at), "order ids only grow");
         let mut page = Page::with_capacity(PAGE_RECORDS);
         page.push((at, value));
-        self.by_first.insert(at, Arc::new(page));
+        self.by_first.insert(at, Shared::new(page));
     }
 
     /// Adds a record among the others, or replaces the one of the same order.
@@ -84,12 +84,12 @@ impl<V: Clone + StateHash> Pages<V> {
         // An order before all pages joins the first one.
         let key = self.by_first.range(..=at).next_back().or_else(|| self.by_first.first_key_value()).map_or(at, |(first, _)| *first);
         let mut shared = self.by_first.remove(&key).unwrap_or_default();
-        let page = Arc::make_mut(&mut shared);
+        let page = Shared::make_mut(&mut shared);
         page.insert(page.partition_point(|(other, _)| *other < at), (at, value));
         if page.len() > PAGE_RECORDS {
             let later = page.split_off(page.len() / 2);
             page.shrink_to_fit();
-            self.by_first.insert(later[0].0, Arc::new(later));
+            self.by_first.insert(later[0].0, Shared::new(later));
         }
         self.by_first.insert(key.min(at), shared);
     }
@@ -98,7 +98,7 @@ impl<V: Clone + StateHash> Pages<V> {
     pub(in crate::state) fn update(&mut self, at: Packed, change: impl FnOnce(&mut V)) -> bool {
         let Some((_, page)) = self.by_first.range_mut(..=at).next_back() else { return false };
         let Ok(place) = place(page, at) else { return false };
-        let value = &mut Arc::make_mut(page)[place].1;
+        let value = &mut Shared::make_mut(page)[place].1;
         let before = value.clone();
         change(value);
         let after = value.clone();
@@ -109,7 +109,7 @@ impl<V: Clone + StateHash> Pages<V> {
     /// Changes every record, in order.
     pub(in crate::state) fn update_all(&mut self, mut change: impl FnMut(Packed, &mut V)) {
         self.sum = 0;
-        for (at, value) in self.by_first.values_mut().flat_map(|page| Arc::make_mut(page).iter_mut()) {
+        for (at, value) in self.by_first.values_mut().flat_map(|page| Shared::make_mut(page).iter_mut()) {
             change(*at, value);
             self.sum = self.sum.wrapping_add(hash(&self.secret, *at, value));
         }
@@ -118,7 +118,7 @@ impl<V: Clone + StateHash> Pages<V> {
     pub(in crate::state) fn remove(&mut self, at: Packed) -> Option<V> {
         let (&first, page) = self.by_first.range_mut(..=at).next_back()?;
         let place = place(page, at).ok()?;
-        let (_, value) = Arc::make_mut(page).remove(place);
+        let (_, value) = Shared::make_mut(page).remove(place);
         if page.is_empty() {
             self.by_first.remove(&first);
         }
@@ -136,8 +136,8 @@ impl<V: Clone + StateHash> Pages<V> {
         self.by_first.keys().copied()
     }
 
-    pub(in crate::state) fn page(&self, first: Packed) -> Option<&Arc<Page<V>>> {
-        self.by_first.get(&first)
+    pub(in crate::state) fn page(&self, first: Packed) -> Option<&[(Packed, V)]> {
+        self.by_first.get(&first).map(|page| page.as_slice())
     }
 
     /// Appends a page of a snapshot; false if it is empty or out of order. Discard the map then.
@@ -163,7 +163,7 @@ impl<V: Clone + StateHash> Pages<V> {
             return false;
         }
         self.len += records.len();
-        self.by_first.insert(first, Arc::new(records));
+        self.by_first.insert(first, Shared::new(records));
         true
     }
 

@@ -4,8 +4,7 @@
 //! look-up reads one or two neighbouring cache lines, whether or not it finds something. Removed entries leave no mark, and one pass in
 //! order makes a table larger or splits it. A clone shares the block until the first write to either.
 
-use std::sync::Arc;
-
+use super::Shared;
 use crate::state::limits::SPILL_SLOTS;
 
 /// A tag and its number. Several entries may have equal tags. In a slot, the high half is the tag and the low half the number plus one:
@@ -34,7 +33,7 @@ impl Tagged {
 #[derive(Clone)]
 pub(in crate::state) struct Shard {
     /// At least [`SPILL_SLOTS`] more than homes. The last slot is free, so every look-up ends within the block.
-    slots: Arc<[u64]>,
+    slots: Shared<[u64]>,
     homes: usize,
     len: usize,
 }
@@ -69,7 +68,7 @@ impl Shard {
     /// under way at once. The result is meaningless.
     pub(in crate::state) fn touch(&self, tag: u32) -> u64 {
         let home = self.home(tag);
-        self.slots[home] ^ self.slots[home + SPILL_SLOTS - 1] ^ Arc::strong_count(&self.slots) as u64
+        self.slots[home] ^ self.slots[home + SPILL_SLOTS - 1] ^ Shared::strong_count(&self.slots) as u64
     }
 
     /// Adds an entry. It must be new.
@@ -78,7 +77,7 @@ impl Shard {
             *self = Self::of_rising(&self.taken());
         }
         let at = self.place(entry);
-        let slots = Arc::make_mut(&mut self.slots);
+        let slots = self.slots_mut();
         let run = slots[at..].iter().take_while(|&&slot| slot != FREE).count();
         slots.copy_within(at..at + run, at + 1);
         slots[at] = entry.slot();
@@ -94,7 +93,7 @@ impl Shard {
         // Following entries that are not at their home move up.
         let strays = |(home, &slot): (usize, &u64)| slot != FREE && self.home(Tagged::read(slot).tag) <= home;
         let run = (at..).zip(&self.slots[at + 1..]).take_while(|&place| strays(place)).count();
-        let slots = Arc::make_mut(&mut self.slots);
+        let slots = self.slots_mut();
         slots[at] = FREE;
         slots[at..=at + run].rotate_left(1);
         self.len -= 1;
@@ -107,6 +106,14 @@ impl Shard {
     pub(in crate::state) fn split(&self, stays: impl Fn(u32) -> bool) -> (Self, Self) {
         let (stay, go): (Vec<u64>, Vec<u64>) = self.taken().into_iter().partition(|&slot| stays(Tagged::read(slot).tag));
         (Self::of_rising(&stay), Self::of_rising(&go))
+    }
+
+    #[inline]
+    fn slots_mut(&mut self) -> &mut [u64] {
+        if !self.slots.is_unique() {
+            self.slots = Shared::from(&*self.slots);
+        }
+        Shared::get_mut(&mut self.slots).unwrap_or_else(|| unreachable!("no clone has the copy"))
     }
 
     fn taken(&self) -> Vec<u64> {

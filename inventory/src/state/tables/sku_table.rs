@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::Shared;
 use super::gradual_map::{GradualMap, HashedKey};
 use super::sku::Sku;
 use crate::state::hashing::{Domain, Keyed, StateHash};
@@ -28,7 +29,7 @@ impl StateHash for SkuId {
 /// [`kept`](Self::kept) finds the retired among them.
 #[derive(Clone)]
 pub(in crate::state) struct SkuTable {
-    chunks: Vec<Arc<Vec<Sku>>>,
+    chunks: Vec<Shared<Vec<Sku>>>,
     /// Of the SKUs that are not removed.
     names: GradualMap<NameHash, SkuId>,
     /// The last retired SKU of each name.
@@ -109,8 +110,8 @@ impl SkuTable {
             self.names.insert(name, sku.id);
         }
         match self.chunks.last_mut() {
-            Some(chunk) if chunk.len() < SKU_CHUNK => Arc::make_mut(chunk).push(sku),
-            _ => self.chunks.push(Arc::new(vec![sku])),
+            Some(chunk) if chunk.len() < SKU_CHUNK => Shared::make_mut(chunk).push(sku),
+            _ => self.chunks.push(Shared::new(vec![sku])),
         }
         true
     }
@@ -127,8 +128,8 @@ impl SkuTable {
         }
     }
 
-    pub(in crate::state) fn chunk(&self, at: usize) -> Option<&Arc<Vec<Sku>>> {
-        self.chunks.get(at)
+    pub(in crate::state) fn chunk(&self, at: usize) -> Option<&[Sku]> {
+        self.chunks.get(at).map(|chunk| chunk.as_slice())
     }
 
     pub(in crate::state) fn chunks(&self) -> usize {
@@ -137,7 +138,7 @@ impl SkuTable {
 
     fn record_mut(&mut self, id: SkuId) -> Option<&mut Sku> {
         let at = id.0 as usize;
-        Arc::make_mut(self.chunks.get_mut(at / SKU_CHUNK)?).get_mut(at % SKU_CHUNK)
+        Shared::make_mut(self.chunks.get_mut(at / SKU_CHUNK)?).get_mut(at % SKU_CHUNK)
     }
 
     fn name_hash(&self, name: &str) -> NameHash {
