@@ -4,6 +4,9 @@
 //! look-up reads one or two neighbouring cache lines, whether or not it finds something. Removed entries leave no mark, and one pass in
 //! order makes a table larger or splits it. A clone shares the block until the first write to either.
 
+use std::hint::select_unpredictable;
+use std::iter::repeat_n;
+
 use super::Shared;
 use crate::state::limits::SPILL_SLOTS;
 
@@ -25,7 +28,7 @@ impl Tagged {
 
     #[allow(clippy::cast_possible_truncation)] // The two halves.
     fn read(slot: u64) -> Self {
-        Self { tag: (slot >> 32) as u32, number: (slot - 1) as u32 }
+        Self { tag: tag_of(slot), number: (slot - 1) as u32 }
     }
 }
 
@@ -40,7 +43,7 @@ pub(in crate::state) struct Shard {
 
 impl Default for Shard {
     fn default() -> Self {
-        Self::of_rising(&[])
+        Self::of_rising(0, std::iter::empty())
     }
 }
 
@@ -48,7 +51,7 @@ impl FromIterator<Tagged> for Shard {
     fn from_iter<I: IntoIterator<Item = Tagged>>(entries: I) -> Self {
         let mut slots: Vec<u64> = entries.into_iter().map(Tagged::slot).collect();
         slots.sort_unstable();
-        Self::of_rising(&slots)
+        Self::of_rising(slots.len(), slots.iter().copied())
     }
 }
 
@@ -74,16 +77,20 @@ impl Shard {
     /// Adds an entry. It must be new.
     pub(in crate::state) fn insert(&mut self, entry: Tagged) {
         if self.is_crowded() {
-            *self = Self::of_rising(&self.taken());
+            self.rebuild();
         }
-        let at = self.place(entry);
+        let (mut at, mut carried) = (self.home(entry.tag), entry.slot());
         let slots = self.slots_mut();
-        let run = slots[at..].iter().take_while(|&&slot| slot != FREE).count();
-        slots.copy_within(at..at + run, at + 1);
-        slots[at] = entry.slot();
+        // Each slot of the run keeps the smaller entry and passes the larger one on: no branch depends on where the new one belongs.
+        while slots[at] != FREE {
+            (slots[at], carried) = (slots[at].min(carried), slots[at].max(carried));
+            at += 1;
+        }
+        slots[at] = carried;
+        let is_last = at + 1 == slots.len();
         self.len += 1;
-        if at + run + 1 == slots.len() {
-            *self = Self::of_rising(&self.taken());
+        if is_last {
+            self.rebuild();
         }
     }
 
@@ -98,14 +105,18 @@ impl Shard {
         slots[at..=at + run].rotate_left(1);
         self.len -= 1;
         if self.is_deserted() {
-            *self = Self::of_rising(&self.taken());
+            self.rebuild();
         }
     }
 
     /// Splits the table by tag: the entries that stay, and the others.
     pub(in crate::state) fn split(&self, stays: impl Fn(u32) -> bool) -> (Self, Self) {
-        let (stay, go): (Vec<u64>, Vec<u64>) = self.taken().into_iter().partition(|&slot| stays(Tagged::read(slot).tag));
-        (Self::of_rising(&stay), Self::of_rising(&go))
+        let half = |staying: bool| {
+            let stays = &stays;
+            self.slots.iter().map(move |&slot| select_unpredictable(stays(tag_of(slot)) == staying, slot, FREE))
+        };
+        let staying = half(true).filter(|&slot| slot != FREE).count();
+        (Self::of_rising(staying, half(true)), Self::of_rising(self.len - staying, half(false)))
     }
 
     #[inline]
@@ -116,27 +127,20 @@ impl Shard {
         Shared::get_mut(&mut self.slots).unwrap_or_else(|| unreachable!("no clone has the copy"))
     }
 
-    fn taken(&self) -> Vec<u64> {
-        let mut taken = Vec::with_capacity(self.len);
-        taken.extend(self.slots.iter().copied().filter(|&slot| slot != FREE));
-        taken
+    fn rebuild(&mut self) {
+        *self = Self::of_rising(self.len, self.slots.iter().copied());
     }
 
-    /// A table of sorted slots, with some free ones between.
-    fn of_rising(taken: &[u64]) -> Self {
-        let len = taken.len();
-        let homes = len + len / 3 + 1;
-        let mut slots = vec![FREE; homes + SPILL_SLOTS];
-        let mut next = 0;
-        for &slot in taken {
-            let at = home_among(Tagged::read(slot).tag, homes).max(next);
-            next = at + 1;
-            if next + SPILL_SLOTS > slots.len() {
-                slots.resize(next + SPILL_SLOTS, FREE);
-            }
-            slots[at] = slot;
+    /// A table of the `len` rising entries among `slots`. They take two thirds of its homes.
+    fn of_rising(len: usize, slots: impl Iterator<Item = u64> + Clone) -> Self {
+        let homes = len + len / 2 + 1;
+        let mut table = Self { slots: repeat_n(FREE, homes + SPILL_SLOTS).collect(), homes, len };
+        let end = spread(slots.clone(), homes, table.slots_mut());
+        if end >= table.slots.len() {
+            table.slots = repeat_n(FREE, end + SPILL_SLOTS).collect();
+            spread(slots, homes, table.slots_mut());
         }
-        Self { slots: slots.into(), homes, len }
+        table
     }
 
     /// Whether more than seven eighths of the homes are taken. Above that, runs of taken slots grow long. A limit of three quarters takes
@@ -158,6 +162,23 @@ impl Shard {
     fn home(&self, tag: u32) -> usize {
         home_among(tag, self.homes)
     }
+}
+
+/// Copies rising entries into free slots, as far as those reach, and returns the place behind the last entry. A free slot among the entries
+/// has the home 0 and is overwritten by the next one, which is faster than a branch that skips it.
+fn spread(slots: impl Iterator<Item = u64>, homes: usize, into: &mut [u64]) -> usize {
+    slots.fold(0, |next, slot| {
+        let at = home_among(tag_of(slot), homes).max(next);
+        if let Some(place) = into.get_mut(at) {
+            *place = slot;
+        }
+        at + usize::from(slot != FREE)
+    })
+}
+
+/// 0 for a free slot.
+fn tag_of(slot: u64) -> u32 {
+    (slot >> 32) as u32
 }
 
 /// Rises with the tag.

@@ -182,8 +182,10 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         if self.len() <= count * SHARD_RECORDS {
             return;
         }
-        let split = count - floor_power(count);
-        let (stay, go) = self.shards[split].split(|tag| shard_among(tag, count + 1) == split);
+        // The tags of a shard differ first in this bit.
+        let bit = floor_power(count);
+        let split = count - bit;
+        let (stay, go) = self.shards[split].split(|tag| tag as usize & bit == 0);
         self.shards[split] = stay;
         self.shards.push(go);
     }
