@@ -43,8 +43,8 @@ const ALLOWED: [(&str, &[&str]); 17] = [
 const FOR_TESTS: [(&str, &[&str]); 2] = [("node/listen", &["client"]), ("node/http", &["client", "node-cli"])];
 
 /// Everything that the pure core may use of others; nothing in it does IO, waits or reads a clock.
-const CORE_MAY_USE: [&str; 10] =
-    ["bincode", "bytes", "proptest", "serde", "serde_json", "sha2", "siphasher", "smallvec", "thiserror", "triomphe"];
+const CORE_MAY_USE: [&str; 11] =
+    ["bincode", "bytes", "prefetch-index", "proptest", "serde", "serde_json", "sha2", "siphasher", "smallvec", "thiserror", "triomphe"];
 
 /// A library, as its name begins, and the folders that may depend on it. The tests compare the server with a bare axum.
 const KEPT_INSIDE: [(&str, &[&str]); 4] =

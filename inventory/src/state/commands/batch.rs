@@ -3,8 +3,6 @@
 
 use std::sync::Arc;
 
-use smallvec::SmallVec;
-
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -58,9 +56,12 @@ impl Inventory {
         let most = most.min(self.params().max_batch_requests as usize).min(batch.requests.len());
         let mut outcomes: Vec<Outcome> = Vec::with_capacity(batch.requests.len());
         cx.events.reserve(most);
+        let mut ahead = [None; READ_AHEAD];
         for requests in batch.requests[..most].chunks(READ_AHEAD) {
-            let hashes = self.read_ahead(requests);
-            outcomes.extend(requests.iter().zip(hashes).map(|(request, hashes)| self.request(cx, proposer, request, hashes)));
+            for (hashes, request) in ahead.iter_mut().zip(requests) {
+                *hashes = self.read_ahead(request);
+            }
+            outcomes.extend(requests.iter().zip(&ahead).map(|(request, hashes)| self.request(cx, proposer, request, *hashes)));
         }
         // Refuse requests above the bound, so that each has an outcome. No Desk sends so many.
         outcomes.resize(batch.requests.len(), Outcome::Refused(Refusal::Capacity { of_buyer: false }));
@@ -72,18 +73,14 @@ impl Inventory {
         outcomes
     }
 
-    /// Reads the memory that judging these requests needs, so that they wait for it together and not one after the other.
-    fn read_ahead(&self, requests: &[Request<'_>]) -> SmallVec<[Option<AskHashes>; READ_AHEAD]> {
-        let hashes: SmallVec<_> = requests.iter().map(|request| self.ask_hashes(request)).collect();
-        let touched = hashes.iter().flatten().fold(0, |sum, ask: &AskHashes| sum ^ self.keys.touch(ask.key) ^ self.buyers.touch(ask.buyer));
-        // Keeps the compiler from removing the reads.
-        std::hint::black_box(touched);
-        hashes
-    }
-
-    fn ask_hashes(&self, request: &Request<'_>) -> Option<AskHashes> {
+    /// Hashes an order, and asks for the memory that judging it needs. That arrives while the next orders are hashed.
+    #[inline]
+    fn read_ahead(&self, request: &Request<'_>) -> Option<AskHashes> {
         let Request::Order(ask) = request.bare() else { return None };
-        Some(AskHashes { key: self.key_hash(&ask.caller, &ask.buyer, &ask.key), buyer: self.buyer_hash(&ask.buyer) })
+        let (key, buyer) = (self.key_hash(&ask.caller, &ask.buyer, &ask.key), self.buyer_hash(&ask.buyer));
+        self.keys.prefetch(key);
+        self.buyers.prefetch(buyer);
+        Some(AskHashes { key, buyer })
     }
 
     fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: Option<AskHashes>) -> Outcome {

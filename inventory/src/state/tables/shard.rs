@@ -7,6 +7,8 @@
 use std::hint::select_unpredictable;
 use std::iter::repeat_n;
 
+use prefetch_index::prefetch_index;
+
 use super::Shared;
 use crate::state::limits::SPILL_SLOTS;
 
@@ -67,11 +69,14 @@ impl Shard {
         from_home.take_while(|entry| entry.tag <= tag).find(|entry| entry.tag == tag && is_wanted(entry.number)).map(|entry| entry.number)
     }
 
-    /// Reads the memory that a look-up or an insertion of `tag` will read. No branch depends on it, so a loop of these calls has many reads
-    /// under way at once. The result is meaningless.
-    pub(in crate::state) fn touch(&self, tag: u32) -> u64 {
+    /// Asks for the memory that a look-up or an insertion of `tag` will read, and does not wait for it.
+    #[inline]
+    pub(in crate::state) fn prefetch(&self, tag: u32) {
         let home = self.home(tag);
-        self.slots[home] ^ self.slots[home + SPILL_SLOTS - 1] ^ Shared::strong_count(&self.slots) as u64
+        // The count of clones lies before the first slot.
+        for at in [home, home + SPILL_SLOTS, 0] {
+            prefetch_index(&*self.slots, at);
+        }
     }
 
     /// Adds an entry. It must be new.
@@ -216,7 +221,7 @@ mod tests {
                 prop_assert_eq!(contents(&clone), before);
                 prop_assert_eq!(shard.find(tag, |found| found == number).is_some(), plain.contains(&(tag, number)));
                 prop_assert_eq!(shard.slots.last(), Some(&FREE));
-                shard.touch(tag);
+                shard.prefetch(tag);
             }
             prop_assert_eq!((shard.len, contents(&shard)), (plain.len(), plain.clone()));
             prop_assert!(plain.iter().all(|&(tag, number)| shard.find(tag, |found| found == number) == Some(number)));

@@ -6,7 +6,7 @@
 //!
 //! A shard has eight bytes per record, its tag and number. The records themselves are in a list, in order of arrival: inside the shards
 //! they would be slower, because a growing shard moves its content. So random access touches little memory: a new record costs one wait for
-//! memory, and a batch reads the shards of all its requests ahead. The price: finding an existing record costs two waits, and each takes
+//! memory, and a batch asks for the shards of its requests ahead. The price: finding an existing record costs two waits, and each takes
 //! some bytes more than in one big table.
 //!
 //! Clones share shards and pages of records; a later write copies only what it touches. The map keeps the sum of the keyed hashes of its
@@ -78,9 +78,10 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         self.find(key).map(|number| &self.records.get(number).1)
     }
 
-    /// See [`Shard::touch`].
-    pub(in crate::state) fn touch(&self, key: K) -> u64 {
-        self.shards[self.shard_of(key.tag())].touch(key.tag())
+    /// See [`Shard::prefetch`].
+    #[inline]
+    pub(in crate::state) fn prefetch(&self, key: K) {
+        self.shards[self.shard_of(key.tag())].prefetch(key.tag());
     }
 
     /// Adds a record, or replaces the one with the same key.
