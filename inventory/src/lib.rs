@@ -12,7 +12,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `ids`, `name`, `time` | ids, names and times, each a type of its own |
+//! | `ids`, `name`, `buyer_name`, `time` | ids, names and times, each a type of its own |
 //! | `level` | what a cluster may write, and by which rules it judges |
 //! | `params` | the replicated parameters, which `apply` reads |
 //! | `command`, `request` | what the log holds |
@@ -38,6 +38,7 @@
 //! | `fuzz` | promises about any bytes, for the fuzzer and for tests |
 
 mod access;
+mod buyer_name;
 mod cautious;
 pub mod codec;
 mod command;
@@ -73,6 +74,7 @@ mod view;
 mod with;
 
 pub use access::*;
+pub use buyer_name::BuyerName;
 pub use command::*;
 pub use desk::{Answer, Ask, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, Records, SessionNow, SkuDemand};
 pub use event::*;

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 use crate::codec::written_as;
 use crate::plain::{Onto, Rest};
-use crate::{KeyHash, NodeId, OrderRef, SkuId, Stamp};
+use crate::{BuyerName, KeyHash, NodeId, OrderRef, SkuId, Stamp};
 
 /// One SKU and its number of units. Written as it is: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub struct Order {
     /// Its position in the log, which identifies it.
     pub at: OrderRef,
     /// The buyer's name; empty if the buyer was erased.
-    pub buyer: Box<str>,
+    pub buyer: BuyerName,
     /// SKUs and units.
     pub lines: Lines,
     /// Stamp of the accepting entry.
@@ -43,7 +43,7 @@ pub struct Order {
 impl Order {
     /// Whether [`mask`](crate::mask) has removed its buyer.
     pub fn is_erased(&self) -> bool {
-        self.buyer.is_empty()
+        self.buyer.as_bytes().is_empty()
     }
 }
 
@@ -52,7 +52,7 @@ impl Order {
 #[serde(remote = "Order")]
 struct OrderV1 {
     at: OrderRef,
-    buyer: Box<str>,
+    buyer: BuyerName,
     #[serde(deserialize_with = "crate::cautious::list")]
     lines: Lines,
     created: Stamp,
@@ -68,7 +68,7 @@ impl Onto<'_> {
     #[inline]
     pub(crate) fn order(&mut self, order: &Order) {
         self.place(order.at);
-        self.text(&order.buyer);
+        self.text(order.buyer.as_bytes());
         self.lines(&order.lines);
         self.number(order.created.0);
         self.number(order.node.0);

@@ -13,7 +13,7 @@ const LINE_BYTES: usize = 10;
 pub(crate) fn write(event: &Event, bytes: &mut Vec<u8>) -> bool {
     match &event.kind {
         EventKind::Accepted { order, status } => {
-            bytes.reserve(MOST_BYTES + order.buyer.len() + LINE_BYTES * order.lines.len());
+            bytes.reserve(MOST_BYTES + order.buyer.as_bytes().len() + LINE_BYTES * order.lines.len());
             let mut onto = Onto(bytes);
             onto.number(event.position.into());
             onto.number(0);

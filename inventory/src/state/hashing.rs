@@ -114,16 +114,16 @@ pub(super) fn record_hash(secret: &Secret, hash_key: impl FnOnce(&mut Keyed), re
 
 /// Fingerprint of an accepted order's content and seats. The state keeps it and forgets the content.
 pub(super) fn order_fingerprint(secret: &Secret, order: &Order, seats: &[Seated]) -> u64 {
-    content_hash(secret, &order.buyer, &order.lines, order.created.0, order.node.0, seats)
+    content_hash(secret, order.buyer.as_bytes(), &order.lines, order.created.0, order.node.0, seats)
 }
 
 /// The same fingerprint of a content that a command brings back from an order log.
 pub(super) fn content_fingerprint(secret: &Secret, content: &Content<'_>, seats: &[Seated]) -> u64 {
-    content_hash(secret, &content.buyer, &content.lines, content.created.0, content.node.0, seats)
+    content_hash(secret, content.buyer.as_bytes(), &content.lines, content.created.0, content.node.0, seats)
 }
 
-fn content_hash(secret: &Secret, buyer: &str, lines: &[Line], created: u64, node: u64, seats: &[Seated]) -> u64 {
-    Keyed::new(secret, Domain::Content).bytes(buyer.as_bytes()).lines(lines).u64(created).u64(node).seats(seats).narrow()
+fn content_hash(secret: &Secret, buyer: &[u8], lines: &[Line], created: u64, node: u64, seats: &[Seated]) -> u64 {
+    Keyed::new(secret, Domain::Content).bytes(buyer).lines(lines).u64(created).u64(node).seats(seats).narrow()
 }
 
 #[cfg(test)]

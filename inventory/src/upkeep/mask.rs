@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use crate::planted::{self, Planted};
-use crate::{BuyerHash, ErasedOrders, EventKind, KeyHash, Order, OrderOption};
+use crate::{BuyerHash, BuyerName, ErasedOrders, EventKind, KeyHash, Order, OrderOption};
 
 /// Removes from an event what it says of the buyers of erased orders. True if that changed it.
 pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
@@ -46,7 +46,7 @@ pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
     }
     let Order { at, buyer, key, previous, lines: _, created: _, node: _ } = order;
     if erased.contains(*at) {
-        (*buyer, *key) = (Box::default(), KeyHash(0));
+        (*buyer, *key) = (BuyerName::default(), KeyHash(0));
     }
     previous.take_if(|previous| erased.contains(*previous));
     true

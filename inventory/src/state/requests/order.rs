@@ -171,7 +171,7 @@ impl Inventory {
         let order = Order {
             at: OrderRef { index, position: cx.next_position() },
             buyer: buyer.into(),
-            lines: lines.clone(),
+            lines: Lines::from_slice(lines),
             created: cx.clock,
             node: proposer.node,
             key: plan.key,

@@ -143,7 +143,7 @@ impl World {
         if node.inventory.is_current(&stored, &seats) == Some(false) {
             return Err(Unread::Behind);
         }
-        let content = Content { buyer: stored.buyer.into_string().into(), lines: stored.lines, created: stored.created, node: stored.node };
+        let content = Content { buyer: stored.buyer.to_string().into(), lines: stored.lines, created: stored.created, node: stored.node };
         let mut read = OrderOptions::from(OrderOption::Forgotten { read_at, status: remembered.unwrap_or(status) });
         read.set_seats(&seats);
         Ok((content, read))

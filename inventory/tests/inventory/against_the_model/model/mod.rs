@@ -100,7 +100,7 @@ impl Model {
 
     pub(crate) fn buyer_units(&self, buyer: &str, sku: SkuId) -> u64 {
         let cancelled = self.years.still_counted.get(&(buyer.into(), sku)).copied().unwrap_or_default();
-        cancelled + self.units(sku, |order| order.order.buyer.as_ref() == buyer && order.status.is_live())
+        cancelled + self.units(sku, |order| &*order.order.buyer == buyer && order.status.is_live())
     }
 
     pub(crate) fn sliced(&self, sku: SkuId) -> u64 {

@@ -1,0 +1,107 @@
+//! The name of an order's buyer. A usual one needs no allocation: a held order is in the state and in its event, on every node.
+
+use std::fmt;
+use std::ops::Deref;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// Longest name without an allocation. Holds a UUID with a prefix, and leaves a name 48 bytes in all.
+const SHORT_BYTES: usize = 46;
+
+/// A buyer's name. Written as text.
+#[derive(Clone, PartialEq, Eq)]
+pub struct BuyerName(Stored);
+
+/// The length decides the variant, and unused bytes are zero. So equal names are equal here.
+#[derive(Clone, PartialEq, Eq)]
+enum Stored {
+    Short { bytes: [u8; SHORT_BYTES], len: u8 },
+    Long(Box<str>),
+}
+
+impl BuyerName {
+    /// Its bytes. Faster than the text, which is checked each time.
+    #[inline]
+    pub fn as_bytes(&self) -> &[u8] {
+        match &self.0 {
+            Stored::Short { bytes, len } => &bytes[..usize::from(*len)],
+            Stored::Long(text) => text.as_bytes(),
+        }
+    }
+}
+
+impl From<&str> for BuyerName {
+    #[inline]
+    fn from(text: &str) -> Self {
+        match u8::try_from(text.len()) {
+            Ok(len) if text.len() <= SHORT_BYTES => {
+                let mut bytes = [0; SHORT_BYTES];
+                bytes[..text.len()].copy_from_slice(text.as_bytes());
+                Self(Stored::Short { bytes, len })
+            }
+            _ => Self(Stored::Long(text.into())),
+        }
+    }
+}
+
+impl From<String> for BuyerName {
+    fn from(text: String) -> Self {
+        text.as_str().into()
+    }
+}
+
+impl Default for BuyerName {
+    fn default() -> Self {
+        "".into()
+    }
+}
+
+impl Deref for BuyerName {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        std::str::from_utf8(self.as_bytes()).unwrap_or_else(|_| unreachable!("a name is made of a text"))
+    }
+}
+
+impl fmt::Debug for BuyerName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&**self, f)
+    }
+}
+
+impl fmt::Display for BuyerName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self)
+    }
+}
+
+impl Serialize for BuyerName {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for BuyerName {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer).map(Self::from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::codec;
+
+    #[test]
+    fn a_name_of_any_length_is_its_text() {
+        assert_eq!(size_of::<BuyerName>(), SHORT_BYTES + 2);
+        for text in (0..300).flat_map(|count| ["x".repeat(count), "é".repeat(count)]) {
+            let name = BuyerName::from(text.as_str());
+            assert_eq!(matches!(name.0, Stored::Short { .. }), text.len() <= SHORT_BYTES);
+            assert_eq!((&*name, name.to_string(), format!("{name:?}")), (&*text, text.clone(), format!("{text:?}")));
+            assert_eq!(codec::encode(&name), codec::encode(&text));
+            assert_eq!(codec::decode::<BuyerName>(&codec::encode(&text)).unwrap(), name);
+        }
+    }
+}
