@@ -112,17 +112,27 @@ impl<'a> Rest<'a> {
         let length = usize::try_from(self.number()?).ok()?;
         let (text, rest) = self.0.split_at_checked(length)?;
         self.0 = rest;
-        std::str::from_utf8(text).ok()
+        if text.is_empty() { Some("") } else { std::str::from_utf8(text).ok() }
     }
 
     /// Reads order lines. The list grows as they come, whatever its announced length.
     #[inline]
     pub(crate) fn lines(&mut self) -> Option<Lines> {
+        let count = self.number()?;
+        if count == 1 {
+            // Built at once: moving a list that was just pushed to waits for those stores.
+            return Some(Lines::from_buf_and_len([self.line()?; 2], 1));
+        }
         let mut lines = Lines::new();
-        for _ in 0..self.number()? {
-            lines.push(Line { sku: SkuId(self.narrow()?), units: self.narrow()? });
+        for _ in 0..count {
+            lines.push(self.line()?);
         }
         Some(lines)
+    }
+
+    #[inline]
+    fn line(&mut self) -> Option<Line> {
+        Some(Line { sku: SkuId(self.narrow()?), units: self.narrow()? })
     }
 
     #[inline]

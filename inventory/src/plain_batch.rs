@@ -1,11 +1,11 @@
-//! Reads a batch of orders and steps, which nearly every entry is, several times faster than serde.
+//! Reads a batch of orders and steps, which nearly every entry is, and writes its orders, several times faster than serde.
 //!
-//! It returns what the general reader returns, or nothing. The general reader then reads what this one does not know, and reports what is
+//! The reader returns what the general reader returns, or nothing. The general reader then reads what this one does not know, and reports what is
 //! wrong.
 
 use std::borrow::Cow;
 
-use crate::plain::Rest;
+use crate::plain::{Onto, Rest};
 use crate::with::{ORDER_WITH, WITH};
 use crate::{
     Batch, Command, Content, Millis, NodeId, OrderOptions, OrderRequest, Part, Request, Seq, SessionId, SkuId, Stamp, Transition, With,
@@ -18,6 +18,9 @@ const MOST_BYTES: usize = 1 << 20;
 /// Few requests take fewer bytes: bounds the room that is reserved for an announced number of requests.
 const REQUEST_BYTES: usize = 5;
 
+/// The number of the variant [`Request::Order`].
+const ORDER: u8 = 0;
+
 /// Reads a batch, with its text borrowed from `bytes`.
 pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
     const BATCH: u32 = 7;
@@ -29,9 +32,30 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
     let count = usize::try_from(rest.number()?).ok()?;
     let mut requests = Vec::with_capacity(count.min(rest.0.len() / REQUEST_BYTES));
     for _ in 0..count {
-        requests.push(rest.request()?);
+        // Nearly all are plain orders, which then go from registers into the list.
+        if let [ORDER, order @ ..] = rest.0 {
+            rest.0 = order;
+            requests.push(Request::Order(rest.order_request()?));
+        } else {
+            requests.push(rest.request()?);
+        }
     }
     rest.0.is_empty().then_some(Command::Batch(Batch { session, seq, requests }))
+}
+
+/// Appends a request of a batch.
+pub(crate) fn write_request(request: &Request<'_>, bytes: &mut Vec<u8>) {
+    let Request::Order(OrderRequest { caller, key, buyer, lines, confirm, apply_before }) = request else {
+        return codec::encode_onto(request, bytes);
+    };
+    let mut onto = Onto(bytes);
+    onto.0.push(ORDER);
+    for text in [caller, key, buyer] {
+        onto.text(text.as_bytes());
+    }
+    onto.lines(lines);
+    onto.0.push((*confirm).into());
+    onto.number(apply_before.0);
 }
 
 impl<'a> Rest<'a> {
@@ -80,7 +104,8 @@ impl<'a> Rest<'a> {
         Some(Part { step: self.step()?, caller: self.borrowed()?, key: self.borrowed()?, lines: self.lines()? })
     }
 
-    #[inline]
+    #[inline(always)]
+    #[allow(clippy::inline_always, reason = "a call would return the order through memory")]
     fn order_request(&mut self) -> Option<OrderRequest<'a>> {
         let (caller, key, buyer, lines) = (self.borrowed()?, self.borrowed()?, self.borrowed()?, self.lines()?);
         Some(OrderRequest { caller, key, buyer, lines, confirm: self.flag()?, apply_before: Stamp(self.number()?) })
@@ -167,6 +192,13 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn it_writes_what_the_general_writer_writes(request in request()) {
+            let mut bytes = Vec::new();
+            write_request(&request, &mut bytes);
+            prop_assert_eq!(bytes, codec::encode(&request));
+        }
+
         #[test]
         fn it_reads_what_the_general_reader_reads_or_nothing(
             (session, seq) in (number(), number()),

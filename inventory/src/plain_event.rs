@@ -1,8 +1,8 @@
 //! Writes the acceptance of an order and the steps in its life, which nearly all events are, several times faster than serde and with the
-//! same bytes.
+//! same bytes. So it writes the outcomes of a batch.
 
 use crate::plain::Onto;
-use crate::{Event, EventKind, Status};
+use crate::{BatchOutcomes, Event, EventKind, Outcome, Status, codec};
 
 /// Upper bound of an acceptance without its text and lines.
 const MOST_BYTES: usize = 96;
@@ -37,6 +37,23 @@ pub(crate) fn write(event: &Event, bytes: &mut Vec<u8>) -> bool {
     }
 }
 
+/// Appends the outcomes of a batch, for the digest.
+pub(crate) fn write_outcomes(BatchOutcomes { index, stamp, outcomes }: &BatchOutcomes, bytes: &mut Vec<u8>) {
+    let mut onto = Onto(bytes);
+    onto.number(index.0);
+    onto.number(stamp.0);
+    onto.number(outcomes.len() as u64);
+    for outcome in outcomes {
+        if let Outcome::Accepted { order, status } = outcome {
+            onto.number(0);
+            onto.place(*order);
+            onto.status(*status);
+        } else {
+            codec::encode_onto(outcome, onto.0);
+        }
+    }
+}
+
 impl Onto<'_> {
     #[inline]
     fn status(&mut self, status: Status) {
@@ -63,7 +80,7 @@ mod tests {
     use super::*;
     use crate::plain::Rest;
     use crate::plain::testing::{number, order, place};
-    use crate::{Stamp, codec};
+    use crate::{LogIndex, Stamp};
 
     fn status() -> impl Strategy<Value = Status> {
         prop_oneof![
@@ -86,6 +103,13 @@ mod tests {
         ]
     }
 
+    fn outcome() -> impl Strategy<Value = Outcome> {
+        prop_oneof![
+            (place(), status()).prop_map(|(order, status)| Outcome::Accepted { order, status }),
+            place().prop_map(|order| Outcome::Replayed { order }),
+        ]
+    }
+
     proptest! {
         #[test]
         fn it_writes_what_the_general_writer_writes(position in any::<u16>(), kind in kind()) {
@@ -93,6 +117,13 @@ mod tests {
             let mut bytes = b"before".to_vec();
             prop_assert!(write(&event, &mut bytes));
             prop_assert_eq!(&bytes[6..], codec::encode(&event));
+        }
+
+        #[test]
+        fn so_it_does_for_outcomes(index in number(), stamp in number(), outcomes in prop::collection::vec(outcome(), 0..300)) {
+            let (batch, mut bytes) = (BatchOutcomes { index: LogIndex(index), stamp: Stamp(stamp), outcomes }, Vec::new());
+            write_outcomes(&batch, &mut bytes);
+            prop_assert_eq!(bytes, codec::encode(&batch));
         }
 
         #[test]

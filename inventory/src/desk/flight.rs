@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
-use crate::{Batch, Command, Line, Millis, Moment, OrderRequest, Request, Seq, SessionId, Transition, codec};
+use crate::{Batch, Command, Line, Millis, Moment, OrderRequest, Request, Seq, SessionId, Transition, codec, plain_batch};
 
 /// The batch in flight.
 pub(super) struct Flight<W> {
@@ -28,7 +28,7 @@ pub(super) fn encode<W>(session: SessionId, seq: Seq, items: &[Pending<W>]) -> B
     bytes.pop();
     codec::encode_onto(&(items.len() as u64), &mut bytes);
     for item in items {
-        codec::encode_onto(&item.ask.request, &mut bytes);
+        plain_batch::write_request(&item.ask.request, &mut bytes);
     }
     bytes.into()
 }

@@ -6,7 +6,7 @@
 use super::Inventory;
 use super::entry::EntryContext;
 use super::hashing::{Domain, Keyed, StateHash};
-use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec};
+use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec, plain_event};
 
 /// Usual bytes of encoded batch outcomes, without the outcomes themselves.
 const BATCH_BYTES: usize = 32;
@@ -101,7 +101,7 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
             match &batch.result {
                 BatchResult::Judged(outcomes) => {
                     let mut bytes = Vec::with_capacity(BATCH_BYTES + OUTCOME_BYTES * outcomes.outcomes.len());
-                    codec::encode_onto(outcomes, &mut bytes);
+                    plain_event::write_outcomes(outcomes, &mut bytes);
                     hash.u64(0).bytes(&bytes)
                 }
                 BatchResult::Repeated(_) => hash.u64(1),
