@@ -66,7 +66,8 @@ fn spell(mut value: u128) -> String {
         *slot = ALPHABET[(value & 31) as usize];
         value >>= 5;
     }
-    text.iter().map(|&b| char::from(b)).collect()
+    // The alphabet is ASCII.
+    std::str::from_utf8(&text).unwrap_or_default().to_owned()
 }
 
 fn read(token: &str) -> Option<u128> {

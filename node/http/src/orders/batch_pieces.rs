@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use bytes::BufMut;
 use holdfast_api::limits::MAX_BATCH_ORDERS;
 use holdfast_api::{NewLine, check_key};
 use holdfast_inventory::{Lines, SkuId};
@@ -12,9 +13,14 @@ use serde_json::value::RawValue;
 
 use super::received::ReceivedKeyed;
 use super::terms::Terms;
+use crate::digits::put_number;
 use crate::reply::Reply;
 use crate::request::json;
 use crate::request::order_body::{self, OrderBounds, Unchecked};
+
+const ORDERS_POINTER: &str = "/orders/";
+/// With the digits of any number.
+const POINTER_BYTES: usize = ORDERS_POINTER.len() + 20;
 
 /// An order that has passed the checks of its form.
 pub(super) struct Checked<'a> {
@@ -65,12 +71,22 @@ pub(super) fn check(
     bounds: OrderBounds,
     find: impl FnMut(&str) -> Option<SkuId>,
 ) -> Result<Checked<'_>, Reply> {
-    let at = &format!("/orders/{place}");
+    let mut room = [0; POINTER_BYTES];
+    let at = pointer(place, &mut room);
     let (key, order) = json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split();
     check_key(&key).map_err(|error| Reply::malformed_at(format!("{at}/idempotency_key"), format!("The idempotency key {error}.")))?;
     let lines = order_body::check(&Unchecked { at, buyer: &order.buyer, lines: &order.lines }, bounds, find)?;
     let terms = Terms::of(at, &order)?;
     Ok(Checked { key, buyer: order.buyer, asked: order.lines, lines, terms })
+}
+
+/// The pointer of an order. Only a problem shows it, so it gets no allocation.
+fn pointer(place: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
+    let mut free = &mut room[..];
+    free.put_slice(ORDERS_POINTER.as_bytes());
+    put_number(&mut free, place as u64);
+    let used = POINTER_BYTES - free.len();
+    std::str::from_utf8(&room[..used]).unwrap_or_default()
 }
 
 /// The items of a list. Those beyond the largest batch are only counted.

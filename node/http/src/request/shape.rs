@@ -35,6 +35,10 @@ pub(crate) fn excess(body: &[u8], most_entries: usize) -> Option<Excess> {
 
 /// Returns false if the body is a list, or a list in it has a list: serde accepts a list of the field values for a struct.
 pub(crate) fn holds_objects(body: &[u8]) -> bool {
+    // A plain order has one list, that of its lines.
+    if body.starts_with(b"{") && memchr::memchr_iter(b'[', body).nth(1).is_none() {
+        return true;
+    }
     let mut in_list = false;
     Tokens::of(body).all(|token| match token {
         Token::Open { depth: 0, is_list } => !is_list,
