@@ -7,7 +7,8 @@ pub(crate) struct Onto<'a>(pub(crate) &'a mut Vec<u8>);
 
 impl Onto<'_> {
     /// Appends a number. It takes as many bytes as its value needs, whatever its type.
-    #[inline]
+    #[inline(always)]
+    #[allow(clippy::inline_always, reason = "each field has a usual width, which only a branch of its own can learn")]
     #[allow(clippy::cast_possible_truncation, reason = "each arm has bounded it")]
     pub(crate) fn number(&mut self, number: u64) {
         match number {

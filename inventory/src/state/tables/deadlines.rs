@@ -31,7 +31,12 @@ impl<T: Copy> Deadlines<T> {
 
     pub(in crate::state) fn push(&mut self, due: Stamp, entry: T) {
         self.len += 1;
-        let bucket = self.buckets.entry(due.0 / self.granule).or_default();
+        let key = due.0 / self.granule;
+        // Most deadlines are the latest so far, and the last bucket is found without a search.
+        let bucket = match self.buckets.last_entry() {
+            Some(last) if *last.key() == key => last.into_mut(),
+            _ => self.buckets.entry(key).or_default(),
+        };
         match bucket.last_mut() {
             Some(chunk) if chunk.len() < DEADLINE_CHUNK => Shared::make_mut(chunk).push(entry),
             _ => bucket.push(Shared::new(vec![entry])),

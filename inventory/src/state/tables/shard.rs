@@ -65,8 +65,8 @@ impl Shard {
 
     /// The number under `tag` for which `is_wanted` is true.
     pub(in crate::state) fn find(&self, tag: u32, is_wanted: impl Fn(u32) -> bool) -> Option<u32> {
-        let from_home = self.slots[self.home(tag)..].iter().take_while(|&&slot| slot != FREE).map(|&slot| Tagged::read(slot));
-        from_home.take_while(|entry| entry.tag <= tag).find(|entry| entry.tag == tag && is_wanted(entry.number)).map(|entry| entry.number)
+        let same = self.slots[self.place(Tagged { tag, number: 0 })..].iter().take_while(|&&slot| slot != FREE && tag_of(slot) == tag);
+        same.map(|&slot| Tagged::read(slot).number).find(|&number| is_wanted(number))
     }
 
     /// Asks for the memory that a look-up or an insertion of `tag` will read, and does not wait for it.
@@ -159,9 +159,14 @@ impl Shard {
     }
 
     /// The slot of the entry, or the one where it belongs.
+    #[inline]
     fn place(&self, entry: Tagged) -> usize {
-        let (home, wanted) = (self.home(entry.tag), entry.slot());
-        home + self.slots[home..].iter().take_while(|&&slot| slot != FREE && slot < wanted).count()
+        let (mut at, wanted) = (self.home(entry.tag), entry.slot());
+        // One comparison stops at a free slot too: less one, it is the largest number.
+        while self.slots[at].wrapping_sub(1) < wanted - 1 {
+            at += 1;
+        }
+        at
     }
 
     fn home(&self, tag: u32) -> usize {
