@@ -29,7 +29,7 @@
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
 //! | `replay`, `scrub` | checks a stopped node's directory; removes erased texts from its order log |
 //! | `backup` | backup files, and the directories of a new cluster from one |
-//! | `retention`, `machine` | how much log is kept; applying entries |
+//! | `retention`, `machine`, `ahead` | how much log is kept; applying entries; hashing their orders before that |
 //! | `elections` | when a node starts an election, and why there is no leader |
 //! | `network`, `server` | the client and the server side of peer connections |
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
@@ -42,6 +42,7 @@
 //! **openraft 0.10**, a pinned alpha: 0.9 waits for each sync in its main loop, and has neither pipelined appends nor pre-vote. To limit
 //! the risk of an alpha, its types stay inside this crate, and its own test suite runs on our storage (`suite`).
 
+mod ahead;
 mod alarm;
 mod backfill;
 pub mod backup;
@@ -96,6 +97,7 @@ mod types;
 mod watcher;
 mod wire;
 
+pub use ahead::HASH_TIME;
 pub use blocking::blocking;
 pub use chance::draw_secret;
 pub use cleanliness::{Cleaned, Cleanliness};

@@ -63,6 +63,16 @@ pub const APPLY_CHUNK: usize = 64;
 /// reaches this size is applied whole. An entry of 2,048 orders is larger.
 pub const APPLY_BYTES: usize = 128 << 10;
 
+/// Shortest entry whose orders another thread hashes before it is applied: some 300 orders. For fewer, waking the thread costs much of
+/// what it saves. A simulation's batches are small.
+pub const AHEAD_BYTES: usize = if cfg!(feature = "simulation") { 128 } else { 16 << 10 };
+
+/// Most entries that are hashed ahead and not yet applied. The hashes of an order take 48 bytes.
+pub const AHEAD_ENTRIES: usize = 16;
+
+/// Committed entries behind the current one that are hashed ahead, in a replay or a backlog.
+pub const AHEAD_COMMITTED: usize = 3;
+
 /// Bytes that each event counts for in `APPLY_BYTES`: a tick of a few bytes may end 2,048 holds.
 pub const APPLY_EVENT_BYTES: usize = 64;
 

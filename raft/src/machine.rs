@@ -29,7 +29,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 
 use futures_util::{Stream, StreamExt};
-use holdfast_inventory::{Applied, Inventory, Level, LogIndex, MemberRecords, NodeId};
+use holdfast_inventory::{Applied, Command, Entry, Inventory, Level, LogIndex, MemberRecords, NodeId};
 use holdfast_storage::{CpuTime, Loaded, abort};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
@@ -84,9 +84,13 @@ impl Machine {
         let index = log_index(&entry.log_id);
         let fault = |error: &dyn std::fmt::Display| self.fault(&format!("cannot apply log entry {index}"), error);
         let change = to_state_entry(entry).map_err(|error| fault(&error))?;
+        let hashed = self.replica.log.ahead.take(entry.log_id);
         let apply = || {
             let mut inventory = self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner);
-            let applied = inventory.apply(index, &change);
+            let applied = inventory.apply_hashed(index, &change, hashed);
+            if matches!(change, Entry::Command(_, Command::Bootstrap(_))) {
+                self.replica.log.ahead.follow(&inventory);
+            }
             let erased = inventory.erased().len();
             if erased != self.erased {
                 self.replica.orders.erase(inventory.erased());
@@ -126,8 +130,11 @@ impl Machine {
         let _timed = APPLY_TIME.start();
         let mut batch = Vec::with_capacity(chunk.len());
         let mut responses = Vec::new();
-        for item in chunk.by_ref() {
+        while let Some(item) = chunk.next() {
             let (entry, responder) = item?;
+            for (next, _) in chunk.as_slice().iter().take(limits::AHEAD_COMMITTED).flatten() {
+                self.replica.log.ahead.start(next);
+            }
             abort::point(abort::Point::Apply);
             let applied = self.apply_entry(&entry)?;
             self.applied_bytes += payload_bytes(&entry) + limits::APPLY_EVENT_BYTES * applied.events.len();
@@ -199,6 +206,7 @@ impl Machine {
         })
         .await??;
         self.erased = inventory.erased().len();
+        self.replica.log.ahead.follow(&inventory);
         self.note_level(inventory.level());
         let records = Arc::clone(inventory.member_records());
         let old = std::mem::replace(&mut *self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner), inventory);

@@ -2,9 +2,9 @@
 //!
 //! `Inventory::run` dispatches the commands that nodes give. Those of operators go to the dispatcher in `commands`.
 
-use super::Inventory;
 use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
+use super::{BatchHashes, Inventory};
 use crate::planted::{self, Planted};
 use crate::state::tables::sku::Sku;
 use crate::{
@@ -17,13 +17,21 @@ impl Inventory {
     /// # Panics
     /// If `index` is not above the last one, or if conservation is broken: going on would oversell.
     pub fn apply(&mut self, index: LogIndex, entry: &Entry<'_>) -> Applied {
+        self.apply_hashed(index, entry, None)
+    }
+
+    /// Like [`apply`](Self::apply), with the same result, and faster if the hashes of **this** entry are given.
+    ///
+    /// # Panics
+    /// Like [`apply`](Self::apply).
+    pub fn apply_hashed(&mut self, index: LogIndex, entry: &Entry<'_>, hashed: Option<BatchHashes>) -> Applied {
         assert!(index > self.last_index, "entries are applied in order: {index} after {}", self.last_index);
         let stamp = match entry {
             Entry::Command(stamp, _) => *stamp,
             Entry::Blank | Entry::Members(_) | Entry::Membership(_) => self.clock,
         };
         self.clock = self.clock.max(stamp);
-        let mut cx = EntryContext::new(index, self.clock);
+        let mut cx = EntryContext { hashed, ..EntryContext::new(index, self.clock) };
         let outcome = match entry {
             Entry::Blank => CommandOutcome::Done,
             Entry::Members(members) => self.set_members(&mut cx, Membership::of_voters(members)),

@@ -1,6 +1,6 @@
 //! The events of an entry, and the SKUs that it touches.
 
-use super::Sku;
+use super::{BatchHashes, Sku};
 use crate::planted::{self, Planted};
 use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
 
@@ -14,6 +14,8 @@ pub(super) struct EntryContext {
     pub(super) touched: Vec<Touched>,
     /// Words of maps that it has scanned.
     pub(super) scanned: usize,
+    /// The hashes of its batch, if they were computed ahead.
+    pub(super) hashed: Option<BatchHashes>,
 }
 
 /// A SKU that this entry changed.
@@ -25,7 +27,7 @@ pub(super) struct Touched {
 
 impl EntryContext {
     pub(super) fn new(index: LogIndex, clock: Stamp) -> Self {
-        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0 }
+        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, hashed: None }
     }
 
     /// Marks a SKU as touched, before it changes.

@@ -49,8 +49,8 @@ pub(super) const PAGE_PLACES: usize = 512;
 pub(super) const SKU_CHUNK: usize = 64;
 /// Entries per shared chunk of a deadline bucket.
 pub(super) const DEADLINE_CHUNK: usize = 512;
-/// Requests of a batch whose records are read ahead together: many enough to wait for memory once, few enough to stay in the cache.
-pub(super) const READ_AHEAD: usize = 32;
+/// By how many requests the fetching of memory is ahead of judging: these take longer than a wait for memory.
+pub(super) const READ_AHEAD: usize = 8;
 /// A list of records in a snapshot is cut into parts of about this many bytes.
 pub(super) const SNAPSHOT_PART_BYTES: usize = 1 << 20;
 /// Length of a snapshot's chunks in bytes. The last one may be shorter.

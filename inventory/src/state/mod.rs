@@ -25,9 +25,11 @@
 //! | `snapshot` | writing and reading snapshots |
 //! | `restore` | the first state of a cluster that is made from a backup |
 //! | `hashes`, `hashing`, `sip`, `digest` | keyed hashes; the digest by which replicas are compared |
+//! | `batch_hashes` | the hashes of a batch, which may be computed ahead |
 //! | `read` | read access |
 
 mod apply;
+mod batch_hashes;
 mod commands;
 mod digest;
 mod entry;
@@ -47,6 +49,7 @@ mod tables;
 
 use std::sync::Arc;
 
+pub use batch_hashes::BatchHashes;
 pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};

@@ -5,23 +5,17 @@ use std::sync::Arc;
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
+use crate::state::batch_hashes::{AskHashes, BatchHashes};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD};
 use crate::state::tables::records::Phase;
-use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, BuyerHash, KeyHash, NodeId, Outcome, Refusal, Request, SessionId};
+use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, NodeId, Outcome, Refusal, Request, SessionId};
 
 /// The session and node that propose a request.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::state) struct Proposer {
     pub(in crate::state) session: SessionId,
     pub(in crate::state) node: NodeId,
-}
-
-/// The hashes by which an order request is looked up.
-#[derive(Clone, Copy, Debug)]
-pub(in crate::state) struct AskHashes {
-    pub(in crate::state) key: KeyHash,
-    pub(in crate::state) buyer: BuyerHash,
 }
 
 impl Inventory {
@@ -56,13 +50,18 @@ impl Inventory {
         let most = most.min(self.params().max_batch_requests as usize).min(batch.requests.len());
         let mut outcomes: Vec<Outcome> = Vec::with_capacity(batch.requests.len());
         cx.events.reserve(most);
-        let mut ahead = [None; READ_AHEAD];
-        for requests in batch.requests[..most].chunks(READ_AHEAD) {
-            for (hashes, request) in ahead.iter_mut().zip(requests) {
-                *hashes = self.read_ahead(request);
-            }
-            outcomes.extend(requests.iter().zip(&ahead).map(|(request, hashes)| self.request(cx, proposer, request, *hashes)));
+        let hashes = BatchHashes::or_new(cx.hashed.take(), *self.secret(), &batch.requests[..most]);
+        let asks = batch.requests[..most].iter().zip(&hashes);
+        let mut ahead = asks.clone();
+        for (request, hashes) in ahead.by_ref().take(READ_AHEAD) {
+            self.read_ahead(request, hashes);
         }
+        outcomes.extend(asks.map(|(request, hashes)| {
+            if let Some((request, hashes)) = ahead.next() {
+                self.read_ahead(request, hashes);
+            }
+            self.request(cx, proposer, request, *hashes)
+        }));
         // Refuse requests above the bound, so that each has an outcome. No Desk sends so many.
         outcomes.resize(batch.requests.len(), Outcome::Refused(Refusal::Capacity { of_buyer: false }));
         let outcomes = Arc::new(BatchOutcomes { index: cx.index, stamp: cx.clock, outcomes });
@@ -73,35 +72,33 @@ impl Inventory {
         outcomes
     }
 
-    /// Hashes an order, and asks for the memory that judging it needs. That arrives while the next orders are hashed.
+    /// Asks for the memory that judging an order needs. That arrives while the requests before it are judged.
     #[inline]
-    fn read_ahead(&self, request: &Request<'_>) -> Option<AskHashes> {
-        let Request::Order(ask) = request.bare() else { return None };
-        let (key, buyer) = (self.key_hash(&ask.caller, &ask.buyer, &ask.key), self.buyer_hash(&ask.buyer));
-        self.keys.prefetch(key);
-        self.buyers.prefetch(buyer);
-        Some(AskHashes { key, buyer })
+    fn read_ahead(&self, request: &Request<'_>, hashes: &AskHashes) {
+        if matches!(request.bare(), Request::Order(_)) {
+            self.keys.prefetch(hashes.key);
+            self.buyers.prefetch(hashes.buyer);
+        }
     }
 
-    fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: Option<AskHashes>) -> Outcome {
+    fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: AskHashes) -> Outcome {
         let (bare, options) = (request.bare(), request.options());
-        match (bare, hashes) {
+        match bare {
             // No node proposes it. The level's records would be missing in snapshots.
             _ if request.since() > self.level => Outcome::Refused(Refusal::UnknownOrder),
-            (Request::Order(ask), Some(hashes)) => self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes),
-            (Request::Order(_), None) => unreachable!("every order is hashed"),
-            (Request::OrderWith(_) | Request::With(_), _) => unreachable!("options do not nest"),
+            Request::Order(ask) => self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes),
+            Request::OrderWith(_) | Request::With(_) => unreachable!("options do not nest"),
             _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),
-            (Request::Confirm(step), _) => self.confirm(cx, proposer, step, options),
-            (Request::Release(step), _) => self.release(cx, step, options),
-            (Request::Cancel(step), _) => self.cancel(cx, step, options),
-            (Request::Extend(step), _) => self.extend(cx, step, options),
-            (Request::Return { sku, units }, _) => self.return_units(cx, proposer, *sku, *units),
-            (Request::ReleasePart(part), _) => self.return_part(cx, part, Phase::Held, options),
-            (Request::CancelPart(part), _) => self.return_part(cx, part, Phase::Confirmed, options),
-            (Request::Join(join), _) => self.join(cx, join, options.choices()),
-            (Request::Leave { place, apply_before }, _) => self.leave(cx, *place, *apply_before, options.author()),
-            (Request::ChangePlace(ask), _) => self.change_place(cx, ask, options.author()),
+            Request::Confirm(step) => self.confirm(cx, proposer, step, options),
+            Request::Release(step) => self.release(cx, step, options),
+            Request::Cancel(step) => self.cancel(cx, step, options),
+            Request::Extend(step) => self.extend(cx, step, options),
+            Request::Return { sku, units } => self.return_units(cx, proposer, *sku, *units),
+            Request::ReleasePart(part) => self.return_part(cx, part, Phase::Held, options),
+            Request::CancelPart(part) => self.return_part(cx, part, Phase::Confirmed, options),
+            Request::Join(join) => self.join(cx, join, options.choices()),
+            Request::Leave { place, apply_before } => self.leave(cx, *place, *apply_before, options.author()),
+            Request::ChangePlace(ask) => self.change_place(cx, ask, options.author()),
         }
     }
 }

@@ -10,7 +10,8 @@ use std::sync::Arc;
 
 use super::basket::{Basket, Hours};
 use crate::planted::{self, Planted};
-use crate::state::commands::batch::{AskHashes, Proposer};
+use crate::state::batch_hashes::AskHashes;
+use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
@@ -89,8 +90,7 @@ impl Inventory {
         (options, do_fit): (&OrderOptions, bool),
         hashes: AskHashes,
     ) -> Result<Plan<'a>, Outcome> {
-        let (clock, AskHashes { key, buyer: hash }) = (cx.clock, hashes);
-        let fingerprint = Hashes::new(*self.secret()).fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, options);
+        let (clock, AskHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
         if let Some(known) = self.keys.get(key) {
             let same = known.fingerprint == fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });

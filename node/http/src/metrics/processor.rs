@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME};
+use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME, HASH_TIME};
 use holdfast_storage::{CpuTime, LOG_TIME};
 use rustix::time::{ClockId, clock_gettime};
 
@@ -13,10 +13,16 @@ pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();
 /// Everything else under the Desk's lock.
 pub static DESK_TIME: CpuTime = CpuTime::zero();
 
-/// Each serial part, by its label.
-pub(super) fn serial() -> [(&'static str, Duration); 4] {
+/// Each serial part, by its label, and the stage that takes work off apply.
+pub(super) fn serial() -> [(&'static str, Duration); 5] {
     let desk = ADMIT_TIME.total() + ADMIT_MANY_TIME.total() + DESK_TIME.total();
-    [("desk", desk), ("consensus", CONSENSUS_TIME.total()), ("log", LOG_TIME.total()), ("apply", APPLY_TIME.total())]
+    [
+        ("desk", desk),
+        ("consensus", CONSENSUS_TIME.total()),
+        ("log", LOG_TIME.total()),
+        ("apply", APPLY_TIME.total()),
+        ("hash", HASH_TIME.total()),
+    ]
 }
 
 /// All threads together.

@@ -1,0 +1,46 @@
+//! The hashes of a batch's orders. They need no state, so another thread can compute them while the entry is not yet committed.
+
+use super::Hashes;
+use crate::{BuyerHash, Command, Fingerprint, KeyHash, Request, Secret};
+
+/// The hashes of the orders in one entry, for [`Inventory::apply_hashed`](super::Inventory::apply_hashed).
+#[derive(Debug)]
+pub struct BatchHashes {
+    secret: Secret,
+    of_requests: Vec<AskHashes>,
+}
+
+/// The hashes by which an order request is looked up and compared. Zero for other requests.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AskHashes {
+    pub(super) key: KeyHash,
+    pub(super) buyer: BuyerHash,
+    pub(super) fingerprint: Fingerprint,
+}
+
+impl BatchHashes {
+    /// Hashes the orders of a batch. None for any other command.
+    pub fn of(secret: Secret, command: &Command<'_>) -> Option<Self> {
+        let Command::Batch(batch) = command else { return None };
+        Some(Self { secret, of_requests: hash_all(secret, &batch.requests) })
+    }
+
+    /// The hashes of `requests` under `secret`: those computed `ahead` if they fit, else new ones.
+    pub(super) fn or_new(ahead: Option<Self>, secret: Secret, requests: &[Request<'_>]) -> Vec<AskHashes> {
+        let fitting = ahead.filter(|ahead| ahead.secret == secret && ahead.of_requests.len() >= requests.len());
+        fitting.map_or_else(|| hash_all(secret, requests), |ahead| ahead.of_requests)
+    }
+}
+
+fn hash_all(secret: Secret, requests: &[Request<'_>]) -> Vec<AskHashes> {
+    let hashes = Hashes::new(secret);
+    let of_request = |request: &Request<'_>| match request.bare() {
+        Request::Order(ask) => AskHashes {
+            key: hashes.key(&ask.caller, &ask.buyer, &ask.key),
+            buyer: hashes.buyer(&ask.buyer),
+            fingerprint: hashes.fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, request.options()),
+        },
+        _ => AskHashes { key: KeyHash(0), buyer: BuyerHash(0), fingerprint: Fingerprint(0) },
+    };
+    requests.iter().map(of_request).collect()
+}
