@@ -11,6 +11,7 @@ use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
+use super::plain_order;
 use super::received::ReceivedKeyed;
 use super::terms::Terms;
 use crate::digits::put_number;
@@ -73,7 +74,10 @@ pub(super) fn check(
 ) -> Result<Checked<'_>, Reply> {
     let mut room = [0; POINTER_BYTES];
     let at = pointer(place, &mut room);
-    let (key, order) = json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split();
+    let (key, order) = match plain_order::read(piece) {
+        Some(plain) => plain,
+        None => json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split(),
+    };
     check_key(&key).map_err(|error| Reply::malformed_at(format!("{at}/idempotency_key"), format!("The idempotency key {error}.")))?;
     let lines = order_body::check(&Unchecked { at, buyer: &order.buyer, lines: &order.lines }, bounds, find)?;
     let terms = Terms::of(at, &order)?;

@@ -37,6 +37,7 @@ pub fn order_batch(body: &[u8]) {
     };
     assert!(contract.is_none_or(|orders| orders.len() == pieces.len()));
     for (place, piece) in pieces.into_iter().enumerate() {
+        super::plain_order::assert_agrees(piece);
         if let Ok(keyed) = json::parse::<NewKeyedOrder<'_>>(piece) {
             let (key, order) = json::parse::<ReceivedKeyed<'_>>(piece).expect("an order of the contract").split();
             let mut single = NewOrder::new(keyed.buyer, keyed.lines);

@@ -18,6 +18,7 @@ mod metadata;
 pub(crate) mod order_json;
 mod part;
 mod payment;
+mod plain_order;
 mod postponed;
 mod presale;
 mod purchase;
