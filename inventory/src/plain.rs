@@ -117,7 +117,8 @@ impl<'a> Rest<'a> {
     }
 
     /// Reads order lines. The list grows as they come, whatever its announced length.
-    #[inline]
+    #[inline(always)]
+    #[allow(clippy::inline_always, reason = "a call would return the lines through memory")]
     pub(crate) fn lines(&mut self) -> Option<Lines> {
         let count = self.number()?;
         if count == 1 {

@@ -1,5 +1,6 @@
 //! The events of an entry, and the SKUs that it touches.
 
+use super::write_ahead::write_ahead;
 use super::{BatchHashes, Sku};
 use crate::planted::{self, Planted};
 use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
@@ -49,11 +50,15 @@ impl EntryContext {
         u16::try_from(self.events.len()).expect("the bounds of an entry keep its events below 65,536")
     }
 
+    #[inline]
     pub(super) fn record(&mut self, kind: EventKind) {
         if matches!(kind, EventKind::Acted(_)) && planted::is(Planted::ForgetActs) && self.index.0.is_multiple_of(3) {
             return;
         }
         let position = self.next_position();
+        if let Some(last) = self.events.last() {
+            write_ahead(&last.position, size_of::<Event>());
+        }
         self.events.push(Event { position, kind });
     }
 

@@ -17,6 +17,7 @@ use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
+use crate::state::write_ahead::write_ahead;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Line, Lines, Millis, Order, OrderOptions, OrderRef, OrderRequest, Outcome,
@@ -211,6 +212,8 @@ impl Inventory {
         let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true };
         let status = if let Some(ttl) = plan.hold {
             let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: false };
+            // The allocator usually puts the next orders behind this one.
+            write_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();
             self.hold_deadlines.push(held.until, at);
             self.held.push(at, held);

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use super::Shared;
 use crate::state::limits::DEADLINE_CHUNK;
+use crate::state::write_ahead::append;
 use crate::{Millis, Stamp};
 
 /// Chunks of one bucket. All but the last are full until the sweep reaches them.
@@ -38,7 +39,7 @@ impl<T: Copy> Deadlines<T> {
             _ => self.buckets.entry(key).or_default(),
         };
         match bucket.last_mut() {
-            Some(chunk) if chunk.len() < DEADLINE_CHUNK => Shared::make_mut(chunk).push(entry),
+            Some(chunk) if chunk.len() < DEADLINE_CHUNK => append(Shared::make_mut(chunk), entry),
             _ => bucket.push(Shared::new(vec![entry])),
         }
     }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use crate::state::limits::DENSE_PAGE_RECORDS;
+use crate::state::write_ahead::append;
 
 /// A list of records in shared pages.
 #[derive(Clone)]
@@ -70,7 +71,7 @@ impl<T: Clone> Dense<T> {
         if self.last.capacity() == 0 {
             self.last.reserve_exact(DENSE_PAGE_RECORDS);
         }
-        self.last.push(record);
+        append(&mut self.last, record);
         if self.last.len() == DENSE_PAGE_RECORDS {
             self.pages.push(Arc::new(std::mem::take(&mut self.last)));
         }

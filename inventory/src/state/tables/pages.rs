@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
 use crate::state::limits::PAGE_RECORDS;
+use crate::state::write_ahead::append;
 use crate::{LogIndex, OrderRef, Secret};
 
 /// An [`OrderRef`] in eight bytes: 48 bits of index, 16 of position. Sorts like it.
@@ -67,7 +68,7 @@ impl<V: Clone + StateHash> Pages<V> {
         {
             let page = Shared::make_mut(last.get_mut());
             assert!(page.last().is_none_or(|&(before, _)| before < at), "order ids only grow");
-            page.push((at, value));
+            append(page, (at, value));
             return;
         }
         assert!(self.by_first.last_key_value().is_none_or(|(&before, _)| before < at), "order ids only grow");
