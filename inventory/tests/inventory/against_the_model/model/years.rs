@@ -37,7 +37,7 @@ impl Model {
             let Order { buyer, lines, .. } = self.orders[&step.order].order.clone();
             for (sku, line) in (0..).map(SkuId).take(self.skus.len()).flat_map(|sku| lines.iter().map(move |line| (sku, line))) {
                 if self.lies_in(line.sku, sku) {
-                    *self.years.still_counted.entry((buyer.clone(), sku)).or_default() += u64::from(line.units);
+                    *self.years.still_counted.entry(((&*buyer).into(), sku)).or_default() += u64::from(line.units);
                 }
             }
         }
