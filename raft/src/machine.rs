@@ -4,6 +4,8 @@
 //! order log, the observer, the proposers. Nothing of it is durable by itself. After a crash the newest snapshot and the log produce the
 //! same again, and the order log skips what it already has.
 //!
+//! The orders of a large entry are hashed before it gets here: see `ahead`.
+//!
 //! The order log gets the erased set under the lock of the state, and before the state of a snapshot. So no reader finds an order erased in the
 //! state and then its texts in the log.
 //!
