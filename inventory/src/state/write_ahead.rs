@@ -1,6 +1,6 @@
 //! Fetches the memory that the next orders will be written to.
 //!
-//! An order is appended to six lists, whose ends no cache has. Stores complete in order, so each that waits for memory holds up all later ones.
+//! An order is appended to six lists, whose ends no cache has. Stores complete in order, so one that waits holds up all later ones.
 
 use prefetch_index::prefetch_index;
 
