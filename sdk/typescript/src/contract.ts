@@ -38,6 +38,9 @@ export interface Shapes {
   openSku: { query: undefined; body: undefined; answer: types.Sku };
   retireSku: { query: undefined; body: types.RetireSku; answer: types.Retirement };
   eraseBuyer: { query: undefined; body: types.EraseBuyer; answer: types.Erasure };
+  addPlan: { query: undefined; body: types.NewPlan; answer: types.PlanSummary };
+  readPlan: { query: undefined; body: undefined; answer: types.Plan };
+  readMap: { query: types.ReadMapQuery; body: undefined; answer: types.SeatMap };
 }
 
 /** `bounded`: it takes `Apply-Before`. `fields`: every answer has these. */
@@ -178,6 +181,18 @@ export const OPERATIONS = {
     method: "POST", path: "/v1/erasures", admin: true, bounded: false,
     fields: ["applied", "orders", "places", "index"],
   },
+  addPlan: {
+    method: "POST", path: "/v1/plans", admin: true, bounded: false,
+    fields: ["id", "rows", "seats"],
+  },
+  readPlan: {
+    method: "GET", path: "/v1/plans/{id}", admin: false, bounded: false,
+    fields: ["id", "rows"],
+  },
+  readMap: {
+    method: "GET", path: "/v1/skus/{sku}/map", admin: false, bounded: false,
+    fields: ["sku", "plan", "seats", "available", "index", "as_of_ms", "free"],
+  },
 } as const;
 
 /** `retry`: a retry may help. `harmless`: the request certainly had no effect. */
@@ -242,4 +257,10 @@ export const PROBLEMS = {
   "sku-active": { retry: false, harmless: true },
   "buyer-active": { retry: false, harmless: true },
   "order-erased": { retry: false, harmless: true },
+  "seat-taken": { retry: false, harmless: true },
+  "not-together": { retry: false, harmless: true },
+  "unknown-seat": { retry: false, harmless: true },
+  "unknown-stop": { retry: false, harmless: true },
+  "unknown-plan": { retry: false, harmless: true },
+  "no-plan": { retry: false, harmless: true },
 } as const;

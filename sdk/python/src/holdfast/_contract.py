@@ -38,6 +38,9 @@ CLOSE_SKU = Operation("POST", "/v1/skus/{sku}/close", models.Sku, is_admin=True,
 OPEN_SKU = Operation("POST", "/v1/skus/{sku}/open", models.Sku, is_admin=True, is_bounded=False)
 RETIRE_SKU = Operation("POST", "/v1/skus/{sku}/retire", models.Retirement, is_admin=True, is_bounded=False)
 ERASE_BUYER = Operation("POST", "/v1/erasures", models.Erasure, is_admin=True, is_bounded=False)
+ADD_PLAN = Operation("POST", "/v1/plans", models.PlanSummary, is_admin=True, is_bounded=False)
+READ_PLAN = Operation("GET", "/v1/plans/{id}", models.Plan, is_admin=False, is_bounded=False)
+READ_MAP = Operation("GET", "/v1/skus/{sku}/map", models.SeatMap, is_admin=False, is_bounded=False)
 
 # Whether a retry may help, and whether the request certainly had no effect.
 PROBLEMS = {
@@ -101,6 +104,12 @@ PROBLEMS = {
     "sku-active": (False, True),
     "buyer-active": (False, True),
     "order-erased": (False, True),
+    "seat-taken": (False, True),
+    "not-together": (False, True),
+    "unknown-seat": (False, True),
+    "unknown-stop": (False, True),
+    "unknown-plan": (False, True),
+    "no-plan": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

@@ -30,6 +30,22 @@ class PresaleAvailability(Model):
     """The presale's own limit per buyer, if it has one."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class Seating(Model):
+    """The seats that a SKU sells."""
+
+    sku: str
+    """The SKU that has the plan and the map: this one, or a sale above it."""
+    plan: str
+    """The plan's id."""
+    seats: int
+    """Number of seats in the plan."""
+    blocked: int
+    """Number of blocked seats."""
+    stops: list[str] = field(default_factory=list)
+    """The stops of a train, in the order of its route. Absent for a hall."""
+
+
 SkuKind: TypeAlias = Literal["goods", "sale"]
 """What a SKU is."""
 
@@ -62,6 +78,8 @@ class SkuAvailability(Model):
     """When the sale starts or started."""
     per_buyer_limit: int | None = None
     """Most units that one buyer may have, if there is a limit."""
+    seating: Seating | None = None
+    """Its seats, if it or a sale above it has a plan."""
     stopped: bool | None = None
     """Whether an operator has closed the SKU or a sale above it."""
     title: str | None = None
@@ -93,6 +111,8 @@ class Availability(Model):
     """The answer includes every change acknowledged up to this cluster time, in milliseconds."""
     closes_at: datetime | None = None
     """When the sale ends or ended."""
+    from_: str | None = None
+    """Of a train: the stop where the journey begins that the numbers are about."""
     hold_ttl_ms: int | None = None
     """How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds."""
     kind: SkuKind | None = None
@@ -105,12 +125,16 @@ class Availability(Model):
     """Earlier openings for entitled buyers. `state` is `not_open` while one of them runs."""
     sale: str | None = None
     """The sale directly above it."""
+    seating: Seating | None = None
+    """Its seats, if it or a sale above it has a plan."""
     skus: list[SkuAvailability] = field(default_factory=list)
     """Of a sale: every SKU under it, in order of creation."""
     stopped: bool | None = None
     """Whether an operator has closed the SKU or a sale above it."""
     title: str | None = None
     """The SKU's title, if it has one."""
+    to: str | None = None
+    """Of a train: the stop where that journey ends."""
     top_sale: str | None = None
     """The topmost sale above it, which has the line and the presales."""
     unlimited: bool | None = None
@@ -127,6 +151,12 @@ class Line(Model):
     """The SKU's name."""
     quantity: int
     """Number of units."""
+    from_: str | None = None
+    """The stop where the journey begins. Only for a train."""
+    seats: list[str] = field(default_factory=list)
+    """The full names of its seats, one for each unit, in the order of the plan. Absent without a plan."""
+    to: str | None = None
+    """The stop where the journey ends. Only for a train."""
 
 
 OrderStatus: TypeAlias = Literal["held", "confirmed", "released", "expired", "cancelled"]
@@ -184,7 +214,7 @@ class Problem(Model):
     fields."""
 
     available: int | None = None
-    """`insufficient-stock`: units that are available."""
+    """`insufficient-stock`: units that are available. `not-together`: most seats that are free side by side."""
     bought: int | None = None
     """`buyer-limit`: units that the buyer already has, held and confirmed together."""
     detail: str | None = None
@@ -207,7 +237,7 @@ class Problem(Model):
     pointer: str | None = None
     """`malformed`, `idempotency-key-required`, `overloaded`: the part of the request that is wrong. A JSON pointer into the body,
     empty for the whole body; or `header/<name>`, `path`, `query` or `query/<name>`. `unknown-order`: `/any_age` if the cancel would
-    succeed with that field."""
+    succeed with that field. `seat-taken`, `unknown-seat`, `unknown-stop`, `no-plan`: the seat or stop in the request."""
     puzzle: Puzzle | None = None
     """`rate-limited`: work that takes this order past the limit, if the operator allows that."""
     refund_required: bool | None = None
@@ -454,12 +484,12 @@ class EventSoldOut(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class EventStockAdjusted(Model):
-    """Stock was added or removed."""
+    """Stock was added or removed, or seats were blocked or unblocked."""
 
     sku: str
     """The SKU's name."""
     delta: int
-    """Units added; negative if units were removed."""
+    """Units added; negative if units were removed. 0 for the seats of a train, whose stock has no limit."""
     stock: int
     """Stock after the adjustment."""
     reason: str
@@ -471,8 +501,12 @@ class EventStockAdjusted(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    blocked: list[str] = field(default_factory=list)
+    """The seats that were blocked."""
     reference: str | None = None
     """The operator's own reference."""
+    unblocked: list[str] = field(default_factory=list)
+    """The seats that were unblocked."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -792,6 +826,40 @@ class PlacePage(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
+class PlanRow(Model):
+    """Seats that count as side by side. An aisle cuts a row in two, which may share their name."""
+
+    name: str
+    """The row's name. The full name of a seat is this name, a hyphen and the seat's own name. It must be unique in the plan."""
+    seats: list[str]
+    """The names of its 1–64 seats, from one end to the other."""
+    at: list[list[int]] = field(default_factory=list)
+    """Where pages draw the seats: `[x, y]` for each, in whole numbers. Default: the page chooses."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Plan(Model):
+    """Answer to `GET /v1/plans/{id}`. Maps number its seats from 0, row after row."""
+
+    id: str
+    """The plan's id."""
+    rows: list[PlanRow]
+    """The rows, best first."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class PlanSummary(Model):
+    """Answer to `POST /v1/plans`."""
+
+    id: str
+    """The plan's id. Equal plans have the same one."""
+    rows: int
+    """Number of rows."""
+    seats: int
+    """Number of seats."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Retirement(Model):
     """Answer to `POST /v1/skus/{sku}/retire`: the last numbers of the SKU."""
 
@@ -847,6 +915,32 @@ class RollPage(Model):
     """`from` of the next page. Absent on the last page."""
     record: list[TicketRecord] = field(default_factory=list)
     """The tickets of this page in ascending order, without those that wait for their turn unchanged."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SeatMap(Model):
+    """Answer to `GET /v1/skus/{sku}/map`. A seat that is neither free nor blocked is held or sold on some leg of the journey."""
+
+    sku: str
+    """The SKU that has the map: the requested one, or a sale above it."""
+    plan: str
+    """The id of the plan that names the seats."""
+    seats: int
+    """Number of seats in the plan."""
+    available: int
+    """Number of free seats. The stock of a sale may allow fewer orders: see the availability."""
+    index: int
+    """Log index at which the map was read."""
+    as_of_ms: int
+    """The answer includes every change acknowledged up to this cluster time, in milliseconds."""
+    free: str
+    """The seats that are free for the whole journey, in base64. Seat n of the plan is bit `n % 8` of byte `n / 8`, lowest bit first."""
+    blocked: str | None = None
+    """The blocked seats, written like `free`. Only if the query asks for them."""
+    from_: str | None = None
+    """The stop where the journey begins. Absent for a hall."""
+    to: str | None = None
+    """The stop where the journey ends. Absent for a hall."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -923,12 +1017,15 @@ class Sku(Model):
     """Earlier openings for entitled buyers."""
     sale: str | None = None
     """The sale directly above it."""
+    seating: Seating | None = None
+    """Its seats, if it has a plan itself."""
     stopped: bool | None = None
     """Whether an operator has closed this SKU itself."""
     title: str | None = None
     """Display name."""
     unlimited: bool | None = None
-    """Whether its stock is \"no limit\", which only a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`."""
+    """Whether its stock is \"no limit\", which only a train, a sale and the SKUs in it can have. Then `stock` is the cluster's
+    `stock.max_stock`."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1002,5 +1099,11 @@ ProblemType: TypeAlias = Literal[
     "sku-active",
     "buyer-active",
     "order-erased",
+    "seat-taken",
+    "not-together",
+    "unknown-seat",
+    "unknown-stop",
+    "unknown-plan",
+    "no-plan",
 ]
 """The problem types that this release knows."""

@@ -6,22 +6,29 @@ from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
 class AdjustStock(TypedDict):
-    """Body of `POST /v1/skus/{sku}/adjustments`. The call requires an `Idempotency-Key`."""
+    """Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `block` and `unblock`. The call requires an
+    `Idempotency-Key`."""
 
-    delta: int
     reason: str
     """Why the stock changes: 1–200 characters, and not only blanks."""
+    block: NotRequired[Sequence[str]]
+    """The full names of seats to take off sale, all or none. Each must be free on all legs."""
+    delta: NotRequired[int]
     reference: NotRequired[str | None]
     """The operator's own reference, such as a delivery note: at most 200 characters."""
+    unblock: NotRequired[Sequence[str]]
+    """The full names of blocked seats to put on sale again, all or none."""
 
 
-class CreateLine(TypedDict):
-    """One line of a new order."""
+class ReturnLine(TypedDict):
+    """Units of one line of an order that go back on sale."""
 
     sku: str
     """The SKU's name."""
     quantity: int
     """Number of units: 1–1,000."""
+    seats: NotRequired[Sequence[str]]
+    """The full names of the seats to return, one for each unit. Default: the line's last ones."""
 
 
 class CancelOrder(TypedDict):
@@ -29,7 +36,7 @@ class CancelOrder(TypedDict):
 
     any_age: NotRequired[bool]
     """Also cancel an order that was confirmed before the cluster's `cancel_window_ms`."""
-    lines: NotRequired[Sequence[CreateLine]]
+    lines: NotRequired[Sequence[ReturnLine]]
     """The units to return; the order goes on with the rest. Default: all of them."""
 
 
@@ -39,6 +46,23 @@ class ConfirmOrder(TypedDict):
     payment: NotRequired[str | None]
     """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
     `refund_required`."""
+
+
+class CreateLine(TypedDict):
+    """One line of a new order. Lines that share a map of seats are one party: at most 16 seats, with one journey, seated together."""
+
+    sku: str
+    """The SKU's name."""
+    quantity: int
+    """Number of units: 1–1,000."""
+    apart: NotRequired[bool]
+    """Accept seats that are not side by side if no others are left. Not together with `seats`."""
+    from_: NotRequired[str | None]
+    """The stop where the journey begins. Default: the first."""
+    seats: NotRequired[Sequence[str]]
+    """The full names of the chosen seats, one for each unit. The order gets all or none. Default: the best available, side by side."""
+    to: NotRequired[str | None]
+    """The stop where the journey ends. Default: the last."""
 
 
 class CreateOrder(TypedDict):
@@ -139,12 +163,18 @@ class CreateSku(TypedDict):
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]
     """Maximum number of units per buyer, held and confirmed together. Default: no limit."""
+    plan: NotRequired[str | None]
+    """The id of its seating plan, for good. Each unit is then a seat. The SKUs under a sale with a plan share its seats, and have no
+    plan."""
     presales: NotRequired[Sequence[Presale]]
     """Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale."""
     sale: NotRequired[str | None]
     """The sale that it is in. A sale can be in a sale that is in no other."""
     stock: NotRequired[int | None]
-    """Initial stock: 0–10^12 units. Required, except for a sale or a SKU in one: there the default is no limit."""
+    """Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale or a SKU in one: there the default
+    is no limit."""
+    stops: NotRequired[Sequence[str]]
+    """Makes it a train with these 2–65 stops, for good. A seat is then sold leg by leg. Requires `plan`."""
     title: NotRequired[str | None]
     """Display name: at most 500 characters."""
 
@@ -248,6 +278,24 @@ class LowerPlace(TypedDict):
     """The new number of units, at most the old one. The place keeps its turn."""
 
 
+class PlanRow(TypedDict):
+    """Seats that count as side by side. An aisle cuts a row in two, which may share their name."""
+
+    name: str
+    """The row's name. The full name of a seat is this name, a hyphen and the seat's own name. It must be unique in the plan."""
+    seats: Sequence[str]
+    """The names of its 1–64 seats, from one end to the other."""
+    at: NotRequired[Sequence[Sequence[int]]]
+    """Where pages draw the seats: `[x, y]` for each, in whole numbers. Default: the page chooses."""
+
+
+class NewPlan(TypedDict):
+    """Body of `POST /v1/plans`."""
+
+    rows: Sequence[PlanRow]
+    """The rows, best first, with at most 65,536 seats together."""
+
+
 class PatchSku(TypedDict):
     """Body of `PATCH /v1/skus/{sku}`. An absent field leaves the setting unchanged; `null` removes it."""
 
@@ -282,6 +330,23 @@ class ReadAvailabilityQuery(TypedDict):
 
     consistency: NotRequired[Consistency]
     """How fresh the answer must be. Default: `local`."""
+    from_: NotRequired[str]
+    """For a train, the stop where the journey begins. Default: the first."""
+    to: NotRequired[str]
+    """For a train, the stop where the journey ends. Default: the last."""
+
+
+class ReadMapQuery(TypedDict):
+    """Query of `GET /v1/skus/{sku}/map`."""
+
+    consistency: NotRequired[Consistency]
+    """How fresh the answer must be. Default: `local`."""
+    from_: NotRequired[str]
+    """The stop where the journey begins. Default: the first."""
+    to: NotRequired[str]
+    """The stop where the journey ends. Default: the last."""
+    blocked: NotRequired[bool]
+    """Also say which seats are blocked."""
 
 
 class ReadPlaceQuery(TypedDict):
@@ -316,7 +381,7 @@ class RetireSku(TypedDict):
 class ReturnUnits(TypedDict):
     """Body of `POST /v1/orders/{id}/release`, which may also have none. With lines it requires an `Idempotency-Key`."""
 
-    lines: NotRequired[Sequence[CreateLine]]
+    lines: NotRequired[Sequence[ReturnLine]]
     """The units to return; the order goes on with the rest. Default: all of them."""
 
 
