@@ -97,7 +97,7 @@ pub struct Board {
     pub available: u64,
     /// Units in held orders. Those that come back go to the next in line.
     pub held: u64,
-    /// Whether nothing is held, and too little is available for any waiting place: only cancellations or new stock can help.
+    /// Whether nothing is held, and too little is available, or side by side, for any waiting place: only cancellations or new stock can help.
     #[serde(rename = "final")]
     pub is_final: bool,
     /// Whether an operator has ended the line: its places and its roll are gone.
@@ -138,6 +138,9 @@ pub struct LineBoard {
     /// Whether nothing limits the units. Then `available` is a huge number.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
+    /// With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub together: Option<u64>,
     /// In the line of a sale: all its goods, in order of creation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<ChoiceBoard>,
@@ -159,6 +162,9 @@ pub struct ChoiceBoard {
     /// Whether nothing limits the units. Then `available` is a huge number.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
+    /// With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub together: Option<u64>,
     /// Units in held orders that could come back to it.
     pub held: u64,
     /// Whether no waiting place would get it, even if all holds came back.
@@ -227,7 +233,7 @@ impl LineBoard {
 
 impl From<Board> for LineBoard {
     fn from(board: Board) -> Self {
-        Self { board, beacon_format: None, shortest_offer_ms: None, removed: None, unlimited: false, choices: Vec::new() }
+        Self { board, beacon_format: None, shortest_offer_ms: None, removed: None, unlimited: false, together: None, choices: Vec::new() }
     }
 }
 

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 use thiserror::Error;
 
-use super::{MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, Seat, check_seat_name};
+use super::{MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_BYTES, Seat, check_seat_name};
 use crate::planted::{self, Planted};
 use crate::{Command, NameError, OperatorCommand, codec};
 
@@ -155,8 +155,9 @@ impl Plan {
         Command::Operate(Box::new(OperatorCommand::AddPlan(Arc::clone(&self.rows))))
     }
 
-    pub(crate) fn written_bytes(&self) -> usize {
-        self.written_bytes
+    /// What it counts as. This is equal on all replicas, unlike the memory that it really takes.
+    pub(crate) fn bytes(&self) -> usize {
+        self.written_bytes + self.names.len() * SEAT_BYTES
     }
 
     pub(crate) fn words(&self) -> &[Word] {

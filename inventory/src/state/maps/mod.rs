@@ -85,7 +85,7 @@ impl Maps {
     pub(super) fn add_plan(&mut self, plan: Plan) -> bool {
         let is_new = !self.plans.contains_key(&plan.id());
         if is_new {
-            self.plans_bytes += plan.written_bytes();
+            self.plans_bytes += plan.bytes();
             self.plans_sum = self.plans_sum.wrapping_add(u128::from_le_bytes(plan.id().0));
             Arc::make_mut(&mut self.plans).insert(plan.id(), Arc::new(plan));
         }

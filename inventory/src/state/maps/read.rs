@@ -52,6 +52,11 @@ impl Inventory {
         Some(SkuView { pool, held: prospect - pool, ..offer })
     }
 
+    /// The most seats side by side, up to a party's size, that a line could serve of the map on a SKU's path; none without one.
+    pub fn side_by_side(&self, sku: SkuId) -> Option<u64> {
+        self.together(self.with_plan(sku)?.id)
+    }
+
     /// The most units that a place could get of a SKU's own map; none without one. No line serves a train.
     pub(in crate::state) fn together(&self, sku: SkuId) -> Option<u64> {
         self.maps.get(sku).map(|map| if map.is_train { 0 } else { map.room(map.route).together.into() })

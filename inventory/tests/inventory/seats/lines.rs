@@ -28,6 +28,7 @@ fn a_place_waits_until_its_seats_are_free_side_by_side() {
     venue.take_step(place(&venue, hall, 1).order.unwrap(), Request::Cancel).unwrap();
     let (first, board) = (place(&venue, hall, 0), venue.state().board(hall).unwrap());
     assert_eq!((first.status, first.is_final, board.available, board.is_final), (PlaceStatus::Aside, true, 4, true));
+    assert_eq!(venue.state().side_by_side(hall), Some(2));
     assert_eq!(venue.state().next_deadline(), None, "four scattered seats keep no line busy");
     venue.restart();
     venue.block(hall, &[1], false).unwrap();

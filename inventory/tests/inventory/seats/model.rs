@@ -40,7 +40,7 @@ enum Life {
     Over,
 }
 
-struct Booking {
+struct Placed {
     order: OrderRef,
     lines: [Vec<u32>; 2],
     journey: Journey,
@@ -53,7 +53,7 @@ struct Model {
     /// Zero for a hall.
     train_legs: u8,
     blocked: BTreeSet<u32>,
-    bookings: Vec<Booking>,
+    orders: Vec<Placed>,
 }
 
 fn below(index: Index, end: u32) -> u32 {
@@ -73,11 +73,10 @@ impl Model {
     fn pictures(&self) -> Vec<Vec<u8>> {
         let empty = self.seats().map(|seat| if self.blocked.contains(&seat) { b'x' } else { b'.' }).collect();
         let mut legs: Vec<Vec<u8>> = vec![empty; self.legs().into()];
-        for booking in self.bookings.iter().filter(|booking| matches!(booking.life, Life::Held | Life::Confirmed)) {
-            for (leg, seat) in booking.journey.legs().flat_map(|leg| booking.lines.iter().flatten().map(move |seat| (leg, *seat as usize)))
-            {
+        for placed in self.orders.iter().filter(|placed| matches!(placed.life, Life::Held | Life::Confirmed)) {
+            for (leg, seat) in placed.journey.legs().flat_map(|leg| placed.lines.iter().flatten().map(move |seat| (leg, *seat as usize))) {
                 assert_eq!(legs[leg][seat], b'.', "seat {seat} has two uses on leg {leg}");
-                legs[leg][seat] = if booking.life == Life::Held { b'h' } else { b'S' };
+                legs[leg][seat] = if placed.life == Life::Held { b'h' } else { b'S' };
             }
         }
         legs
@@ -122,7 +121,7 @@ impl Model {
     }
 
     fn end(&mut self, from: Life, to: Life) {
-        self.bookings.iter_mut().filter(|booking| booking.life == from).for_each(|booking| booking.life = to);
+        self.orders.iter_mut().filter(|placed| placed.life == from).for_each(|placed| placed.life = to);
     }
 }
 
@@ -138,7 +137,7 @@ impl Run {
         let (mut venue, sku) = Venue::with(lengths, &options);
         let rows =
             lengths.iter().scan(0, |end, length| Some(std::mem::replace(end, *end + u32::try_from(*length).unwrap())..*end)).collect();
-        Self { goods: venue.tickets(sku), venue, model: Model { sku, rows, train_legs, blocked: BTreeSet::new(), bookings: Vec::new() } }
+        Self { goods: venue.tickets(sku), venue, model: Model { sku, rows, train_legs, blocked: BTreeSet::new(), orders: Vec::new() } }
     }
 
     fn buy(&mut self, units: [u32; 2], ends: [Index; 2], how: &How, confirm: bool) {
@@ -157,38 +156,38 @@ impl Run {
         assert_eq!(order.map(|order| self.venue.seats_of(order)), self.model.seat(journey, all, &named, apart));
         if let Ok(order) = order {
             let life = if confirm { Life::Confirmed } else { Life::Held };
-            self.model.bookings.push(Booking { order, lines: by_line(&self.venue.seats_of(order)), journey, life });
+            self.model.orders.push(Placed { order, lines: by_line(&self.venue.seats_of(order)), journey, life });
         }
     }
 
     fn pay(&mut self, at: usize) {
-        let Booking { order, ref lines, journey, life } = self.model.bookings[at];
+        let Placed { order, ref lines, journey, life } = self.model.orders[at];
         let free = self.model.free(journey);
         let is_paid = life == Life::Held || lines.iter().flatten().all(|seat| free.contains(seat));
         if matches!(life, Life::Held | Life::Expired) {
             let expected = if is_paid { Ok(()) } else { Err(Refusal::HoldExpired { refund_required: true }) };
             assert_eq!(self.venue.take_step(order, Request::Confirm), expected);
-            self.model.bookings[at].life = if is_paid { Life::Confirmed } else { life };
+            self.model.orders[at].life = if is_paid { Life::Confirmed } else { life };
         }
     }
 
     fn give_back(&mut self, at: usize, part: Option<(usize, Option<Index>)>) {
-        let booking = &mut self.model.bookings[at];
-        match (booking.life, part) {
+        let placed = &mut self.model.orders[at];
+        match (placed.life, part) {
             (Life::Expired | Life::Over, _) => return,
-            (Life::Held, None) => self.venue.take_step(booking.order, Request::Release).unwrap(),
-            (Life::Confirmed, None) => self.venue.take_step(booking.order, Request::Cancel).unwrap(),
-            (_, Some((line, _))) if booking.lines[line].is_empty() => return,
+            (Life::Held, None) => self.venue.take_step(placed.order, Request::Release).unwrap(),
+            (Life::Confirmed, None) => self.venue.take_step(placed.order, Request::Cancel).unwrap(),
+            (_, Some((line, _))) if placed.lines[line].is_empty() => return,
             (_, Some((line, named))) => {
-                let (sku, seats) = (self.goods[line], &mut booking.lines[line]);
+                let (sku, seats) = (self.goods[line], &mut placed.lines[line]);
                 let seat = seats.remove(named.map_or(seats.len() - 1, |named| named.index(seats.len())));
-                self.venue.give_back(booking.order, 1, if named.is_some() { chosen(sku, &[seat]) } else { best(sku) }).unwrap();
-                if !booking.lines.concat().is_empty() {
-                    return assert_eq!(self.venue.seats_of(booking.order), booking.lines.concat());
+                self.venue.give_back(placed.order, 1, if named.is_some() { chosen(sku, &[seat]) } else { best(sku) }).unwrap();
+                if !placed.lines.concat().is_empty() {
+                    return assert_eq!(self.venue.seats_of(placed.order), placed.lines.concat());
                 }
             }
         }
-        booking.life = Life::Over;
+        placed.life = Life::Over;
     }
 
     fn block(&mut self, seat: u32) {
@@ -202,13 +201,13 @@ impl Run {
     }
 
     fn run(&mut self, op: Op) {
-        let bookings = self.model.bookings.len();
+        let orders = self.model.orders.len();
         match op {
             Op::Buy(units, ends, how, confirm) => self.buy(units, ends, &how, confirm),
-            Op::Pay(_) | Op::Return(_) | Op::Part(..) if bookings == 0 => {}
-            Op::Pay(at) => self.pay(at.index(bookings)),
-            Op::Return(at) => self.give_back(at.index(bookings), None),
-            Op::Part(at, line, named) => self.give_back(at.index(bookings), Some((line.into(), named))),
+            Op::Pay(_) | Op::Return(_) | Op::Part(..) if orders == 0 => {}
+            Op::Pay(at) => self.pay(at.index(orders)),
+            Op::Return(at) => self.give_back(at.index(orders), None),
+            Op::Part(at, line, named) => self.give_back(at.index(orders), Some((line.into(), named))),
             Op::Block(seat) => self.block(below(seat, self.model.seats().end)),
             Op::Expire => {
                 self.venue.expire_all();

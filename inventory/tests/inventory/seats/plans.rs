@@ -58,6 +58,20 @@ fn a_plan_has_at_most_its_seats_and_its_bytes() {
 }
 
 #[test]
+fn plans_count_as_the_memory_that_they_take() {
+    let (mut venue, mut rows) = (Venue::new(), rows(&[64; 1_024]));
+    let mut add = |name: usize| {
+        rows[0].name = name.to_string().into();
+        let command = Command::Operate(Box::new(OperatorCommand::AddPlan(rows.clone().into())));
+        let CommandOutcome::Upkeep(result) = venue.apply(command) else { panic!("no upkeep") };
+        result
+    };
+    let (added, refusal) = (0..100).find_map(|name| Some((name, add(name).err()?))).unwrap();
+    assert_eq!((added, refusal), (80, UpkeepRefusal::PlansFull));
+    assert!(!add(0).unwrap().changed, "a known plan needs no room");
+}
+
+#[test]
 fn requests_that_mean_the_same_have_the_same_wish() {
     let (venue, sku) = Venue::with(&[4], &[stops(3)]);
     let seating = venue.state().seating(sku).unwrap();

@@ -103,6 +103,7 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
     shown.shortest_offer_ms = board.shortest_offer.map(|time| time.0);
     shown.removed = Some(board.removed).filter(|removed| *removed > 0);
     shown.unlimited = inventory.offer(id).is_some_and(|offer| is_unlimited(&offer, &inventory));
+    shown.together = inventory.side_by_side(id);
     shown.choices = board.choices.iter().filter_map(|choice| super::choices::to_api(choice, &inventory)).collect();
     Ok(shown)
 }

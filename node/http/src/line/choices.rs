@@ -46,6 +46,7 @@ pub(super) fn to_api(choice: &core::ChoiceBoard, inventory: &Inventory) -> Optio
     let (sku, mut shown) = (inventory.sku(choice.sku)?, ChoiceBoard::default());
     (shown.sku, shown.title) = (sku.name.as_str().to_owned(), sku.settings.title.as_deref().map(str::to_owned));
     (shown.waiting, shown.available, shown.held, shown.is_final) = (choice.waiting, choice.available, choice.held, choice.is_final);
+    shown.together = inventory.side_by_side(sku.id);
     shown.served_to = choice.served_to.map(|rank| rank.0);
     shown.unlimited = is_unlimited(&inventory.offer(sku.id)?, inventory);
     Some(shown)

@@ -124,7 +124,8 @@ export function moment() {
 function outside() {
   const ends = Date.parse(board.draw?.draw_at), offer = { go: "Join the line", action: join, choice: true };
   if (ends > page.now()) return { head: "Join the draw", text: `${crowd()} ${chance()}`, until: ends, ...offer, go: "Join the draw" };
-  if (board.final) return { head: "Sold out", text: `${counted(board.waiting, "person waits", "people wait")}. ${HOPELESS}`, ...offer };
+  // With seats, `final` may only mean that no waiting party fits side by side.
+  if (board.final && !(board.together > 0)) return { head: "Sold out", text: `${counted(board.waiting, "person waits", "people wait")}. ${HOPELESS}`, ...offer };
   const opens = opening() > page.now() ? ` The sale opens at ${clock(opening())}.` : "";
   return { head: "Sold in turn", text: `${crowd()} ${board.draw ? "The draw is closed: you join at the end." : "First come, first served."}${opens}`, ...offer };
 }

@@ -28,7 +28,7 @@ fn parse_within<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8], most_entries: 
     // A long body is checked first: a list in place of an object is short, and the parsed struct takes fifteen times its text.
     let is_long = part.len() > MAX_BODY_TEXT_BYTES;
     if is_long {
-        require_objects(at, part)?;
+        require_objects(at, part).map_err(|list| fault_in::<T>(at, &part[..MAX_BODY_TEXT_BYTES]).unwrap_or(list))?;
     }
     if let Some(excess) = shape::excess(part, most_entries) {
         return Err(too_much::<T>(at, part, excess, most_entries));
@@ -43,6 +43,13 @@ fn parse_within<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8], most_entries: 
 fn require_objects(at: &str, part: &[u8]) -> Result<(), Reply> {
     let detail = || format!("{} has a list where an object is expected. Send an object with named fields.", subject(at));
     if shape::holds_objects(part) { Ok(()) } else { Err(Reply::malformed_at(at, detail())) }
+}
+
+/// What is wrong with the beginning of a body, except that it ends.
+#[cold]
+fn fault_in<'a, T: Deserialize<'a>>(at: &str, beginning: &'a [u8]) -> Option<Reply> {
+    let error = serde_json::from_slice::<T>(beginning).err().filter(|error| !error.is_eof())?;
+    Some(malformed::<T>(at, beginning, &error))
 }
 
 /// A pointer for use in a sentence.

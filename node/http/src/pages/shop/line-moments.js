@@ -94,14 +94,16 @@ function rankMoment(board, place, rank, advice) {
   // Choices share the capacity of their sale.
   const total = (/** @type {"available" | "held"} */ part) => Math.min(board[part], prospects.reduce((sum, one) => sum + one[part], 0));
   const back = t("mayComeBack", { count: total("held") });
-  const isShort = prospects.every((one) => one.available < quantity);
+  const isShort = prospects.every((one) => Math.min(one.available, one.together ?? quantity) < quantity);
   const wasPassed = place.choices ? prospects.some((one) => one.available > 0 || (one.served_to ?? -1) > rank) : true;
   if (quantity > 1 && rank < board.front && isShort && wasPassed) {
     return { head: t("together", { count: quantity }), text: sentences(t("tooFewFree", { back }), advice) };
   }
   // Those who were set aside before the front come first, too.
   const before = Math.max(Math.min(rank, rank < board.front ? board.aside - 1 : rank - board.front + board.aside), 0);
-  if (prospects.some((one) => (before + 1) * board.max_quantity <= one.available)) {
+  // Those before may take any seats, so a party can count only on one row that is long enough for all.
+  const sure = (/** @type {(typeof prospects)[number]} */ one) => Math.min(one.available, (quantity > 1 ? one.together : null) ?? one.available);
+  if (prospects.some((one) => (before + 1) * board.max_quantity <= sure(one))) {
     const at = Math.max(opening, board.as_of_ms) + (board.per_second ? (1000 * before) / board.per_second : 0);
     return { head: t("yoursAt", { time: timeText(Math.ceil(at / 1000) * 1000) }), text: advice };
   }

@@ -104,6 +104,8 @@ export interface Prospect {
   waiting: number;
   final: boolean;
   unlimited?: boolean;
+  /** With seats: the most free ones side by side. */
+  together?: number;
   served_to?: number;
 }
 

@@ -78,6 +78,8 @@ async fn a_released_client_reads_a_train() {
 async fn the_offer_of_a_line_has_seats() {
     let shop = venue().await;
     shop.admin(json("PUT", "/v1/skus/hall/line", &[], r#"{"order":"arrival","max_quantity":4}"#)).await;
+    let together = async || shop.get("/v1/skus/hall/line").await.body["together"].clone();
+    assert_eq!(together().await, 4);
     let served = shop.api(json("POST", "/v1/skus/hall/line", &[], r#"{"buyer":"ann","quantity":3}"#)).await.body;
     let seats = taken(&shop, "hall").await;
     assert_eq!((seats.len(), &served["order"]["lines"]), (3, &value!([chosen("hall", &seats)])));
