@@ -62,7 +62,8 @@ async fn seats_are_sold_once_with_keys_a_killed_leader_a_node_down_and_a_restore
         shop.run(&format!("sku create {name} --plan {train} --stops {}", STOPS.join(","))).await?;
     }
 
-    let killed = a_sell_out_outlives_its_leader(&mut cluster, &seller, &merchant).await?;
+    let killed = Operator(&cluster, &root).run("status").await?["cluster"]["leader"].as_u64().context("no leader")?;
+    a_sell_out_outlives_its_leader(&mut cluster, killed, &seller, &merchant).await?;
     // The commands ask node 1.
     if killed == 1 {
         cluster.spawn(1)?;
@@ -120,10 +121,8 @@ async fn buy(client: &Client, number: usize) -> Result<Option<LineInfo>> {
     Ok(tokio::time::timeout(READY_WITHIN, answered).await??)
 }
 
-/// Returns the node that it has killed.
-async fn a_sell_out_outlives_its_leader(cluster: &mut Cluster, seller: &str, merchant: &str) -> Result<u64> {
-    let (buyers, answered, leader) = (client(cluster, seller)?, AtomicUsize::new(0), cluster.leader().await?);
-    let reader = client(cluster, merchant)?;
+async fn a_sell_out_outlives_its_leader(cluster: &mut Cluster, leader: u64, seller: &str, merchant: &str) -> Result<()> {
+    let (buyers, reader, answered) = (client(cluster, seller)?, client(cluster, merchant)?, AtomicUsize::new(0));
     let (has_begun, begun) = tokio::sync::watch::channel(false);
     let orders = stream::iter(0..BUYERS).map(|number| buy(&buyers, number)).buffer_unordered(AT_ONCE).inspect(|_| {
         has_begun.send_replace(answered.fetch_add(1, Ordering::Relaxed) >= BUYERS / 5);
@@ -153,7 +152,7 @@ async fn a_sell_out_outlives_its_leader(cluster: &mut Cluster, seller: &str, mer
     ensure!((in_arena.len(), audit.confirmed) == (1_200, 1_200), "{} seats were answered: {audit:?}", in_arena.len());
     ensure!(reader.audit_info("g1").await?.confirmed == lines.iter().flatten().filter(|line| line.sku == "g1").count() as u64);
     ensure!(legs.len() > 40 * 3, "only {} legs of seats were sold", legs.len());
-    Ok(leader)
+    Ok(())
 }
 
 async fn an_import_shows_first_and_sells_no_seat_twice(shop: &Operator<'_>) -> Result<()> {
