@@ -261,9 +261,9 @@ impl<'a> Theatre<'a> {
     async fn insist(&self, call: &Call, note: &dyn Fn(&Answer)) -> Option<Answer> {
         let until = Instant::now() + ASKED_WITHIN;
         while Instant::now() < until {
-            let node = self.shop.directory.draw(&mut self.random.borrow_mut());
-            if let Ok(answer) = call.ask(&host(node), ATTEMPT_WITHIN).await {
-                trace::log(format_args!("node {node} answers the theatre with {}", answer.status));
+            let asked = self.shop.directory.draw(&mut self.random.borrow_mut());
+            if let Ok(answer) = call.ask(&host(asked), ATTEMPT_WITHIN).await {
+                trace::log(format_args!("node {asked} answers the theatre with {}", answer.status));
                 note(&answer);
                 if matches!(answer.status, 400 | 422 | 500) {
                     self.shop.progress.violation(format!("{call:?} comes to {answer:?}"));
