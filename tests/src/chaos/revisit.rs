@@ -17,6 +17,7 @@ use tokio::time::Instant;
 use super::crowd::Crowd;
 use super::limits::{ASKED_WITHIN, KEY_USED_FOR, READ_AGAIN, REVISIT_TOLD, REVISITORS, SENT_AGAIN};
 use super::recorder::{Attempted, Recorder};
+use super::routines::VISITOR;
 use super::traces;
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, POLL_EVERY};
@@ -39,9 +40,10 @@ pub(super) async fn look_again(crowd: &Crowd, seed: u64) -> Result<Vec<String>> 
         let mut bought = bought(&book.history);
         bought.shuffle(&mut StdRng::seed_from_u64(seed));
         let forgotten = keys_before(&book.history, since_us);
-        // The history does not have the notes on the orders of these buyers, which their keys cover too.
-        let has_notes = |body: BodyId| book.history.names.text(book.history.body_of(body).buyer).starts_with(traces::PREFIX);
-        let kept = bought.iter().filter(|(key, body, _)| !forgotten.contains(key) && !has_notes(*body));
+        // The history does not have the notes and the wishes for seats of these buyers, which their keys cover too.
+        let buyer = |body: BodyId| book.history.names.text(book.history.body_of(body).buyer);
+        let has_more = |body: BodyId| [traces::PREFIX, VISITOR].iter().any(|prefix| buyer(body).starts_with(prefix));
+        let kept = bought.iter().filter(|(key, body, _)| !forgotten.contains(key) && !has_more(*body));
         for (at, &(key, body, order)) in kept.take(SENT_AGAIN).enumerate() {
             asked[at % nodes.len()].push(repetition(&book.history, key, body, order));
         }

@@ -32,6 +32,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 pub use self::past::Past;
+pub(super) use self::seats::VISITOR;
 use super::authority::Authority;
 use super::crowd::Crowd;
 use super::fault::{FaultKind, Made};

@@ -28,6 +28,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub(super) use self::restored::{check_restored, reopen};
 use self::venues::{VENUES, Venue};
 pub(super) use self::venues::{add_sales, wares};
+pub(in crate::chaos) use self::visitor::VISITOR;
 use super::{Routines, admin, api};
 use crate::chaos::closing::THE_END;
 use crate::chaos::fault::{FaultKind, Made};

@@ -17,11 +17,14 @@ use crate::chaos::limits::{BETWEEN_VISITS_MS, KEPT_BY_VISITOR, KEY_USED_FOR, LAR
 use crate::chaos::routines::forgotten_ms;
 use crate::http::Call;
 
+/// The beginning of the names of these buyers.
+pub(in crate::chaos) const VISITOR: &str = "visitor-";
+
 pub(super) async fn come(theatre: &Theatre<'_>, number: u32) -> Result<()> {
     let (mut kept, mut old, mut turn) = (VecDeque::new(), None, 0);
     while theatre.routines.next_turn(BETWEEN_VISITS_MS).await {
         turn += 1;
-        let sold = theatre.visit(&VENUES[random_range(0..VENUES.len())], &format!("visitor-{number}-{turn}")).await?;
+        let sold = theatre.visit(&VENUES[random_range(0..VENUES.len())], &format!("{VISITOR}{number}-{turn}")).await?;
         let now_ms = theatre.routines.now_ms().await?;
         match sold {
             // One order is kept until the cluster has forgotten it.
