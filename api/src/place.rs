@@ -89,7 +89,7 @@ pub struct LinePlace {
     /// Who caused the fate `returned`, `left` or `removed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<Party>,
-    /// In a list: the id of `order`, which a list leaves out.
+    /// In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order_id: Option<String>,
     /// In the line of a sale: the goods that it asks for, best first.

@@ -31,7 +31,7 @@ pub struct PlacesQuery {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PlacePage {
-    /// The places, with `order_id` and without `order`. A page may be empty although a next one exists.
+    /// The places, with `order_id`. Only a winner of seats has `order`. A page may be empty although a next one exists.
     pub places: Vec<LinePlace>,
     /// `from` of the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]

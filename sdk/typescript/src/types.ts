@@ -707,7 +707,7 @@ export interface LinePlace {
   final?: boolean;
   /** In the line of a sale: the choice that a served place got. */
   goods?: string | null;
-  /** In a list: the id of `order`, which a list leaves out. */
+  /** In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats. */
   order_id?: string | null;
 }
 
@@ -856,7 +856,7 @@ export interface PatchSku {
 
 /** A page of places, by ticket. */
 export interface PlacePage {
-  /** The places, with `order_id` and without `order`. A page may be empty although a next one exists. */
+  /** The places, with `order_id`. Only a winner of seats has `order`. A page may be empty although a next one exists. */
   places: LinePlace[];
   /** `from` of the next page. Absent on the last page. */
   next?: number | null;

@@ -3,21 +3,30 @@
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{PlacePage, PlacesQuery};
-use holdfast_inventory::{Inventory, PlaceRef, SkuId, Ticket, check_visible};
+use holdfast_api::{PlacePage, PlacesQuery, TicketFate};
+use holdfast_inventory::{Inventory, OrderRef, Place, PlaceRef, SkuId, Stamp, Ticket, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
-use super::place::{Seen, stamped};
+use super::place::{Seen, order_of, stamped};
 use super::record;
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::TICKETS_PER_LOCK;
+use crate::orders;
 use crate::port::Port;
 use crate::reply::line_problems::no_line_in;
 use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::{PathParam, QueryOf};
+
+/// A page as the state has it, without orders.
+struct Listed {
+    page: PlacePage,
+    /// The orders that the page must show, each with the position of its place.
+    seated: Vec<(usize, OrderRef)>,
+    stamp: Stamp,
+}
 
 /// Lists the places of all buyers: on the admin listener.
 pub(crate) async fn all<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<PlacesQuery>) -> Response {
@@ -47,15 +56,27 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
     let sku = with_line(caller, name.text()?).await?;
     // The ranks of a page take up to ninety thousand hashes.
     let app: Arc<App<P>> = Arc::clone(caller);
-    holdfast_raft::blocking(move || page(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())?
+    let Listed { mut page, seated, stamp } =
+        holdfast_raft::blocking(move || read(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())??;
+    for (position, at) in seated {
+        match order_of(caller, at).await {
+            Ok(order) => page.places[position].set_order(order),
+            // An accepted gap would otherwise refuse this page for ever.
+            Err(_) if orders::is_lost(caller, at) => {}
+            Err(reply) => return Err(reply),
+        }
+    }
+    Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
 }
 
-fn page<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Response, Reply> {
+fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Listed, Reply> {
     let inventory = app.port.inventory();
     let frozen = inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?.frozen;
     let (tickets, next) = choose(&inventory, sku, query, limit);
     let seen = tickets.into_iter().map(|ticket| Seen::in_line(&inventory, PlaceRef { sku, ticket }, || frozen));
     let seen = seen.collect::<Result<Vec<_>, _>>()?;
+    let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, order_with_seats(&inventory, &seen.place)?)));
+    let seated: Vec<_> = seated.collect();
     let stamp = inventory.clock();
     drop(inventory);
     let mut page = PlacePage::default();
@@ -66,7 +87,13 @@ fn page<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
         place.order_id = order_id;
         page.places.push(place);
     }
-    Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
+    Ok(Listed { page, seated, stamp })
+}
+
+/// The order of a place, if it is held or confirmed and has seats. Only the order names them, and reading it may need the disk.
+fn order_with_seats(inventory: &Inventory, place: &Place) -> Option<OrderRef> {
+    let is_live = record::of(place).is_some_and(|record| matches!(record.fate, TicketFate::Held | TicketFate::Paid));
+    place.order.filter(|_| is_live && inventory.seating(place.goods.unwrap_or(place.at.sku)).is_some())
 }
 
 /// The tickets of a page, and the first that it has not looked at.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::limits::MAX_WAIT_MS;
-use holdfast_api::{LinePlace, Place, PlaceQuery, ProblemType, TicketFate, hex, paths};
-use holdfast_inventory::{self as core, Inventory, LogIndex, PlaceRef, Shuffle, Stamp};
+use holdfast_api::{LinePlace, OrderInfo, Place, PlaceQuery, ProblemType, TicketFate, hex, paths};
+use holdfast_inventory::{self as core, Inventory, LogIndex, OrderRef, PlaceRef, Shuffle, Stamp};
 use http::header::{AUTHORIZATION, LOCATION};
 use http::{HeaderMap, HeaderValue, StatusCode};
 use tokio::time::sleep;
@@ -146,10 +146,7 @@ impl Seen {
     pub(crate) async fn with_order<P: Port>(&self, caller: &Caller<P>) -> Result<LinePlace, Reply> {
         let mut body = self.to_api(caller)?;
         if let Some(at) = self.place.order {
-            let found = Box::pin(orders::find_order(caller, at)).await?;
-            let mut options = core::OrderOptions::NONE;
-            options.set_seats(&found.seats);
-            body.set_order(orders::to_api(caller, &found.order, &options, found.status, found.index)?);
+            body.set_order(order_of(caller, at).await?);
         }
         Ok(body)
     }
@@ -164,6 +161,14 @@ impl Seen {
         }
         Ok(response)
     }
+}
+
+/// The order of a place, with its seats.
+pub(super) async fn order_of<P: Port>(caller: &Caller<P>, at: OrderRef) -> Result<OrderInfo, Reply> {
+    let found = Box::pin(orders::find_order(caller, at)).await?;
+    let mut options = core::OrderOptions::NONE;
+    options.set_seats(&found.seats);
+    orders::to_api(caller, &found.order, &options, found.status, found.index)
 }
 
 pub(super) fn stamped(mut response: Response, stamp: Stamp) -> Response {

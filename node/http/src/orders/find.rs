@@ -190,6 +190,12 @@ pub(super) fn is_complete(missing: &[Missing], order: OrderRef, known: Option<St
     !missing.iter().any(|range| range.meets(place, end))
 }
 
+/// Whether an accepted gap in history may have the order, or a later change of it.
+pub(crate) fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
+    let (place, end) = needed(order, None);
+    Lacks::of(app).lost_in(place, end).is_some()
+}
+
 fn needed(order: OrderRef, known: Option<Status>) -> (Place, Place) {
     let end = if known.is_some() { (LogIndex(order.index.0.saturating_add(1)), 0) } else { (LogIndex(u64::MAX), u16::MAX) };
     ((order.index, order.position), end)

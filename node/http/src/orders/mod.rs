@@ -28,7 +28,7 @@ mod terms;
 pub(crate) mod transition;
 mod wishes;
 
-pub(crate) use find::{awaits_payment, behind, blocking, find as find_order};
+pub(crate) use find::{awaits_payment, behind, blocking, find as find_order, is_lost};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{

@@ -615,7 +615,7 @@ class LinePlace(Model):
     goods: str | None = None
     """In the line of a sale: the choice that a served place got."""
     order_id: str | None = None
-    """In a list: the id of `order`, which a list leaves out."""
+    """In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -820,7 +820,7 @@ class PlacePage(Model):
     """A page of places, by ticket."""
 
     places: list[LinePlace]
-    """The places, with `order_id` and without `order`. A page may be empty although a next one exists."""
+    """The places, with `order_id`. Only a winner of seats has `order`. A page may be empty although a next one exists."""
     next: int | None = None
     """`from` of the next page. Absent on the last page."""
 
