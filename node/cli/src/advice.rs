@@ -24,7 +24,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::SkuActive, Some("line-runs")) => "`holdfast line end` ends it, and so does retiring the top sale.".to_owned(),
         (ProblemKind::SeatTaken, _) => format!("`holdfast sku map {sku}` shows the seats."),
         (ProblemKind::NotTogether, _) => "On the command line, add --apart.".to_owned(),
-        (ProblemKind::UnknownStop, _) => format!("`holdfast sku show {sku}` names its stops."),
+        (ProblemKind::UnknownStop, _) => format!("`holdfast sku show {sku}` names the stops of a train."),
         (ProblemKind::UnknownPlan, _) => "`holdfast plan add` prints the id of a plan.".to_owned(),
         (ProblemKind::OrderErased, _) => "On the command line, leave out the units.".to_owned(),
         (ProblemKind::Released(ProblemType::UnknownOrder), Some("/any_age")) => "On the command line, add --any-age.".to_owned(),

@@ -3,7 +3,7 @@
 use super::limits::MAX_FAULTS;
 use super::ranges;
 use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Seat};
-use crate::sku::import::cells::{shown, shown_list};
+use crate::sku::import::cells::{FORMULA_ERRORS, shown, shown_list};
 use crate::sku::import::file::encoding::{Decoded, Guess};
 use crate::sku::import::file::text::{self, SEPARATORS};
 use crate::sku::import::file::workbook::Workbook;
@@ -151,6 +151,7 @@ impl Header {
                 _ if row.is_cut(column) => return Err(format!("{cell} is too long")),
                 Some(Doubt::Date) => return Err(format!("the spreadsheet has made the date {cell} of a cell: write a range as 1..12")),
                 Some(Doubt::Error | Doubt::Uncalculated) => return Err(format!("the formula {cell} has no result")),
+                _ if FORMULA_ERRORS.contains(&row.cell(column)) => return Err(format!("{cell} is the error of a formula")),
                 Some(Doubt::NumberAsName) if Some(column) != self.columns[5] => return Err(format!("format the number {cell} as text")),
                 _ => {}
             }

@@ -122,6 +122,7 @@ fn every_wrong_line_of_a_sheet_is_named() {
         ("G,1-4,x,y", "quotation marks"),
         ("H,1-4,", "the category is missing"),
         (",1-4,x", "the row is missing"),
+        ("#REF!,1-4,x", "the error of a formula"),
         ("I,,x", "the seats are missing"),
         ("J,1-4 |,x", "no list of seats"),
         ("1-9,1-4,x", "write 1..9"),

@@ -33,7 +33,7 @@ impl DecimalMark {
 }
 
 /// In English, German, French and Spanish.
-const FORMULA_ERRORS: [&str; 16] = [
+pub(crate) const FORMULA_ERRORS: [&str; 16] = [
     "#N/A",
     "#REF!",
     "#VALUE!",
