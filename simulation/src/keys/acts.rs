@@ -91,7 +91,12 @@ impl Warden<'_> {
             return Err(format!("lacks `{missing}`, which was acknowledged"));
         }
         of_members.acts().iter().for_each(|_| self.progress.count("audited-member-change"));
-        let is_authors = |act: &&Act| if act.act.starts_with(ADJUSTED) { act.who == author } else { act.who == "root" };
+        let is_authors = |act: &&Act| match &act.act {
+            what if what.starts_with(ADJUSTED) => act.who == author,
+            // The plan is added in mode `open`, which looks at no key.
+            what if what.starts_with("plan add ") => act.who == "anyone",
+            _ => act.who == "root",
+        };
         if let Some(act) = acts.iter().find(|act| !is_authors(act)) {
             return Err(format!("names the wrong author: {act:?}"));
         }

@@ -165,11 +165,12 @@ impl Header {
         }
         let behind_seats = row.cell(self.columns[1].map(|seats| seats + 1).filter(|next| Some(*next) != self.columns[0]));
         let is_split = behind_seats.contains(['-', '.']) && ranges::seats(behind_seats).is_ok();
-        if row.is_too_wide || is_split || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
-            return Err(format!(
-                "more cells than headings: put a cell that contains {:?} in quotation marks",
-                char::from(written.separator)
-            ));
+        let advice = || format!("put a cell that contains {:?} in quotation marks", char::from(written.separator));
+        if row.is_too_wide || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
+            return Err(format!("more cells than headings: {}", advice()));
+        }
+        if is_split {
+            return Err(format!("{} looks like seats, but is in the next column: {}", shown(behind_seats), advice()));
         }
         Ok(())
     }
