@@ -178,9 +178,10 @@ async fn an_import_shows_first_and_sells_no_seat_twice(shop: &Operator<'_>) -> R
     shop.is_refused("sku set gala-front --stock 5", "holdfast sku block").await?;
     fs::write(shop.0.dir().join("stock.csv"), "sku,stock\ncap,1\ngala-front,5\n")?;
     shop.is_refused("sku import stock.csv --update --apply", "nothing was changed").await?;
-    shop.run("line set gala-front").await?;
-    prints(shop, "line join gala-front --buyer bob --quantity 2 --wait", "Stalls-B-5, Stalls-B-6").await?;
-    prints(shop, "line export gala-front", "\"Stalls-B-5, Stalls-B-6\"").await
+    shop.run("line set gala --max-quantity 2").await?;
+    prints(shop, "line join gala --choice gala-front --buyer bob --quantity 2 --wait", "Stalls-B-5, Stalls-B-6").await?;
+    prints(shop, "line export gala", "\"Stalls-B-5, Stalls-B-6\"").await?;
+    shop.run("line end gala").await.map(drop)
 }
 
 /// Returns an order that has the seat 1-1-B of `g2`.
