@@ -17,6 +17,7 @@ const PITCH_SAMPLES = 31;
 const SCALES = { round: 9, named: 20, mouse: 14, finger: 32, near: 44, most: 72 };
 const TAP_SLACK_PX = 8;
 const MARGIN_PX = 14;
+const LABEL_PX = 13;
 
 /** The bits of a map. @param {string} [base64] */
 export const bitsOf = (base64 = "") => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
@@ -312,26 +313,55 @@ export class PlanView {
         pen.fillText(mark ?? seats[seat - first], left, top + scale * 0.02, side * 0.9);
       }
     }
-    pen.fillStyle = style.color;
     if (scale >= SCALES.named) this.#drawLabels(pen, visible.flat(), place, scale);
   }
 
   /**
-   * Writes the name of a row before its left end, unless seats are there.
+   * Writes the name of a row along it: before its left end unless seats are there, or on a tag where the row enters the canvas.
    * @param {CanvasRenderingContext2D} pen @param {number[]} visible @param {(seat: number) => number[]} place @param {number} scale
    */
   #drawLabels(pen, visible, place, scale) {
     const { x, y } = this.layout;
-    pen.textAlign = "right";
+    const style = getComputedStyle(this.canvas);
+    const sides = [this.canvas.clientWidth, this.canvas.clientHeight];
+    const isInside = (/** @type {number} */ seat) => place(seat).every((pixel, axis) => pixel >= 0 && pixel <= sides[axis]);
+    Object.assign(pen, { font: `600 ${Math.min(scale * 0.36, LABEL_PX)}px ${style.fontFamily}`, fillStyle: style.color });
     for (const row of new Set(visible.map((seat) => this.layout.rowOf(seat)))) {
-      const last = row.first + row.seats.length - 1;
-      const end = x[last] < x[row.first] ? last : row.first;
-      const isInTheWay = (/** @type {number} */ seat) =>
-        Math.abs(y[seat] - y[end]) < 0.6 && x[seat] < x[end] && x[seat] > x[end] - labelWidth(row) - 1.6;
-      const [left, top] = place(end);
-      if (!visible.some(isInTheWay)) pen.fillText(row.name, left - scale * 0.65, top, labelWidth(row) * scale);
+      const seats = row.seats.map((_, at) => row.first + at);
+      if (x[row.first + seats.length - 1] < x[row.first]) seats.reverse();
+      const at = seats.findIndex(isInside);
+      if (at < 0) continue;
+      const [seat, from, to] = [seats[at], seats[Math.max(at - 1, 0)], seats[Math.max(at, 1)] ?? row.first];
+      const angle = Math.atan2(y[to] - y[from], x[to] - x[from]);
+      const way = [Math.cos(angle), Math.sin(angle)];
+      const isInTheWay = (/** @type {number} */ other) => {
+        const [dx, dy] = [x[other] - x[seat], y[other] - y[seat]];
+        const before = -dx * way[0] - dy * way[1];
+        return Math.abs(dy * way[0] - dx * way[1]) < 0.6 && before > 0 && before < labelWidth(row) + 1.6;
+      };
+      const [left, top] = place(seat);
+      pen.save();
+      pen.translate(left, top);
+      pen.rotate(angle);
+      if (at > 0) {
+        const toEdges = [left, top].map((pixel, axis) => (way[axis] < 0 ? sides[axis] - pixel : pixel) / Math.abs(way[axis]) || 0);
+        drawTag(pen, row.name, -Math.min(...toEdges), labelWidth(row) * scale, style.getPropertyValue("--card"));
+      } else if (!visible.some(isInTheWay)) {
+        pen.textAlign = "right";
+        pen.fillText(row.name, -scale * 0.65, 0, labelWidth(row) * scale);
+      }
+      pen.restore();
     }
   }
+}
+
+/** @param {CanvasRenderingContext2D} pen @param {string} text @param {number} left @param {number} widest @param {string} paper */
+function drawTag(pen, text, left, widest, paper) {
+  const [width, ink] = [Math.min(pen.measureText(text).width, widest) + 10, pen.fillStyle];
+  pen.fillStyle = paper;
+  pen.fillRect(left, -0.7 * LABEL_PX, width, 1.4 * LABEL_PX);
+  pen.fillStyle = ink;
+  pen.fillText(text, left + width / 2, 0, widest);
 }
 
 /** @param {CanvasRenderingContext2D} pen @param {number[]} middle @param {number} side @param {boolean} isRound */

@@ -12,6 +12,7 @@ export const SEAT_STYLE = `
 .pair .option { align-content: start }
 .field { display: grid; gap: 2px; min-width: 0; color: var(--soft); font-size: 14px }
 .field :is(select, input) { width: 100%; min-width: 0; padding: 10px; font: inherit; font-size: 16px; color: var(--ink) }
+.field select { text-overflow: ellipsis }
 .field input { background: var(--card); border: 1px solid var(--line); border-radius: 10px }
 #journey { margin-top: 12px }
 #seat-list legend { color: var(--ink); font-weight: 600 }
@@ -29,8 +30,8 @@ export const SEAT_STYLE = `
 #plan > div { position: relative; display: flex; flex-direction: column }
 #plan canvas { width: 100%; height: min(320px, 55vh); color: var(--soft); cursor: pointer; user-select: none }
 #plan-loading { position: absolute; inset: 40% 0 auto; text-align: center }
-#plan-bar { display: flex; justify-content: space-between; align-items: center; gap: 12px; padding: 8px 12px }
-#plan-bar ul { display: flex; flex-wrap: wrap; gap: 0 12px }
+#plan-bar { display: flex; justify-content: space-between; align-items: center; gap: 6px; padding: 8px 12px }
+#plan-bar ul { display: flex; flex-wrap: wrap; gap: 0 10px }
 #plan-bar div { display: flex; flex: none; gap: 6px }
 #plan-bar button { min-width: 44px; margin: 0; padding: 8px 10px }
 #plan-bar li { display: flex; align-items: center; gap: 5px; margin: 0 }
@@ -39,6 +40,9 @@ export const SEAT_STYLE = `
 #plan-bar #seatGone::before { background: var(--seat-gone); scale: 0.65 }
 #plan-bar #seatChosen::before { content: "✓" / ""; color: var(--on-chosen); background: var(--seat-chosen) }
 #plan-bar #seatMine::before { content: "★" / ""; color: var(--card); background: var(--ink) }
+
+/* The button floats over the plan, and has the colour of its seats. */
+.seated :is(#go, #sign-in) { box-shadow: 0 0 0 8px var(--card) }
 
 @media (min-width: 600px) { #plan { margin-inline: -28px } }
 @media (min-width: 900px) {
