@@ -136,6 +136,8 @@ def a_click_on_the_plan_chooses_a_seat_of_a_stadium(stage: Stage) -> None:
     act(page, "Block 961 seats")
     counts(page, 59_039, 0, 961)
     assert blocked(stage, "cup") == [*range(960), 510 * 60 + 30]
+    act(page, "Whole plan")
+    stage.look(page, "seats-stadium")
 
 
 def a_train_is_shown_by_journey(stage: Stage) -> None:

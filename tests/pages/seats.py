@@ -4,59 +4,17 @@
 Needs what shop.py needs.
 """
 
-import math
 import time
 from typing import Any
 
 from devices import SHOP, device, never_says, pick
 from harness import http, until
-from playwright.sync_api import Locator, Page, expect
-from shopping import choose, orders, says, set_up_shop, start_nginx
+from plans import NOTE_WRITING, drawn, hall, plan_with, row, stadium
+from playwright.sync_api import Page, expect
+from shopping import after, choose, orders, patch, says, set_up_shop, start_nginx
 from stage import Stage, press, serving, show_as, staged
 
 STOPS = ["Hamburg", "Berlin", "Halle & Leipzig", "Nürnberg", "München"]
-# The middles of the round seats of one colour in the canvas, row after row, as pixels of the window, with their widths.
-SEATS_DRAWN = """(colour) => {
-  const canvas = document.querySelector("canvas"), { width, height } = canvas, box = canvas.getBoundingClientRect();
-  const pen = new OffscreenCanvas(1, 1).getContext("2d");
-  pen.fillStyle = getComputedStyle(canvas).getPropertyValue(colour);
-  pen.fillRect(0, 0, 1, 1);
-  const [wanted] = new Uint32Array(pen.getImageData(0, 0, 1, 1).data.buffer);
-  const pixels = new Uint32Array(canvas.getContext("2d").getImageData(0, 0, width, height).data.buffer), found = [];
-  for (let start = 0; start < pixels.length; start++) {
-    const xs = [], ys = [];
-    for (const open = [start]; open.length; ) {
-      const at = open.pop();
-      if (pixels[at] !== wanted) continue;
-      pixels[at] = 0;
-      xs.push(at % width), ys.push(Math.floor(at / width)), open.push(at - 1, at + 1, at - width, at + width);
-    }
-    const middle = (all) => (all.reduce((a, b) => Math.min(a, b)) + all.reduce((a, b) => Math.max(a, b))) / 2;
-    if (xs.length > 40) found.push({ x: box.x + middle(xs), y: box.y + middle(ys), width: new Set(xs).size });
-  }
-  return found.sort((a, b) => (Math.abs(a.y - b.y) > 3 ? a.y - b.y : a.x - b.x));
-}"""
-
-
-def row(name: str, count: int, first: int = 1, at: list[list[int]] | None = None) -> dict[str, Any]:
-    return {"name": name, "seats": [str(first + seat) for seat in range(count)], **({"at": at} if at else {})}
-
-
-def hall() -> list[dict[str, Any]]:
-    """Six rows of eight seats, with an aisle after the fifth."""
-    parts = [(name, y, first, count) for y, name in enumerate("ABCDEF") for first, count in ((1, 5), (6, 3))]
-    return [row(name, n, first, [[30 * (first + x) + 20 * (first > 1), 36 * y] for x in range(n)]) for name, y, first, n in parts]
-
-
-def stadium() -> list[dict[str, Any]]:
-    """60 rings of 25 blocks with 40 seats each."""
-
-    def place(ring: int, block: int, seat: int) -> list[int]:
-        angle, radius = 2 * math.pi * (block * 43 + seat) / (25 * 43), 5200 + 42 * ring
-        return [round(1.25 * radius * math.cos(angle)), round(radius * math.sin(angle))]
-
-    rings = [(ring, block) for ring in range(60) for block in range(25)]
-    return [row(f"B{block + 1}-{ring + 1}", 40, at=[place(ring, block, seat) for seat in range(40)]) for ring, block in rings]
 
 
 def sell_seats(stage: Stage, sku: str, rows: list[dict[str, Any]], **settings: object) -> str:
@@ -77,19 +35,6 @@ def lines_of(stage: Stage, sku: str, buyer: str) -> list[Any]:
 
     until(f"the order of {buyer}", found)
     return found()
-
-
-def plan_with(page: Page, text: str) -> Locator:
-    plan = page.get_by_role("img", name=text)
-    expect(plan).to_be_visible()
-    return plan
-
-
-def drawn(page: Page, colour: str = "--readable") -> list[dict[str, float]]:
-    """The seats that the picture shows as free, or in another colour."""
-    page.locator("canvas").evaluate("canvas => canvas.scrollIntoView({ block: 'center' })")
-    page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
-    return list(page.evaluate(SEATS_DRAWN, colour))
 
 
 def phone(stage: Stage, url: str, buyer: str) -> Page:
@@ -234,8 +179,10 @@ def sixty_thousand_seats_by_finger_and_by_keyboard(stage: Stage) -> None:
     plan = plan_with(ann, "52,000 of 60,000 seats are free")
     stage.look(ann, "seats-stadium")
     show_as(ann, 390, False)
+    ann.evaluate(NOTE_WRITING)
     plan.tap(position={"x": 178, "y": 30})
     near = drawn(ann)
+    assert len({text for text in ann.evaluate("written") if text.startswith("B19-")}) >= 5, "rows have names far from their ends too"
     assert max(seat["width"] for seat in near) >= 34, "a tap on tiny seats zooms in"
     expect(ann.get_by_label("Best available")).to_be_checked()
     fingers = ann.context.new_cdp_session(ann)
@@ -334,6 +281,30 @@ def a_winner_sees_her_seats_in_a_sale_with_a_plan(stage: Stage) -> None:
     plan_with(bob, "Seating plan with your seats")
 
 
+def a_pair_in_line_is_promised_no_single_seats(stage: Stage) -> None:
+    url = sell_seats(stage, "scattered", [row(name, 3) for name in "ABC"], opens_at=after(3600))
+    stage.call("POST", "/v1/skus/scattered/adjustments", {"block": ["A-2", "B-2", "C-2"], "reason": "cameras"})
+    stage.run("line", "set", "scattered", "--max-quantity", "2")
+    ann = device(stage, url, "ann")
+    ann.get_by_label("How many?").select_option("2")
+    choose(ann, "Join the line")
+    says(ann, "Waiting for 2 together")
+    never_says(ann, "Yours at")
+    patch(stage, "scattered", opens_at=None)
+
+    # One who comes alone passes her. His hold may come back, but would seat no pair.
+    bob = device(stage, url, "bob")
+    says(bob, "1 person waits for 6 units")
+    choose(bob, "Join the line")
+    says(bob, "Your turn has come.")
+    ann.reload()
+    says(ann, "Waiting for 2 together\n\nNo two free seats are side by side.")
+    never_says(ann, "Yours at")
+    stage.look(ann, "seats-line-pair")
+    stage.call("POST", "/v1/skus/scattered/adjustments", {"unblock": ["A-2", "B-2"], "reason": "one camera"})
+    says(ann, "2 are yours, for now")
+
+
 def names_stay_text_in_three_languages(stage: Stage) -> None:
     markup = "<img src=x onerror=alert(1)>{count}|$&"
     url = sell_seats(stage, "marked", [{"name": markup, "seats": ["<b>", "x-y", "3"]}], stops=[markup, "<i>+ ?#"])
@@ -368,5 +339,6 @@ if __name__ == "__main__":
             sixty_thousand_seats_by_finger_and_by_keyboard,
             a_train_asks_from_and_to,
             a_winner_sees_her_seats_in_a_sale_with_a_plan,
+            a_pair_in_line_is_promised_no_single_seats,
             names_stay_text_in_three_languages,
         )

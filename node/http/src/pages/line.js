@@ -125,7 +125,8 @@ function outside() {
   const ends = Date.parse(board.draw?.draw_at), offer = { go: "Join the line", action: join, choice: true };
   if (ends > page.now()) return { head: "Join the draw", text: `${crowd()} ${chance()}`, until: ends, ...offer, go: "Join the draw" };
   // With seats, `final` may only mean that no waiting party fits side by side.
-  if (board.final && !(board.together > 0)) return { head: "Sold out", text: `${counted(board.waiting, "person waits", "people wait")}. ${HOPELESS}`, ...offer };
+  const isSoldOut = board.final && !(board.together && board.available);
+  if (isSoldOut) return { head: "Sold out", text: `${counted(board.waiting, "person waits", "people wait")}. ${HOPELESS}`, ...offer };
   const opens = opening() > page.now() ? ` The sale opens at ${clock(opening())}.` : "";
   return { head: "Sold in turn", text: `${crowd()} ${board.draw ? "The draw is closed: you join at the end." : "First come, first served."}${opens}`, ...offer };
 }
@@ -142,11 +143,13 @@ function inside({ rank, quantity }) {
   if (rank == undefined) return { head: "The line is drawn", text: "Looking up your turn." };
   const ahead = rank - board.front, back = `${counted(board.held, "held unit")} may come back`;
   if (ahead < 0 && !(quantity > 1 && readAt)) return { head: "It is your turn", text: "Fetching your offer." };
+  const isScattered = board.together < quantity && quantity <= board.available;
+  if (isScattered) return { head: `Waiting for ${quantity} together`, text: `Too few free seats are side by side. ${advice}`, until };
   if (board.final) return { head: "Sold out", text: `${HOPELESS} You keep your place.` };
   if (ahead < 0) return { head: `Waiting for ${quantity} together`, text: `Your turn has come; ${back}. ${advice}` };
   // Those who were set aside before the front come first, too.
   const before = ahead + board.aside;
-  if ((before + 1) * board.max_quantity <= board.available) {
+  if ((before + 1) * board.max_quantity <= Math.min(board.available, quantity > 1 ? (board.together ?? Infinity) : Infinity)) {
     const at = Math.max(until, board.as_of_ms) + (board.per_second ? (1000 * before) / board.per_second : 0);
     return { head: `Yours at about ${clock(Math.ceil(at / 1000) * 1000)}`, text: advice, until };
   }

@@ -8,7 +8,7 @@ import { allGoods, chosenGoods, goodsName, isOver } from "./sale.js";
 import { session } from "./session.js";
 import { myPlace, page } from "./state.js";
 
-/** @import { Availability, Board, KeptPlace, Moment } from "./types.js" */
+/** @import { Availability, Board, KeptPlace, Moment, Prospect } from "./types.js" */
 
 const lookingUp = () => ({ head: t("oneMoment"), text: t("lookingUp") });
 
@@ -86,7 +86,15 @@ function rankMoment(board, place, rank, advice) {
   const opening = lineOpening(board);
   // `final` speaks only of the places that the board has counted.
   const isCounted = board.index >= (place.since ?? place.index);
-  if (prospects.every((one) => (one.final && isCounted) || one.available + one.held === 0)) {
+  const isHopeless = prospects.every((one) => (one.final && isCounted) || one.available + one.held === 0);
+  const isShort = prospects.every((one) => Math.min(one.available, one.together ?? quantity) < quantity);
+  // Enough seats are free, but scattered.
+  if (isShort && prospects.some((one) => one.available >= quantity)) {
+    const longest = t("notTogether", { count: Math.max(...prospects.map((one) => one.together ?? 0)) });
+    const outlook = isHopeless ? sentences(t("hopeless"), t("keepPlace")) : advice;
+    return { head: t("together", { count: quantity }), text: sentences(longest, outlook) };
+  }
+  if (isHopeless) {
     if (mayBeServed(board, place)) return lookingUp();
     const head = t(wasInDraw ? "notDrawn" : "soldOut");
     return { head, text: sentences(place.choices && t("choicesGone", { count: prospects.length }), t("hopeless"), t("keepPlace")) };
@@ -94,7 +102,6 @@ function rankMoment(board, place, rank, advice) {
   // Choices share the capacity of their sale.
   const total = (/** @type {"available" | "held"} */ part) => Math.min(board[part], prospects.reduce((sum, one) => sum + one[part], 0));
   const back = t("mayComeBack", { count: total("held") });
-  const isShort = prospects.every((one) => Math.min(one.available, one.together ?? quantity) < quantity);
   const wasPassed = place.choices ? prospects.some((one) => one.available > 0 || (one.served_to ?? -1) > rank) : true;
   if (quantity > 1 && rank < board.front && isShort && wasPassed) {
     return { head: t("together", { count: quantity }), text: sentences(t("tooFewFree", { back }), advice) };
@@ -102,7 +109,7 @@ function rankMoment(board, place, rank, advice) {
   // Those who were set aside before the front come first, too.
   const before = Math.max(Math.min(rank, rank < board.front ? board.aside - 1 : rank - board.front + board.aside), 0);
   // Those before may take any seats, so a party can count only on one row that is long enough for all.
-  const sure = (/** @type {(typeof prospects)[number]} */ one) => Math.min(one.available, (quantity > 1 ? one.together : null) ?? one.available);
+  const sure = (/** @type {Prospect} */ one) => Math.min(one.available, quantity > 1 ? (one.together ?? Infinity) : Infinity);
   if (prospects.some((one) => (before + 1) * board.max_quantity <= sure(one))) {
     const at = Math.max(opening, board.as_of_ms) + (board.per_second ? (1000 * before) / board.per_second : 0);
     return { head: t("yoursAt", { time: timeText(Math.ceil(at / 1000) * 1000) }), text: advice };
