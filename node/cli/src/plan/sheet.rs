@@ -3,7 +3,7 @@
 use super::limits::MAX_FAULTS;
 use super::ranges;
 use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Seat};
-use crate::sku::import::cells::{shown, shown_list};
+use crate::sku::import::cells::{FORMULA_ERRORS, shown, shown_list};
 use crate::sku::import::file::encoding::{Decoded, Guess};
 use crate::sku::import::file::text::{self, SEPARATORS};
 use crate::sku::import::file::workbook::Workbook;
@@ -151,6 +151,7 @@ impl Header {
                 _ if row.is_cut(column) => return Err(format!("{cell} is too long")),
                 Some(Doubt::Date) => return Err(format!("the spreadsheet has made the date {cell} of a cell: write a range as 1..12")),
                 Some(Doubt::Error | Doubt::Uncalculated) => return Err(format!("the formula {cell} has no result")),
+                _ if FORMULA_ERRORS.contains(&row.cell(column)) => return Err(format!("{cell} is the error of a formula")),
                 Some(Doubt::NumberAsName) if Some(column) != self.columns[5] => return Err(format!("format the number {cell} as text")),
                 _ => {}
             }
@@ -164,11 +165,12 @@ impl Header {
         }
         let behind_seats = row.cell(self.columns[1].map(|seats| seats + 1).filter(|next| Some(*next) != self.columns[0]));
         let is_split = behind_seats.contains(['-', '.']) && ranges::seats(behind_seats).is_ok();
-        if row.is_too_wide || is_split || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
-            return Err(format!(
-                "more cells than headings: put a cell that contains {:?} in quotation marks",
-                char::from(written.separator)
-            ));
+        let advice = || format!("put a cell that contains {:?} in quotation marks", char::from(written.separator));
+        if row.is_too_wide || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
+            return Err(format!("more cells than headings: {}", advice()));
+        }
+        if is_split {
+            return Err(format!("{} looks like seats, but is in the next column: {}", shown(behind_seats), advice()));
         }
         Ok(())
     }
