@@ -21,10 +21,6 @@ use crate::{blocking, limits};
 /// Processor time of hashing entries ahead in this process.
 pub static HASH_TIME: CpuTime = CpuTime::zero();
 
-static TRIAL_BYTES: std::sync::LazyLock<usize> = std::sync::LazyLock::new(|| {
-    std::env::var("HOLDFAST_TRIAL_AHEAD_BYTES").ok().and_then(|value| value.parse().ok()).unwrap_or(limits::AHEAD_BYTES)
-});
-
 /// The entries that are hashed ahead; a cheap handle.
 #[derive(Clone, Default)]
 pub(crate) struct Ahead(Arc<Mutex<Jobs>>);
@@ -73,7 +69,7 @@ impl Ahead {
 
     fn add(&self, entry: &LogEntry) -> Option<Arc<Mutex<Job>>> {
         let EntryPayload::Normal(payload) = &entry.payload else { return None };
-        if payload.0.len() < *TRIAL_BYTES || !codec::is_batch(&payload.0) {
+        if payload.0.len() < limits::AHEAD_BYTES || !codec::is_batch(&payload.0) {
             return None;
         }
         let (mut jobs, index) = (locked(&self.0), entry.log_id.index());

@@ -12,10 +12,6 @@ use std::time::Duration;
 
 use crate::limits::{FIRST_REFUSAL_PAUSE, MAX_REFUSAL_PAUSE};
 
-static TRIAL_PAUSE: std::sync::LazyLock<Duration> = std::sync::LazyLock::new(|| {
-    std::env::var("HOLDFAST_TRIAL_REFUSAL_PAUSE_MS").ok().and_then(|ms| ms.parse().ok()).map_or(MAX_REFUSAL_PAUSE, Duration::from_millis)
-});
-
 /// An answer that refuses a request because of its rate or the node's load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Throttled {
@@ -37,7 +33,7 @@ impl Pauses {
     pub(crate) fn after(&mut self, answer: Option<Throttled>, is_pipelined: bool) -> Duration {
         let pause = std::mem::take(&mut self.next);
         let Some(Throttled { retry_after, is_of_peer }) = answer else { return Duration::ZERO };
-        self.next = (pause * 2).max(FIRST_REFUSAL_PAUSE).min(*TRIAL_PAUSE);
+        self.next = (pause * 2).clamp(FIRST_REFUSAL_PAUSE, MAX_REFUSAL_PAUSE);
         if is_of_peer || is_pipelined { pause.min(retry_after) } else { Duration::ZERO }
     }
 }

@@ -19,13 +19,6 @@ use crate::runtime::RuntimeConfig;
 
 const PER_MILLE: f64 = 1000.0;
 
-static TRIAL_GATHER_ALL: std::sync::LazyLock<usize> = std::sync::LazyLock::new(|| {
-    std::env::var("HOLDFAST_TRIAL_GATHER_ALL")
-        .ok()
-        .and_then(|value| value.parse().ok())
-        .unwrap_or(holdfast_inventory::desk::limits::GATHER_ALL_UP_TO)
-});
-
 /// Options of the runtime.
 pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
     let config = &options.config;
@@ -38,7 +31,6 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
         refill_wait: stock.refill_wait_ms,
         fresh_for: stock.fresh_for_ms,
         request_ttl: orders.request_ttl_ms,
-        gather_all_up_to: *TRIAL_GATHER_ALL,
         ..DeskConfig::new(options.node, Incarnation(0))
     };
     let reconcile = ReconcileConfig {

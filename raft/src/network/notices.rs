@@ -33,10 +33,6 @@ type Request = AppendEntriesRequest<TypeConfig>;
 
 const DELAY: Duration = Duration::from_millis(limits::NOTICE_DELAY_MS);
 
-static TRIAL_NOTICE_BYTES: std::sync::LazyLock<usize> = std::sync::LazyLock::new(|| {
-    std::env::var("HOLDFAST_TRIAL_NOTICE_BYTES").ok().and_then(|value| value.parse().ok()).unwrap_or(limits::NOTICE_AT_ONCE_BYTES)
-});
-
 /// Which followers wait for commits; a cheap handle. It has an entry for each member that this process has led.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Waiting(Arc<Mutex<BTreeMap<u64, Follower>>>);
@@ -110,7 +106,11 @@ impl Notices {
     /// Returns the request if it must be sent now, and holds it otherwise. Either way it replaces the notice that was held.
     pub(super) fn offer(&mut self, request: Request) -> Option<Request> {
         let is_known = self.urgent.is_some() && self.announced >= self.urgent;
-        if request.entries.is_empty() && is_known && self.bytes < *TRIAL_NOTICE_BYTES && request.leader_commit >= request.prev_log_id {
+        if request.entries.is_empty()
+            && is_known
+            && self.bytes < limits::NOTICE_AT_ONCE_BYTES
+            && request.leader_commit >= request.prev_log_id
+        {
             if self.held.replace(request).is_none() {
                 self.timer.as_mut().reset(Instant::now() + DELAY);
             }

@@ -28,11 +28,6 @@ use crate::types::{LogEntry, LogId, TypeConfig, log_index};
 type Request = AppendEntriesRequest<TypeConfig>;
 type Metrics = WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>;
 
-static TRIAL_RATE: std::sync::LazyLock<u64> = std::sync::LazyLock::new(|| {
-    let kib = std::env::var("HOLDFAST_TRIAL_CATCH_UP_KIB").ok().and_then(|kib| kib.parse::<u64>().ok());
-    kib.map_or(limits::CATCH_UP_BYTES_PER_SECOND, |kib| kib << 10)
-});
-
 /// Knows which members neither vote nor have ever had a session; a cheap handle. There are none until it [follows](Self::follow) consensus.
 #[derive(Clone, Default)]
 pub(crate) struct Newcomers(Arc<OnceLock<(Metrics, Arc<RwLock<Inventory>>)>>);
@@ -61,7 +56,7 @@ pub(super) fn paced<S>(input: S, is_new: impl Fn() -> bool + Send + 'static) -> 
 where
     S: Stream<Item = Request> + Send + Unpin + 'static,
 {
-    if *TRIAL_RATE == 0 || !is_new() {
+    if !is_new() {
         return input.left_stream();
     }
     let pace = Pace { input, is_new, rest: None, start: None, due: Instant::now() };
@@ -123,7 +118,8 @@ fn split_off(request: &mut Request) -> Option<Request> {
 
 fn pause_after(piece: &Request) -> Duration {
     let bytes: usize = piece.entries.iter().map(payload_bytes).sum();
-    Duration::from_micros(bytes as u64 * 1_000_000 / *TRIAL_RATE).min(Duration::from_millis(limits::CATCH_UP_PAUSE_MS))
+    Duration::from_micros(bytes as u64 * 1_000_000 / limits::CATCH_UP_BYTES_PER_SECOND)
+        .min(Duration::from_millis(limits::CATCH_UP_PAUSE_MS))
 }
 
 pub(super) fn payload_bytes(entry: &LogEntry) -> usize {

@@ -26,14 +26,6 @@ use tokio::sync::oneshot;
 
 use super::limits;
 
-static TRIAL_GROUP_SYNCS: std::sync::LazyLock<u32> = std::sync::LazyLock::new(|| {
-    std::env::var("HOLDFAST_TRIAL_GROUP_SYNCS").ok().and_then(|value| value.parse().ok()).unwrap_or(limits::GROUP_WAIT_SYNCS)
-});
-
-static TRIAL_GROUP_WAIT_MS: std::sync::LazyLock<u64> = std::sync::LazyLock::new(|| {
-    std::env::var("HOLDFAST_TRIAL_GROUP_WAIT_MS").ok().and_then(|value| value.parse().ok()).unwrap_or(limits::GROUP_WAIT.0)
-});
-
 /// A batch, and the channel that reports that it was queued.
 #[derive(Debug)]
 pub(super) struct Batch {
@@ -86,7 +78,7 @@ impl<T> Default for Group<T> {
 impl<T> Group<T> {
     /// Sets the time that a sync of the leader's log takes.
     pub(super) fn follow_disk(&mut self, sync: Duration) {
-        let wait = u64::try_from((sync * *TRIAL_GROUP_SYNCS).as_millis()).unwrap_or(u64::MAX);
+        let wait = u64::try_from((sync * limits::GROUP_WAIT_SYNCS).as_millis()).unwrap_or(u64::MAX);
         self.disk_wait = Millis(wait).min(limits::GROUP_DISK_WAIT_AT_MOST);
     }
 
@@ -140,7 +132,7 @@ impl<T> Group<T> {
     }
 
     fn begin_wait(&mut self, now: Moment) {
-        self.until = now.after(Millis(*TRIAL_GROUP_WAIT_MS)).after(if self.has_idle_node { Millis(0) } else { self.disk_wait });
+        self.until = now.after(limits::GROUP_WAIT).after(if self.has_idle_node { Millis(0) } else { self.disk_wait });
     }
 
     /// When the wait of the held batches ends.
