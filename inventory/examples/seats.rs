@@ -1,6 +1,6 @@
 //! Measures seats: the longest `apply` while a stadium and a hundred trains sell out, and with the worst batches that a Desk would send.
-//! Single-threaded; needs Linux. Exits with 1 above 20 ms of processor time for an entry, with more than 10 single seats left at the first
-//! refused pair, or with less than 99 % of the trains' legs sold.
+//! Single-threaded; needs Linux. Exits with 1 above 20 ms of processor time for an entry, or with more than 10 single seats left at the
+//! first refused pair. The program `seats` of `tests/bench` judges how full the trains get.
 //!
 //! Run it with `--release`.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)] // An example may look at a clock and read a file; the core may not.
@@ -18,7 +18,6 @@ use holdfast_inventory::{
 use measure::{LONGEST, Times};
 
 const MOST_SINGLES: u64 = 10;
-const LEAST_SOLD_PER_CENT: f64 = 99.0;
 
 const NODE: NodeId = NodeId(1);
 const TRAINS: u32 = 100;
@@ -48,7 +47,7 @@ fn main() -> ExitCode {
         "{singles} seats left at the first refused pair; {sold:.2} % of the legs of seats sold; longest apply {:.1?}",
         venue.times.longest
     );
-    ExitCode::from(u8::from(venue.times.longest > LONGEST || singles > MOST_SINGLES || sold < LEAST_SOLD_PER_CENT))
+    ExitCode::from(u8::from(venue.times.longest > LONGEST || singles > MOST_SINGLES))
 }
 
 impl Venue {
