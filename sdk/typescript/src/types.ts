@@ -104,6 +104,8 @@ export interface ChoiceBoard {
   served_to?: number | null;
   /** The SKU's title, if it has one. */
   title?: string | null;
+  /** With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`. */
+  together?: number | null;
   /** Whether nothing limits the units. Then `available` is a huge number. */
   unlimited?: boolean;
 }
@@ -636,7 +638,10 @@ export interface LineBoard {
   available: number;
   /** Units in held orders. Those that come back go to the next in line. */
   held: number;
-  /** Whether nothing is held, and too little is available for any waiting place: only cancellations or new stock can help. */
+  /**
+   * Whether nothing is held, and too little is available, or side by side, for any waiting place: only cancellations or new stock can
+   * help.
+   */
   final: boolean;
   /** Whether an operator has ended the line: its places and its roll are gone. */
   ended: boolean;
@@ -664,6 +669,8 @@ export interface LineBoard {
   removed?: number | null;
   /** The shortest time for which an offer of this line was held, in milliseconds; absent before the first. */
   shortest_offer_ms?: number | null;
+  /** With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`. */
+  together?: number | null;
   /** Whether nothing limits the units. Then `available` is a huge number. */
   unlimited?: boolean;
 }

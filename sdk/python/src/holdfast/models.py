@@ -660,6 +660,8 @@ class ChoiceBoard(Model):
     """The highest rank that got it; absent before the first."""
     title: str | None = None
     """The SKU's title, if it has one."""
+    together: int | None = None
+    """With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`."""
     unlimited: bool | None = None
     """Whether nothing limits the units. Then `available` is a huge number."""
 
@@ -717,7 +719,8 @@ class LineBoard(Model):
     held: int
     """Units in held orders. Those that come back go to the next in line."""
     final: bool
-    """Whether nothing is held, and too little is available for any waiting place: only cancellations or new stock can help."""
+    """Whether nothing is held, and too little is available, or side by side, for any waiting place: only cancellations or new stock
+    can help."""
     ended: bool
     """Whether an operator has ended the line: its places and its roll are gone."""
     max_quantity: int
@@ -744,6 +747,8 @@ class LineBoard(Model):
     """Places that a shop or an operator has removed; absent if there is none. The roll says which."""
     shortest_offer_ms: int | None = None
     """The shortest time for which an offer of this line was held, in milliseconds; absent before the first."""
+    together: int | None = None
+    """With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`."""
     unlimited: bool | None = None
     """Whether nothing limits the units. Then `available` is a huge number."""
 
