@@ -268,7 +268,7 @@ async fn a_place_gets_its_best_choice_that_is_left_and_a_loser_learns_that() -> 
     shop.is_refused("buy s --buyer di", "in-line").await?;
     ensure!(shop.run("line join drop --buyer di --choice s --wait").await?["goods"] == "s");
     let sheet = shop.enter("line export drop").await?.stdout;
-    let ends = [r#""won","m, l","m""#, r#""won","m, l","l""#, r#""lost","l, m","""#, r#""won","s","s""#];
+    let ends = [r#""won","m, l","m","""#, r#""won","m, l","l","""#, r#""lost","l, m","","""#, r#""won","s","s","""#];
     ensure!(sheet.lines().count() == 5 && sheet.lines().skip(1).zip(ends).all(|(row, end)| row.ends_with(end)), "{sheet}");
     cluster.end().await
 }
