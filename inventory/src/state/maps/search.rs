@@ -26,6 +26,22 @@ pub(crate) struct Room {
 impl Map {
     /// The best run of 1 to [`MAX_PARTY`] seats.
     pub(super) fn best(&self, journey: Journey, length: u32) -> Option<SeatList> {
+        let (at, starts) = if self.is_train { self.best_in_train(journey, length) } else { self.best_in_hall(length) }?;
+        let word = self.plan.words()[at];
+        let first = word.first + if self.is_train { starts.trailing_zeros() } else { middle(starts, word.joined, length) };
+        Some((first..first + length).map(Seat).collect())
+    }
+
+    /// The best word, and the best starts in it. A hall has no gaps to close. Its search is apart because it often passes a thousand words.
+    fn best_in_hall(&self, length: u32) -> Option<(usize, u64)> {
+        let words = || self.plan.words().iter().zip(&self.free).enumerate();
+        let any = words().map(|(at, (word, open))| (at, starts(*open, word.joined, length))).find(|(_, starts)| *starts != 0)?;
+        let considerate = |open: u64, joined: u64| starts(open, joined, length) & !stranding(open, joined, length);
+        let mut later = words().skip(any.0).map(|(at, (word, open))| (at, considerate(*open, word.joined)));
+        Some(later.find(|(_, starts)| *starts != 0).unwrap_or(any))
+    }
+
+    fn best_in_train(&self, journey: Journey, length: u32) -> Option<(usize, u64)> {
         let mut best: Option<(usize, usize, u64)> = None;
         for (at, word) in self.plan.words().iter().enumerate() {
             let open = self.open(at, journey);
@@ -33,7 +49,7 @@ impl Map {
                 continue;
             }
             let (before, after) = self.closed_sides(at, journey);
-            let lonely = if planted::is(Planted::StrandSingle) { 0 } else { stranding(open, word.joined, length) };
+            let lonely = stranding(open, word.joined, length);
             let by_gap = [before & after, before | after, u64::MAX].into_iter().map(|sides| starts(open & sides, word.joined, length));
             let ranks = by_gap.flat_map(|starts| [starts & !lonely, starts]).enumerate();
             if let Some((rank, starts)) = ranks.take(best.map_or(usize::MAX, |(rank, ..)| rank)).find(|(_, starts)| *starts != 0) {
@@ -43,10 +59,7 @@ impl Map {
                 }
             }
         }
-        let (_, at, starts) = best?;
-        let word = self.plan.words()[at];
-        let first = word.first + if self.is_train { starts.trailing_zeros() } else { middle(starts, word.joined, length) };
-        Some((first..first + length).map(Seat).collect())
+        best.map(|(_, at, starts)| (at, starts))
     }
 
     /// The first free seats, wherever they are.
@@ -126,7 +139,11 @@ fn starts(open: u64, joined: u64, length: u32) -> u64 {
 }
 
 /// The starts of runs that would leave exactly one open seat on a side.
+#[inline]
 fn stranding(open: u64, joined: u64, length: u32) -> u64 {
+    if planted::is(Planted::StrandSingle) {
+        return 0;
+    }
     let pairs = pairs(open, joined);
     ((pairs << 1) & !(pairs << 2)) | ((pairs & !(pairs >> 1)) >> (length - 1))
 }
