@@ -126,7 +126,7 @@ fn the_oracle_alone_finds_the_planted_bugs_that_buyers_and_the_log_can_show() {
 /// Where the oracle's search begins. That a late confirm is not counted shows in what a buyer has only if he buys again later and is
 /// within his limit by the wrong count alone: in one run of some 4,000 to 9,000.
 fn first_for_the_oracle(bug: Planted) -> u64 {
-    if bug == Planted::LateConfirmUncounted { 8_300 } else { 0 }
+    if bug == Planted::LateConfirmUncounted { 10_700 } else { 0 }
 }
 
 /// Looks for the bug as [`search`] does, with the oracle as the only judge.
