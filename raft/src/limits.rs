@@ -201,9 +201,6 @@ pub const PEER_WARNING_EVERY_MS: u64 = 5_000;
 /// Longest time that the notice of a commit waits for the next entries, if its node does not wait for it. Timers add up to a millisecond.
 pub const NOTICE_DELAY_MS: u64 = 2;
 
-/// The commit of entries with this many bytes, some forty orders, is announced at once.
-pub const NOTICE_AT_ONCE_BYTES: usize = 2 << 10;
-
 /// A node counts as waiting for this long after it has sent a batch. Beside a slower commit, [`NOTICE_DELAY_MS`] does not matter.
 pub const BATCH_AWAITED_MS: u64 = 100;
 

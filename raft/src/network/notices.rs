@@ -8,8 +8,6 @@
 //! * The follower waits for a batch of its own, or for a read index. With a delay of 1.5 ms it would lose 60 % of its rate.
 //! * An entry other than a batch is not announced yet. Every node should know a new SKU, a grant or a member when its caller does.
 //! * A batch has changed an order or a place. After a release, no node should go on saying "sold out".
-//! * The follower has [many orders](limits::NOTICE_AT_ONCE_BYTES) to apply. It does that while the next batch forms. Otherwise that work
-//!   would delay its write of the next batch.
 //! * Entries on the stream are not committed yet. Their response waits for that of the notice (see `append`), and a quorum may need it.
 //!
 //! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its reads wait for the notice.
@@ -25,7 +23,6 @@ use openraft::EntryPayload;
 use openraft::raft::AppendEntriesRequest;
 use tokio::time::{Instant, Sleep, sleep};
 
-use super::pace::payload_bytes;
 use crate::limits;
 use crate::types::{LogEntry, LogId, TypeConfig};
 
@@ -69,7 +66,7 @@ impl Waiting {
     /// The notices of a new stream to `peer`.
     pub(super) fn notices(&self, peer: u64) -> Notices {
         self.lock().entry(peer).or_default();
-        Notices { waiting: self.clone(), peer, urgent: None, announced: None, bytes: 0, held: None, timer: Box::pin(sleep(DELAY)) }
+        Notices { waiting: self.clone(), peer, urgent: None, announced: None, held: None, timer: Box::pin(sleep(DELAY)) }
     }
 
     fn poll_waits(&self, peer: u64, cx: &Context<'_>) -> Poll<()> {
@@ -95,8 +92,6 @@ pub(super) struct Notices {
     urgent: Option<LogId>,
     /// The commit index of the last request that was not held.
     announced: Option<LogId>,
-    /// Bytes of the entries in the last request that was not held.
-    bytes: usize,
     held: Option<Request>,
     /// Ends the wait of `held`.
     timer: Pin<Box<Sleep>>,
@@ -106,11 +101,7 @@ impl Notices {
     /// Returns the request if it must be sent now, and holds it otherwise. Either way it replaces the notice that was held.
     pub(super) fn offer(&mut self, request: Request) -> Option<Request> {
         let is_known = self.urgent.is_some() && self.announced >= self.urgent;
-        if request.entries.is_empty()
-            && is_known
-            && self.bytes < limits::NOTICE_AT_ONCE_BYTES
-            && request.leader_commit >= request.prev_log_id
-        {
+        if request.entries.is_empty() && is_known && request.leader_commit >= request.prev_log_id {
             if self.held.replace(request).is_none() {
                 self.timer.as_mut().reset(Instant::now() + DELAY);
             }
@@ -120,7 +111,6 @@ impl Notices {
         // A stream does not know the entries before its first request.
         self.urgent = other.or(self.urgent).or(request.prev_log_id);
         self.announced = request.leader_commit;
-        self.bytes = request.entries.iter().map(payload_bytes).sum();
         self.held = None;
         Some(request)
     }
@@ -147,7 +137,7 @@ fn is_batch(entry: &LogEntry) -> bool {
 pub(super) mod tests {
     use std::future::poll_fn;
 
-    use holdfast_inventory::{Batch, Command, Seq, SessionId, SkuId, Stamp};
+    use holdfast_inventory::{Batch, Command, Seq, SessionId, Stamp};
     use openraft::vote::RaftLeaderId;
 
     use super::*;
@@ -199,15 +189,6 @@ pub(super) mod tests {
         tokio::task::yield_now().await;
         waiting.waits(2, DELAY);
         assert_eq!(held.await.unwrap(), Duration::ZERO);
-    }
-
-    #[tokio::test]
-    async fn the_notice_of_a_large_batch_is_not_held() {
-        let mut notices = Waiting::default().notices(2);
-        let requests = vec![holdfast_inventory::Request::Return { sku: SkuId(1), units: 1 }; limits::NOTICE_AT_ONCE_BYTES];
-        notices.offer(entry(5, &Command::Batch(Batch { session: SessionId(1), seq: Seq(5), requests })));
-        assert!(notices.offer(notice(5)).is_some());
-        assert!(notices.offer(batch(6)).is_some() && notices.offer(notice(6)).is_none());
     }
 
     #[tokio::test]

@@ -123,7 +123,7 @@ fn pause_after(piece: &Request) -> Duration {
         .min(Duration::from_millis(limits::CATCH_UP_PAUSE_MS))
 }
 
-pub(super) fn payload_bytes(entry: &LogEntry) -> usize {
+fn payload_bytes(entry: &LogEntry) -> usize {
     if let EntryPayload::Normal(payload) = &entry.payload { payload.0.len() } else { 0 }
 }
 
