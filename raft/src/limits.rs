@@ -44,8 +44,8 @@ pub const APPEND_BYTES: usize = 2 << 20;
 /// Entries in one append.
 pub const APPEND_ENTRIES: u64 = 1_024;
 
-/// Rate at which a new member gets the log. Applying that much takes a fifth of a core.
-pub const CATCH_UP_BYTES_PER_SECOND: u64 = 4 << 20;
+/// Rate at which a new member gets the log: some 50,000 orders a second.
+pub const CATCH_UP_BYTES_PER_SECOND: u64 = 2 << 20;
 
 /// It gets the log in pieces of this size, plus the rest of the last entry.
 pub const CATCH_UP_PIECE_BYTES: usize = 32 << 10;
