@@ -31,4 +31,4 @@ pub const MAX_UNSERVED_BYTES: usize = 1 << 20;
 /// Pause of a connection after its second refusal in a row by a rate limit or by shedding.
 pub const FIRST_REFUSAL_PAUSE: Duration = Duration::from_millis(1);
 /// Each further refusal doubles the pause, up to this.
-pub const MAX_REFUSAL_PAUSE: Duration = Duration::from_millis(64);
+pub const MAX_REFUSAL_PAUSE: Duration = Duration::from_millis(256);

@@ -50,7 +50,7 @@ mod tests {
     #[test]
     fn pauses_double_until_another_answer_and_end_before_the_client_may_retry() {
         let mut pauses = Pauses::default();
-        assert_eq!(pauses_ms(&mut pauses, 9, 1_000, true, false), [0, 1, 2, 4, 8, 16, 32, 64, 64]);
+        assert_eq!(pauses_ms(&mut pauses, 11, 1_000, true, false), [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 256]);
         assert_eq!(pauses.after(None, true), Duration::ZERO);
         assert_eq!(pauses_ms(&mut pauses, 5, 3, true, false), [0, 1, 2, 3, 3]);
     }
