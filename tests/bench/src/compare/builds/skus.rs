@@ -31,12 +31,15 @@ pub async fn measure(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
         // The grants of new SKUs would slow the next command down.
         granted(holdfast.admin(), &name(skus), nodes.len()).await?;
         let status = timed(&mut command(&["status"])).await?;
-        let verify = timed(command(&["verify", "--from"]).args(nodes.iter().map(|node| format!("http://{}", node.admin)))).await?;
-        eprintln!("  {}: import {import:.2} s, status {status:.2} s, verify {verify:.2} s", builds[side]);
-        holdfast.end().await.map(|()| [import, status, verify])
+        let verify = timed(command(&["verify", "--from"]).args(nodes.iter().map(|node| format!("http://{}", node.admin)))).await;
+        let verified = verify.as_ref().map_or_else(|error| format!("failed: {error:#}"), |seconds| format!("{seconds:.2} s"));
+        eprintln!("  {}: import {import:.2} s, status {status:.2} s, verify {verified}", builds[side]);
+        // A build that audits SKU by SKU may give up before it has found a common log index for each.
+        let verify = if side == 0 { Some(verify?) } else { verify.ok() };
+        holdfast.end().await.map(|()| [Some(import), Some(status), verify])
     };
     let pairs = Pairs::in_turn(asked.rounds, side).await?;
-    let rows = |(place, command): (usize, &str)| pairs.rows(&format!("{command}, {skus} SKUs"), "s", |seconds| Some(seconds[place]));
+    let rows = |(place, command): (usize, &str)| pairs.rows(&format!("{command}, {skus} SKUs"), "s", |seconds| seconds[place]);
     Ok(COMMANDS.into_iter().enumerate().flat_map(rows).collect())
 }
 
