@@ -7,9 +7,10 @@
 //!
 //! The price is that a node may wait for others. The bounds:
 //!
-//! * Each of the two waits ends after [`GROUP_WAIT`](limits::GROUP_WAIT). If the nodes are [busy](limits::GROUP_BUSY_REQUESTS), it may last
-//!   two syncs longer. Otherwise it would end before a slow sync does, and each batch would queue behind another node's sync. It does not
-//!   follow the time of a commit: on a slow network, batches that overlap are faster than groups.
+//! * Each of the two waits ends after [`GROUP_WAIT`](limits::GROUP_WAIT). If the nodes are [busy](limits::GROUP_BUSY_REQUESTS), the first
+//!   may last two syncs longer. Otherwise it would end before a slow sync does, and each batch would queue behind another node's sync.
+//! * The second may last one sync longer, which is what that queue would cost. So a far node does not set the pace of the near ones. No wait
+//!   follows the time of a commit: on a slow network, batches that overlap are faster than groups.
 //! * After a wait without success, the next batches pass without waiting: 1 at first, then twice as many each time, up to
 //!   [`GROUP_PASSES`](limits::GROUP_PASSES). Two full groups in a row reset this. So slow nodes or irregular buyers cost little.
 //! * A batch of [`GROUP_BYTES`](limits::GROUP_BYTES) or more never waits.
@@ -54,8 +55,8 @@ pub(super) struct Group<T> {
     last_size: usize,
     /// Whether a batch that was applied since the last group was logged came from a node that is not busy.
     has_idle_node: bool,
-    /// How much longer than usual a wait for busy nodes may last.
-    disk_wait: Millis,
+    /// The time that a sync of the leader's log takes.
+    sync: Duration,
 }
 
 impl<T> Default for Group<T> {
@@ -70,7 +71,7 @@ impl<T> Default for Group<T> {
             penalty: 1,
             last_size: 0,
             has_idle_node: false,
-            disk_wait: Millis(0),
+            sync: Duration::ZERO,
         }
     }
 }
@@ -78,8 +79,7 @@ impl<T> Default for Group<T> {
 impl<T> Group<T> {
     /// Sets the time that a sync of the leader's log takes.
     pub(super) fn follow_disk(&mut self, sync: Duration) {
-        let wait = u64::try_from((sync * limits::GROUP_WAIT_SYNCS).as_millis()).unwrap_or(u64::MAX);
-        self.disk_wait = Millis(wait).min(limits::GROUP_DISK_WAIT_AT_MOST);
+        self.sync = sync;
     }
 
     /// Adds a node's batch of `bytes` bytes. Returns the batches to log now.
@@ -126,13 +126,15 @@ impl<T> Group<T> {
         self.in_flight.extend(nodes);
         self.answered.clear();
         self.last_size = batches.len();
-        self.begin_wait(now);
+        self.begin_wait(now, limits::GROUP_WAIT_SYNCS);
         self.has_idle_node = false;
         batches
     }
 
-    fn begin_wait(&mut self, now: Moment) {
-        self.until = now.after(limits::GROUP_WAIT).after(if self.has_idle_node { Millis(0) } else { self.disk_wait });
+    /// A wait for busy nodes may last so many `syncs` longer than usual.
+    fn begin_wait(&mut self, now: Moment, syncs: u32) {
+        let longer = if self.has_idle_node { 0 } else { u64::try_from((self.sync * syncs).as_millis()).unwrap_or(u64::MAX) };
+        self.until = now.after(limits::GROUP_WAIT).after(Millis(longer).min(limits::GROUP_DISK_WAIT_AT_MOST));
     }
 
     /// When the wait of the held batches ends.
@@ -156,7 +158,7 @@ impl<T> Group<T> {
         if self.in_flight.is_empty() {
             // The nodes of this group are expected to send their next batches.
             self.expected = self.answered.len() + self.held.len();
-            self.begin_wait(now);
+            self.begin_wait(now, 1);
         }
     }
 }
@@ -221,16 +223,31 @@ mod tests {
 
     #[test]
     fn only_the_waits_for_busy_nodes_follow_the_disk() {
-        for (requests, sync_micros, wait) in [(30, 300, 4), (30, 8_000, 20), (30, 350_000, 104), (3, 8_000, 4)] {
+        for (requests, sync_micros, first, second) in [(30, 300, 4, 4), (30, 8_000, 20, 12), (30, 350_000, 104, 104), (3, 8_000, 4, 4)] {
             let mut group = Group::default();
             group.follow_disk(Duration::from_micros(sync_micros));
             group.small(NOW, 1);
             group.saw_applied(NOW, NodeId(1), requests);
             assert_eq!([1, 2].map(|node| group.small(NOW, node)), [1, 0]);
-            assert_eq!(group.wake_at(), Some(NOW.after(Millis(wait))), "{requests} requests, {sync_micros} µs");
+            assert_eq!(group.wake_at(), Some(NOW.after(Millis(first))), "{requests} requests, {sync_micros} µs");
             group.saw_applied(NOW.after(Millis(1)), NodeId(1), requests);
-            assert_eq!(group.wake_at(), Some(NOW.after(Millis(1 + wait))), "and so does the second wait");
+            assert_eq!(group.wake_at(), Some(NOW.after(Millis(1 + second))), "{requests} requests, {sync_micros} µs");
         }
+    }
+
+    #[test]
+    fn a_busy_node_that_is_further_away_than_a_sync_takes_is_not_waited_for() {
+        let (mut group, round_trip) = (Group { expected: 2, until: NOW.after(Millis(1)), ..Group::default() }, Millis(15));
+        group.follow_disk(Duration::from_millis(8));
+        assert_eq!([1, 2].map(|node| group.small(NOW, node)), [0, 2]);
+        let applied = NOW.after(Millis(9));
+        for node in [1, 2] {
+            group.saw_applied(applied, NodeId(node), 30);
+        }
+        assert_eq!(group.small(applied, 1), 0);
+        let until = group.wake_at().unwrap();
+        assert!(until < applied.after(round_trip));
+        assert_eq!((group.overdue(until).len(), group.passing), (1, 1), "and the next batch passes");
     }
 
     #[test]

@@ -11,7 +11,7 @@ pub const PROPOSALS_QUEUED: usize = 64;
 pub const GROUP_WAIT: Millis = Millis(4);
 /// A node is busy if its last batch had this many requests. Its next batch then comes soon.
 pub const GROUP_BUSY_REQUESTS: usize = 4;
-/// A wait for busy nodes may be longer by this many syncs.
+/// While a group of busy nodes is in flight, the wait may be longer by this many syncs.
 pub const GROUP_WAIT_SYNCS: u32 = 2;
 /// It may be longer by this time at most. Both waits together stay well below [`PROPOSE_TIMEOUT`].
 pub const GROUP_DISK_WAIT_AT_MOST: Millis = Millis(100);
