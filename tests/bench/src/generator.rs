@@ -49,10 +49,15 @@ pub fn told(report: &Value) -> Result<Told> {
     let (counts, per_second) = (&report["points"][0]["counts"], figure(report, "/points/0/acknowledged_per_second")?);
     ensure!(per_second > 0.0, "no order was accepted: {counts}");
     let others = ["refused", "unknown"].into_iter().filter_map(|kind| counts[kind].as_object()).flat_map(|problems| problems.values());
-    let unexpected = others.chain([&counts["errors"]]).filter_map(Value::as_u64).sum();
+    let unexpected = others.chain([&counts["errors"], &counts["unsent"]]).filter_map(Value::as_u64).sum();
     let expected = counts["acknowledged"].as_u64().context("no count of orders")?;
     let [p50_ms, p99_ms] = ["p50_ms", "p99_ms"].map(|name| report["points"][0]["latency"]["acknowledged"][name].as_f64());
     Ok(Told { expected, unexpected, seconds: expected as f64 / per_second, p50_ms, p99_ms })
+}
+
+/// The orders in that row that were refused as `overloaded`. A node may do that to batches without pause.
+pub fn shed(report: &Value) -> u64 {
+    ["refused", "unknown"].into_iter().filter_map(|kind| report["points"][0]["counts"][kind]["overloaded"].as_u64()).sum()
 }
 
 /// Microseconds for an order in each serial part, in the first row of a report.

@@ -24,6 +24,7 @@ use super::disk::{self, Disk};
 use super::limits::{BATCHES_IN_FLIGHT, STOCK, TRAILING};
 use super::refusals;
 use super::subject::{Subject, watch};
+use super::wrk::Told;
 use crate::generator;
 
 /// What is sold.
@@ -103,7 +104,7 @@ impl Holdfast {
             let report = generator::batches(program, &nodes, size, seconds, false).await?;
             serial_us = generator::serial_us(&report);
             sleep(TRAILING).await;
-            generator::told(&report)
+            generator::told(&report).map(|told| Told { unexpected: told.unexpected - generator::shed(&report), ..told })
         };
         let measured = watch(&watched, load).await?;
         Ok(Measured { how: format!("{BATCHES_IN_FLIGHT} in flight at each node"), serial_us, ..measured })

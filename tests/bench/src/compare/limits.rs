@@ -41,7 +41,10 @@ pub const UNITS_EACH: u64 = 1_000_000;
 /// Connections that are tried for a plateau.
 pub const LADDER: [u32; 5] = [64, 256, 512, 1024, 2048];
 
-/// How long each of them is tried.
+/// A ladder ends at the first rung with less than this part of the best rate.
+pub const PAST_THE_PLATEAU: f64 = 0.75;
+
+/// How long each rung is tried.
 pub const LADDER_SECONDS: u32 = 2;
 
 /// Units of the SKU that is sold: more than any run sells.
@@ -102,7 +105,7 @@ pub const REDIS_QUEUED: usize = 1024;
 pub const HOT_ROW_LADDER: [u32; 4] = [2, 4, 8, 16];
 
 /// The same with a row for each unit. Slow syncs need many, so that many commits share one.
-pub const SKIP_LOCKED_LADDER: [u32; 5] = [8, 32, 64, 128, 256];
+pub const SKIP_LOCKED_LADDER: [u32; 7] = [8, 32, 64, 128, 256, 512, 1024];
 
 /// So many new connections of `PostgreSQL` need a second to start and to fill their caches.
 pub const POSTGRESQL_WARMED_A_SECOND: u32 = 128;

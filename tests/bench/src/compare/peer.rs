@@ -5,7 +5,7 @@ use holdfast_harness::turn::Turn;
 
 use super::cell::{Load, Measured, System};
 use super::disk::Disk;
-use super::limits::LADDER_SECONDS;
+use super::limits::{LADDER_SECONDS, PAST_THE_PLATEAU};
 
 /// What a system is started with.
 #[derive(Clone, Copy, Debug)]
@@ -44,26 +44,31 @@ pub trait Peer: Sized {
 
 /// The rung with the highest rate; tells each.
 pub async fn best(system: System, ladder: &[u32], measure: impl AsyncFn(u32) -> Result<Measured>) -> Result<u32> {
-    let mut tried = Vec::new();
+    let (mut best, mut highest) = (None, 0.0);
     for &clients in ladder {
-        let measured = measure(clients).await?;
-        eprintln!("  {system}, trying {clients} clients: {:.0}/s", measured.per_second);
-        tried.push((clients, measured.per_second));
+        let rate = measure(clients).await?.per_second;
+        eprintln!("  {system}, trying {clients} clients: {rate:.0}/s");
+        if rate > highest {
+            (best, highest) = (Some(clients), rate);
+        } else if rate < PAST_THE_PLATEAU * highest {
+            break;
+        }
     }
-    highest(&tried).with_context(|| format!("nothing was tried for {}, {system}", Load::Plateau))
-}
-
-fn highest(tried: &[(u32, f64)]) -> Option<u32> {
-    tried.iter().max_by(|a, b| a.1.total_cmp(&b.1)).map(|(clients, _)| *clients)
+    best.with_context(|| format!("nothing succeeded for {}, {system}", Load::Plateau))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_plateau_is_where_the_rate_is_highest() {
-        assert_eq!(highest(&[(64, 10.0), (128, 30.0), (256, 20.0)]), Some(128));
-        assert_eq!(highest(&[]), None);
+    #[tokio::test]
+    async fn the_plateau_is_where_the_rate_is_highest_and_a_small_dip_does_not_end_the_search() {
+        let of = async |rates: &[f64]| {
+            let measure = async |rung: u32| Ok(Measured { per_second: rates[rung as usize], ..Measured::default() });
+            best(System::Etcd, &[0, 1, 2, 3], measure).await.ok()
+        };
+        assert_eq!(of(&[10.0, 30.0, 28.0, 31.0]).await, Some(3));
+        assert_eq!(of(&[10.0, 30.0, 20.0, 99.0]).await, Some(1));
+        assert_eq!(of(&[0.0; 4]).await, None);
     }
 }

@@ -28,7 +28,7 @@ const USER: &str = "postgres";
 
 /// For a busy server: the tables fit into memory, no checkpoint falls into a run, and a prepared statement is planned once.
 const SETTINGS: [&str; 5] =
-    ["listen_addresses=", "max_connections=300", "shared_buffers=1GB", "max_wal_size=8GB", "plan_cache_mode=force_generic_plan"];
+    ["listen_addresses=", "max_connections=1100", "shared_buffers=1GB", "max_wal_size=8GB", "plan_cache_mode=force_generic_plan"];
 
 /// With one row for the stock.
 pub type HotRow = PostgreSql<false>;

@@ -11,6 +11,7 @@ use super::bares::Bares;
 use super::cell::{Cell, Load, Measured, Round, System};
 use super::disk::{self, Disk};
 use super::etcd::Etcd;
+use super::extra::Extra;
 use super::growth::Growth;
 use super::held_back::HeldBack;
 use super::holdfast::Holdfast;
@@ -20,9 +21,10 @@ use super::peer::{Peer, Site};
 use super::postgresql::{HotRow, SkipLocked};
 use super::recommended::Recommended;
 use super::results::Results;
-use super::row::{BARE, CONNECTIONS, USUAL_CONNECTIONS};
+use super::row::{BARE, CONNECTIONS, Target, USUAL_CONNECTIONS};
 use super::stack::Redis;
 use super::{builds, floor, overload, refusals, sides, syncs, wrk};
+use crate::start::Verdict;
 
 /// A comparison, as it was asked for.
 #[derive(Clone, Debug)]
@@ -269,6 +271,13 @@ impl Run<'_> {
         };
         self.plateaus.insert(cell, clients);
         let measured = peer.measure(clients, self.asked.seconds).await?;
+        if measured.unexpected > 0 {
+            let (name, failed) = (format!("failed requests: {}: {}", cell.load, cell.system), measured.unexpected as f64);
+            self.results.extra.push(Extra::new(name, vec![failed], Some(Target::AtMost(0.0))).or(Verdict::Violated));
+        }
+        if P::LADDER.last() == Some(&clients) && self.number == 0 {
+            self.results.remarks.push(format!("{}: {}: more than {clients} clients were not tried", cell.load, cell.system));
+        }
         self.keep(cell.load, cell.system, measured);
         peer.end().await?;
         disk::settle().await

@@ -48,9 +48,8 @@ pub async fn batches(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
         end(sides).await.map(|()| pairs)
     };
     let (pairs, what) = (Pairs::in_series(asked.rounds, BATCH_ROUNDS_A_CLUSTER, series).await?, "in batches ÷ the other build");
-    // Batches may be shed.
-    let [rate, _] = judged(&format!("orders {what}"), &pairs, asked.at_least);
-    let mut rows = vec![rate, processor_time(what, &pairs)];
+    let mut rows = Vec::from(judged(&format!("orders {what}"), &pairs, asked.at_least));
+    rows.push(processor_time(what, &pairs));
     rows.extend(pairs.rows("serial time of apply, an order in batches", "µs", |measured| measured.serial_us.get("apply").copied()));
     rows.extend(
         pairs.rows("longest serial part, an order in batches", "µs", |measured| measured.serial_us.values().copied().reduce(f64::max)),
