@@ -19,13 +19,14 @@ const TOKEN: &str = "^[0-7][0-9a-hjkmnp-tv-z]{25}$";
 /// Pattern of the names of keys.
 const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
 
-/// The parameters that paths have: name, pattern and description.
-const IN_PATHS: [(&str, &str, &str); 5] = [
-    ("sku", SKU, "The SKU's name."),
-    ("id", TOKEN, "The order's id."),
-    ("place", TOKEN, "The place's id."),
-    ("node", "^[1-9][0-9]{0,18}$", "The member's id."),
-    ("name", KEY_NAME, "The name of a key's holder. With a point and a number it is one key."),
+/// The parameters that paths have: the segment before it, name, pattern and description.
+const IN_PATHS: [(&str, &str, &str, &str); 6] = [
+    ("skus", "sku", SKU, "The SKU's name."),
+    ("orders", "id", TOKEN, "The order's id."),
+    ("plans", "id", "^[0-9a-fA-F]{32}$", "The plan's id."),
+    ("places", "place", TOKEN, "The place's id."),
+    ("members", "node", "^[1-9][0-9]{0,18}$", "The member's id."),
+    ("keys", "name", KEY_NAME, "The name of a key's holder. With a point and a number it is one key."),
 ];
 
 const PROBLEM: Schema = Schema::of::<holdfast_api::Problem>();
@@ -84,7 +85,7 @@ fn operation(call: &Call) -> Operation {
         let modes = if call.may == Permission::Buyer { "every mode" } else { "mode `keys`" };
         operation = operation.securities(Some(securities)).description(Some(format!("In {modes} for {}.", call.may.callers())));
     }
-    for (name, pattern, description) in IN_PATHS.into_iter().filter(|(name, ..)| call.path.contains(&format!("{{{name}}}"))) {
+    for (_, name, pattern, description) in IN_PATHS.into_iter().filter(|(of, name, ..)| call.path.contains(&format!("/{of}/{{{name}}}"))) {
         operation = operation.parameter(text(name, ParameterIn::Path, Required::True, pattern, description));
     }
     operation = operation.parameters(Some(call.query.map_or_else(Vec::new, |query| query())));

@@ -23,6 +23,18 @@ fn every_reference_in_it_leads_somewhere() {
 }
 
 #[test]
+fn each_parameter_of_a_path_is_described_as_what_it_names() {
+    let document: Value = serde_json::from_str(&openapi_document()).unwrap();
+    for (path, methods) in document["paths"].as_object().unwrap() {
+        for operation in methods.as_object().unwrap().values() {
+            let described = operation["parameters"].as_array().into_iter().flatten().filter(|parameter| parameter["in"] == "path");
+            assert_eq!(described.count(), path.matches('{').count(), "{path}");
+        }
+    }
+    assert_eq!(document["paths"]["/v1/plans/{id}"]["get"]["parameters"][0]["schema"]["pattern"], "^[0-9a-fA-F]{32}$");
+}
+
+#[test]
 fn metadata_is_open_and_an_event_is_a_union_of_whole_objects() {
     let document: Value = serde_json::from_str(&openapi_document()).unwrap();
     let schemas = &document["components"]["schemas"];
