@@ -17,7 +17,9 @@ ANY = re.compile(r".*", re.DOTALL)
 # A SKU's name has only visible characters, which no pattern can say. Of those beyond ASCII, the Latin letters are kept.
 NOT_PLAIN = re.compile(r"[^\x00-\xa0\xc0-\xff]")
 ON_SALE = "demo"
-OPTIONAL_BODIES = ["/v1/access/keys/{name}/rotate", "/v1/cluster/leader", "/v1/orders/{id}/cancel", "/v1/orders/{id}/release"]
+OPTIONAL_BODIES = ["/v1/access/keys/{name}/rotate", "/v1/cluster/leader", "/v1/skus/{sku}/retire"]
+OPTIONAL_BODIES += [f"/v1/orders/{{id}}/{step}" for step in ("cancel", "confirm", "release")]
+QUANTITIES = range(1, 1001)
 MAX_METADATA_BYTES = 1024
 BEYOND_A_DOUBLE = re.compile(r"[0-9]{309}")
 DAY_MS = 86_400_000
@@ -49,6 +51,13 @@ def filter_case(context, case):
     # The format int64 stands for numbers without a sign too, which go twice as far.
     if is_text(DIGITS, before := str((case.query or {}).get("before"))) and 2**63 <= int(before) < 2**64:
         return False
+    # An overview is of a sale or of one SKU.
+    if case.path == "/v1/overview/skus" and {"sale", "sku"} <= set(case.query or {}):
+        return False
+    # An adjustment does one thing.
+    is_adjustment = case.path == "/v1/skus/{sku}/adjustments" and isinstance(case.body, dict)
+    if is_adjustment and sum(case.body.get(name) not in (None, []) for name in ("delta", "block", "unblock")) != 1:
+        return False
     # These calls take `null` and `[]` for an absent body. Their schemas do not.
     return not (case.path in OPTIONAL_BODIES and case.body in (None, []))
 
@@ -67,6 +76,11 @@ def mapped(value, may_sell=True):
         value["sku"] = NOT_PLAIN.sub("x", value["sku"])
     if may_sell and is_text(SKU, value.get("sku")) and len(value["sku"]) % 2 and "stock" not in value:
         value["sku"] = ON_SALE
+    # A line names a seat for each unit, and chosen seats may be apart anyway.
+    if isinstance(seats := value.get("seats"), list) and seats and type(value.get("quantity")) is int and value["quantity"] in QUANTITIES:
+        value["quantity"] = len(seats)
+        if value.get("apart") is True:
+            value["apart"] = False
     # Metadata has a bound on its size, and its numbers fit a double.
     metadata = json.dumps(value["metadata"]) if isinstance(value.get("metadata"), dict) else ""
     if len(metadata) > MAX_METADATA_BYTES or BEYOND_A_DOUBLE.search(metadata):
