@@ -144,7 +144,7 @@ impl ImportArgs {
         for (category, entry) in &mut new {
             let mut sku = self.terms.of(entry.sku.clone(), None, Some(category.name.clone()), Some(self.sale.clone()));
             (sku.plan, sku.stops) = (Some(category.id.clone()), seats::all(&self.stops));
-            client.add_sku(&sku).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
+            sku::add_missing(client, &sku).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
             entry.action = Action::Created;
         }
         Ok(())

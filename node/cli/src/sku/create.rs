@@ -2,6 +2,7 @@
 
 use clap::Args;
 use holdfast_client::api::{LateConfirm, NewSku, Time};
+use holdfast_client::{Client, ClientError};
 
 use crate::endpoints::Endpoints;
 use crate::seats::PlanFlags;
@@ -69,4 +70,15 @@ impl From<CreateArgs> for NewSku {
     fn from(args: CreateArgs) -> Self {
         args.seats.add_to(args.terms.of(args.sku, args.stock, args.title, args.sale))
     }
+}
+
+/// Creates a SKU whose name was free a moment ago. If the outcome is unknown, as when the leader dies, a SKU just like it counts as created.
+pub(crate) async fn add_missing(client: &Client, wanted: &NewSku) -> Result<(), ClientError> {
+    let Err(error) = client.add_sku(wanted).await else { return Ok(()) };
+    let is_there = matches!(error, ClientError::Unknown { .. })
+        && client.sku_info(&wanted.sku).await.is_ok_and(|sku| {
+            let has_units = wanted.stock.is_none_or(|stock| stock == sku.stock) && sku.seating.map(|seating| seating.plan) == wanted.plan;
+            has_units && sku.sale == wanted.sale && sku.per_buyer_limit == wanted.per_buyer_limit
+        });
+    if is_there { Ok(()) } else { Err(error) }
 }

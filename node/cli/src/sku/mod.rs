@@ -23,7 +23,7 @@ pub(crate) use self::audit::conserved;
 pub(crate) use self::audits::{audits, audits_of};
 use self::block::BlockArgs;
 use self::create::CreateArgs;
-pub(crate) use self::create::Terms;
+pub(crate) use self::create::{Terms, add_missing};
 use self::import::ImportArgs;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use self::import::fuzz;

@@ -13,7 +13,7 @@ use super::limits::{CHANGES_AT_ONCE, MAX_CHANGES_IN_ORDER};
 use super::plan::{Action, Entry, Plan};
 use crate::failure::Failure;
 use crate::progress::Progress;
-use crate::sku::create::Terms;
+use crate::sku::create::{Terms, add_missing};
 use crate::sku::stock;
 
 /// Begins no change after a failure, and waits for those under way. The plan then shows what was done.
@@ -27,8 +27,14 @@ pub(super) async fn all(client: &Client, plan: &mut Plan, terms: &Terms, sale: O
         failed = job.run(plan, 1).await;
     }
     let Some(Failed { line, sku, failure }) = failed.into_iter().min_by_key(|failed| failed.line) else { return Ok(()) };
-    let way_out = "The lines before it are done. Repeat the command to continue: it does nothing twice";
-    Err(Failure::Failed(format!("line {line}, {sku}: {}. {way_out}", failure.detail().trim_end_matches('.'))))
+    let (cause, done) = (failure.detail(), plan.count(Action::Created) + plan.count(Action::Updated));
+    let way_out = match failure {
+        Failure::Client(ClientError::Refused(_)) => "When that is put right, repeat the command",
+        Failure::Client(ClientError::Unknown { .. }) => "The outcome of this line is unknown. Repeat the command to continue",
+        _ => "Repeat the command to continue",
+    };
+    let cause = cause.trim_end_matches('.');
+    Err(Failure::Failed(format!("line {line}, {sku}: {cause}. Changes done: {done} of {changes}. {way_out}: it does nothing twice")))
 }
 
 struct Job<'a> {
@@ -68,7 +74,7 @@ impl Job<'_> {
 async fn one(client: &Client, entry: &Entry, terms: &Terms, sale: Option<&str>) -> Result<Action, Failure> {
     match (entry.action, entry.stock_before, entry.stock) {
         (Action::New, _, Some(stock)) => {
-            client.add_sku(&terms.of(entry.sku.clone(), Some(stock), entry.title.clone(), sale.map(str::to_owned))).await?;
+            add_missing(client, &terms.of(entry.sku.clone(), Some(stock), entry.title.clone(), sale.map(str::to_owned))).await?;
             Ok(Action::Created)
         }
         (Action::Update, Some(from), Some(to)) => {

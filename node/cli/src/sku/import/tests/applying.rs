@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use axum::http::StatusCode;
-use axum::routing::post;
+use axum::routing::{get, post};
 use axum::{Json, Router};
 use holdfast_api::{NewSku, Problem, ProblemType, paths};
 use tokio::sync::Barrier;
@@ -71,7 +71,8 @@ async fn a_short_import_and_one_into_a_sale_keep_their_order_and_stop_at_once() 
     for (rows, sale) in [(MAX_CHANGES_IN_ORDER, None), (LONG, Some("tour"))] {
         let (created, failure) = import(Node::new(1, |number| (number == 40).then_some(ProblemType::SkuExists)), rows, sale).await;
         assert_eq!(created, (0..40).collect::<Vec<_>>());
-        assert!(failure.unwrap().starts_with("line 42, s40: "));
+        let failure = failure.unwrap();
+        assert!(failure.starts_with("line 42, s40: ") && failure.contains(&format!("Changes done: 40 of {rows}. When")), "{failure}");
     }
 }
 
@@ -90,4 +91,16 @@ async fn an_import_goes_on_after_its_node_had_no_room_for_all_changes() {
     let node = Node::new(1, |number| (number == 20 && IS_FULL.swap(false, Ordering::Relaxed)).then_some(ProblemType::Overloaded));
     let (created, failure) = import(node, LONG, None).await;
     assert_eq!((created.len() as u64, failure), (LONG, None));
+}
+
+#[tokio::test]
+async fn a_sku_whose_answer_was_lost_is_created_if_it_has_the_stock_of_the_sheet() {
+    for (stock, action) in [(8, Action::Created), (9, Action::New)] {
+        let mut plan = sheet::read(format!("sku,stock\ns,{stock}").as_bytes(), &Hints::default()).unwrap();
+        let lost = async || (StatusCode::SERVICE_UNAVAILABLE, Json(Problem::new(ProblemType::OutcomeUnknown, "The leader is gone.")));
+        let router = Router::new().route(paths::SKUS, post(lost)).route(paths::SKU, get(SKU));
+        let failure = apply::all(&client_of(router).await, &mut plan, &Terms::default(), None).await.err();
+        assert!(plan.entries[0].action == action, "{stock}");
+        assert_eq!(failure.map(|failure| failure.detail().contains("outcome of this line is unknown")), (stock == 9).then_some(true));
+    }
 }
