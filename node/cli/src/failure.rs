@@ -123,7 +123,9 @@ impl Failure {
             }
             (Self::Client(ClientError::Unknown { .. }), _) => format!("error: {}. {SEE_STATUS}", self.to_string().trim_end_matches('.')),
             (Self::Interrupted(text), _) => text.clone(),
-            (Self::Client(ClientError::Unavailable { detail, .. }), _) => format!("error: {detail}; nothing was done"),
+            (Self::Client(ClientError::Unavailable { detail, .. }), _) => {
+                format!("error: {}; nothing was done", detail.trim_end_matches('.'))
+            }
             _ => format!("error: {self}"),
         }
     }

@@ -35,6 +35,7 @@ impl AuditArgs {
                 "the units of {sku} do not add up: close it (holdfast sku close {}), and keep the data directories of all nodes",
                 output::word(sku)
             ))),
+            None if audits.len() > 1 && !self.endpoints.json => output::line(&format!("The units of all {} SKUs add up.", audits.len())),
             None => Ok(()),
         }
     }
