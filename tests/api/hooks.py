@@ -49,7 +49,8 @@ def filter_case(context, case):
     if not is_text(WORD, (case.headers or {}).get("Holdfast-Metadata", "all")):
         return False
     # The format int64 stands for numbers without a sign too, which go twice as far.
-    if is_text(DIGITS, before := str((case.query or {}).get("before"))) and 2**63 <= int(before) < 2**64:
+    numbers = [(case.query or {}).get("before"), case.body.get("max_hold_ttl_ms") if isinstance(case.body, dict) else None]
+    if any(is_text(DIGITS, str(number)) and 2**63 <= int(number) < 2**64 for number in numbers):
         return False
     # An overview is of a sale or of one SKU.
     if case.path == "/v1/overview/skus" and {"sale", "sku"} <= set(case.query or {}):
