@@ -48,19 +48,41 @@ def filter_case(context, case):
     # The description says that other values have no effect, and gives them a pattern all the same.
     if not is_text(WORD, (case.headers or {}).get("Holdfast-Metadata", "all")):
         return False
-    # The format int64 stands for numbers without a sign too, which go twice as far.
-    numbers = [(case.query or {}).get("before"), case.body.get("max_hold_ttl_ms") if isinstance(case.body, dict) else None]
-    if any(is_text(DIGITS, str(number)) and 2**63 <= int(number) < 2**64 for number in numbers):
-        return False
-    # An overview is of a sale or of one SKU.
-    if case.path == "/v1/overview/skus" and {"sale", "sku"} <= set(case.query or {}):
-        return False
-    # An adjustment does one thing.
-    is_adjustment = case.path == "/v1/skus/{sku}/adjustments" and isinstance(case.body, dict)
-    if is_adjustment and sum(case.body.get(name) not in (None, []) for name in ("delta", "block", "unblock")) != 1:
+    if is_beyond_its_format(case) or breaks_a_rule_without_schema(case):
         return False
     # These calls take `null` and `[]` for an absent body. Their schemas do not.
     return not (case.path in OPTIONAL_BODIES and case.body in (None, []))
+
+
+def fields(value):
+    return value if isinstance(value, dict) else {}
+
+
+def items(value):
+    return value if isinstance(value, list) else []
+
+
+def is_beyond_its_format(case):
+    """The formats int32 and int64 stand for numbers without a sign too, which go twice as far."""
+    query = case.query or {}
+    numbers = [(query.get("offset"), 31), (query.get("before"), 63), (fields(case.body).get("max_hold_ttl_ms"), 63)]
+    return any(is_text(DIGITS, str(number)) and int(number) >> bits == 1 for number, bits in numbers)
+
+
+def breaks_a_rule_without_schema(case):
+    query, body = case.query or {}, fields(case.body)
+    if case.path == "/v1/overview/skus":
+        # It is of a sale or of one SKU.
+        names = [query[name] for name in ("sale", "sku") if name in query]
+        return len(names) > 1 or any(is_text(ANY, name) and name and not SKU.fullmatch(name) for name in names)
+    if case.path == "/v1/skus/{sku}/adjustments" and body:
+        return sum(body.get(name) not in (None, []) for name in ("delta", "block", "unblock")) != 1
+    choices = [name for name in items(body.get("choices")) if is_text(ANY, name)]
+    if len(set(choices)) < len(choices) or not all(SKU.fullmatch(name) for name in choices):
+        return True
+    # The phase `coverage` does not map its bodies.
+    seated = [line for line in map(fields, items(body.get("lines"))) if items(line.get("seats"))]
+    return any(line.get("apart") is True or line.get("quantity") != len(line["seats"]) for line in seated)
 
 
 def mapped(value, may_sell=True):
