@@ -15,7 +15,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock};
 
 use axum::response::Response;
-use futures_util::FutureExt;
+use futures_util::{FutureExt, TryFutureExt};
 use holdfast_api::ProblemType;
 use holdfast_api::limits::MAX_PLAN_BYTES;
 use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
@@ -200,13 +200,15 @@ impl<P: Port> App<P> {
     }
 
     /// Runs a handler. If it panics, logs the panic and answers `internal`.
-    pub(crate) async fn guarded(&self, handler: impl Future<Output = Response>) -> Response {
-        self.caught(handler).await.unwrap_or_else(Reply::into_response)
+    ///
+    /// An `async fn` would have the memory for the handler twice, as its argument and as what it awaits.
+    pub(crate) fn guarded(&self, handler: impl Future<Output = Response>) -> impl Future<Output = Response> {
+        self.caught(handler).map(|outcome| outcome.unwrap_or_else(Reply::into_response))
     }
 
     /// Like [`guarded`](Self::guarded), for futures with another output.
-    pub(crate) async fn caught<T>(&self, handler: impl Future<Output = T>) -> Result<T, Reply> {
-        AssertUnwindSafe(handler).catch_unwind().await.map_err(|panic| {
+    pub(crate) fn caught<T>(&self, handler: impl Future<Output = T>) -> impl Future<Output = Result<T, Reply>> {
+        AssertUnwindSafe(handler).catch_unwind().map_err(|panic| {
             let message = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
             let reply = self.finish(Reply::internal());
             tracing::error!(request_id = reply.problem.request_id, panic = message, "a handler panicked");

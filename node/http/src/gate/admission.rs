@@ -194,8 +194,8 @@ impl<P: Port> Gate<P> {
     }
 
     /// See [`App::guarded`].
-    pub(crate) async fn guarded(&self, handler: impl Future<Output = Response>) -> Response {
-        self.app.guarded(handler).await
+    pub(crate) fn guarded(&self, handler: impl Future<Output = Response>) -> impl Future<Output = Response> {
+        self.app.guarded(handler)
     }
 
     /// Configured bounds of the handlers.

@@ -230,3 +230,12 @@ async fn a_panic_is_answered_and_the_connection_continues() {
     listener.gate.app().port.is_broken.store(false, Ordering::Relaxed);
     assert_eq!(ask(&mut stream, &post("k", "", &one("ann"))).await.status, "HTTP/1.1 201 Created");
 }
+
+/// Every connection has the memory for this future, also while it is idle.
+#[tokio::test]
+async fn a_waiting_order_takes_little_memory() {
+    let path = FastOrders::new(&Gate::new(Arc::new(Fake::selling(1)), Metrics::new(), HttpLimits::default(), None));
+    let Parsed::Complete(request, _) = path.parse(post("k", "", &one("ann")).as_bytes()) else { panic!("not fast") };
+    let answer = path.answer(request);
+    assert!(size_of_val(&answer) <= 4 << 10, "{} bytes", size_of_val(&answer));
+}
