@@ -110,6 +110,9 @@ bench mix --hold-ms 2000 --seconds 5
 bench batch --sizes 64,2048 --seconds 1
 bench flash --plateau 10000 --requests 50000 --stock 10 --connections 512
 bench flash --line --no-button --buyers 20000 --seconds 5
+quietly limit address 100000/1s
+bench "${orders[@]}" --seconds 3
+quietly limit address off
 
 # A restart, and callers with keys. Each listener now takes plain HTTP and TLS.
 stop
