@@ -33,7 +33,7 @@ class Crowd(NamedTuple):
     most_mib: int
 
 
-# An idle connection takes about 8 KiB, and one with a slow head 27 KiB.
+# An idle connection takes about 7 KiB, and one with a slow head 27 KiB.
 CROWDS = [
     Crowd("idle connections", 10_000, b"GET /v1/time HTTP/1.1\r\nHost: x\r\n\r\n", False, 10_000, 100),
     Crowd("slow heads", 2_000, b"GET /v1/time HTTP/1.1\r\nX: " + b"x" * 6_000, True, 2_000, 80),
