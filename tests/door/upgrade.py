@@ -63,11 +63,20 @@ class Upgrade:
         self.start(min((node for node in NODES if self.builds[node] != build), key=lambda node: node == leader), build)
 
     def leader_of(self, build: str) -> int:
-        """Restarts leaders until one has this build."""
+        """Moves the leadership to a node of this build."""
         for _ in range(ELECTIONS):
             if self.builds[leader := self.cluster.leader()] == build:
                 return leader
-            self.start(leader, self.builds[leader])
+            if not knows(self.programs["old"], "leader"):
+                self.start(leader, self.builds[leader])
+                continue
+            # A leader that stops chooses the node that is furthest, which may never be one of the slower build.
+            self.cluster.program = self.programs[self.builds[leader]]
+            try:
+                self.cluster.run("leader", "transfer", str(next(node for node in NODES if self.builds[node] == build)))
+            except RuntimeError as refusal:
+                if "no-next-leader" not in str(refusal):
+                    raise
         raise RuntimeError(f"no {build} node is elected")
 
     def sells(self, what: str, act: Callable[[], object]) -> None:
