@@ -32,7 +32,7 @@ fn record(index: u64) -> LogRecord {
 
 /// A segment of two groups with every kind of record.
 fn segment(dir: &Path) -> Vec<u8> {
-    let segment = Segment::make(&dir.join("new"), 1, 0xfeed_beef, 4_096, &DataSync).unwrap();
+    let segment = Segment::make(&dir.join("new"), 1, 0xfeed_beef, 4_096, &DataSync, &false.into()).unwrap();
     let mut first = Group::default();
     first.add_edit(Edit::Begin { next: None });
     first.add_edit(Edit::Vote(Bytes::from_static(b"vote")));

@@ -35,7 +35,7 @@ pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 /// Largest segment, unless one append is larger.
 pub const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
-/// A new segment is filled with zeros in pieces of this size, each synced.
+/// A new segment is filled with zeros in pieces of this size, each synced unless the log waits for the segment.
 pub const LOG_ZEROS_BYTES: usize = 1 << 20;
 
 /// Purged segments of full size that are kept for reuse; others are removed.

@@ -10,6 +10,7 @@
 use std::io;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::Syncer;
 use crate::disk::durable_file::sync_dir;
@@ -88,10 +89,13 @@ impl Segment {
     ///
     /// Order: write and sync zeros and header, rename, sync the directory. A crash before the last step leaves a file that is no segment
     /// yet, or an empty segment.
-    pub(crate) fn make(path: &Path, number: u32, salt: u32, bytes: u64, syncer: &dyn Syncer) -> io::Result<Self> {
+    ///
+    /// Each piece of zeros is synced, so that a concurrent sync of the log never waits for all of them. That ends once the segment
+    /// `is_awaited`: then there is no such sync, and on a slow disk the pieces would stall the log for many seconds.
+    pub(crate) fn make(path: &Path, number: u32, salt: u32, bytes: u64, syncer: &dyn Syncer, is_awaited: &AtomicBool) -> io::Result<Self> {
         let dir = path.parent().ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
-        write_zeros(&file, bytes, syncer)?;
+        write_zeros(&file, bytes, || if is_awaited.load(Ordering::Relaxed) { Ok(()) } else { syncer.sync(&file) })?;
         file.write_all_at(&header(number, salt), 0)?;
         syncer.sync(&file)?;
         let named = segment_path(dir, number);
@@ -107,13 +111,13 @@ impl Segment {
 
     /// Lengthens it to `bytes`, synced.
     pub(crate) fn grow(&self, bytes: u64, syncer: &dyn Syncer) -> io::Result<()> {
-        write_zeros(&self.file, bytes, syncer)?;
+        write_zeros(&self.file, bytes, || Ok(()))?;
         syncer.sync(&self.file)
     }
 }
 
-/// Lengthens a file to `bytes`. It syncs after each piece, so that a concurrent sync of the log never waits for all of them.
-fn write_zeros(file: &File, bytes: u64, syncer: &dyn Syncer) -> io::Result<()> {
+/// Lengthens a file to `bytes`, without a final sync.
+fn write_zeros(file: &File, bytes: u64, between_pieces: impl Fn() -> io::Result<()>) -> io::Result<()> {
     let zeros = vec![0; LOG_ZEROS_BYTES];
     let mut at = file.metadata()?.len();
     while at < bytes {
@@ -121,7 +125,7 @@ fn write_zeros(file: &File, bytes: u64, syncer: &dyn Syncer) -> io::Result<()> {
         file.write_all_at(&zeros[..length], at)?;
         at += length as u64;
         if at < bytes {
-            syncer.sync(file)?;
+            between_pieces()?;
         }
     }
     Ok(())

@@ -8,6 +8,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use super::record::Completion;
@@ -27,6 +28,8 @@ pub(crate) enum Request {
     Make {
         number: u32,
         bytes: u64,
+        /// Set when the writer waits for the segment, or has ended.
+        is_awaited: Arc<AtomicBool>,
     },
     Recycle(Vec<Arc<Segment>>),
     /// With the segment that was made ahead, which may be a reused file.
@@ -41,23 +44,24 @@ pub(crate) type Serve = Box<dyn FnMut(Request) -> io::Result<()> + Send>;
 pub(crate) struct Supply {
     serve: Serve,
     made: Receiver<Segment>,
-    is_asked: bool,
+    /// The flag of the request for a segment that was not taken yet.
+    asked: Option<Arc<AtomicBool>>,
     ready: Option<Segment>,
 }
 
 impl Supply {
     /// `ready` is a segment that an earlier process made ahead.
     pub(crate) fn new(ready: Option<Segment>, serve: Serve, made: Receiver<Segment>) -> Self {
-        Self { serve, made, is_asked: false, ready }
+        Self { serve, made, asked: None, ready }
     }
 
     /// Requests the segment of `number`, unless one was requested or is ready.
     pub(crate) fn ask(&mut self, number: u32, bytes: u64) -> io::Result<()> {
-        if self.is_asked || self.ready.is_some() {
+        if self.has_next() {
             return Ok(());
         }
-        self.is_asked = true;
-        (self.serve)(Request::Make { number, bytes })
+        let is_awaited = Arc::clone(self.asked.insert(Arc::default()));
+        (self.serve)(Request::Make { number, bytes, is_awaited })
     }
 
     /// The requested segment; waits until it is made.
@@ -65,8 +69,9 @@ impl Supply {
         if let Some(segment) = self.ready.take() {
             return Ok(segment);
         }
+        self.hurry();
         let segment = self.made.recv().map_err(|_| ended())?;
-        self.is_asked = false;
+        self.asked = None;
         Ok(segment)
     }
 
@@ -77,13 +82,30 @@ impl Supply {
 
     /// Has the spare files removed, and the segment that was made ahead. No file is reused until [`reuse`](Self::reuse).
     pub(crate) fn stop_reuse(&mut self) -> io::Result<()> {
-        let ahead = (self.is_asked || self.ready.is_some()).then(|| self.take()).transpose()?;
+        let ahead = self.has_next().then(|| self.take()).transpose()?;
         (self.serve)(Request::StopReuse(ahead))
     }
 
     /// Calls `done` when all earlier requests are served.
     pub(crate) fn reuse(&mut self, done: Completion) -> io::Result<()> {
         (self.serve)(Request::Reuse(done))
+    }
+
+    fn has_next(&self) -> bool {
+        self.asked.is_some() || self.ready.is_some()
+    }
+
+    fn hurry(&self) {
+        if let Some(is_awaited) = &self.asked {
+            is_awaited.store(true, Ordering::Relaxed);
+        }
+    }
+}
+
+impl Drop for Supply {
+    /// Closing the log waits for the thread.
+    fn drop(&mut self) {
+        self.hurry();
     }
 }
 
@@ -142,9 +164,9 @@ impl Maker {
             none => none.insert(find_spares(&self.dir)?),
         };
         match request {
-            Request::Make { number, bytes } => {
+            Request::Make { number, bytes, is_awaited } => {
                 let path = spares.pop().unwrap_or_else(|| self.dir.join("next").with_extension(UNFINISHED));
-                Segment::make(&path, number, chance::random(), bytes, &*self.syncer).map(Some)
+                Segment::make(&path, number, chance::random(), bytes, &*self.syncer, &is_awaited).map(Some)
             }
             Request::Recycle(segments) => {
                 for segment in segments {
@@ -191,4 +213,57 @@ fn find_spares(dir: &Path) -> io::Result<Vec<PathBuf>> {
         }
     }
     Ok(spares)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicU64;
+    use std::time::{Duration, Instant};
+
+    use super::*;
+    use crate::disk::files::File;
+    use crate::limits::LOG_ZEROS_BYTES;
+
+    const PIECES: u64 = 8;
+    const BYTES: u64 = PIECES * LOG_ZEROS_BYTES as u64;
+
+    /// Counts syncs. If it has a flag, no sync ends before that is set.
+    struct SlowDisk(AtomicU64, Option<Arc<AtomicBool>>);
+
+    impl Syncer for SlowDisk {
+        fn sync(&self, _: &File) -> io::Result<()> {
+            let began = Instant::now();
+            while self.1.as_ref().is_some_and(|flag| !flag.load(Ordering::Relaxed)) {
+                assert!(began.elapsed() < Duration::from_mins(1), "the segment is never awaited");
+                std::thread::yield_now();
+            }
+            self.0.fetch_add(1, Ordering::Relaxed);
+            Ok(())
+        }
+    }
+
+    /// The syncs of one new segment, while the writer does `meanwhile`.
+    fn syncs(is_slow: bool, meanwhile: impl FnOnce(Supply)) -> u64 {
+        let (dir, (mut supply, work)) = (tempfile::tempdir().unwrap(), supply(None));
+        supply.ask(1, BYTES).unwrap();
+        let disk = Arc::new(SlowDisk(AtomicU64::new(0), supply.asked.clone().filter(|_| is_slow)));
+        let maker = Maker::new(dir.path(), BYTES, disk.clone());
+        std::thread::scope(|scope| {
+            scope.spawn(|| work.run(maker).unwrap());
+            meanwhile(supply);
+        });
+        assert_eq!(Segment::open(dir.path(), 1).unwrap().capacity().unwrap(), BYTES);
+        disk.0.load(Ordering::Relaxed)
+    }
+
+    #[test]
+    fn a_segment_that_is_made_ahead_is_synced_piece_by_piece() {
+        assert_eq!(syncs(false, |supply| drop(supply.made.recv().unwrap())), PIECES);
+    }
+
+    #[test]
+    fn a_writer_that_needs_the_segment_or_ends_waits_for_two_syncs_at_most() {
+        assert!((1..=2).contains(&syncs(true, |mut supply| drop(supply.take().unwrap()))));
+        assert!((1..=2).contains(&syncs(true, drop)));
+    }
 }
