@@ -18,6 +18,7 @@ use tokio_rustls::client::TlsStream;
 use super::badly::{Server, answer, connect, router, start};
 use super::{SOON, bounds, rest};
 use crate::kinds::Stream;
+use crate::limits::HANDSHAKES_AT_ONCE;
 use crate::tls::pair::provider;
 use crate::{ListenConfig, Tls};
 
@@ -62,12 +63,26 @@ impl Site {
         (start(router(), ListenConfig { tls: tls.clone(), ..config }).await, tls.unwrap())
     }
 
-    async fn connect(&self, server: &Server) -> std::io::Result<TlsStream<TcpStream>> {
+    fn client_settings(&self) -> Arc<rustls::ClientConfig> {
         let mut roots = rustls::RootCertStore::empty();
         roots.add(self.authority.der().clone()).unwrap();
         let builder = rustls::ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions().unwrap();
-        let settings = builder.with_root_certificates(roots).with_no_client_auth();
-        TlsConnector::from(Arc::new(settings)).connect(server.address.ip().into(), connect(server).await).await
+        Arc::new(builder.with_root_certificates(roots).with_no_client_auth())
+    }
+
+    async fn connect(&self, server: &Server) -> std::io::Result<TlsStream<TcpStream>> {
+        TlsConnector::from(self.client_settings()).connect(server.address.ip().into(), connect(server).await).await
+    }
+
+    /// Connections that have sent their hello. On a runtime with one thread, the server has seen none of them yet.
+    fn wave(&self, server: &Server, size: usize) -> Vec<std::net::TcpStream> {
+        let begin = |_| {
+            let mut socket = std::net::TcpStream::connect(server.address).unwrap();
+            rustls::ClientConnection::new(self.client_settings(), server.address.ip().into()).unwrap().write_tls(&mut socket).unwrap();
+            socket.set_nonblocking(true).unwrap();
+            socket
+        };
+        (0..size).map(begin).collect()
     }
 
     async fn presented(&self, server: &Server) -> CertificateDer<'static> {
@@ -140,6 +155,32 @@ async fn a_full_listener_makes_no_handshake() {
     greet(&mut first).await;
     assert_ne!(site.connect(&server).await.unwrap_err().kind(), std::io::ErrorKind::InvalidData, "it must not answer in plain text");
     assert!(plain_refusal(&server).await.starts_with("HTTP/1.1 503 "));
+}
+
+#[tokio::test]
+async fn an_open_connection_is_served_between_the_handshakes_of_a_wave_and_beside_slow_ones() {
+    let site = Site::new();
+    let (server, _) = site.start(true, ListenConfig { max_connections: 200, header_timeout: SOON * 6, ..bounds() }).await;
+    let mut kept = site.connect(&server).await.unwrap();
+    let (mut wave, mut answered) = (site.wave(&server, 120), Vec::new());
+    while !wave.is_empty() {
+        greet(&mut kept).await;
+        let before = answered.len();
+        answered.extend(wave.extract_if(.., |socket| socket.peek(&mut [0]).is_ok()));
+        assert!(answered.len() - before <= 6 * HANDSHAKES_AT_ONCE, "a request waited for {} handshakes", answered.len() - before);
+    }
+    assert!(answered.iter().all(|socket| socket.peek(&mut [0]).unwrap() == 1), "each has an answer, and is still open");
+    greet(&mut timeout(SOON, site.connect(&server)).await.unwrap().unwrap()).await;
+}
+
+#[tokio::test]
+async fn a_client_that_has_left_before_its_turn_costs_no_signature() {
+    let site = Site::new();
+    let (server, tls) = site.start(true, bounds()).await;
+    let left = site.wave(&server, 1).remove(0);
+    left.shutdown(std::net::Shutdown::Write).unwrap();
+    assert_eq!(TcpStream::from_std(left).unwrap().read(&mut [0]).await.unwrap(), 0);
+    assert_eq!(tls.status().failed_handshakes, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

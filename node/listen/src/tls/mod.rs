@@ -5,6 +5,7 @@
 //! The files are read again regularly and compared by content: tools replace them by renames and links, which neither modification times
 //! nor notifications show reliably. A pair that cannot be used changes nothing. Open connections are never affected.
 
+mod handshake;
 pub(crate) mod pair;
 mod section;
 pub(crate) mod validity;
@@ -17,9 +18,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use holdfast_api::Time;
 use tokio::net::TcpStream;
-use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
+use self::handshake::Handshakes;
 pub use self::pair::TlsError;
 use self::pair::{Files, Pair};
 use crate::limits::CERTIFICATE_LOOK;
@@ -35,6 +36,7 @@ pub struct Tls {
     files: Files,
     only: bool,
     current: Mutex<Current>,
+    handshakes: Handshakes,
     plain_connections: AtomicU64,
     failed_handshakes: AtomicU64,
 }
@@ -71,8 +73,15 @@ impl Tls {
             Ok(()) => tracing::info!(expires = %pair.validity.end, only = section.only, "the listeners take TLS"),
             Err(error) => tracing::warn!(%error, "clients will refuse this node's certificate"),
         }
-        let current = Mutex::new(Current { pair, flaw: None });
-        Ok(Some(Arc::new(Self { files, only: section.only, current, plain_connections: 0.into(), failed_handshakes: 0.into() })))
+        let (current, handshakes) = (Mutex::new(Current { pair, flaw: None }), Handshakes::new());
+        Ok(Some(Arc::new(Self {
+            files,
+            only: section.only,
+            current,
+            handshakes,
+            plain_connections: 0.into(),
+            failed_handshakes: 0.into(),
+        })))
     }
 
     /// Follows changes of the files until `stop`.
@@ -98,8 +107,8 @@ impl Tls {
     /// Waits for the first byte, and makes the handshake if the client starts one. Has no timeout.
     pub(crate) async fn accept(&self, mut stream: TcpStream) -> io::Result<Socket> {
         if starts_handshake(&stream).await? {
-            let acceptor = TlsAcceptor::from(Arc::clone(&self.current().pair.settings));
-            let accepted = Box::pin(acceptor.accept(stream)).await;
+            let settings = Arc::clone(&self.current().pair.settings);
+            let accepted = Box::pin(self.handshakes.accept(stream, settings)).await;
             self.failed_handshakes.fetch_add(accepted.is_err().into(), Ordering::Relaxed);
             return Ok(Socket::Tls(Box::new(accepted?)));
         }
