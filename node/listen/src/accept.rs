@@ -12,6 +12,7 @@ use tokio_util::task::TaskTracker;
 use crate::limits::ACCEPT_PAUSE;
 use crate::signal::Signal;
 use crate::socket::Socket;
+use crate::tls::Handshakes;
 use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 
 /// Serves connections of `listener` until `shutdown` is cancelled, then finishes the requests in progress.
@@ -26,6 +27,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
     let acceptor = Acceptor {
         connections: Arc::new(Semaphore::new(config.max_connections)),
         refusals: Arc::new(Semaphore::new(config.max_refusals)),
+        handshakes: Arc::new(Handshakes::new()),
         tasks: TaskTracker::new(),
         finish: Signal::default(),
         cut: Signal::default(),
@@ -55,6 +57,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
 struct Acceptor {
     connections: Arc<Semaphore>,
     refusals: Arc<Semaphore>,
+    handshakes: Arc<Handshakes>,
     tasks: TaskTracker,
     finish: Signal,
     cut: Signal,
@@ -66,10 +69,10 @@ impl Acceptor {
     fn admit<S: Ordinary, F: FastPath>(&self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
         if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
             let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
-            let (mut finish, cut) = (self.finish.subscribe(), self.cut.subscribe());
+            let (mut finish, cut, handshakes) = (self.finish.subscribe(), self.cut.subscribe(), Arc::clone(&self.handshakes));
             self.tasks.spawn(with_peer(peer, async move {
                 // Not inside the `match`, where its future would take memory until the connection ends.
-                let opened = Socket::open(stream, &config, &mut finish).await;
+                let opened = Socket::open(stream, &config, &handshakes, &mut finish).await;
                 match opened {
                     Ok(stream) => connection::run(stream, router, fast, config, finish, cut).await,
                     Err(error) => tracing::debug!(%error, "a connection closed before its first request"),

@@ -16,7 +16,7 @@ pub const FAST_PATH_PATIENCE: Duration = Duration::from_secs(1);
 pub const SMALL_REQUEST_BYTES: usize = 4 << 10;
 /// Interval at which a node reads its certificate and key again.
 pub const CERTIFICATE_LOOK: Duration = Duration::from_secs(2);
-/// TLS handshakes that a node answers before its other tasks get a turn.
+/// TLS handshakes that a listener answers before other tasks get a turn.
 pub const HANDSHAKES_AT_ONCE: usize = 4;
 /// Connections that the kernel queues until the node accepts them.
 pub const ACCEPT_BACKLOG: u32 = 4_096;

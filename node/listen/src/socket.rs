@@ -8,12 +8,13 @@ use std::task::{Context, Poll, Waker};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::Instant;
 use tokio_rustls::server::TlsStream;
 
 use crate::ListenConfig;
 use crate::platform;
 use crate::signal::SignalReceiver;
+use crate::tls::Handshakes;
 
 /// An accepted connection.
 pub(crate) enum Socket {
@@ -24,15 +25,20 @@ pub(crate) enum Socket {
 
 impl Socket {
     /// Makes a new connection ready for its first request. The first byte and the handshake together have the time of a head.
-    pub(crate) async fn open(stream: TcpStream, config: &ListenConfig, finish: &mut SignalReceiver) -> io::Result<Self> {
+    pub(crate) async fn open(
+        stream: TcpStream,
+        config: &ListenConfig,
+        handshakes: &Handshakes,
+        finish: &mut SignalReceiver,
+    ) -> io::Result<Self> {
         stream.set_nodelay(true)?;
         platform::bound_writes(&stream, config.write_timeout)?;
         let Some(tls) = &config.tls else { return Ok(Self::Plain(stream)) };
         // Boxed, because otherwise every connection would keep the memory for it.
-        let accepted = Box::pin(timeout(config.header_timeout, tls.accept(stream)));
+        let accepted = Box::pin(tls.accept(stream, handshakes, Instant::now() + config.header_timeout));
         tokio::select! {
             biased;
-            accepted = accepted => accepted?,
+            accepted = accepted => accepted,
             () = finish.wait() => Err(io::ErrorKind::ConnectionAborted.into()),
         }
     }

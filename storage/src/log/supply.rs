@@ -1,5 +1,5 @@
-//! A thread that makes the log's next segment before it is needed and recycles old ones, so that no append waits for zeros, renames or
-//! directory syncs.
+//! A thread that makes the log's next segment before it is needed and recycles old ones, so that appends seldom wait for zeros, renames
+//! or directory syncs.
 //!
 //! A recycled segment first loses its name. This is done durably and in ascending order, so that no crash leaves a gap. Then its file is
 //! reused for another segment. A bounded number of files is kept for that. Their old entries stay in them, so a

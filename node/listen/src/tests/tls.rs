@@ -1,6 +1,7 @@
 //! Tests of a listener with TLS.
 
 use std::fs;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,8 +11,8 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, 
 use rustls::pki_types::CertificateDer;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
@@ -19,6 +20,7 @@ use super::badly::{Server, answer, connect, router, start};
 use super::{SOON, bounds, rest};
 use crate::kinds::Stream;
 use crate::limits::HANDSHAKES_AT_ONCE;
+use crate::tls::Handshakes;
 use crate::tls::pair::provider;
 use crate::{ListenConfig, Tls};
 
@@ -75,10 +77,10 @@ impl Site {
     }
 
     /// Connections that have sent their hello. On a runtime with one thread, the server has seen none of them yet.
-    fn wave(&self, server: &Server, size: usize) -> Vec<std::net::TcpStream> {
+    fn wave(&self, address: SocketAddr, size: usize) -> Vec<std::net::TcpStream> {
         let begin = |_| {
-            let mut socket = std::net::TcpStream::connect(server.address).unwrap();
-            rustls::ClientConnection::new(self.client_settings(), server.address.ip().into()).unwrap().write_tls(&mut socket).unwrap();
+            let mut socket = std::net::TcpStream::connect(address).unwrap();
+            rustls::ClientConnection::new(self.client_settings(), address.ip().into()).unwrap().write_tls(&mut socket).unwrap();
             socket.set_nonblocking(true).unwrap();
             socket
         };
@@ -159,25 +161,49 @@ async fn a_full_listener_makes_no_handshake() {
 
 #[tokio::test]
 async fn an_open_connection_is_served_between_the_handshakes_of_a_wave_and_beside_slow_ones() {
+    const WAVE: usize = 60;
     let site = Site::new();
-    let (server, _) = site.start(true, ListenConfig { max_connections: 200, header_timeout: SOON * 6, ..bounds() }).await;
+    let (server, _) = site.start(true, ListenConfig { max_connections: 2 * WAVE, header_timeout: SOON * 6, ..bounds() }).await;
     let mut kept = site.connect(&server).await.unwrap();
-    let (mut wave, mut answered) = (site.wave(&server, 120), Vec::new());
+    let (mut wave, mut answered) = (site.wave(server.address, WAVE), Vec::new());
     while !wave.is_empty() {
         greet(&mut kept).await;
         let before = answered.len();
         answered.extend(wave.extract_if(.., |socket| socket.peek(&mut [0]).is_ok()));
-        assert!(answered.len() - before <= 6 * HANDSHAKES_AT_ONCE, "a request waited for {} handshakes", answered.len() - before);
+        assert!(answered.len() - before <= WAVE / 3, "a request waited for {} handshakes", answered.len() - before);
     }
     assert!(answered.iter().all(|socket| socket.peek(&mut [0]).unwrap() == 1), "each has an answer, and is still open");
     greet(&mut timeout(SOON, site.connect(&server)).await.unwrap().unwrap()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_wait_for_a_turn_is_bounded_and_takes_no_time_from_the_client() {
+    let (site, listener) = (Site::new(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let tls = Tls::open(&site.section(true)).unwrap().unwrap();
+    for (turn_after, is_answered, ends_after) in [(4, true, 9), (7, false, 5)] {
+        let client = site.wave(listener.local_addr().unwrap(), 1).remove(0);
+        let (stream, handshakes) = (listener.accept().await.unwrap().0, Handshakes::new());
+        // From here on only timers are waited for, so the paused clock is exact.
+        stream.peek(&mut [0]).await.unwrap();
+        stream.writable().await.unwrap();
+        let (began, others) = (Instant::now(), handshakes.0.try_acquire_many(HANDSHAKES_AT_ONCE.try_into().unwrap()).unwrap());
+        let accept = async { (tls.accept(stream, &handshakes, began + Duration::from_secs(5)).await.err().unwrap(), began.elapsed()) };
+        let ((error, took), ()) = tokio::join!(accept, async {
+            sleep(Duration::from_secs(turn_after)).await;
+            drop(others);
+        });
+        assert_eq!((error.kind(), took.as_secs()), (std::io::ErrorKind::TimedOut, ends_after));
+        client.set_nonblocking(false).unwrap();
+        assert_eq!(client.peek(&mut [0]).unwrap() == 1, is_answered);
+    }
+    assert_eq!(tls.status().failed_handshakes, 2);
 }
 
 #[tokio::test]
 async fn a_client_that_has_left_before_its_turn_costs_no_signature() {
     let site = Site::new();
     let (server, tls) = site.start(true, bounds()).await;
-    let left = site.wave(&server, 1).remove(0);
+    let left = site.wave(server.address, 1).remove(0);
     left.shutdown(std::net::Shutdown::Write).unwrap();
     assert_eq!(TcpStream::from_std(left).unwrap().read(&mut [0]).await.unwrap(), 0);
     assert_eq!(tls.status().failed_handshakes, 1);

@@ -18,9 +18,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use holdfast_api::Time;
 use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use self::handshake::Handshakes;
+pub(crate) use self::handshake::Handshakes;
 pub use self::pair::TlsError;
 use self::pair::{Files, Pair};
 use crate::limits::CERTIFICATE_LOOK;
@@ -36,7 +37,6 @@ pub struct Tls {
     files: Files,
     only: bool,
     current: Mutex<Current>,
-    handshakes: Handshakes,
     plain_connections: AtomicU64,
     failed_handshakes: AtomicU64,
 }
@@ -57,7 +57,7 @@ pub struct TlsStatus {
     pub has_unusable_files: bool,
     /// Connections that began without TLS.
     pub plain_connections: u64,
-    /// Handshakes that ended with an error.
+    /// Handshakes that ended with an error or ran out of time.
     pub failed_handshakes: u64,
 }
 
@@ -73,15 +73,8 @@ impl Tls {
             Ok(()) => tracing::info!(expires = %pair.validity.end, only = section.only, "the listeners take TLS"),
             Err(error) => tracing::warn!(%error, "clients will refuse this node's certificate"),
         }
-        let (current, handshakes) = (Mutex::new(Current { pair, flaw: None }), Handshakes::new());
-        Ok(Some(Arc::new(Self {
-            files,
-            only: section.only,
-            current,
-            handshakes,
-            plain_connections: 0.into(),
-            failed_handshakes: 0.into(),
-        })))
+        let current = Mutex::new(Current { pair, flaw: None });
+        Ok(Some(Arc::new(Self { files, only: section.only, current, plain_connections: 0.into(), failed_handshakes: 0.into() })))
     }
 
     /// Follows changes of the files until `stop`.
@@ -104,11 +97,11 @@ impl Tls {
         }
     }
 
-    /// Waits for the first byte, and makes the handshake if the client starts one. Has no timeout.
-    pub(crate) async fn accept(&self, mut stream: TcpStream) -> io::Result<Socket> {
-        if starts_handshake(&stream).await? {
+    /// Waits for the first byte, and makes the handshake if the client starts one.
+    pub(crate) async fn accept(&self, mut stream: TcpStream, handshakes: &Handshakes, deadline: Instant) -> io::Result<Socket> {
+        if timeout_at(deadline, starts_handshake(&stream)).await?? {
             let settings = Arc::clone(&self.current().pair.settings);
-            let accepted = Box::pin(self.handshakes.accept(stream, settings)).await;
+            let accepted = Box::pin(handshakes.accept(stream, settings, deadline)).await;
             self.failed_handshakes.fetch_add(accepted.is_err().into(), Ordering::Relaxed);
             return Ok(Socket::Tls(Box::new(accepted?)));
         }
