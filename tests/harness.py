@@ -40,7 +40,7 @@ class Answer(NamedTuple):
 
 
 class Refused(OSError):
-    """An answer other than 2xx."""
+    """An answer other than 2xx, or one that lacks what was asked for."""
 
 
 class Checks:
@@ -226,24 +226,34 @@ class Cluster(Site):
 
     def configure(self, settings: str, peer_host: str = HOST) -> None:
         """`settings` begin in the section `cluster`. `{node}` in `peer_host` stands for the id."""
-        text = f'[cluster]\nsecret = "{self.secret}"\n{settings}\n'
-        for node in NODES:
-            text += f'[[members]]\nid = {node}\napi = "{self.address(node)}"\nadmin = "{self.address(node, "admin")}"\n'
-            text += f'peer = "{peer_host.format(node=node)}:{self.port(node, "peer")}"\n'
-        (self.dir / "cluster.toml").write_text(text)
+        members = "".join(self.entry(node, peer_host) for node in NODES)
+        (self.dir / "cluster.toml").write_text(f'[cluster]\nsecret = "{self.secret}"\n{settings}\n{members}')
+
+    def entry(self, node: int, peer_host: str) -> str:
+        text = f'[[members]]\nid = {node}\napi = "{self.address(node)}"\nadmin = "{self.address(node, "admin")}"\n'
+        return f'{text}peer = "{peer_host.format(node=node)}:{self.port(node, "peer")}"\n'
+
+    def launch(self, node: int, how: str) -> None:
+        threads = {"TOKIO_WORKER_THREADS": str(max(1, len(os.sched_getaffinity(0)) // len(NODES)))}
+        env = threads | os.environ | self.node_environment
+        command = [str(self.program), "serve", how, "--stop-on-stdin-close", f"--node={node}"]
+        command += [f"--config={self.dir}/cluster.toml", f"--data={self.dir}/node-{node}"]
+        with (self.dir / f"node-{node}.log").open("a") as log:
+            self.processes[node] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, env=env)
 
     def serve(self, *nodes: int) -> None:
         """Starts or restarts these nodes, and waits until they are ready."""
-        threads = {"TOKIO_WORKER_THREADS": str(max(1, len(os.sched_getaffinity(0)) // len(NODES)))}
-        env = threads | os.environ | self.node_environment
         for node in nodes:
             if node in self.processes and self.processes[node].returncode is None:
                 self.processes[node].communicate(timeout=PATIENCE_SECONDS)
-            command = [str(self.program), "serve", "--bootstrap", "--stop-on-stdin-close", f"--node={node}"]
-            command += [f"--config={self.dir}/cluster.toml", f"--data={self.dir}/node-{node}"]
-            with (self.dir / f"node-{node}.log").open("a") as log:
-                self.processes[node] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, env=env)
+            self.launch(node, "--bootstrap")
         until(f"nodes {nodes}", lambda: all(map(self.is_ready, nodes)))
+
+    def join(self, node: int, peer_host: str = HOST) -> None:
+        """Starts a new node, and does not wait for it."""
+        with (self.dir / "cluster.toml").open("a") as file:
+            file.write(self.entry(node, peer_host))
+        self.launch(node, "--join")
 
     def open(self) -> None:
         """Starts all nodes, and creates one SKU with ample stock."""
@@ -292,7 +302,10 @@ class Cluster(Site):
 
     def metric(self, node: int, name: str) -> float:
         page = http("GET", f"{self.url(node, 'admin')}/metrics", credential=self.operator_key, tls=self.tls).text
-        return next(float(line.split()[1]) for line in page.splitlines() if line.startswith(f"{name} "))
+        for line in page.splitlines():
+            if line.startswith(f"{name} "):
+                return float(line.split()[1])
+        raise Refused(f"node {node} has no metric {name}")
 
     def peers_encrypted(self) -> list[bool]:
         """For each member, whether it neither has nor takes a plain connection to a peer."""

@@ -76,9 +76,9 @@ class Buyers:
         gap = self.longest_gap(began)
         checks.that(gap <= GAP_SECONDS, f"{what}: the longest gap between acknowledged orders is {gap:.3f} s, of {GAP_SECONDS:g} s at most")
 
-    def check_none_lost(self, checks: Checks) -> None:
+    def check_none_lost(self, checks: Checks, *joined: int) -> None:
         """After the last order: every node lists all that were acknowledged."""
-        for node in self.cluster.up():
+        for node in (*self.cluster.up(), *joined):
             lost = {sale.buyer for sale in self.sales} - self.listed(node)
             checks.that(bool(self.sales) and not lost, f"node {node}: {len(lost)} lost of {len(self.sales)} acknowledged orders")
 

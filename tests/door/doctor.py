@@ -11,8 +11,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from failover import Slowness, slow_cluster
 from harness import HOST, NODES, PATIENCE_SECONDS, SKU, Checks, Cluster, arguments, until
+from slowness import Slowness, slow_cluster
 
 SECURE = """
 [tls]
