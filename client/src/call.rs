@@ -13,6 +13,7 @@ use crate::cluster_clock::millis;
 use crate::endpoints::{Authority, Listener};
 use crate::fate::{Effect, Fate};
 use crate::pace::Pace;
+use crate::reasons::Reasons;
 use crate::successes::Identity;
 use crate::transport::{Fault, NodeRequest, Reply};
 use crate::verdict::{AnswerContext, Verdict, judge};
@@ -39,6 +40,8 @@ struct Indexed {
 
 /// One attempt and its result.
 pub(crate) struct Attempt {
+    /// The place of its node among the endpoints.
+    place: usize,
     pub(crate) apply_before: Option<u64>,
     pub(crate) answer: Result<Reply, Fault>,
 }
@@ -84,7 +87,7 @@ impl Client {
         let (successes, request) = (&self.shared.successes, &call.request);
         let same_request = || successes.identify((&request.method, &request.target, &call.key, &request.body));
         let identity = call.identity.or_else(|| (call.effect == Effect::Bounded).then(same_request));
-        let mut succeeded_at = None;
+        let (mut succeeded_at, mut reasons) = (None, Reasons::default());
         loop {
             let before = *fate;
             let attempt = self.attempt(call, pace.attempt_deadline() + call.wait, |effect, until| fate.note_sent(effect, until)).await?;
@@ -122,8 +125,13 @@ impl Client {
                 Err(Fault::NoAnswer(detail)) => (None, None, detail),
             };
             tracing::debug!(target = call.request.target, detail, "retrying");
+            if problem.is_some() {
+                reasons.answered(attempt.place, detail);
+            } else {
+                reasons.failed(attempt.place, detail);
+            }
             if !pace.pause(wait).await {
-                return Err(give_up(call, *fate, succeeded_at, problem, detail));
+                return Err(give_up(call, *fate, succeeded_at, problem, reasons.into_detail()));
             }
         }
     }
@@ -145,7 +153,7 @@ impl Client {
             Ok(apply_before) => apply_before,
             Err(fault) => {
                 endpoints.fail_over(place);
-                return Ok(Attempt { apply_before: None, answer: Err(fault) });
+                return Ok(Attempt { place, apply_before: None, answer: Err(fault) });
             }
         };
         if let Some(ms) = apply_before {
@@ -162,7 +170,7 @@ impl Client {
             }
             Err(_) => endpoints.fail_over(place),
         }
-        Ok(Attempt { apply_before, answer })
+        Ok(Attempt { place, apply_before, answer })
     }
 
     /// The cluster time until which an attempt that starts now may be applied. Asks `node` for the time if it is not known. Without an

@@ -132,6 +132,7 @@ mod orders;
 mod pace;
 mod place;
 mod place_many;
+mod reasons;
 mod sales;
 mod seats;
 mod settings;

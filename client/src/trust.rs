@@ -73,7 +73,7 @@ pub(crate) fn explained(error: &(dyn Error + 'static)) -> String {
         Some(rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType)) => {
             "it does not answer with TLS: use http://, or set tls.certificate on the node".into()
         }
-        _ => error.to_string(),
+        _ => error.source().map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}")),
     }
 }
 

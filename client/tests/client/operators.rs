@@ -39,6 +39,15 @@ async fn what_reached_no_node_was_certainly_not_done() {
 }
 
 #[tokio::test]
+async fn a_call_that_reached_no_node_names_each_with_its_cause() {
+    let nodes = [Node::start([]).await, Node::start([]).await];
+    let client = client(&[&nodes[0], &nodes[1]]);
+    drop(nodes);
+    let error = client.create_sku(&new_sku()).await.unwrap_err().to_string();
+    assert_eq!(error.matches("cannot be reached: tcp connect error: Connection refused").count(), 2, "{error}");
+}
+
+#[tokio::test]
 async fn an_adjustment_keeps_its_key_over_its_attempts() {
     let node = Node::start([Step::Lose, answer(200, SKU)]).await;
     let key = IdempotencyKey::new("delivery-7").unwrap();

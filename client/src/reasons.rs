@@ -1,0 +1,47 @@
+//! Why a call has no final answer. Its last attempt alone may name a node that is known to be down, and hide what the others did.
+
+use std::collections::BTreeMap;
+
+/// The newest problem, and the newest fault of each node.
+#[derive(Default)]
+pub(crate) struct Reasons {
+    problem: Option<String>,
+    /// By the node's place among the endpoints.
+    faults: BTreeMap<usize, String>,
+}
+
+impl Reasons {
+    /// The node at `place` has answered with a problem.
+    pub(crate) fn answered(&mut self, place: usize, problem: String) {
+        self.faults.remove(&place);
+        self.problem = Some(problem);
+    }
+
+    /// The node at `place` has not answered.
+    pub(crate) fn failed(&mut self, place: usize, fault: String) {
+        self.faults.insert(place, fault);
+    }
+
+    /// All of them in one sentence.
+    pub(crate) fn into_detail(self) -> String {
+        let mut all: Vec<String> = self.problem.into_iter().chain(self.faults.into_values()).collect();
+        all.dedup();
+        all.into_iter().reduce(|before, next| format!("{}; {next}", before.trim_end_matches('.'))).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_problem_comes_first_and_ends_the_fault_of_its_node() {
+        let mut reasons = Reasons::default();
+        reasons.failed(2, "c was slow".into());
+        reasons.failed(0, "a is down".into());
+        reasons.failed(1, "b is down".into());
+        reasons.answered(1, "No leader.".into());
+        reasons.failed(2, "c is down".into());
+        assert_eq!(reasons.into_detail(), "No leader; a is down; c is down");
+    }
+}
