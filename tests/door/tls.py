@@ -1,10 +1,12 @@
 """Follows docs/operating/tls.md: switches TLS on node by node, calls with every kind of client, and renews the certificate under load."""
 
 import re
+import socket
 import ssl
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 
 import nginx
 from harness import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, blocks, running, until
@@ -81,10 +83,20 @@ def renew(cluster: Cluster, checks: Checks) -> None:
     checks.that(presented == {(cluster.dir / "cert.pem").read_text()}, "all listeners present the new certificate")
 
 
+def fill(cluster: Cluster, checks: Checks) -> None:
+    with ExitStack() as stack:
+        for _ in range(300):
+            stack.enter_context(socket.create_connection((HOST, cluster.port(1, "admin"))))
+        until("the warning", lambda: "a listener is full" in cluster.log("node-1"))
+    until("a free connection", lambda: cluster.is_ready(1))
+    said = [line for line in cluster.log("node-1").splitlines() if "a listener is full" in line]
+    checks.that(len(said) == 1 and cluster.address(1, "admin") in said[0], f"a full admin listener says so once: {said}")
+
+
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
     with running(args.holdfast, args.base_port) as cluster:
-        for step in (switch_on, call, renew):
+        for step in (switch_on, call, renew, fill):
             step(cluster, checks)
     checks.end()
 

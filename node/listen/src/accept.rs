@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::limits::ACCEPT_PAUSE;
+use crate::limits::{ACCEPT_PAUSE, FULL_WARNING_EVERY};
 use crate::signal::Signal;
 use crate::socket::Socket;
 use crate::tls::Handshakes;
@@ -24,10 +25,11 @@ use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 ///
 /// Returns when the last connection has ended, or closes the remaining ones after `config.drain_timeout`.
 pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, fast: F, config: ListenConfig, shutdown: CancellationToken) {
-    let acceptor = Acceptor {
+    let mut acceptor = Acceptor {
         connections: Arc::new(Semaphore::new(config.max_connections)),
         refusals: Arc::new(Semaphore::new(config.max_refusals)),
         handshakes: Arc::new(Handshakes::new()),
+        warned: None,
         tasks: TaskTracker::new(),
         finish: Signal::default(),
         cut: Signal::default(),
@@ -58,6 +60,8 @@ struct Acceptor {
     connections: Arc<Semaphore>,
     refusals: Arc<Semaphore>,
     handshakes: Arc<Handshakes>,
+    /// When the log last said that the listener is full.
+    warned: Option<Instant>,
     tasks: TaskTracker,
     finish: Signal,
     cut: Signal,
@@ -66,7 +70,7 @@ struct Acceptor {
 }
 
 impl Acceptor {
-    fn admit<S: Ordinary, F: FastPath>(&self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
+    fn admit<S: Ordinary, F: FastPath>(&mut self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
         if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
             let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
             let (mut finish, cut, handshakes) = (self.finish.subscribe(), self.cut.subscribe(), Arc::clone(&self.handshakes));
@@ -79,12 +83,29 @@ impl Acceptor {
                 }
                 drop(place);
             }));
-        } else if let Ok(place) = Arc::clone(&self.refusals).try_acquire_owned() {
+            return;
+        }
+        self.warn_of_refusal(&stream);
+        if let Ok(place) = Arc::clone(&self.refusals).try_acquire_owned() {
             let takes_tls = self.config.tls.is_some();
             self.tasks.spawn(async move {
                 refusal::turn_away(stream, takes_tls).await;
                 drop(place);
             });
+        }
+    }
+
+    /// A client with TLS gets no answer, so only the log can say why.
+    fn warn_of_refusal(&mut self, stream: &TcpStream) {
+        if self.warned.is_none_or(|at| at.elapsed() >= FULL_WARNING_EVERY)
+            && let Ok(listener) = stream.local_addr()
+        {
+            self.warned = Some(Instant::now());
+            tracing::warn!(
+                %listener,
+                most = self.config.max_connections,
+                "a listener is full, and refuses new connections: see http.max_connections and http.max_admin_connections"
+            );
         }
     }
 

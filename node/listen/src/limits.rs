@@ -22,6 +22,8 @@ pub const HANDSHAKES_AT_ONCE: usize = 4;
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 /// Most connections above the limit that get the answer `overloaded` at a time. Further ones are closed without an answer.
 pub const MAX_REFUSALS_IN_FLIGHT: usize = 64;
+/// Least time between two warnings that a listener is full.
+pub const FULL_WARNING_EVERY: Duration = Duration::from_secs(10);
 /// Time for a client to read its last answer before the node closes the connection.
 pub const CLOSE_LINGER: Duration = Duration::from_millis(250);
 /// Pause before accepting again after an error such as too many open files.
