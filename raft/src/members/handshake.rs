@@ -250,7 +250,7 @@ impl Gate {
     /// Node `by` refused this one, which stops if the refusal is final.
     fn refused(&self, refusal: Refusal, by: u64) -> HandshakeError {
         if refusal.is_final() {
-            self.alarm.raise(Fatal::Refused(format!("node {by} refused this node: {}", refusal.to_refused())));
+            self.alarm.raise(Fatal::Refused(format!("refused by node {by}: {}", refusal.to_refused())));
         }
         HandshakeError::Refused(refusal)
     }

@@ -90,7 +90,7 @@ async fn a_member_on_an_unknown_disk_is_refused_before_any_vote() {
     let mut fatal = stranger.node.fatal();
     let reason =
         tokio::time::timeout(DEADLINE, fatal.wait_for(Option::is_some)).await.expect("the alarm stayed silent").unwrap().clone().unwrap();
-    assert!(matches!(&reason, Fatal::Refused(why) if why.contains("another disk")), "{reason}");
+    assert!(matches!(&reason, Fatal::Refused(why) if why.starts_with("refused by node ") && why.contains("another disk")), "{reason}");
     let index = cluster.create_sku("ticket").await;
     cluster.everyone_has(index).await;
     assert_eq!(stranger.node.status().committed, LogIndex(0));
