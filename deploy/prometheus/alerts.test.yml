@@ -27,7 +27,11 @@ tests:
           - exp_labels: {severity: ticket, node: "4", member: "4", instance: d, job: holdfast}
             exp_annotations: {summary: "Node 4 does not answer on its admin listener.", manual: "docs/operating/alerts.md#holdfastnodedown"}
       - {eval_time: 2m, alertname: HoldfastMajorityLost, exp_alerts: []}
-      - {eval_time: 2m, alertname: HoldfastNodeNotReady, exp_alerts: []}
+      - eval_time: 2m
+        alertname: HoldfastNodeNotReady
+        exp_alerts:
+          - exp_labels: {severity: page, node: "4", member: "4", instance: d, job: holdfast}
+            exp_annotations: {summary: "Node 4 is meant to sell, but cannot take orders.", manual: "docs/operating/alerts.md#holdfastnodenotready"}
       - {eval_time: 2m, alertname: HoldfastVoterNotScraped, exp_alerts: []}
   # Node 4 has replaced node 2 at its address, and the target kept its label. It is unready, and dies after 3 minutes; node 3 after 10.
   - interval: 1m
@@ -45,8 +49,8 @@ tests:
       - eval_time: 2m
         alertname: HoldfastNodeNotReady
         exp_alerts:
-          - exp_labels: {severity: ticket, node: "2", member: "4", instance: b, job: holdfast}
-            exp_annotations: {summary: "Node 4 is running but cannot take orders.", manual: "docs/operating/alerts.md#holdfastnodenotready"}
+          - exp_labels: {severity: page, node: "2", member: "4", instance: b, job: holdfast}
+            exp_annotations: {summary: "Node 4 is meant to sell, but cannot take orders.", manual: "docs/operating/alerts.md#holdfastnodenotready"}
       - eval_time: 9m
         alertname: HoldfastNodeDown
         exp_alerts:

@@ -64,13 +64,29 @@ groups:
 
       - alert: HoldfastNodeNotReady
         expr: >-
-          holdfast:member_up and ignoring (member) holdfast_ready == 0
+          (holdfast:member_up and ignoring (member) holdfast_ready == 0
+          or holdfast:member_up == 0 and on (member) holdfast_member_votes{state="member"})
           unless on (member) holdfast_member_votes{state!="member"}
+        for: 10s
+        labels: { severity: page }
+        annotations:
+          summary: "Node {{ $labels.member }} is meant to sell, but cannot take orders."
+          manual: docs/operating/alerts.md#holdfastnodenotready
+
+      - alert: HoldfastBadLink
+        expr: holdfast_bad_links > 0
         for: 30s
         labels: { severity: ticket }
         annotations:
-          summary: "Node {{ $labels.member }} is running but cannot take orders."
-          manual: docs/operating/alerts.md#holdfastnodenotready
+          summary: "Node {{ $labels.node }} has {{ $value }} slow, lossy or one-way links to other members."
+          manual: docs/operating/alerts.md#holdfastbadlink
+
+      - alert: HoldfastTwoClusters
+        expr: max(holdfast_other_cluster_met) == 1
+        labels: { severity: page }
+        annotations:
+          summary: "Another cluster with this name and secret is running. Both may sell the same units."
+          manual: docs/operating/alerts.md#holdfasttwoclusters
 
       - alert: HoldfastLeaderChanges
         expr: max(increase(holdfast_raft_term[10m])) > 3

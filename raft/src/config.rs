@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use holdfast_inventory::{Addresses, Level, NodeId, Params};
+use holdfast_storage::ClusterId;
 
 use crate::limits;
 use crate::net::PeerListener;
@@ -60,6 +61,8 @@ pub struct RaftConfig {
     pub other_secret: Option<String>,
     /// With a secret, make and admit no plain connection at any level. So nobody in between can force founders to fall back.
     pub tls_only: bool,
+    /// A restored cluster that does not stop this one, although it was made to.
+    pub ignore_successor: Option<ClusterId>,
     /// Heartbeat and election timeouts.
     pub timing: Timing,
     /// When snapshots are made, and how much log is kept behind them.
@@ -102,6 +105,16 @@ impl Timing {
     /// it was sent, so the newest answer of a healthy member is up to two round trips old.
     pub(crate) fn silence_ms(&self) -> u64 {
         2 * self.lease_ms()
+    }
+
+    /// A round trip of this length leaves little of the lease. From the whole lease on, nothing commits.
+    pub(crate) fn too_slow(&self) -> Duration {
+        self.lease() * 4 / 5
+    }
+
+    /// A link that is bad for this long has a fault. A lost packet, a pause and a new connection over a slow network take less.
+    pub(crate) fn lasting(&self) -> Duration {
+        self.lease() * 6
     }
 }
 

@@ -166,7 +166,7 @@ pub enum MemberError {
         /// The requested leader.
         node: NodeId,
     },
-    /// No voter, or not the requested one, has just answered with the whole log.
+    /// No voter, or not the requested one, has just answered with the whole log, or the requested one would lead badly.
     #[error("{}", NoNextLeader(.node))]
     NoNextLeader {
         /// The requested leader, if one was requested.
@@ -245,7 +245,11 @@ impl fmt::Display for NoNextLeader<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Some(node) => {
-                write!(f, "node {node} cannot lead now: it does not answer, or lacks a part of the log. Name another voter, or none")
+                write!(
+                    f,
+                    "node {node} cannot lead now: it does not answer, lacks a part of the log, or has a slow disk or bad links. Name \
+                     another voter, or none"
+                )
             }
             None => f.write_str("no other voter can lead now: none answers and has the whole log. Start or promote one"),
         }

@@ -11,7 +11,7 @@ use holdfast_inventory::{
     Addresses, DiskId, FirstMember, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, MemberRefusal, Millis, NodeId, Standing,
     Who, codec,
 };
-use holdfast_storage::{KnownMembers, Missing};
+use holdfast_storage::{ClusterId, KnownMembers, Missing, Succession};
 use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesRequest, StreamAppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
 use openraft::vote::RaftLeaderId;
@@ -22,10 +22,10 @@ use crate::members::{FIRST_PROTOCOL, Hello, MAGIC, NodeIdentity, Purpose, Refusa
 use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
 use crate::types::{LogEntry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, TypeConfig, Vote};
 use crate::wire::{
-    Admitted, Append, Appended, BootstrapInfo, CallBody, CallRequest, CallResponse, ControlRequest, ControlResponse, HeldHistory,
-    JoinRequest, JoinResponse, MemberAnswer, MemberReply, MemberRequest, SnapshotDone, SnapshotPart, framed, pack,
+    Admitted, Append, Appended, BootstrapInfo, CallBody, CallRequest, CallResponse, Confirmed, ControlRequest, ControlResponse,
+    HeldHistory, JoinRequest, JoinResponse, MemberAnswer, MemberReply, MemberRequest, Pong, SnapshotDone, SnapshotPart, framed, pack,
 };
-use crate::{MemberError, RecordList, RecordStatus};
+use crate::{LinkFault, MemberError, RecordList, RecordStatus};
 
 const FIXTURE: &str = include_str!("../tests/fixtures/format-v1.txt");
 
@@ -169,6 +169,25 @@ fn frames_of_operators() -> Vec<(&'static str, Bytes)> {
     vec![("ask to remove by", pack(&CallRequest { id: 3, body: CallBody::Members(request) }))]
 }
 
+/// The frames of the builds that know [`Level::CHANGES`](holdfast_inventory::Level::CHANGES).
+fn frames_of_pings() -> Vec<(&'static str, Bytes)> {
+    let pong = Pong {
+        padding: Bytes::from_static(b"body"),
+        own: Confirmed { term: 3, index: 7 },
+        yours: Confirmed { term: 2, index: 6 },
+        fault: Some(LinkFault::Thin(300)),
+        objection: Some((&Vote::new_committed(3, 2)).into()),
+        reaches_majority: true,
+        sync_ms: 5,
+        succession: Succession { supersedes: Some(ClusterId(4)), superseded_by: Some(ClusterId(6)) },
+    };
+    vec![
+        ("ask ping", pack(&ControlRequest::Ping(pong.padding.clone()))),
+        ("answer pong", pack(&ControlResponse::Pong(pong))),
+        ("superseded", pack(&Verdict { refused: Some(Refusal::Superseded), proof: [9; 32] })),
+    ]
+}
+
 /// Every value that is written to disk, by name.
 fn stored() -> Vec<(String, Bytes)> {
     let mut stored = vec![
@@ -187,7 +206,7 @@ fn stored() -> Vec<(String, Bytes)> {
 fn written() -> String {
     let mut text = String::new();
     let on_the_wire = frames().into_iter().map(|(name, frame)| (format!("frame {name}"), framed(frame).unwrap().freeze()));
-    let later = frames_of_members().into_iter().chain(frames_of_operators());
+    let later = frames_of_members().into_iter().chain(frames_of_operators()).chain(frames_of_pings());
     let later = later.map(|(name, frame)| (format!("frame {name}"), framed(frame).unwrap().freeze()));
     for (name, bytes) in on_the_wire.chain(stored()).chain(later) {
         write!(text, "{name} = ").unwrap();

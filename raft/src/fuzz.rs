@@ -75,6 +75,7 @@ fn convert(request: ControlRequest) {
         ControlRequest::Transfer(transfer) => {
             let _converted: TransferLeaderRequest<TypeConfig> = transfer.into();
         }
+        ControlRequest::Ping(_) => {}
     }
 }
 

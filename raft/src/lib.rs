@@ -23,6 +23,7 @@
 //! | `config`, `error`, `status`, `observer` | what callers pass, implement and get |
 //! | `alarm`, `sync_times`, `entry_ages` | the fault or refusal that stops the node; how long syncs take; how old entries are |
 //! | `runtime`, `types`, `mirror` | openraft's runtime and type parameters; versioned forms for disk and wire |
+//! | `links` | how well each link to another member works |
 //! | `wire` | TLS, frames and messages of peer connections |
 //! | `members` | founding a cluster and joining one, identifying and admitting members |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
@@ -31,7 +32,9 @@
 //! | `backup` | backup files, and the directories of a new cluster from one |
 //! | `retention`, `machine`, `ahead` | how much log is kept; applying entries; hashing their orders before that |
 //! | `elections` | when a node starts an election, and why there is no leader |
-//! | `network`, `server` | the client and the server side of peer connections |
+//! | `network` | the client side of peer connections |
+//! | `pings` | measuring the links; replacing a leader with bad ones; refusing an older image of a disk |
+//! | `server` | the server side of peer connections |
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
 //! | `tenure` | how long this node has led, and when it has to fall silent |
 //! | `node`, `watcher` | the [`RaftNode`] handle; the leader and the first command |
@@ -60,6 +63,7 @@ mod format_tests;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 pub mod limits;
+mod links;
 mod log;
 mod machine;
 mod members;
@@ -70,6 +74,7 @@ mod net;
 mod network;
 mod node;
 mod observer;
+mod pings;
 pub mod planted;
 #[cfg(not(feature = "simulation"))]
 mod platform;
@@ -104,6 +109,7 @@ pub use cleanliness::{Cleaned, Cleanliness};
 pub use config::*;
 pub use error::*;
 pub use holdfast_storage::ScrubStep;
+pub use links::{BadLink, LinkFault};
 pub use machine::APPLY_TIME;
 pub use net::PeerListener;
 pub use node::RaftNode;

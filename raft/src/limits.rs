@@ -161,6 +161,21 @@ pub const LOOKUP_EVERY_MS: u64 = 250;
 /// Longest wait for the response to a heartbeat, a request for a vote or a transfer.
 pub const CONTROL_RESPONSE_MS: u64 = 3_000;
 
+/// Pause between two pings to one member.
+pub const PING_EVERY_MS: u64 = 1_000;
+
+/// The same while the member cannot be reached, or its link has just become worse.
+pub const PING_AGAIN_MS: u64 = 250;
+
+/// Padding of a large ping and of its response: more than a jumbo frame, and less than TCP sends before it waits for an acknowledgement.
+pub const PING_BYTES: usize = 9_000;
+
+/// A link that has been bad for this long is an alarm.
+pub const LINK_ALARM_MS: u64 = 5_000;
+
+/// A meeting with another cluster is an alarm for this long. Nodes that run dial each other far more often.
+pub const MEETING_ALARM_MS: u64 = 30_000;
+
 /// Most idle connections of one purpose to one peer.
 pub const SPARE_CONNECTIONS: usize = 2;
 

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, NodeId, Stamp, codec};
-use holdfast_storage::{Identity, OrderLog};
+use holdfast_storage::{ClusterId, Identity, OrderLog, Succession};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
 use openraft::raft::ClientWriteResult;
@@ -39,13 +39,14 @@ use crate::entry_ages::EntryAges;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Levels, Roll, membership};
 use crate::network::{Calls, Waiting};
+use crate::pings::Pings;
 use crate::sync_times::SyncTimes;
 use crate::tenure::Tenure;
 use crate::types::{Callback, LogId, Payload, TypeConfig, log_index};
 use crate::wire::CallBody;
 use crate::{
-    CallError, Fatal, LeaderView, LinkStatus, PeerNode, PeerTraffic, ProposeError, RaftRole, RaftStatus, Service, StampSource, Timing,
-    limits,
+    BadLink, CallError, Fatal, LeaderView, LinkStatus, PeerNode, PeerTraffic, ProposeError, RaftRole, RaftStatus, Service, StampSource,
+    Timing, limits,
 };
 
 /// A running node. Clones are handles of the same node. It stops when the last handle is dropped; [`shutdown`](Self::shutdown) stops it in
@@ -79,6 +80,7 @@ pub(crate) struct Handle {
     pub(crate) syncs: SyncTimes,
     pub(crate) ages: EntryAges,
     pub(crate) tenure: Arc<Tenure>,
+    pub(crate) pings: Arc<Pings>,
     pub(crate) alarm: Alarm,
     /// Cancelled to stop serving peers.
     pub(crate) stopping: CancellationToken,
@@ -277,6 +279,21 @@ impl RaftNode {
     /// Advice if the network is too slow for the configured timeouts. Only a leader has it: the measurements of a follower are old.
     pub fn network_alarm(&self) -> Option<String> {
         self.voters().too_far().filter(|_| self.0.leader.borrow().is_self)
+    }
+
+    /// Which cluster this one replaces and which one has replaced it, and notice of changes.
+    pub fn succession(&self) -> watch::Receiver<Succession> {
+        self.0.dialer.gate.strangers.watch()
+    }
+
+    /// Another cluster with the same name and secret that this node has met lately.
+    pub fn other_cluster(&self) -> Option<ClusterId> {
+        self.0.dialer.gate.strangers.met()
+    }
+
+    /// This node's links that have been bad for seconds.
+    pub fn bad_links(&self) -> Vec<BadLink> {
+        self.0.pings.links.bad(Instant::now())
     }
 
     /// The median time of the latest syncs of this node's log; zero before the first.

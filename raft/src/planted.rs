@@ -25,6 +25,10 @@ pub enum Planted {
     SequenceByOwnSecret,
     /// A control connection is used again after a timeout, so that the late response counts for the next request.
     CountLateResponse,
+    /// No follower objects to a leader with bad links.
+    KeepBadLeader,
+    /// No bad link is reported.
+    HideBadLinks,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

@@ -4,7 +4,8 @@
 //! 2. Peers can say hello; nothing else is served yet.
 //! 3. The roster is durable, if the cluster or this member is new.
 //! 4. No member that can be reached knows a later start of this disk.
-//! 5. Consensus runs, and peers are served.
+//! 5. Consensus runs, and no member that can be reached knows a later state of this disk.
+//! 6. Peers are served.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,7 +13,7 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
 use holdfast_inventory::{Level, NodeId};
-use holdfast_storage::{DataDir, Identity, KnownMembers, Roster};
+use holdfast_storage::{DataDir, Identity, KnownMembers, Roster, Succession};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
@@ -24,9 +25,11 @@ use crate::changes::{NodeMembers, steward};
 use crate::clean::Cleaner;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
+use crate::members::strangers::{self, Strangers};
 use crate::members::{ClusterKeys, Dialer, Gate, HandshakeError, Known, Purpose, Roll, founding, join};
 use crate::network::{Calls, Network, Newcomers, Spares, Transfers, Waiting};
 use crate::node::{Handle, RaftNode};
+use crate::pings::Pings;
 use crate::replica::Replica;
 use crate::server::{self, Host, Running};
 use crate::stores::Stores;
@@ -67,9 +70,8 @@ async fn start(
     let alarm = Alarm::new();
     let (mut identity, mut stores) = Stores::open(&data, config.node).await?;
     stores.alarm_on_fault(&alarm);
-    let mut gate = Gate::new(&identity, keys(&config), data.peers(&identity)?, alarm.clone());
-    gate.is_tls_only = config.tls_only;
-    let dialer = dialer(&config, gate, &roll)?;
+    let (gate, succession) = (Gate::new(&identity, keys(&config), data.peers(&identity)?, alarm.clone()), data.succession()?);
+    let dialer = dialer(&config, gate, succession, &roll)?;
     let roster = identity.cluster.as_ref().map(bootstrap::to_wire);
     let own = BootstrapInfo { members: config.members.keys().map(|id| id.0).collect(), roster };
     let host = Arc::new(Host::new(&dialer, Arc::clone(&service), &stores, alarm.clone(), own));
@@ -99,14 +101,20 @@ async fn start(
         alarm,
     };
     let consensus = run(&config, machine, network).await?;
-    host.open(Running { consensus: consensus.clone(), syncs: replica.log.syncs.clone(), timing: config.timing });
+    let pings = Pings::new(consensus.clone(), spares.clone(), replica.log.syncs.clone(), config.timing);
+    if !is_first_start {
+        Box::pin(pings.check_own_disk()).await?;
+    }
+    host.open(Running { consensus: consensus.clone(), syncs: replica.log.syncs.clone(), timing: config.timing, pings: Arc::clone(&pings) });
     initialize(&config, &identity, &consensus).await?;
 
     let calls = Arc::new(Calls::new(spares.clone()));
-    let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &dialer, spares);
+    let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &pings, spares);
     let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers };
     tasks.push(AbortOnDropHandle::new(tokio::spawn(trimmer.run(Cleaner::open(data.clone(), replica.clone())))));
     tasks.push(AbortOnDropHandle::new(tokio::spawn(record_level(data.clone(), levels.watch(), replica.alarm.clone()))));
+    let recorded = strangers::record(data.clone(), succession, host.gate.strangers.watch(), replica.alarm.clone());
+    tasks.push(AbortOnDropHandle::new(tokio::spawn(recorded)));
     let configured = config.members.get(&config.node).map(PeerNode::addresses).unwrap_or_default();
     let has_recorded = last_known.is_some();
     let own = watch::Sender::new(last_known.map_or_else(|| configured.clone(), |known| known.own));
@@ -132,6 +140,7 @@ async fn start(
         syncs: replica.log.syncs,
         ages: replica.log.ages,
         tenure,
+        pings,
         alarm: replica.alarm,
         stopping: host.stopping.clone(),
         levels,
@@ -157,7 +166,8 @@ fn keys(config: &RaftConfig) -> ClusterKeys {
     ClusterKeys::new(&config.cluster_name, &config.cluster_secret, config.other_secret.as_deref())
 }
 
-fn dialer(config: &RaftConfig, gate: Gate, roll: &Arc<Roll>) -> Result<Dialer, StartError> {
+fn dialer(config: &RaftConfig, mut gate: Gate, succession: Succession, roll: &Arc<Roll>) -> Result<Dialer, StartError> {
+    (gate.is_tls_only, gate.strangers) = (config.tls_only, Strangers::new(succession, config.ignore_successor));
     gate.set_member_records(&roll.now().records);
     let tls = Tls::new().map_err(|error| StartError::Raft(format!("cannot set up TLS between nodes: {error}")))?;
     let configured = config.members.iter().map(|(id, node)| (id.0, node.peer.clone())).collect();
@@ -311,15 +321,17 @@ fn spawn_tasks(
     consensus: &Consensus,
     replica: &Replica,
     calls: &Arc<Calls>,
-    dialer: &Dialer,
+    pings: &Arc<Pings>,
     spares: Spares,
 ) -> (watch::Receiver<LeaderView>, Vec<AbortOnDropHandle<()>>) {
     let (publish, leader) = watch::channel(LeaderView::default());
+    let (dialer, syncs) = (spares.dialer.clone(), replica.log.syncs.clone());
     let tasks = [
         tokio::spawn(watcher::follow(consensus.clone(), config.node.0, publish, replica.alarm.clone())),
         tokio::spawn(backfill::run(replica.orders.clone(), Arc::clone(calls), dialer.clone(), leader.clone(), replica.alarm.clone())),
         tokio::spawn(spares.keep(consensus.clone(), config.node.0)),
-        tokio::spawn(elections::run(consensus.clone(), replica.log.syncs.clone(), Arc::clone(dialer.contacts()), config.timing)),
+        tokio::spawn(elections::run(consensus.clone(), syncs, Arc::clone(dialer.contacts()), pings.links.clone(), config.timing)),
+        tokio::spawn(Arc::clone(pings).run(replica.alarm.clone())),
     ];
     (leader, tasks.map(AbortOnDropHandle::new).into())
 }

@@ -1,12 +1,15 @@
-//! Conditions that last: slow links and disks, and wrong clocks at a start. A fault passes, and the cluster only has to recover. Here it has
+//! Conditions that last: slow links and disks, links of one node that half work, and wrong clocks at a start. A fault passes, and the cluster only has to recover. Here it has
 //! to sell all the time.
 
 use std::time::Duration;
 
+use holdfast_workload::half_broken::Handicap;
+use holdfast_workload::limits::{BLAMED_WITHIN, HALF_BROKEN_ATTEMPT};
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::limits::{SLOWEST_ROUND_TRIP_MS, SLOWEST_SYNC_MS, STEADY_FOR};
+use crate::plan::Target;
 
 /// The speed of every node's links and disk.
 #[derive(Clone, Debug)]
@@ -33,6 +36,28 @@ pub(crate) struct WrongClocks {
     pub(crate) offsets: Vec<(u64, i64)>,
     /// When all nodes are killed, and for how long. The clocks then go wrong at that cold start, and not at the bootstrap.
     pub(crate) downtime: Option<(Duration, Duration)>,
+}
+
+/// The links of one node half work from some time on, until the end of the sale.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct HalfBroken {
+    pub(crate) handicap: Handicap,
+    pub(crate) target: Target,
+    /// Since the opening of the sale.
+    pub(crate) at: Duration,
+}
+
+impl HalfBroken {
+    pub(crate) fn draw(seed: u64, nodes: u64) -> Self {
+        let mut random = SmallRng::seed_from_u64(seed.rotate_left(8) ^ 44);
+        let target = if random.random_range(0..4) > 0 { Target::Leader } else { Target::Node(random.random_range(1..=nodes)) };
+        Self { handicap: Handicap::draw(&mut random), target, at: Duration::from_millis(random.random_range(200..2_000)) }
+    }
+
+    /// How long the sale goes on: until the last order that measures it has its answer, and the alarms are read.
+    pub(crate) fn lasts(&self) -> Duration {
+        self.at + BLAMED_WITHIN + 2 * HALF_BROKEN_ATTEMPT
+    }
 }
 
 impl Speeds {

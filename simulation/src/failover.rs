@@ -1,7 +1,9 @@
-//! Demands that a slow cluster sells and reads at every node soon after its leader died. Nothing is healed before.
+//! Demands that a slow cluster sells and reads at every node soon after its leader died, and that one with a half-broken node
+//! sells on. Nothing is healed before.
 
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
+use holdfast_workload::half_broken;
 use holdfast_workload::shop::HELD;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -9,6 +11,21 @@ use crate::cluster::host;
 use crate::limits::LOOK_EVERY;
 use crate::shopkeeper::Shopkeeper;
 use crate::trace;
+
+/// Returns at once unless the plan has a half-broken node.
+pub(crate) async fn demand_around_half_broken(shop: &Shopkeeper) -> Result<()> {
+    let Some(planned) = shop.plan.half_broken else { return Ok(()) };
+    let broken = loop {
+        match shop.progress.half_broken.get() {
+            Some(node) => break node,
+            None => sleep(LOOK_EVERY).await,
+        }
+    };
+    let sound: Vec<u64> = (1..=shop.plan.nodes).filter(|node| *node != broken).collect();
+    let told = half_broken::demand(&shop.actor, planned.handicap, broken, &sound).await?;
+    trace::log(format_args!("{told}"));
+    Ok(())
+}
 
 /// Returns at once unless the plan is slow.
 pub(crate) async fn demand(shop: &Shopkeeper) -> Result<()> {

@@ -11,7 +11,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `plan` | what a seed decides: cluster, load and faults |
-//! | `climate`, `failover` | with some seeds lasting slowness or wrong clocks; what a slow cluster must do without a healing |
+//! | `climate`, `failover` | with some seeds lasting slowness, half-broken links or wrong clocks; what the cluster must do without a healing |
 //! | `world` | one run: steps, faults, scrubs, checks after each step |
 //! | `cluster` | the nodes, their disks and wall clocks |
 //! | `network`, `call` | connections, cuts; calls of buyers |
@@ -46,5 +46,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
-pub use plan::{LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
+pub use plan::{HALF_BROKEN_FROM, LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
 pub use world::run;

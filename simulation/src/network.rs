@@ -1,19 +1,24 @@
-//! The network between hosts: turmoil's, plus cuts in one direction or both.
+//! The network between hosts: turmoil's, plus cuts in one direction or both, and one node whose links to its peers half work.
 //!
-//! A cut delays bytes until it is healed, as TCP does by retransmission. A new connection across a cut waits.
+//! A cut delays bytes until it is healed, as TCP does by retransmission. A new connection across a cut waits. So do a large write where
+//! large packets are lost, and all bytes of a connection to a closed port.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use holdfast_raft::PeerListener;
 use holdfast_raft::simulated::{Network, Stream};
+use holdfast_workload::half_broken::Handicap;
+use holdfast_workload::limits::LARGEST_PACKET;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::mpsc;
+use tokio::time::{Sleep, sleep};
 use turmoil::net::{TcpListener, TcpStream};
 
 use crate::limits::{ACCEPTED_AHEAD, API_PORT, PEER_PORT};
@@ -25,6 +30,10 @@ pub(crate) type Link = (String, String);
 #[derive(Default)]
 struct Cuts {
     links: BTreeSet<Link>,
+    /// A host, and the fault of its links. Delays are turmoil's.
+    handicap: Option<(String, Handicap)>,
+    /// When each thin link has sent what is queued.
+    busy_until: BTreeMap<Link, Duration>,
     waiting: Vec<Waker>,
 }
 
@@ -65,6 +74,40 @@ pub(crate) fn heal(heals: impl Fn(&Link) -> bool) {
     waiting.into_iter().for_each(Waker::wake);
 }
 
+/// Gives the connections between a host and its peers a fault, or ends that fault.
+pub(crate) fn set_handicap(handicap: Option<(String, Handicap)>) {
+    trace::log(format_args!("handicap {handicap:?}"));
+    CUTS.with_borrow_mut(|cuts| cuts.handicap = handicap);
+    heal(|_| false);
+}
+
+/// Whether bytes may pass. If not, wakes `context` when the handicap ends.
+fn poll_handicap(context: &Context<'_>, holds: impl Fn(&str, Handicap) -> bool) -> Poll<()> {
+    CUTS.with_borrow_mut(|cuts| {
+        if cuts.handicap.as_ref().is_some_and(|(host, handicap)| holds(host, *handicap)) {
+            cuts.waiting.push(context.waker().clone());
+            Poll::Pending
+        } else {
+            Poll::Ready(())
+        }
+    })
+}
+
+/// The same for a connection that `caller` makes to `called`.
+fn poll_port(caller: &str, called: &str, context: &Context<'_>) -> Poll<()> {
+    poll_handicap(context, |host, it| it == Handicap::PortClosed && host == called || it == Handicap::CannotDial && host == caller)
+}
+
+/// Queues a packet on a link if that is thin, and returns the time until it is sent.
+fn queue_packet(from: &str, to: &str, bytes: usize) -> Option<Duration> {
+    CUTS.with_borrow_mut(|cuts| {
+        let (_, Handicap::Thin(rate)) = *cuts.handicap.as_ref().filter(|(host, _)| host == from || host == to)? else { return None };
+        let busy_until = cuts.busy_until.entry((from.to_owned(), to.to_owned())).or_default();
+        *busy_until = trace::now().max(*busy_until) + Duration::from_micros(bytes as u64 * 1_000_000 / rate);
+        busy_until.checked_sub(trace::now())
+    })
+}
+
 /// Whether a link is open. If not, wakes `context` when a link is healed.
 fn poll_link(from: &str, to: &str, context: &Context<'_>) -> Poll<()> {
     CUTS.with_borrow_mut(|cuts| {
@@ -87,12 +130,32 @@ struct Connection {
     own: String,
     other: String,
     is_of_peers: bool,
+    is_caller: bool,
+    /// The wait of the next packet for a thin link.
+    queued: Option<Pin<Box<Sleep>>>,
+}
+
+impl Connection {
+    /// How many of `length` bytes may be written now.
+    fn poll_room(&mut self, length: usize, context: &mut Context<'_>) -> Poll<usize> {
+        let is_here = |host: &str| host == self.own || host == self.other;
+        ready!(poll_handicap(context, |host, it| it == Handicap::LosesLarge && is_here(host) && length > LARGEST_PACKET));
+        let packet = length.min(LARGEST_PACKET);
+        if self.queued.is_none() {
+            self.queued = queue_packet(&self.own, &self.other, packet).map(|wait| Box::pin(sleep(wait)));
+        }
+        let Some(queued) = &mut self.queued else { return Poll::Ready(length) };
+        ready!(queued.poll_unpin(context));
+        self.queued = None;
+        Poll::Ready(packet)
+    }
 }
 
 impl AsyncRead for Connection {
     fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, into: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        if poll_link(&self.other, &self.own, context).is_pending() {
-            return Poll::Pending;
+        ready!(poll_link(&self.other, &self.own, context));
+        if self.is_of_peers {
+            ready!(if self.is_caller { poll_port(&self.own, &self.other, context) } else { poll_port(&self.other, &self.own, context) });
         }
         Pin::new(&mut self.stream).poll_read(context, into)
     }
@@ -100,6 +163,7 @@ impl AsyncRead for Connection {
 
 impl AsyncWrite for Connection {
     fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        let bytes = if self.is_of_peers { &bytes[..ready!(self.poll_room(bytes.len(), context))] } else { bytes };
         let written = Pin::new(&mut self.stream).poll_write(context, bytes);
         if let Poll::Ready(Ok(length)) = &written {
             // Not the bytes themselves: those of TLS differ between two runs of a seed.
@@ -137,10 +201,13 @@ pub(crate) async fn connect_api(host: String) -> io::Result<Stream> {
 
 async fn connect(own: String, other: String, port: u16) -> io::Result<Stream> {
     passable(&own, &other).await;
+    if port == PEER_PORT {
+        std::future::poll_fn(|context| poll_port(&own, &other, context)).await;
+    }
     let connected = TcpStream::connect((other.as_str(), port)).await;
     let stream = connected.inspect_err(|error| trace::log(format_args!("{own} dials {other}: {error}")))?;
     passable(&other, &own).await;
-    Ok(Box::new(Connection { stream, own, other, is_of_peers: port == PEER_PORT }))
+    Ok(Box::new(Connection { stream, own, other, is_of_peers: port == PEER_PORT, is_caller: true, queued: None }))
 }
 
 thread_local! {
@@ -171,7 +238,7 @@ pub(crate) async fn listen(port: u16) -> io::Result<mpsc::Receiver<Stream>> {
     tokio::spawn(async move {
         while let Ok((stream, from)) = listener.accept().await {
             let other = turmoil::reverse_lookup(from.ip()).unwrap_or_default();
-            let connection = Connection { stream, own: own.clone(), other, is_of_peers: port == PEER_PORT };
+            let connection = Connection { stream, own: own.clone(), other, is_of_peers: port == PEER_PORT, is_caller: false, queued: None };
             let stream: Stream = Box::new(connection);
             if accepted.send(stream).await.is_err() {
                 return;

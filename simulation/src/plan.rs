@@ -6,7 +6,7 @@ use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
 use crate::acts::{self, PlannedAct, SPARES};
-use crate::climate::{Slowness, WrongClocks};
+use crate::climate::{HalfBroken, Slowness, WrongClocks};
 use crate::limits::ROTATION_LOAD;
 use crate::secrets::Secrets;
 
@@ -24,6 +24,10 @@ pub const YEARS_FROM: u64 = 3_000_000_000;
 /// The million seeds from this one on have seats, unless time is skipped during their sale. Of the others four in nineteen have, but none
 /// that once found a bug.
 pub const SEATS_FROM: u64 = 4_000_000_000;
+
+/// In the million seeds from this one on, the links of one node half work. Of the first million, two in 32 have that, but none that once
+/// found a bug.
+pub const HALF_BROKEN_FROM: u64 = 5_000_000_000;
 
 /// What a seed does with a past season.
 #[derive(Clone, Copy, Debug)]
@@ -151,6 +155,7 @@ pub(crate) struct Plan {
     /// Changes of members, one after the other.
     pub(crate) acts: Vec<PlannedAct>,
     pub(crate) slowness: Option<Slowness>,
+    pub(crate) half_broken: Option<HalfBroken>,
     pub(crate) wrong_clocks: Option<WrongClocks>,
     pub(crate) years: Option<Years>,
     pub(crate) secrets: Secrets,
@@ -193,6 +198,7 @@ impl Plan {
             faults,
             acts,
             slowness: Slowness::of(seed, nodes),
+            half_broken: None,
             wrong_clocks: WrongClocks::of(seed, nodes, load),
             years: None,
             secrets: if seed % 17 == 8 { Secrets::None } else { Secrets::Fixed },
@@ -210,6 +216,12 @@ impl Plan {
         if seed % 8 == 5 && nodes == 3 {
             plan.load = Duration::from_secs(6);
             plan.faults = votes_at_risk(&mut random, plan.load);
+        }
+        if is_among(seed, HALF_BROKEN_FROM) || is_among(seed, 0) && seed % 16 == 15 {
+            let half_broken = HalfBroken::draw(seed, nodes);
+            (plan.half_broken, plan.load) = (Some(half_broken), half_broken.lasts());
+            (plan.slowness, plan.wrong_clocks, plan.faults, plan.acts) = (None, None, Vec::new(), Vec::new());
+            return plan;
         }
         plan.draw_upkeep(seed, &mut random);
         plan

@@ -18,6 +18,8 @@ pub(crate) struct Progress {
     pub(crate) healed: Cell<Option<Duration>>,
     /// The leader that a slow cluster lost, and when.
     pub(crate) leader_lost: Cell<Option<(u64, Duration)>>,
+    /// The node whose links half work, once they do.
+    pub(crate) half_broken: Cell<Option<u64>>,
     /// All violations found.
     pub(crate) violations: RefCell<Vec<String>>,
     /// The oracle's result.

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use anyhow::{Context, Error, Result};
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::{join_all, try_join, try_join_all};
 use holdfast_client::api::Change;
 use holdfast_workload::closing::{self, Feed, THE_END};
 use holdfast_workload::life::{self, Memory};
@@ -81,8 +81,8 @@ impl Shopkeeper {
             members
         };
         let buyers = try_join_all((0..self.plan.buyers).map(|_| self.let_a_buyer_come()));
-        let (members, ..) =
-            tokio::try_join!(changes, buyers, failover::demand(self), try_join_all(workloads.iter_mut().map(Workload::play)))?;
+        let demands = try_join(failover::demand(self), Box::pin(failover::demand_around_half_broken(self)));
+        let (members, ..) = tokio::try_join!(changes, buyers, demands, try_join_all(workloads.iter_mut().map(Workload::play)))?;
         lock(&actor.notes).acts.extend_from_slice(self.progress.wishes.borrow().acts());
         for workload in &workloads {
             workload.settle(&members.present).await?;

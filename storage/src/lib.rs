@@ -54,6 +54,7 @@ pub use directory::identity::{ClusterId, Identity, Roster};
 pub use directory::members::KnownMembers;
 pub use directory::own_starts::OwnStarts;
 pub use directory::peers::{AdmitError, PeerStart, Peers};
+pub use directory::succession::Succession;
 pub use disk::abort;
 pub use disk::open_error::{MEMBER_LOST, OpenError};
 pub use disk::syncer::{DataSync, Disk, Syncer};

@@ -93,6 +93,30 @@ async fn an_older_copy_of_a_followers_disk_is_refused() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_image_of_a_running_follower_is_refused_at_every_start() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options()).await?;
+    operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
+    let (node, image) = (cluster.follower().await?, cluster.dir().join("image"));
+    cluster.pause(node)?;
+    copy_dir(&cluster.data(node), &image)?;
+    cluster.resume(node)?;
+    // A node answers an order when it has applied it, and has synced it before the next one.
+    let mut report = Sale::begin(vec![cluster.api(node)], SalePlan::new("sneaker", 50).at_once(1)).finish().await?;
+    cluster.kill(node).await?;
+    std::fs::remove_dir_all(cluster.data(node))?;
+    copy_dir(&image, &cluster.data(node))?;
+
+    for _ in 0..2 {
+        left_with(cluster.refused(node).await?, EXIT_DATA_DIRECTORY)?;
+        ensure_told(&cluster, node, &["older copy", "image", "new id"])?;
+    }
+
+    report.orders.extend(sell(&cluster, "after", 200).await?.orders);
+    checks::all(&cluster, "sneaker", &report).await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_follower_behind_a_purge_catches_up_by_snapshot() -> Result<()> {
     let options = crate::options().set("raft", "snapshot_every_entries", 200).set("raft", "log_keep_entries", 50);
     let mut cluster = Cluster::shared(options).await?;

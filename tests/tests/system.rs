@@ -5,6 +5,7 @@
 mod _alone {
     mod burst;
     mod chaos_smoke;
+    mod half_broken;
     mod holds;
     mod idle;
     mod kill_in_sale;
@@ -62,6 +63,7 @@ mod sheets;
 mod space;
 mod starting_node;
 mod stay_down;
+mod successor;
 mod unread_log;
 mod verify_data;
 

@@ -1,13 +1,10 @@
 //! `holdfast doctor`: says what would go wrong in a sale, and how to fix it. It only reads. `checks` judges.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use clap::{Args, ValueEnum as _};
-use holdfast_client::api::Time;
 use holdfast_node_process::terminal;
 use serde::Serialize;
 
-use crate::checks::{Case, Check, Finding, Look, Verdict};
+use crate::checks::{self, Case, Check, Finding, Look, Verdict};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted};
@@ -52,9 +49,8 @@ struct Outcome {
 
 pub(crate) async fn run(args: DoctorArgs) -> Result<(), Failure> {
     let client = args.endpoints.health_client()?;
-    let (look, skus) = tokio::join!(Look::take(&client, &client), sku::all(&client));
-    let now = Time(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().saturating_mul(1_000));
-    let case = Case { look: look?, skus: skus.map_err(|failure| failure.detail()), orders: args.orders, now };
+    let (look, skus) = tokio::join!(Look::take(&args.endpoints, &client, &client), sku::all(&client));
+    let case = Case { look: look?, skus: skus.map_err(|failure| failure.detail()), orders: args.orders, now: checks::now() };
     let report = Report::of(&case, &args.skip);
     if args.json() { output::json(&report) } else { output::lines(&report.lines()) }?;
     report.failure().map_or(Ok(()), |text| Err(Failure::Unsound(text)))

@@ -51,8 +51,19 @@ impl Endpoints {
 
     /// Like [`impatient_client`](Self::impatient_client), for a call in which the node waits for every member.
     pub(crate) fn health_client(&self) -> Result<Client, ClientError> {
+        Client::new(self.health_config())
+    }
+
+    /// One such client for each admin address.
+    pub(crate) fn health_client_of_each(&self) -> Result<Vec<Client>, ClientError> {
+        let config = self.health_config();
+        let only = |admin: &String| Client::new(ClientConfig { api: vec![admin.clone()], admin: vec![admin.clone()], ..config.clone() });
+        config.admin.iter().map(only).collect()
+    }
+
+    fn health_config(&self) -> ClientConfig {
         let (attempt_timeout, retry_for) = (STATUS_ATTEMPT + HEALTH_TIMEOUT, STATUS_RETRY_FOR + 2 * HEALTH_TIMEOUT);
-        Client::new(ClientConfig { attempt_timeout, retry_for, ..self.config() })
+        ClientConfig { attempt_timeout, retry_for, ..self.config() }
     }
 
     /// A client for changes of members: a node may wait long for its leader, and a second request would not be sooner.

@@ -24,7 +24,7 @@ enum LeaderCommand {
 
 #[derive(Debug, Args)]
 struct TransferArgs {
-    /// Id of the next leader. Default: the voter that has the most of the log.
+    /// Id of the next leader. Default: a voter with a quick disk and good links that has the most of the log.
     #[arg(value_name = "NODE")]
     node: Option<u64>,
     #[command(flatten)]

@@ -59,9 +59,9 @@ pub(crate) async fn run(args: StatusArgs) -> Result<(), Failure> {
     let clients = (args.endpoints.impatient_client()?, args.endpoints.health_client()?);
     if args.watch {
         let stop = stop::on_signal()?;
-        return stop.run_until_cancelled(Box::pin(watch(&clients, args.json()))).await.unwrap_or(Ok(()));
+        return stop.run_until_cancelled(Box::pin(watch(&args.endpoints, &clients))).await.unwrap_or(Ok(()));
     }
-    let status = read(&clients).await?;
+    let status = read(&args.endpoints, &clients).await?;
     if args.json() { output::json(&status) } else { output::lines(&lines(&status)) }?;
     match status.alarms.len() {
         alarms @ 1.. if args.check => Err(Failure::Unsound(format!("the cluster has {}", output::counted(alarms as u64, "alarm")))),
@@ -70,10 +70,10 @@ pub(crate) async fn run(args: StatusArgs) -> Result<(), Failure> {
 }
 
 /// Goes on while no node answers: that is when an operator waits for one to come back.
-async fn watch(clients: &(Client, Client), json: bool) -> Result<(), Failure> {
-    let mut screen = Screen::new(json);
+async fn watch(endpoints: &Endpoints, clients: &(Client, Client)) -> Result<(), Failure> {
+    let (json, mut screen) = (endpoints.json, Screen::new(endpoints.json));
     loop {
-        let shown = match (read(clients).await, json) {
+        let shown = match (read(endpoints, clients).await, json) {
             (Ok(status), true) => vec![serde_json::to_string(&status).map_err(std::io::Error::from)?],
             (Ok(status), false) => lines(&status),
             (Err(failure), _) => {
@@ -88,8 +88,9 @@ async fn watch(clients: &(Client, Client), json: bool) -> Result<(), Failure> {
     }
 }
 
-async fn read((client, for_health): &(Client, Client)) -> Result<Status, Failure> {
-    let look = Look::take(client, for_health).await?;
+async fn read(endpoints: &Endpoints, (client, for_health): &(Client, Client)) -> Result<Status, Failure> {
+    let mut look = Look::take(endpoints, client, for_health).await?;
+    look.alarms.extend(checks::ended_certificates(&look, checks::now()));
     let (peer_traffic, unscrubbed) = (checks::peer_traffic(&look), checks::unscrubbed(&look));
     let Look { cluster, audits, alarms, changes, access, health, .. } = look;
     let alarms = alarms.into_iter().map(|alarm| alarm.text).collect();

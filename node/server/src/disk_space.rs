@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use crate::limits::{SPACE_ORDER_BYTES, SPACE_RESERVE_BYTES, SPACE_RESUME_BYTES, SPACE_SNAPSHOT_GROWTH_PART};
+use rustix::fs::StatVfs;
+
+use crate::limits::{SPACE_ORDER_BYTES, SPACE_RESERVE_BYTES, SPACE_RESERVE_INODES, SPACE_RESUME_BYTES, SPACE_SNAPSHOT_GROWTH_PART};
 
 /// Total size of all files below `directory`. Unreadable files count as empty.
 pub fn directory_bytes(directory: &Path) -> u64 {
@@ -21,6 +23,21 @@ pub fn free_bytes(directory: &Path) -> u64 {
     rustix::fs::statvfs(directory).map_or(0, |stat| stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
+/// What is wrong with a running node's data directory, apart from its size. Blocks.
+pub(crate) fn directory_alarm(data: &Path) -> Option<String> {
+    if matches!(data.join("identity").try_exists(), Ok(false)) {
+        let way_out = "mount it again if it was unmounted, or else replace this node before it stops";
+        return Some(format!("its data directory {} is gone: {way_out}", data.display()));
+    }
+    let lacks = rustix::fs::statvfs(data).is_ok_and(|stat| lacks_inodes(&stat));
+    lacks.then(|| "its disk has no free inodes, so it cannot create files: remove other files from it (`df -i` counts them)".into())
+}
+
+/// Some file systems have no fixed number of inodes, and report none.
+fn lacks_inodes(stat: &StatVfs) -> bool {
+    stat.f_files > 0 && stat.f_favail < SPACE_RESERVE_INODES
+}
+
 /// The free space of a data directory, and how much of it the node needs to go on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Headroom {
@@ -34,7 +51,8 @@ impl Headroom {
     /// For a state that remembers so many `orders`. `None` if the file system does not tell its size. Blocks.
     pub(crate) fn of(data: &Path, orders: u64) -> Option<Self> {
         let stat = rustix::fs::statvfs(data).ok().filter(|stat| stat.f_blocks > 0)?;
-        Some(Self::beside_snapshots(&data.join("snapshots"), orders, stat.f_bavail.saturating_mul(stat.f_frsize)))
+        let free_bytes = if lacks_inodes(&stat) { 0 } else { stat.f_bavail.saturating_mul(stat.f_frsize) };
+        Some(Self::beside_snapshots(&data.join("snapshots"), orders, free_bytes))
     }
 
     fn beside_snapshots(snapshots: &Path, orders: u64, free_bytes: u64) -> Self {
@@ -61,6 +79,16 @@ impl Headroom {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_directory_without_its_files_and_a_disk_without_inodes_are_named() {
+        let dir = tempfile::tempdir().unwrap();
+        assert!(directory_alarm(dir.path()).unwrap().contains("is gone"));
+        std::fs::write(dir.path().join("identity"), []).unwrap();
+        assert_eq!(directory_alarm(dir.path()), None);
+        let with = |f_files, f_favail| lacks_inodes(&StatVfs { f_files, f_favail, ..rustix::fs::statvfs(dir.path()).unwrap() });
+        assert_eq!([with(900, SPACE_RESERVE_INODES - 1), with(900, SPACE_RESERVE_INODES), with(0, 0)], [true, false, false]);
+    }
 
     #[test]
     fn the_reserve_fits_the_next_snapshot_and_writing_that_one_makes_no_node_short() {

@@ -26,6 +26,9 @@ pub const SPACE_SNAPSHOT_GROWTH_PART: u64 = 2;
 /// Room in the next snapshot for each remembered order. A confirmed one takes about 120 bytes, a held one more.
 pub const SPACE_ORDER_BYTES: u64 = 200;
 
+/// A disk with fewer free inodes counts as full. A snapshot, a segment of the log and each small file need one.
+pub const SPACE_RESERVE_INODES: u64 = 16;
+
 /// A disk that was nearly full has room again with this much more than its reserve.
 pub const SPACE_RESUME_BYTES: u64 = 16 << 20;
 

@@ -89,6 +89,7 @@ pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> Raf
         other_secret: config.cluster.other_secret.as_ref().map(|secret| secret.reveal().to_owned()),
         // Releases that know no TLS refuse this key, so no member that shares the configuration runs one.
         tls_only: config.access.required,
+        ignore_successor: config.cluster.ignore_successor.as_deref().and_then(|id| id.parse().ok()),
         timing: Timing {
             heartbeat_ms: config.raft.heartbeat_ms.0,
             election_min_ms: config.raft.election_timeout_min_ms.0,

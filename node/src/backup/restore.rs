@@ -17,7 +17,7 @@ use holdfast_node_server::disk_space::free_bytes;
 use holdfast_node_server::limits::MAX_VOTERS;
 use holdfast_node_server::peer_node;
 use holdfast_raft::backup::{Backup, BackupError, Founder, NewCluster, Restored};
-use holdfast_storage::{DataDir, OpenMode};
+use holdfast_storage::{ClusterId, DataDir, OpenMode};
 use serde::Serialize;
 use tempfile::TempDir;
 
@@ -44,6 +44,10 @@ pub(crate) struct RestoreArgs {
     /// with keys needs a new access secret, because expired tokens would work again.
     #[arg(long)]
     reset_time: bool,
+    /// Make this cluster stop selling when it meets the new one. It must be the cluster of the backup, and both need the same name and
+    /// cluster secret. Never use it in a rehearsal.
+    #[arg(long, value_name = "CLUSTER_ID", conflicts_with = "check")]
+    supersede: Option<ClusterId>,
     /// Only check the backup, and write nothing.
     #[arg(long, conflicts_with_all = ["out", "config", "reset_time"])]
     check: bool,
@@ -87,6 +91,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     let config = Config::load(&args.config).map_err(of_node)?;
     refuse_members(&config, out)?;
     let backup = read(&args.file)?;
+    let supersedes = args.supersede.map(|old| predecessor(old, &backup, &config)).transpose()?;
     refuse_small_disk(&args.file, &config, out)?;
     let summary = Summary::of(&args.file, &backup.manifest)?;
     let now = Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or(u64::MAX)));
@@ -98,7 +103,14 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         access.refuse_old_secret()?;
     }
     let time_note = time_note(&backup, now, reset_time);
-    let new = |founders| NewCluster { name: config.cluster.name.clone(), founders, policy: Some(access.policy.clone()), now, reset_time };
+    let new = |founders| NewCluster {
+        name: config.cluster.name.clone(),
+        founders,
+        policy: Some(access.policy.clone()),
+        now,
+        reset_time,
+        supersedes,
+    };
     let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&args.file, "restoring")?, &new(founders)))
         .map_err(|error| Failure::Failed(format!("cannot restore {} into {}: {error}", args.file.display(), out.display())))?;
     let directories = config.members.iter().map(|member| directory(out, member.id).display().to_string()).collect();
@@ -148,6 +160,16 @@ fn read(file: &Path) -> Result<Backup, Failure> {
         BackupError::Io(error) => Failure::Failed(format!("cannot read {}: {error}", file.display())),
         error => Failure::Unsound(format!("{} was refused, and nothing was written: {error}", file.display())),
     })
+}
+
+/// A wrong id or a missing secret would show only when the old cluster sells again.
+fn predecessor(old: ClusterId, backup: &Backup, config: &Config) -> Result<ClusterId, Failure> {
+    if old != backup.manifest.cluster {
+        return Err(Failure::Failed(format!("--supersede names cluster {old}, but the backup is of cluster {}", backup.manifest.cluster)));
+    }
+    let lacks_secret =
+        || Failure::Failed("--supersede needs the old cluster's secret in the configuration: set cluster.secret_file".into());
+    config.cluster.secret.as_ref().map(|_| old).ok_or_else(lacks_secret)
 }
 
 fn refuse_members(config: &Config, out: &Path) -> Result<(), Failure> {

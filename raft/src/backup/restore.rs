@@ -15,7 +15,7 @@ use std::io::{self, Read};
 use std::sync::mpsc;
 
 use holdfast_inventory::{FirstMember, Inventory, LogIndex, Millis, NodeId, Stamp, codec};
-use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Roster};
+use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Roster, Succession};
 
 use super::file::{Kind, PartReader};
 use super::{Backup, BackupError};
@@ -41,6 +41,8 @@ pub struct NewCluster {
     pub now: Stamp,
     /// Whether cluster time was wrong. If it is ahead of `now`, it is set back to that.
     pub reset_time: bool,
+    /// The cluster that must stop selling when it meets the new one.
+    pub supersedes: Option<ClusterId>,
 }
 
 /// A member of the new cluster.
@@ -110,6 +112,9 @@ impl Backup {
         for (founder, mut identity) in new.founders.iter().zip(identities) {
             identity.level = self.manifest.level;
             founder.data.set_roster(&mut identity, roster.clone())?;
+            if new.supersedes.is_some() {
+                founder.data.set_succession(Succession { supersedes: new.supersedes, superseded_by: None })?;
+            }
         }
         Ok(roster)
     }

@@ -38,7 +38,14 @@ fn small_file() -> Vec<u8> {
 
 fn new_cluster(root: &TempDir, nodes: &[u64], now: Stamp) -> NewCluster {
     let founder = |node: &u64| Founder { node: NodeId(*node), member: PeerNode::default(), data: directory(root, &node.to_string()) };
-    NewCluster { name: "new".into(), founders: nodes.iter().map(founder).collect(), policy: Some(b"new".to_vec()), now, reset_time: false }
+    NewCluster {
+        name: "new".into(),
+        founders: nodes.iter().map(founder).collect(),
+        policy: Some(b"new".to_vec()),
+        now,
+        reset_time: false,
+        supersedes: None,
+    }
 }
 
 fn restore(file: &[u8], new: &NewCluster) -> Result<Restored, BackupError> {

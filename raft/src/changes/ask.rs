@@ -37,7 +37,7 @@ impl RaftNode {
         self.change(MemberCommand::Remove { node }, no_spare, by).await
     }
 
-    /// Hands the leadership to this voter, or to the one that is most level with the log, and returns the node that leads then.
+    /// Hands the leadership to this voter, or to the one that can lead best, and returns the node that leads then.
     pub async fn transfer_leader(&self, to: Option<NodeId>) -> Result<NodeId, MemberError> {
         match self.ask_leader(&MemberRequest::Transfer { to }, limits::MEMBER_CALL_MS).await? {
             MemberReply::Leads(leader) => Ok(leader),

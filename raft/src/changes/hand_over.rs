@@ -2,13 +2,16 @@
 //!
 //! openraft stops writes and heartbeats at once, and never takes a transfer back. If the chosen voter does not take over, the others elect a
 //! leader when their leases have ended. So only a voter that has just answered, and has nearly the whole log, is chosen.
+//!
+//! Among those, a voter that would lead well comes first. One with bad links could commit nothing, and one with a much slower disk would lose
+//! its election while it syncs its vote. Such a voter is the last resort, and a leader that works refuses to hand over to it by name.
 
 use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_inventory::{MemberRecords, MemberRefusal, NodeId};
+use holdfast_inventory::{Level, MemberRecords, MemberRefusal, NodeId};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
@@ -49,8 +52,8 @@ impl RaftNode {
             let is_member = records.get(node).is_some();
             return Err(if is_member { MemberError::NotVoter { node } } else { MemberError::Refused(MemberRefusal::Unknown { node }) });
         }
-        let among = to.map_or(voters, |to| vec![to]);
-        let next = self.next_leader(records, &among).await.ok_or(MemberError::NoNextLeader { node: to })?;
+        let (among, takes_any) = (to.map_or(voters, |to| vec![to]), to.is_none() || !self.0.pings.reaches_majority());
+        let next = self.next_leader(records, &among, takes_any).await.ok_or(MemberError::NoNextLeader { node: to })?;
         let mut leader = self.leader();
         tracing::info!(to = next.0, "handing the leadership over");
         self.0.consensus.trigger().transfer_leader(next.0).await.map_err(|_| MemberError::Unknown)?;
@@ -62,15 +65,29 @@ impl RaftNode {
         }
     }
 
-    async fn next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId]) -> Option<NodeId> {
+    async fn next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId], takes_any: bool) -> Option<NodeId> {
         let until = Instant::now() + Duration::from_millis(limits::SILENCE_MS);
         loop {
             let look = self.look(Arc::clone(&records)).await;
-            let next = self.steward().next_leader(&look.view(), among);
+            let best = |among: &[NodeId]| self.steward().next_leader(&look.view(), among);
+            let able = among.iter().copied().filter(|node| best(&[*node]).is_some());
+            let asked: Vec<_> = able.map(|node| self.if_it_leads_well(node)).collect();
+            let well: Vec<NodeId> = join_all(asked).await.into_iter().flatten().collect();
+            let next = best(&well).or_else(|| best(among).filter(|_| takes_any));
             if next.is_some() || Instant::now() >= until {
                 return next;
             }
             sleep(Duration::from_millis(limits::MEMBER_RETRY_MS)).await;
         }
+    }
+
+    /// An older build cannot say, and gets the benefit of the doubt.
+    async fn if_it_leads_well(&self, node: NodeId) -> Option<NodeId> {
+        if self.known_level(node) < Some(Level::CHANGES) {
+            return Some(node);
+        }
+        let pong = self.0.pings.ask(node.0, self.0.timing.lease()).await?;
+        let is_slow = Duration::from_millis(pong.sync_ms) > self.0.timing.too_slow().max(2 * self.sync_time());
+        (pong.reaches_majority && !is_slow).then_some(node)
     }
 }

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use crate::members::Known;
 use crate::node::WeakNode;
 use crate::types::{Membership, StoredMembership, to_state_membership};
-use crate::{LeaderView, PeerNode, RaftNode, limits};
+use crate::{LeaderView, MemberError, PeerNode, RaftNode, limits};
 
 /// Runs until the node stops.
 pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, mut records: watch::Receiver<Known>) {
@@ -92,7 +92,13 @@ impl RaftNode {
                 let arrived = Command::Member(MemberCommand::Arrived { node: *by });
                 return self.propose(codec::encode(&arrived).into()).await.is_ok();
             }
-            Step::HandOver(node) => return self.hand_over(Some(*node)).await.is_ok(),
+            Step::HandOver(node) => {
+                // The steward does not know who would lead well.
+                return match self.hand_over(Some(*node)).await {
+                    Err(MemberError::NoNextLeader { .. }) => self.hand_over(None).await.is_ok(),
+                    handed => handed.is_ok(),
+                };
+            }
         }
         // Fails if a voter were no member, which the steward never proposes.
         let Ok(next) = Membership::new(voters, members) else { return false };

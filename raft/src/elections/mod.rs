@@ -5,6 +5,8 @@
 //! follows the disk lets an election finish (`timer`).
 //!
 //! Every election begins with a pre-vote, which writes nothing. A node refuses pre-votes as long as it would not start an election itself.
+//! A node with bad links to a majority starts last, so that it leads only if no other can.
+//!
 //! Timing decides only when somebody is elected. Raft's safety does not depend on it.
 
 mod timer;
@@ -21,6 +23,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use self::timer::{Seen, Timer};
 pub(crate) use self::why::Voters;
+use crate::links::Links;
 use crate::machine::Consensus;
 use crate::members::{Contacts, membership};
 use crate::sync_times::SyncTimes;
@@ -28,12 +31,14 @@ use crate::types::TypeConfig;
 use crate::{Timing, chance, limits};
 
 /// Runs until consensus stops.
-pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, contacts: Arc<Contacts>, timing: Timing) {
+pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, contacts: Arc<Contacts>, links: Links, timing: Timing) {
     let (mut timer, began) = (Timer::new(timing), Instant::now());
     let draw_jitter = || Duration::from_millis(chance::rng().random_range(0..=timing.election_max_ms.saturating_sub(timing.lease_ms())));
     let mut jitter = draw_jitter();
     while let Some(seen) = look(&consensus, began).await {
-        let due = timer.due(seen, syncs.election(), jitter);
+        let members = Arc::clone(&consensus.metrics().borrow_watched().membership_config);
+        let handicap = if links.reach_a_majority(members.membership(), Instant::now()) { Duration::ZERO } else { timing.lasting() };
+        let due = timer.due(seen, syncs.election(), jitter) + handicap;
         if Instant::now() < due {
             // A contact with a leader may end a long wait early.
             sleep_until(due.min(Instant::now() + timing.lease() + jitter)).await;

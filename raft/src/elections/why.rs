@@ -49,7 +49,7 @@ impl Voters {
         trips.extend(self.votes.then_some(Duration::ZERO));
         trips.sort_unstable();
         let trip = *trips.get(self.count() / 2)?;
-        (trip >= self.timing.lease() * 4 / 5).then(|| {
+        (trip >= self.timing.too_slow()).then(|| {
             let (trip, lease) = (trip.as_millis(), self.timing.lease_ms());
             let enough = (trip * 5 / 2).next_multiple_of(100);
             format!(

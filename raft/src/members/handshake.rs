@@ -19,18 +19,19 @@
 //!
 //! * A start syncs one more small file, and waits up to a second for a member that does not answer.
 //! * If a copy starts while no member that knows better is up, the cluster takes it for the disk and refuses the original from then on.
-//! * A copy of a running node's directory that was made after its last start cannot be recognised.
+//! * A copy of a running node's directory that was made after its last start passes the hello. `pings::rollback` recognises it.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use holdfast_inventory::{Incarnation, Level, MemberRecords, NodeId, Stay, codec};
-use holdfast_storage::{AdmitError, DiskId, Identity, OwnStarts, Peers, Roster};
+use holdfast_storage::{AdmitError, ClusterId, DiskId, Identity, OwnStarts, Peers, Roster, Succession};
 use thiserror::Error;
 
 use super::hello::{Hello, MAGIC, NodeIdentity, PROTOCOL, Purpose, Refusal, SeenStart, Verdict, Welcome, level_of};
 use super::levels::Levels;
 use super::proof::{ClusterKey, ClusterKeys};
+use super::strangers::Strangers;
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
 use crate::planted::{self, Planted};
@@ -51,6 +52,7 @@ pub(crate) struct Gate {
     keys: ClusterKeys,
     /// Whether it refuses plain connections also below [`Level::YEARS`].
     pub(crate) is_tls_only: bool,
+    pub(crate) strangers: Strangers,
     peers: Peers,
     peer_starts: PeerStarts,
     levels: Arc<Levels>,
@@ -97,6 +99,7 @@ impl Gate {
             cluster,
             keys,
             is_tls_only: false,
+            strangers: Strangers::default(),
             peers,
             peer_starts: PeerStarts::default(),
             levels: Arc::new(Levels::new(identity.level)),
@@ -242,9 +245,26 @@ impl Gate {
 
     /// Checks the proof of a verdict, then obeys it: a final refusal stops this node. Returns the key with which the peer proves.
     fn obey(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict, from: u64) -> Result<&ClusterKey, HandshakeError> {
-        let key = self.keys.maker_of(label, &[&transcript.0, &codec::encode(&verdict.refused)], &verdict.proof);
-        let key = key.ok_or(HandshakeError::Secret)?;
+        let key = self.prover(label, transcript, verdict)?;
         verdict.refused.map_or(Ok(key), |refusal| Err(self.refused(refusal, from)))
+    }
+
+    fn prover(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict) -> Result<&ClusterKey, HandshakeError> {
+        self.keys.maker_of(label, &[&transcript.0, &codec::encode(&verdict.refused)], &verdict.proof).ok_or(HandshakeError::Secret)
+    }
+
+    /// The cluster of `peer`, if both nodes have one and they differ.
+    fn other_cluster(&self, peer: &NodeIdentity) -> Option<ClusterId> {
+        peer.cluster.filter(|theirs| self.cluster.get().is_some_and(|own| own != theirs)).map(ClusterId)
+    }
+
+    /// Checks the proof of a verdict from another cluster. Without a secret anybody could make it, so it stops nothing then.
+    fn hear_stranger(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict, other: ClusterId) -> Result<(), HandshakeError> {
+        self.prover(label, transcript, verdict)?;
+        if verdict.refused == Some(Refusal::Superseded) && self.keys.is_secret {
+            self.strangers.learn(Succession { supersedes: None, superseded_by: Some(other) });
+        }
+        Ok(())
     }
 
     /// Node `by` refused this one, which stops if the refusal is final.
@@ -276,6 +296,11 @@ fn proved_by_welcome(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter
     Transcript::new(hello, &Welcome { proof: [0; 32], ..welcome.clone() }, exporter).0
 }
 
+/// Whether nodes of two clusters both send their verdicts. Before, the hello ended with the first refusal.
+fn exchanges_verdicts(protocol: u16) -> bool {
+    level_of(protocol) >= Some(Level::CHANGES)
+}
+
 /// The caller's side, with the newest peer protocol that it offers. Afterwards the connection takes full-sized frames.
 pub(crate) async fn initiate(
     connection: &mut Connection,
@@ -293,10 +318,18 @@ pub(crate) async fn initiate(
     if gate.keys.maker_of(b"welcome", &[&proved_by_welcome(&hello, &welcome, exporter)], &welcome.proof).is_none() {
         return Err(HandshakeError::Secret);
     }
+    let transcript = Transcript::new(&hello, &welcome, exporter);
+    if let Some(other) = gate.other_cluster(&welcome.from) {
+        let refusal = gate.strangers.meet(other);
+        if exchanges_verdicts(welcome.protocol) {
+            send(connection, &gate.verdict(b"client", &transcript, Some(refusal))).await?;
+            gate.hear_stranger(b"server", &transcript, &receive(connection).await?, other)?;
+            return Err(HandshakeError::Rejected(if welcome.from.node == to { refusal } else { Refusal::WrongNode }));
+        }
+    }
     if !gate.is_own(welcome.last_seen) {
         return Err(gate.refused(Refusal::OlderCopy, to));
     }
-    let transcript = Transcript::new(&hello, &welcome, exporter);
     let refused = if welcome.from.node != to {
         Some(Refusal::WrongNode)
     } else if let Some(refusal) = gate.check_protocol(welcome.protocol, connection) {
@@ -341,6 +374,14 @@ pub(crate) async fn respond(connection: &mut Connection, gate: &Arc<Gate>, ready
     send(connection, &welcome).await?;
     let transcript = Transcript::new(&hello, &welcome, exporter);
     let verdict: Verdict = receive(connection).await?;
+    if let Some(other) = gate.other_cluster(&hello.from) {
+        gate.hear_stranger(b"client", &transcript, &verdict, other)?;
+        let refusal = gate.strangers.meet(other);
+        if exchanges_verdicts(welcome.protocol) {
+            send(connection, &gate.verdict(b"server", &transcript, Some(refusal))).await?;
+            return Err(HandshakeError::Rejected(refusal));
+        }
+    }
     let peer_key = gate.obey(b"client", &transcript, &verdict, hello.from.node)?;
     let refused = if hello.to != gate.node {
         Some(Refusal::WrongNode)

@@ -28,7 +28,7 @@ pub(crate) fn level_of(protocol: u16) -> Option<Level> {
 pub(crate) enum Purpose {
     /// A stream of log entries.
     Append,
-    /// Heartbeats, votes, leader transfer.
+    /// Heartbeats, votes, leader transfer, pings.
     Control,
     /// Snapshots, one at a time.
     Snapshot,
@@ -140,6 +140,8 @@ pub(crate) enum Refusal {
     Removed,
     /// The connection is plain, although both builds know TLS. Older builds never get this.
     Plain,
+    /// The refusing node's cluster was restored to replace the other's. Older builds never get this.
+    Superseded,
 }
 
 impl Refusal {
@@ -165,6 +167,7 @@ impl Refusal {
                 "this node was removed from the cluster, for ever: to use the machine again, join it with an empty directory and a new id"
             }
             Refusal::Protocol => "the cluster uses what this build does not know: start the build that the other nodes run",
+            Refusal::Superseded => "its cluster was restored to replace this one",
             Refusal::WrongNode | Refusal::WrongCluster | Refusal::NotReady | Refusal::Plain => self.of_peer(),
         })
     }
@@ -174,7 +177,7 @@ impl Refusal {
         match self {
             Refusal::Protocol => "its build is too old for this cluster, or too new: see the page on upgrading",
             Refusal::WrongNode => "a peer address leads to the wrong node: correct the configured addresses",
-            Refusal::WrongCluster => "it belongs to another cluster",
+            Refusal::WrongCluster | Refusal::Superseded => "it belongs to another cluster",
             Refusal::NotMember => "it is not a member of this cluster",
             Refusal::UnknownDisk => "its disk is not the one that the cluster knows for this member",
             Refusal::OlderCopy => "its data directory is an older copy",

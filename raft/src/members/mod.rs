@@ -10,6 +10,7 @@
 //! | `levels` | what the cluster uses, and what each member's build knows |
 //! | `roll` | the members as this node knows them |
 //! | `membership` | the members as the leader sees them |
+//! | `strangers` | meetings with another cluster of the same name and secret |
 //!
 //! A member is its id and its disk. Its hello names the disk, the incarnation (the number of this start) and a nonce of this start.
 //! Peers keep the latest start that they have seen, synced to disk, and refuse a wiped disk before any vote. The price: when a disk is
@@ -30,6 +31,7 @@ pub(crate) mod membership;
 pub(crate) mod pair;
 mod proof;
 mod roll;
+pub(crate) mod strangers;
 #[cfg(test)]
 mod tls_tests;
 

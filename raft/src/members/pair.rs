@@ -30,13 +30,17 @@ impl Pair {
     }
 
     pub(crate) fn with(secrets: [Secrets; 2]) -> Self {
+        Self::of([ClusterId(9); 2], secrets)
+    }
+
+    /// Each in the cluster of this id.
+    pub(crate) fn of(clusters: [ClusterId; 2], secrets: [Secrets; 2]) -> Self {
         let disks = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
         let dirs = disks.each_ref().map(|disk| DataDir::open(disk.path(), OpenMode::Create).unwrap());
         let mut nodes = [1, 2].map(NodeId).into_iter().zip(&dirs).map(|(node, dir)| dir.start(node).unwrap()).collect::<Vec<_>>();
         let members: BTreeMap<_, _> = nodes.iter().map(|identity| (identity.node, identity.disk)).collect();
-        let roster = Roster { cluster: ClusterId(9), members };
-        let mut gates = nodes.iter_mut().zip(&dirs).zip(secrets).map(|((identity, dir), (own, other))| {
-            dir.set_roster(identity, roster.clone()).unwrap();
+        let mut gates = nodes.iter_mut().zip(&dirs).zip(secrets).zip(clusters).map(|(((identity, dir), (own, other)), cluster)| {
+            dir.set_roster(identity, Roster { cluster, members: members.clone() }).unwrap();
             Arc::new(Gate::new(identity, ClusterKeys::new("test", own, other), dir.peers(identity).unwrap(), Alarm::new()))
         });
         Self { gates: [gates.next().unwrap(), gates.next().unwrap()], _disks: disks }

@@ -1,4 +1,4 @@
-//! Heartbeats, votes and leader transfer, on connections of their own. Each request has one response.
+//! Heartbeats, votes, leader transfer and single pings, on connections of their own. Each request has one response.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::wire::{self, ControlRequest, ControlResponse, WireError};
 
 /// Sends a request and waits for the response. After a timeout, or if the future is dropped, the connection is closed: a late response
 /// could be taken for that of the next request, and confirm a leader that has been replaced.
-pub(super) async fn request(spares: &Spares, to: u64, address: &str, request: &ControlRequest) -> Result<ControlResponse, HandshakeError> {
+pub(crate) async fn request(spares: &Spares, to: u64, address: &str, request: &ControlRequest) -> Result<ControlResponse, HandshakeError> {
     let mut connection = spares.take(to, address, Purpose::Control).await?;
     let sent = Instant::now();
     let exchange = async {

@@ -3,7 +3,7 @@
 mod append;
 mod calls;
 mod client;
-mod control;
+pub(crate) mod control;
 mod notices;
 mod pace;
 mod snapshot;

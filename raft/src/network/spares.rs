@@ -25,7 +25,7 @@ type Idle = BTreeMap<u64, Vec<(Purpose, Connection)>>;
 /// The idle connections of a node; a cheap handle.
 #[derive(Clone)]
 pub(crate) struct Spares {
-    pub(super) dialer: Dialer,
+    pub(crate) dialer: Dialer,
     idle: Arc<Mutex<Idle>>,
 }
 

@@ -1,4 +1,4 @@
-//! Responds to heartbeats, votes and leader transfers, one request at a time.
+//! Responds to heartbeats, votes, leader transfers and pings, one request at a time.
 
 use std::time::Duration;
 
@@ -14,20 +14,20 @@ use crate::wire::{self, Appended, Connection, ControlRequest, ControlResponse, W
 use crate::{elections, limits};
 
 /// Serves until the peer closes the connection or the node stops.
-pub(crate) async fn serve(mut connection: Connection, running: &Running, stopping: &CancellationToken) -> Result<(), WireError> {
+pub(crate) async fn serve(mut connection: Connection, peer: u64, running: &Running, stopping: &CancellationToken) -> Result<(), WireError> {
     loop {
         let request = match stopping.run_until_cancelled(connection.next()).await {
             Some(Some(frame)) => wire::unpack(&frame?)?,
             Some(None) | None => return Ok(()),
         };
-        let response = respond(request, running).await.unwrap_or(ControlResponse::Stopped);
+        let response = respond(request, peer, running).await.unwrap_or(ControlResponse::Stopped);
         wire::send(&mut connection, &response).await?;
     }
 }
 
 /// None if consensus has stopped.
-async fn respond(request: ControlRequest, running: &Running) -> Option<ControlResponse> {
-    let Running { consensus, syncs, timing } = running;
+async fn respond(request: ControlRequest, peer: u64, running: &Running) -> Option<ControlResponse> {
+    let Running { consensus, syncs, timing, pings } = running;
     match request {
         ControlRequest::Append(append) => heartbeat(append.into(), running).await.map(ControlResponse::Appended),
         ControlRequest::Vote(candidacy) => {
@@ -40,6 +40,7 @@ async fn respond(request: ControlRequest, running: &Running) -> Option<ControlRe
             Some(ControlResponse::Ballot((&response).into()))
         }
         ControlRequest::Transfer(request) => transfer(request.into(), running).await,
+        ControlRequest::Ping(padding) => Some(ControlResponse::Pong(pings.answer(peer, padding))),
     }
 }
 

@@ -19,6 +19,7 @@ use crate::alarm::Alarm;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Gate, HandshakeError, Peer, Purpose, respond};
 use crate::net::{Listener, Names, Source, Stream, tune};
+use crate::pings::Pings;
 use crate::stores::Stores;
 use crate::sync_times::SyncTimes;
 use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, Tls, WireError};
@@ -38,6 +39,7 @@ pub(crate) struct Running {
     pub(crate) consensus: Consensus,
     pub(crate) syncs: SyncTimes,
     pub(crate) timing: Timing,
+    pub(crate) pings: Arc<Pings>,
 }
 
 /// What the connections share.
@@ -147,7 +149,7 @@ async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> R
         }
         // These two stop between two requests to consensus, never within one.
         Purpose::Append => append::serve(connection, &running?.consensus, stopping).await,
-        Purpose::Control => control::serve(connection, running?, stopping).await,
+        Purpose::Control => control::serve(connection, peer.node, running?, stopping).await,
         Purpose::Snapshot => {
             let served = stopping.run_until_cancelled(snapshot::serve(connection, &running?.consensus, &host.snapshots)).await;
             served.unwrap_or(Ok(()))

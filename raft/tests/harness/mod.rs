@@ -179,6 +179,7 @@ impl Cluster {
             cluster_secret: self.secret.clone(),
             other_secret: self.other_secret.clone(),
             tls_only: false,
+            ignore_successor: None,
             timing: self.timing,
             snapshots: self.snapshots,
         }

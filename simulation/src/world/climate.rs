@@ -4,14 +4,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use holdfast_inventory::{NodeId, SessionId, Stamp};
+use holdfast_workload::half_broken::Handicap;
 
 use super::undo::Undo;
 use super::{End, World};
-use crate::climate::Speeds;
+use crate::climate::{HalfBroken, Speeds};
 use crate::cluster::{Cluster, host};
 use crate::limits::{CLOCK_TOLERANCE, LONGEST, RESTART_AFTER, STANDBY_ROUND_TRIP};
 use crate::outcome::Counts;
-use crate::trace;
+use crate::plan::Target;
+use crate::{network, trace};
 
 /// What must not change in a slow cluster without a fault.
 #[derive(Default)]
@@ -45,6 +47,10 @@ impl World {
             counts.fired("wrong-clock-after-downtime");
             self.stand_still(lasts);
         }
+        if let Some(half_broken) = self.plan.half_broken.filter(|half_broken| is_due(half_broken.at)) {
+            counts.fired(half_broken.handicap.name());
+            self.break_half(half_broken);
+        }
         let Some(slowness) = &self.plan.slowness else { return };
         let (is_changed, is_killed) = (is_due(slowness.changes_at), is_due(slowness.kill_at));
         let is_failover = (slowness.kill_at..slowness.kill_at + slowness.then.failover()).contains(&since_opening);
@@ -62,6 +68,21 @@ impl World {
             self.check_leader_stays();
         }
         self.check_sessions_stay();
+    }
+
+    fn break_half(&mut self, HalfBroken { handicap, target, .. }: HalfBroken) {
+        let node = if let Target::Node(node) = target { node } else { self.cluster.leader().unwrap_or(1) };
+        for other in (1..=self.plan.nodes).filter(|other| *other != node) {
+            match handicap {
+                Handicap::Deaf => network::cut(&host(other), &host(node)),
+                Handicap::Mute => network::cut(&host(node), &host(other)),
+                Handicap::Slow(round_trip) => self.set_round_trip(node, other, round_trip),
+                _ => {}
+            }
+        }
+        network::set_handicap(Some((host(node), handicap)));
+        self.undo.extend([(LONGEST, Undo::Handicap), (LONGEST, Undo::Slowness)]);
+        self.progress.half_broken.set(Some(node));
     }
 
     fn set_speeds(&self, speeds: &Speeds) {

@@ -11,6 +11,7 @@ pub(super) enum Undo {
     WallClock(u64),
     Latency,
     Slowness,
+    Handicap,
 }
 
 /// What happens after a node has lost its vote.

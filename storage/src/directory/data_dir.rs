@@ -1,4 +1,4 @@
-//! A node's data directory: `lock identity starts peers members cleaning log.made log/ orders/ snapshots/`, accessible to its user only.
+//! A node's data directory: `lock identity starts peers members cleaning succession log.made log/ orders/ snapshots/`, accessible to its user only.
 
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};

@@ -18,6 +18,15 @@ impl fmt::Display for ClusterId {
     }
 }
 
+impl std::str::FromStr for ClusterId {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let id = u128::from_str_radix(text, 16).ok().map(Self).filter(|id| id.to_string().eq_ignore_ascii_case(text));
+        id.ok_or("must be the id of a cluster: 32 hexadecimal digits")
+    }
+}
+
 /// The founders of a cluster, each with its disk. Later members are in its member records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Roster {

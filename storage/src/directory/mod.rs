@@ -6,6 +6,7 @@
 //! | `identity`, `own_starts`, `peers` | the disk's id and cluster; its starts; the latest disk and start of each peer |
 //! | `members` | the members as this node last knew them |
 //! | `cleaning` | how far log and snapshots are free of erased texts |
+//! | `succession` | which cluster this one replaces, and which one has replaced it |
 
 pub(crate) mod cleaning;
 pub(crate) mod copy;
@@ -14,3 +15,4 @@ pub(crate) mod identity;
 pub(crate) mod members;
 pub(crate) mod own_starts;
 pub(crate) mod peers;
+pub(crate) mod succession;

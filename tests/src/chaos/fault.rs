@@ -82,6 +82,7 @@ kinds! {
     F41 => "the cluster secret rotated",
     F42 => "a standby that follows, lags and gives a backup",
     F43 => "halls and trains meanwhile",
+    F44 => "the links of one node half work, and are not healed until the others sell",
 }
 
 impl fmt::Display for FaultKind {
@@ -126,6 +127,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 43);
+        assert_eq!(FaultKind::ALL.len(), 44);
     }
 }

@@ -10,10 +10,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::Result;
+use holdfast_workload::half_broken::Handicap;
+use holdfast_workload::limits::LARGEST_PACKET;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
-use super::proxy::{Direction, Proxy, Weather, pass_on};
+use super::proxy::{Direction, FAIR, Proxy, Weather, pass_on};
 use crate::cluster::{self, Cluster};
 use crate::command_line::tool;
 
@@ -84,6 +86,22 @@ impl Links {
         for ((from, to), direction) in &*self.directions.all() {
             direction.set(weather(*from, *to).unwrap_or_default());
         }
+    }
+
+    /// Gives all links of `node` this fault, and heals the others.
+    pub fn handicap(&self, node: u64, handicap: Handicap) {
+        self.set(|from, to| {
+            let weather = match handicap {
+                Handicap::LosesLarge => Weather { loses_above: Some(LARGEST_PACKET), ..FAIR },
+                Handicap::Deaf => Weather { is_cut: to == node, ..FAIR },
+                Handicap::Mute => Weather { is_cut: from == node, ..FAIR },
+                Handicap::PortClosed => Weather { is_closed: to == node, ..FAIR },
+                Handicap::CannotDial => Weather { is_closed: from == node, ..FAIR },
+                Handicap::Slow(round_trip) => Weather { delay: round_trip / 2, ..FAIR },
+                Handicap::Thin(rate) => Weather { bytes_per_second: Some(rate), ..FAIR },
+            };
+            (from == node || to == node).then_some(weather)
+        });
     }
 
     /// Removes all faults.

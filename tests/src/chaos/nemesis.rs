@@ -96,7 +96,9 @@ impl Nemesis {
         if faults::is_around(first) || faults::needs_fair_links(first) || self.random.random_range(0..4) > 0 {
             return None;
         }
-        let around: Vec<FaultKind> = self.kinds.iter().copied().filter(|kind| faults::is_around(*kind)).collect();
+        // F44 needs the other nodes to be sound.
+        let around: Vec<FaultKind> =
+            self.kinds.iter().copied().filter(|kind| faults::is_around(*kind) && *kind != FaultKind::F44).collect();
         (!around.is_empty()).then(|| around[self.random.random_range(0..around.len())])
     }
 

@@ -31,6 +31,10 @@ const NEXT_WITHIN: Duration = Duration::from_millis(100);
 pub struct Weather {
     /// Nothing arrives until it is over; then everything does.
     pub is_cut: bool,
+    /// The same for the connections that are made in this direction, both ways. Those of the other side work.
+    pub is_closed: bool,
+    /// The same for a piece of more bytes, and for what follows it on its connection.
+    pub loses_above: Option<usize>,
     /// Every byte arrives so much later.
     pub delay: Duration,
     /// And up to so much more, in order.
@@ -52,6 +56,8 @@ pub struct Weather {
 /// Nothing happens.
 pub const FAIR: Weather = Weather {
     is_cut: false,
+    is_closed: false,
+    loses_above: None,
     delay: Duration::ZERO,
     jitter: Duration::ZERO,
     bytes_per_second: None,
@@ -162,7 +168,7 @@ pub(super) async fn pass_on(mut near: TcpStream, target: SocketAddr, there: Arc<
     }
     let ended = {
         let ((near_in, near_out), (far_in, far_out)) = (near.split(), far.split());
-        tokio::try_join!(pass(near_in, far_out, &there), pass(far_in, near_out, &back))
+        tokio::try_join!(pass(near_in, far_out, &there, &there), pass(far_in, near_out, &back, &there))
     };
     drop(far);
     if let Err(End::HalfOpen) = ended {
@@ -172,10 +178,10 @@ pub(super) async fn pass_on(mut near: TcpStream, target: SocketAddr, there: Arc<
     }
 }
 
-/// Bytes of one direction until the sender is done, through its weather.
-async fn pass(from: ReadHalf<'_>, to: WriteHalf<'_>, direction: &Direction) -> Result<(), End> {
+/// Bytes of one direction until the sender is done, through its weather. The connection was made in the direction `dialled`.
+async fn pass(from: ReadHalf<'_>, to: WriteHalf<'_>, direction: &Direction, dialled: &Direction) -> Result<(), End> {
     let (sender, receiver) = mpsc::channel(PIECES_UNDER_WAY);
-    tokio::try_join!(take(from, sender, direction), give(receiver, to, direction)).map(drop)
+    tokio::try_join!(take(from, sender, direction), give(receiver, to, direction, dialled)).map(drop)
 }
 
 /// A piece and when it arrives.
@@ -201,14 +207,17 @@ async fn take(mut from: ReadHalf<'_>, pieces: mpsc::Sender<Piece>, direction: &D
     }
 }
 
-async fn give(mut pieces: mpsc::Receiver<Piece>, mut to: WriteHalf<'_>, direction: &Direction) -> Result<(), End> {
-    let mut weather = direction.weather.subscribe();
+async fn give(mut pieces: mpsc::Receiver<Piece>, mut to: WriteHalf<'_>, direction: &Direction, dialled: &Direction) -> Result<(), End> {
+    let (mut weather, mut port) = (direction.weather.subscribe(), dialled.weather.subscribe());
     let mut first: Option<Vec<u8>> = None;
     while let Some((due, mut piece)) = pieces.recv().await {
         tokio::time::sleep_until(due).await;
-        if weather.borrow().is_cut {
+        let length = piece.len();
+        let holds = move |weather: &Weather| weather.is_cut || weather.loses_above.is_some_and(|most| length > most);
+        if holds(&weather.borrow()) || port.borrow().is_closed {
             direction.touched.held.fetch_add(1, Ordering::Relaxed);
-            weather.wait_for(|weather| !weather.is_cut).await.map_err(|_| End::Closed)?;
+            weather.wait_for(|weather| !holds(weather)).await.map_err(|_| End::Closed)?;
+            port.wait_for(|weather| !weather.is_closed).await.map_err(|_| End::Closed)?;
         }
         let now = *weather.borrow();
         if chance(now.reset) {

@@ -32,3 +32,18 @@ pub(crate) const FORGETS_EVERY_MS: u64 = 60_000;
 
 /// From then until it has swept them all.
 pub(crate) const SWEPT_WITHIN_MS: u64 = 2_000;
+
+/// Longest time in which a sound node sells nothing while the links of another half work.
+pub const SOUND_SELL_WITHIN: Duration = Duration::from_secs(5);
+
+/// A node that has sold nothing for this long is an alarm.
+pub const BLAMED_WITHIN: Duration = Duration::from_secs(10);
+
+/// Timeout of an order that measures those times. A node answers every order sooner.
+pub const HALF_BROKEN_ATTEMPT: Duration = Duration::from_millis(2_500);
+
+/// Pause between two such orders.
+pub const HALF_BROKEN_PAUSE: Duration = Duration::from_millis(100);
+
+/// The most that passes at once where large packets are lost.
+pub const LARGEST_PACKET: usize = 1_200;

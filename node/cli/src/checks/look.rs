@@ -1,12 +1,16 @@
 //! Reads the cluster as one node sees it, with the alarms: what is wrong now.
 
+use futures_util::future::join_all;
 use holdfast_api::alarms::{Alarm, Cause, of_cluster, of_health};
 use holdfast_client::api::{
     AccessInfo, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, NodeFacts, ProblemType, Role, Standing,
 };
 use holdfast_client::{Client, ClientError};
+use tokio::time::timeout;
 
+use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::limits::STATUS_ATTEMPT;
 use crate::sku;
 
 /// What `status` and `doctor` both judge.
@@ -28,8 +32,15 @@ pub(crate) struct Look {
 
 impl Look {
     /// Only reads. Fails only if no node tells its view of the cluster.
-    pub(crate) async fn take(client: &Client, for_health: &Client) -> Result<Self, Failure> {
+    pub(crate) async fn take(endpoints: &Endpoints, client: &Client, for_health: &Client) -> Result<Self, Failure> {
         let cluster = client.cluster().await?;
+        Ok(match with_leader(endpoints, &cluster).await {
+            Some((cluster, client)) => Self::around(cluster, &client, &client).await,
+            None => Self::around(cluster, client, for_health).await,
+        })
+    }
+
+    async fn around(cluster: ClusterStatus, client: &Client, for_health: &Client) -> Self {
         let mut alarms = of_cluster(&cluster);
         let has_leader = cluster.leader.is_some();
         // At once, because each answer takes a while when the majority is down.
@@ -76,7 +87,7 @@ impl Look {
         });
         others.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
         alarms.extend(others.into_iter().map(|text| Cause::Other.alarm(text)));
-        Ok(Self { cluster, audits, alarms, changes, access, health, is_older })
+        Self { cluster, audits, alarms, changes, access, health, is_older }
     }
 
     /// The members that stay.
@@ -110,6 +121,17 @@ impl Look {
     pub(super) fn unknown(&self) -> Vec<u64> {
         self.members().map(|member| member.id).filter(|node| self.facts_of(*node).is_none()).collect()
     }
+}
+
+/// If the first node knows no leader, it may be the one that is cut off. Finds another node of its cluster that knows one.
+async fn with_leader(endpoints: &Endpoints, first: &ClusterStatus) -> Option<(ClusterStatus, Client)> {
+    if first.leader.is_some() {
+        return None;
+    }
+    let ask = async |client: Client| Some((timeout(STATUS_ATTEMPT, client.cluster()).await.ok()?.ok()?, client));
+    let clients = endpoints.health_client_of_each().ok().filter(|clients| clients.len() > 1)?;
+    let views = join_all(clients.into_iter().map(ask)).await;
+    views.into_iter().flatten().find(|(view, _)| view.leader.is_some() && view.cluster_id == first.cluster_id)
 }
 
 /// A node without a leader gives no stock, so the client has moved on to another node. After a restore that one may be of another cluster.

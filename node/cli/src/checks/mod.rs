@@ -13,13 +13,14 @@ mod tokens;
 mod upkeep;
 
 use std::fmt;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use clap::ValueEnum;
 use holdfast_client::api::{SkuInfo, Time};
 use serde::Serialize;
 
 pub(crate) use self::look::Look;
-pub(crate) use self::security::{PeerTraffic, peer_traffic};
+pub(crate) use self::security::{PeerTraffic, ended_certificates, peer_traffic};
 pub(crate) use self::upkeep::{Unscrubbed, unscrubbed};
 
 /// One check of `doctor`. Scripts know these names.
@@ -110,6 +111,11 @@ impl Case {
     fn skus(&self) -> Result<&[SkuInfo], Finding> {
         self.skus.as_deref().map_err(|why| Finding::unchecked(format!("the SKUs could not be read: {why}"), REPEAT_WITH_LEADER))
     }
+}
+
+/// The time by this machine's clock, in whole seconds.
+pub(crate) fn now() -> Time {
+    Time(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().saturating_mul(1_000))
 }
 
 const REPEAT_WITH_LEADER: &str = "repeat when `holdfast status` shows a leader";

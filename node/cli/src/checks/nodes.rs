@@ -46,7 +46,8 @@ fn is_standby(member: &Member) -> bool {
 pub(super) fn voters(look: &Look) -> Vec<Finding> {
     let (voters, learners): (Vec<&Member>, Vec<&Member>) = look.members().partition(|member| member.role == Role::Voter);
     let down: Vec<u64> = voters.iter().map(|voter| voter.id).filter(|node| look.is_down(*node)).collect();
-    let (running, majority) = (voters.len() - down.len(), voters.len() / 2 + 1);
+    let stuck: Vec<u64> = voters.iter().filter(|voter| !down.contains(&voter.id) && is_stuck(look, voter)).map(|voter| voter.id).collect();
+    let (running, majority) = (voters.len() - down.len() - stuck.len(), voters.len() / 2 + 1);
     if running > majority {
         // Without a leader an older build does not know who runs.
         let is_known = look.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
@@ -54,11 +55,20 @@ pub(super) fn voters(look: &Look) -> Vec<Finding> {
     }
     let fix = match learners.iter().find(|learner| !is_standby(learner) && !look.is_down(learner.id)) {
         _ if !down.is_empty() => format!("start {}, or replace a lost node: `holdfast serve --join --replace ID`", named(&down)),
+        _ if !stuck.is_empty() => {
+            format!("repair {}, or replace a node that stays stuck: `holdfast serve --join --replace ID`", named(&stuck))
+        }
         Some(learner) => format!("`holdfast member promote {}`, until there are three voters", learner.id),
         None => "`holdfast enroll HOST`, and start that node with `--join --vote`, until there are three voters".into(),
     };
     let outcome = if running < majority { "nothing sells" } else { "the sale stops if one more fails" };
     vec![Finding::fault(format!("{running} of {} up, and {majority} needed: {outcome}", counted(voters.len() as u64, "voter")), fix)]
+}
+
+/// Whether a running voter may not keep up with the log. Without a leader none is ready, and that says nothing about it.
+fn is_stuck(look: &Look, voter: &Member) -> bool {
+    let has = |cause| look.alarms.iter().any(|alarm| alarm.cause == cause);
+    has(Cause::Behind(voter.id)) || (has(Cause::Unready(voter.id)) && !voter.drained && look.cluster.leader.is_some())
 }
 
 /// Wrong clocks are alarms. This names those that were not compared.

@@ -71,7 +71,8 @@ pub(super) fn memory(look: &Look, orders: u64) -> Vec<Finding> {
 pub(super) fn disk(look: &Look, orders: u64) -> Vec<Finding> {
     let needed = orders.saturating_mul(DOCTOR_ORDER_DISK_BYTES);
     let mut findings = Finding::unknown(look);
-    for (node, facts) in look.facts() {
+    // No free byte is an alarm already: the disk is full, or the data directory is gone.
+    for (node, facts) in look.facts().filter(|(_, facts)| facts.disk_free_bytes > 0) {
         let room = facts.disk_free_bytes.saturating_sub(facts.disk_reserve_bytes);
         if room < needed {
             findings.push(Finding::fault(

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use holdfast_api::alarms::{Alarm, Cause};
 use holdfast_client::api::{AccessMode, Time};
 use holdfast_inventory::Level;
 use serde::Serialize;
@@ -106,6 +107,14 @@ fn between_nodes(look: &Look) -> Option<Finding> {
             Finding::fault(format!("an older build runs, so {PLAIN}"), "upgrade every node, then `holdfast level raise`")
         }
     })
+}
+
+/// For `status`. `doctor` has them among its [`certificates`].
+pub(crate) fn ended_certificates(look: &Look, now: Time) -> Vec<Alarm> {
+    let ended = look.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at.filter(|end| end.0 <= now.0)?)));
+    let text =
+        |(node, end)| format!("the certificate of node {node} ended at {end}, so callers refuse it: `holdfast enroll --renew {node}`");
+    ended.map(|ended| Cause::Other.alarm(text(ended))).collect()
 }
 
 pub(super) fn certificates(look: &Look, now: Time) -> Vec<Finding> {

@@ -77,8 +77,7 @@ fn a_cluster_just_within_every_bound_has_no_finding() {
 #[test]
 fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
     type Plant = fn(&mut Case);
-    let faults: [(&str, Plant); 21] = [
-        ("nodes: node 2 is not ready", |case| health(case).members[1].reason = Some("it rains".into())),
+    let faults: [(&str, Plant); 20] = [
         ("voters: 2 of 2 voters up", |case| case.look.cluster.members[2].role = Role::Learner),
         ("access: node 2: no key", |case| facts(case).access = AccessMode::Observe),
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
@@ -104,6 +103,23 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         let faults = found(Verdict::Fault, plant);
         assert!(faults.len() == 1 && faults[0].starts_with(wanted) && faults[0].contains('`'), "wanted {wanted:?}, got {faults:?}");
     }
+}
+
+#[test]
+fn a_voter_that_is_stuck_is_no_spare() {
+    let faults = found(Verdict::Fault, |case| health(case).members[1].reason = Some("it rains".into()));
+    assert!(
+        checks(&faults) == "nodes voters" && faults[0].starts_with("nodes: node 2 is not ready") && faults[0].contains('`'),
+        "{faults:?}"
+    );
+    assert!(faults[1].contains("2 of 3 voters up") && faults[1].contains("repair node 2"), "{faults:?}");
+    assert_eq!(checks(&found(Verdict::Fault, |case| case.look.cluster.members[1].lag = Some(20_000))), "nodes voters");
+}
+
+#[test]
+fn a_certificate_is_an_alarm_from_its_end_on() {
+    let (case, end) = (sound(), NOW + 31 * DAY);
+    assert_eq!([end - 1, end].map(|now| ended_certificates(&case.look, Time(now)).len()), [0, 3]);
 }
 
 #[test]

@@ -77,6 +77,10 @@ metrics! {
         "Batches, from all nodes, that the leader appended to the log together.";
     WAITING_REQUESTS = "holdfast_waiting_requests", Gauge, "",
         "Order requests on this node that have no answer yet.";
+    BAD_LINKS = "holdfast_bad_links", Gauge, "",
+        "This node's links to running members that have been too slow, lossy or one-way for five seconds.";
+    OTHER_CLUSTER = "holdfast_other_cluster_met", Gauge, "",
+        "1 if this node has met another cluster with the same name and secret in the last 30 seconds, else 0.";
     REPROPOSALS = "holdfast_reproposals_total", Counter, "",
         "Batches proposed again: this node's own unanswered ones and, on the leader, those that Raft dropped.";
     REFILLS = "holdfast_refills_total", Counter, "",

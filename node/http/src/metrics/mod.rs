@@ -68,6 +68,10 @@ pub struct Metrics {
     pub group_batches: Histogram,
     /// [`c::WAITING_REQUESTS`].
     pub waiting_requests: Gauge,
+    /// [`c::BAD_LINKS`].
+    pub bad_links: Gauge,
+    /// [`c::OTHER_CLUSTER`].
+    pub other_cluster: Gauge,
     /// [`c::REPROPOSALS`].
     pub reproposals: Counter,
     /// [`c::REFILLS`].
@@ -107,6 +111,8 @@ impl Metrics {
             commit_seconds: histogram(&c::COMMIT_SECONDS),
             group_batches: histogram(&c::GROUP_BATCHES),
             waiting_requests: gauge(&c::WAITING_REQUESTS),
+            bad_links: gauge(&c::BAD_LINKS),
+            other_cluster: gauge(&c::OTHER_CLUSTER),
             reproposals: counter(&c::REPROPOSALS),
             refills: counter(&c::REFILLS),
             probes: counter(&c::PROBES),

@@ -29,11 +29,22 @@ pub struct ClusterSection {
     /// Listen on this address instead of the host in the member's addresses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bind_host: Option<IpAddr>,
+    /// Id of a restored cluster that does not stop this one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ignore_successor: Option<String>,
 }
 
 impl Default for ClusterSection {
     fn default() -> Self {
-        Self { name: "holdfast".into(), secret: None, secret_file: None, other_secret_file: None, other_secret: None, bind_host: None }
+        Self {
+            name: "holdfast".into(),
+            secret: None,
+            secret_file: None,
+            other_secret_file: None,
+            other_secret: None,
+            bind_host: None,
+            ignore_successor: None,
+        }
     }
 }
 

@@ -40,6 +40,7 @@ fn the_reference_file_explains_every_key_and_no_other() {
     config.cluster.other_secret_file = Some("other.secret".into());
     (config.tls.certificate, config.tls.key) = (Some("cert.pem".into()), Some("key.pem".into()));
     config.cluster.bind_host = Some([0, 0, 0, 0].into());
+    config.cluster.ignore_successor = Some("cd75f394ddee7cbd30530ec8a3fe9144".into());
     config.access.secret_file = Some("access.secret".into());
     let known: BTreeSet<_> = keys_of(&toml::Table::try_from(&config).unwrap());
     let explained: BTreeSet<_> = rows().into_iter().filter(|row| !row.meaning.is_empty()).map(|row| row.key).collect();

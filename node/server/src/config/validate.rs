@@ -67,6 +67,9 @@ pub(super) fn secret(config: &Config) -> Checked {
 }
 
 fn cluster(config: &Config) -> Checked {
+    if let Some(Err(reason)) = config.cluster.ignore_successor.as_deref().map(str::parse::<holdfast_storage::ClusterId>) {
+        return refuse("cluster.ignore_successor", reason);
+    }
     let name = &config.cluster.name;
     if name.is_empty() || name.len() > 64 || !name.chars().all(|c| c.is_ascii_graphic()) {
         return refuse("cluster.name", "must be 1 to 64 visible ASCII characters");

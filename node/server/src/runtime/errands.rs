@@ -10,6 +10,7 @@ use holdfast_node_process::locks::locked;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::message::{Message, NodeReport, Refill, Reply};
+use super::readiness::lossy_link_to_leader;
 use super::{Proof, Runtime, limits};
 
 /// The last look at why this node has no majority, or the start.
@@ -46,7 +47,8 @@ impl Runtime {
 
     /// Opens a session. The Desk requests one only after it has caught up with a read index, so it never sells from stale state.
     async fn open_session(&self, open: OpenSession) -> bool {
-        if self.is_new_and_behind() {
+        // Slices would be lost to the others for as long as no batch gets through.
+        if self.is_new_and_behind() || self.consensus().and_then(lossy_link_to_leader).is_some() {
             return false;
         }
         self.metrics.sessions.increment(1);
@@ -161,7 +163,7 @@ impl Runtime {
             }
             (true, true) if is_due => {
                 warned.at = Instant::now();
-                if let Some(advice) = raft.network_alarm() {
+                for advice in raft.network_alarm().into_iter().chain(self.link_alarms(raft)) {
                     tracing::warn!("alarm: {advice}");
                 }
             }
@@ -188,7 +190,16 @@ impl Runtime {
             let state = self.state()?;
             (state.session_of(self.config.node).filter(|s| s.open).map(|s| s.id), state.last_index())
         };
-        let (demands, waiting) = self.with_desk(|desk, _, now| (desk.demand(now), desk.queued()))?;
+        let (demands, waiting) = self.with_desk(|desk, _, now| {
+            // The end of a session drops its batch without a commit.
+            if desk.in_flight() == 0 {
+                self.proposed_at.store(0, Ordering::Release);
+            }
+            (desk.demand(now), desk.queued())
+        })?;
+        let raft = self.consensus()?;
+        self.metrics.bad_links.set(self.link_alarms(raft).len() as f64);
+        self.metrics.other_cluster.set(u8::from(raft.other_cluster().is_some()));
         self.metrics.waiting_requests.set(waiting as f64);
         let draining = self.draining.load(Ordering::Acquire);
         let report = Report { node: self.config.node, session, applied, draining, demands };

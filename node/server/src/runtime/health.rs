@@ -10,12 +10,14 @@ use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_inventory::{Level, NodeId};
 use holdfast_node_http::port::{Condition, Heard};
 use holdfast_node_process::locks::read;
-use holdfast_raft::RaftNode;
+use holdfast_raft::{BadLink, LinkFault, RaftNode};
 use holdfast_storage::set_aside_in;
 use tokio::time::timeout;
 
 use super::Runtime;
 use super::message::{Message, Reply};
+use super::superseded::meeting_alarm;
+use crate::disk_space::directory_alarm;
 
 impl Runtime {
     /// What each member says about itself, ordered by id. Waits at most `within` for each.
@@ -57,6 +59,12 @@ impl Runtime {
     /// What an operator should look at, of the things that only this node knows.
     async fn own_alarms(&self, raft: &RaftNode) -> Vec<String> {
         let mut alarms = Vec::from_iter(raft.network_alarm());
+        alarms.extend(meeting_alarm(raft).into_iter().chain(self.link_alarms(raft)));
+        // Simulated disks are not in the file system.
+        if !cfg!(feature = "simulation") {
+            let data = self.config.data.clone();
+            alarms.extend(holdfast_raft::blocking(move || directory_alarm(&data)).await.unwrap_or_default());
+        }
         let set_aside = self.set_aside().await;
         if let Some(first) = set_aside.first() {
             let more = if set_aside.len() > 1 { format!(" and {} more", set_aside.len() - 1) } else { String::new() };
@@ -65,6 +73,13 @@ impl Runtime {
             ));
         }
         alarms
+    }
+
+    /// A member without a vote may be far away on purpose.
+    pub(super) fn link_alarms(&self, raft: &RaftNode) -> Vec<String> {
+        let votes = || read(raft.inventory()).voters().contains(&self.config.node);
+        let is_alarm = |link: &BadLink| !matches!(link.fault, LinkFault::Slow(_) | LinkFault::Thin(_)) || votes();
+        raft.bad_links().into_iter().filter(is_alarm).map(|link| link.to_string()).collect()
     }
 
     /// What starts have set aside in the data directory.

@@ -59,6 +59,9 @@ pub const ADJUSTMENT_LOOK: Duration = Duration::from_millis(10);
 /// A node renews its freshness proof at this age, also without requests.
 pub const PROOF_KEPT: Millis = Millis(800);
 
+/// A node whose orders have waited this long for a commit is not ready.
+pub const UNCOMMITTED_READY_FOR: Millis = Millis(5_000);
+
 /// Interval at which a node without a majority looks for a new cause to log.
 pub const NO_MAJORITY_WARNING_EVERY: Duration = Duration::from_secs(5);
 /// Maximum age of the last stamp in the log while buyers send requests.

@@ -16,9 +16,9 @@
 //! | `clock`, `steering`, `alarm` | time and how the leader keeps it; timers |
 //! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
 //! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
-//! | `health`, `level` | asks the members how they are; raises the cluster's level |
+//! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; raises the cluster's level |
 //! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
-//! | `space` | stopping new orders before the disks are full |
+//! | `space`, `superseded` | stopping new orders before the disks are full; stopping all when a restored cluster has replaced this one |
 
 mod alarm;
 mod answers;
@@ -40,10 +40,12 @@ mod message;
 mod peer_reports;
 mod port;
 mod proposals;
+mod readiness;
 mod settings;
 mod space;
 mod standing;
 mod steering;
+mod superseded;
 mod views;
 mod waiter;
 
@@ -237,6 +239,7 @@ impl Runtime {
         }
         // The Desk did not see the entries that were applied so far, so it starts from the current state.
         self.desk_reloaded();
+        self.spawn(Self::run_superseded(Arc::clone(self)));
         self.spawn(Self::run_alarm(Arc::clone(self)));
         self.spawn(Self::run_proposer(Arc::clone(self), intake.proposals));
         self.spawn(Self::run_group(Arc::clone(self)));

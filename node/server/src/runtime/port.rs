@@ -141,29 +141,7 @@ impl Port for Serving {
     }
 
     fn readiness(&self) -> Result<(), String> {
-        if self.runtime.draining.load(Ordering::Acquire) {
-            return Err("the node is shutting down".into());
-        }
-        if self.raft.leader().borrow().leader.is_none() {
-            return Err(format!("there is no leader: {}", self.raft.why_no_leader()));
-        }
-        if self.runtime.clock.is_settling() {
-            return Err("this leader has no cluster time yet: it waits for the wall clocks of a majority of the voters".into());
-        }
-        if !self.runtime.is_proven() {
-            let is_behind = self.runtime.is_behind.load(Ordering::Acquire);
-            let cause = if is_behind { "it is still catching up with the log".into() } else { self.raft.why_no_leader() };
-            return Err(format!("no majority has confirmed this node's state lately: {cause}"));
-        }
-        let state = self.inventory();
-        if !state.is_bootstrapped() {
-            return Err("the cluster is still being set up".into());
-        }
-        if state.member_records().get(self.node()).is_some_and(|record| record.drained) {
-            return Err(format!("an operator has drained this node: `holdfast member resume {}` lets it sell again", self.node()));
-        }
-        let session = state.session_of(self.node()).is_some_and(|s| s.open && s.incarnation == self.raft.identity().incarnation);
-        if session { Ok(()) } else { Err("the node has no session yet: it is still catching up with the log".into()) }
+        self.runtime.readiness(&self.raft)
     }
 
     fn report_readiness(&self, readiness: Readiness) {

@@ -9,6 +9,7 @@ mod clock;
 pub mod crash;
 mod damage;
 mod full;
+mod half_broken;
 mod hostile;
 mod identity;
 mod members;
@@ -67,8 +68,8 @@ pub fn why_not(kind: FaultKind, machine: &Machine) -> Option<String> {
 
 /// Whether a fault needs the proxies between nodes.
 pub fn needs_proxies(kind: FaultKind) -> bool {
-    use FaultKind::{F6, F7, F8, F9, F10, F11};
-    matches!(kind, F6 | F7 | F8 | F9 | F10 | F11)
+    use FaultKind::{F6, F7, F8, F9, F10, F11, F44};
+    matches!(kind, F6 | F7 | F8 | F9 | F10 | F11 | F44)
 }
 
 /// Whether a kind is one of the [`routines`](super::routines), which go on beside the faults.
@@ -79,8 +80,8 @@ pub fn is_routine(kind: FaultKind) -> bool {
 
 /// Whether a fault affects the surroundings.
 pub fn is_around(kind: FaultKind) -> bool {
-    use FaultKind::{F6, F7, F8, F9, F10, F11, F12, F24, F25, F26};
-    matches!(kind, F6 | F7 | F8 | F9 | F10 | F11 | F12 | F24 | F25 | F26)
+    use FaultKind::{F6, F7, F8, F9, F10, F11, F12, F24, F25, F26, F44};
+    matches!(kind, F6 | F7 | F8 | F9 | F10 | F11 | F12 | F24 | F25 | F26 | F44)
 }
 
 /// Whether a fault needs working links, because it checks a node that must reach the others, or a change that they must complete.
@@ -136,6 +137,7 @@ pub async fn make_around(kind: FaultKind, around: &Surroundings, random: &mut St
         FaultKind::F24 => clients::race(&around.crowd, random).await,
         FaultKind::F25 => clients::burst(&around.crowd, random).await,
         FaultKind::F26 => hostile::come(&around.crowd, random).await,
+        FaultKind::F44 => half_broken::make(around, random).await,
         _ => Ok(Made::not_run("it is a fault of nodes")),
     }
 }

@@ -1,0 +1,61 @@
+//! Whether this node can sell, and if not, why. `/readyz` shows the reason to anybody, so it names no address.
+
+use std::sync::atomic::Ordering;
+
+use holdfast_inventory::Moment;
+use holdfast_node_process::locks::read;
+use holdfast_raft::{BadLink, LinkFault, RaftNode};
+
+use super::superseded::why_superseded;
+use super::{Runtime, limits};
+
+impl Runtime {
+    /// A bad link is added to the reason: it is the likely cause of any other.
+    pub(super) fn readiness(&self, raft: &RaftNode) -> Result<(), String> {
+        if self.draining.load(Ordering::Acquire) {
+            return Err(why_superseded(raft).unwrap_or_else(|| "the node is shutting down".into()));
+        }
+        if let Some(link) = lossy_link_to_leader(raft) {
+            return Err(format!("orders may not reach the leader: {link}"));
+        }
+        let with_link = |reason: String| match raft.bad_links().first() {
+            Some(link) => format!("{reason}; {link}"),
+            None => reason,
+        };
+        self.can_commit(raft).map_err(with_link)?;
+        let (state, own) = (read(raft.inventory()), self.config.node);
+        if !state.is_bootstrapped() {
+            return Err("the cluster is still being set up".into());
+        }
+        if state.member_records().get(own).is_some_and(|record| record.drained) {
+            return Err(format!("an operator has drained this node: `holdfast member resume {own}` lets it sell again"));
+        }
+        let session = state.session_of(own).is_some_and(|s| s.open && s.incarnation == raft.identity().incarnation);
+        if session { Ok(()) } else { Err(with_link("the node has no session yet: it is still catching up with the log".into())) }
+    }
+
+    fn can_commit(&self, raft: &RaftNode) -> Result<(), String> {
+        if raft.leader().borrow().leader.is_none() {
+            return Err(format!("there is no leader: {}", raft.why_no_leader()));
+        }
+        if self.clock.is_settling() {
+            return Err("this leader has no cluster time yet: it waits for the wall clocks of a majority of the voters".into());
+        }
+        if !self.is_proven() {
+            let is_behind = self.is_behind.load(Ordering::Acquire);
+            let cause = if is_behind { "it is still catching up with the log".into() } else { raft.why_no_leader() };
+            return Err(format!("no majority has confirmed this node's state lately: {cause}"));
+        }
+        let proposed_at = Some(self.proposed_at.load(Ordering::Acquire)).filter(|at| *at != 0);
+        match proposed_at.map(|at| self.clock.moment().since(Moment(at))).filter(|waited| *waited >= limits::UNCOMMITTED_READY_FOR) {
+            Some(waited) => Err(format!("none of this node's orders has been committed for {} s", waited.0 / 1_000)),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Such a link passes proofs of freshness and the command that opens a session, but no full batch.
+pub(super) fn lossy_link_to_leader(raft: &RaftNode) -> Option<BadLink> {
+    let leader = raft.leader().borrow().leader?;
+    raft.bad_links().into_iter().find(|link| link.node == leader && link.fault == LinkFault::LosesLarge)
+}

@@ -1,0 +1,199 @@
+//! Measures the links between members, and acts on the results.
+//!
+//! Each voter sends every other voter a small and a large ping once a second. A member without a vote pings only the leader. A ping has a
+//! connection of its own, and its response waits for neither consensus nor the disk. So its time is that of the link and of the wait for a
+//! processor. The price is 36 kB a second between two voters. Builds below [`Level::CHANGES`] get no pings, and their links have no grade.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `depose` | replacing a leader whose links are bad |
+//! | `rollback` | refusing a disk that has lost what it had confirmed |
+
+mod depose;
+mod rollback;
+
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use holdfast_inventory::Level;
+use openraft::async_runtime::watch::WatchReceiver;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::alarm::Alarm;
+use crate::links::{Grade, LinkFault, Links};
+use crate::machine::Consensus;
+use crate::members::Purpose;
+use crate::mirror::VoteV1;
+use crate::network::{Spares, control};
+use crate::sync_times::SyncTimes;
+use crate::types::StoredMembership;
+use crate::wire::{self, Confirmed, Connection, ControlRequest, ControlResponse, Pong, WireError};
+use crate::{Fatal, Timing, limits};
+
+/// Sends and answers the pings of one node.
+pub(crate) struct Pings {
+    pub(crate) links: Links,
+    consensus: Consensus,
+    spares: Spares,
+    syncs: SyncTimes,
+    timing: Timing,
+    /// The most that each member is known to have had on its disk.
+    confirmed: Mutex<BTreeMap<u64, Confirmed>>,
+    /// The leader that this node wants replaced.
+    objection: Mutex<Option<VoteV1>>,
+}
+
+impl Pings {
+    pub(crate) fn new(consensus: Consensus, spares: Spares, syncs: SyncTimes, timing: Timing) -> Arc<Self> {
+        let links = Links::new(spares.dialer.gate.node(), timing);
+        Arc::new(Self { links, consensus, spares, syncs, timing, confirmed: Mutex::default(), objection: Mutex::default() })
+    }
+
+    /// Runs until the node stops. A disk that turns out to be an older image raises the `alarm`.
+    pub(crate) async fn run(self: Arc<Self>, alarm: Alarm) {
+        let (mut following, mut followed) = (FuturesUnordered::new(), Vec::new());
+        let mut deposing = pin!(self.depose_bad_leaders());
+        loop {
+            for peer in self.targets() {
+                if !followed.contains(&peer) {
+                    followed.push(peer);
+                    following.push(self.follow(peer, &alarm));
+                }
+            }
+            tokio::select! {
+                biased;
+                Some(done) = following.next() => followed.retain(|peer| *peer != done),
+                () = &mut deposing => return,
+                () = sleep(Duration::from_millis(limits::PING_EVERY_MS)) => {}
+            }
+        }
+    }
+
+    /// The response to a ping of `peer`, with its padding.
+    pub(crate) fn answer(&self, peer: u64, padding: bytes::Bytes) -> Pong {
+        let now = Instant::now();
+        self.links.pinged(peer, now);
+        Pong {
+            padding,
+            own: self.own_disk(),
+            yours: self.disk_of(peer),
+            fault: self.links.fault(peer, now),
+            objection: self.objection(),
+            reaches_majority: self.reaches_majority(),
+            sync_ms: u64::try_from(self.syncs.typical().unwrap_or_default().as_millis()).unwrap_or(u64::MAX),
+            succession: self.spares.dialer.gate.strangers.succession(),
+        }
+    }
+
+    /// Sends one small ping now. None if the peer does not answer `within` that time, or knows no pings.
+    pub(crate) async fn ask(&self, peer: u64, within: Duration) -> Option<Pong> {
+        self.knows_pings(peer).filter(|knows| *knows)?;
+        let (request, address) = (ControlRequest::Ping(bytes::Bytes::new()), self.address(peer));
+        match timeout(within, control::request(&self.spares, peer, &address, &request)).await {
+            Ok(Ok(ControlResponse::Pong(pong))) => Some(pong),
+            _ => None,
+        }
+    }
+
+    /// Whether this node has working links to a majority.
+    pub(crate) fn reaches_majority(&self) -> bool {
+        self.links.reach_a_majority(self.members().membership(), Instant::now())
+    }
+
+    fn own(&self) -> u64 {
+        self.spares.dialer.gate.node()
+    }
+
+    fn members(&self) -> Arc<StoredMembership> {
+        Arc::clone(&self.consensus.metrics().borrow_watched().membership_config)
+    }
+
+    fn address(&self, peer: u64) -> String {
+        self.members().get_node(&peer).map(|node| node.peer.clone()).unwrap_or_default()
+    }
+
+    fn targets(&self) -> Vec<u64> {
+        let (own, voters): (Vec<u64>, Vec<u64>) = self.members().voter_ids().partition(|voter| *voter == self.own());
+        let leader = self.consensus.metrics().borrow_watched().current_leader;
+        let is_target = |voter: &u64| (!own.is_empty() || Some(*voter) == leader) && self.knows_pings(*voter) != Some(false);
+        voters.into_iter().filter(is_target).collect()
+    }
+
+    /// None before the peer's first hello.
+    fn knows_pings(&self, peer: u64) -> Option<bool> {
+        self.spares.dialer.known_level(peer).map(|level| level >= Level::CHANGES)
+    }
+
+    /// Pings `peer` for as long as it is a target, and returns it.
+    async fn follow(&self, peer: u64, alarm: &Alarm) -> u64 {
+        let mut connection = None;
+        while self.targets().contains(&peer) {
+            let began = Instant::now();
+            let (grade, pong) = self.measure(peer, &mut connection).await.unwrap_or_else(|fault| (Grade::Bad(fault), None));
+            let since = self.links.record(peer, grade, began, Instant::now());
+            let inbound = pong.as_ref().and_then(|pong| pong.fault);
+            self.links.told(peer, inbound, Instant::now());
+            if let Some(pong) = pong {
+                self.spares.dialer.gate.strangers.learn(pong.succession);
+                if let Some(reason) = self.check_disks(peer, &pong).await {
+                    alarm.raise(Fatal::Refused(format!("refused by node {peer}: {reason}")));
+                }
+            }
+            // A change is confirmed or refuted soon. Lasting slowness gets no more traffic than a good link.
+            let is_news = (grade != Grade::Good || inbound.is_some()) && since.elapsed() < self.timing.lasting();
+            let is_urgent = is_news || grade == Grade::Bad(LinkFault::Unreachable);
+            sleep(Duration::from_millis(if is_urgent { limits::PING_AGAIN_MS } else { limits::PING_EVERY_MS })).await;
+        }
+        self.links.forget(peer);
+        peer
+    }
+
+    /// Sends both pings. The connection is `kept` only if no response is due on it.
+    async fn measure(&self, peer: u64, kept: &mut Option<Connection>) -> Result<(Grade, Option<Pong>), LinkFault> {
+        let mut connection = if let Some(connection) = kept.take() {
+            connection
+        } else {
+            let address = self.address(peer);
+            let dialled = self.timed(peer, LinkFault::Unreachable, Box::pin(self.spares.dialer.dial(peer, &address, Purpose::Control)));
+            dialled.await?.0.0
+        };
+        if self.knows_pings(peer) != Some(true) {
+            return Ok((Grade::Fair, None));
+        }
+        let (pong, small) = self.timed(peer, LinkFault::Unreachable, ping(&mut connection, 0)).await?;
+        let large = if small < self.timing.too_slow() {
+            self.timed(peer, LinkFault::LosesLarge, ping(&mut connection, limits::PING_BYTES)).await?.1
+        } else {
+            small
+        };
+        *kept = Some(connection);
+        Ok((Grade::of(small, large, self.timing), Some(pong)))
+    }
+
+    /// Runs a step and measures it. The link has the `fault` while the step is late, and if it fails.
+    async fn timed<T, E>(&self, peer: u64, fault: LinkFault, step: impl Future<Output = Result<T, E>>) -> Result<(T, Duration), LinkFault> {
+        let (began, mut step) = (Instant::now(), pin!(step));
+        let result = if let Ok(result) = timeout(self.timing.too_slow(), &mut step).await {
+            result
+        } else {
+            self.links.overdue(peer, fault, began);
+            step.await
+        };
+        result.map(|value| (value, began.elapsed())).map_err(|_| fault)
+    }
+}
+
+async fn ping(connection: &mut Connection, bytes: usize) -> Result<Pong, WireError> {
+    wire::within(Duration::from_millis(limits::CONTROL_RESPONSE_MS), async {
+        wire::send(connection, &ControlRequest::Ping(vec![0; bytes].into())).await?;
+        match wire::receive(connection).await? {
+            ControlResponse::Pong(pong) => Ok(pong),
+            _ => Err(WireError::Closed),
+        }
+    })
+    .await
+}

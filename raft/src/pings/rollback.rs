@@ -1,0 +1,79 @@
+//! Refuses a node that was put back to an image of its running machine.
+//!
+//! Such a disk lists the right starts, so the hello admits it. But it has forgotten votes and entries that the others count on. Each member
+//! therefore remembers the highest term and the last committed entry that every other one had on its disk, and tells it in each response to a
+//! ping. Neither ever goes back on a sound disk. A node that has less stops.
+//!
+//! The memory is not on disk. An image is recognised as long as one member that saw the later state is running: the leader knows of every
+//! commit, and the others of those until the last ping.
+
+use std::sync::PoisonError;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use holdfast_inventory::NodeId;
+use holdfast_storage::MEMBER_LOST;
+use openraft::async_runtime::watch::WatchReceiver;
+
+use super::Pings;
+use crate::elections::read_core;
+use crate::types::{LogId, log_index};
+use crate::wire::{Confirmed, Pong};
+use crate::{StartError, limits};
+
+impl Pings {
+    /// Asks the members that have said hello. Must run before this node votes or takes entries, which would hide what it lacks.
+    pub(crate) async fn check_own_disk(&self) -> Result<(), StartError> {
+        let within = Duration::from_millis(limits::INQUIRY_MS);
+        let check = async |peer: u64| Some((peer, self.check_disks(peer, &self.ask(peer, within).await?).await?));
+        match join_all(self.spares.dialer.others().into_iter().map(check)).await.into_iter().flatten().next() {
+            Some((by, reason)) => Err(StartError::Refused { by: NodeId(by), reason }),
+            None => Ok(()),
+        }
+    }
+
+    /// Remembers what the peer has on its disk. Returns the reason to stop if this node lacks what the peer remembers.
+    pub(super) async fn check_disks(&self, peer: u64, pong: &Pong) -> Option<String> {
+        self.remember(peer, pong.own);
+        let had = pong.yours;
+        let has =
+            read_core(&self.consensus, |state| Confirmed { term: state.vote_ref().leader_id.term, index: index(state.log_ids.last()) });
+        let has = has.await.filter(|has| has.term < had.term || has.index < had.index)?;
+        Some(format!(
+            "this is an older copy of the data directory, as from an image of the machine: it has term {} and log entry {}, but this node \
+             had confirmed term {} and entry {}. Put the current directory back, or {MEMBER_LOST}",
+            has.term, has.index, had.term, had.index
+        ))
+    }
+
+    /// What this node has synced and can never drop.
+    pub(super) fn own_disk(&self) -> Confirmed {
+        let Some(synced) = self.consensus.watch_log_progress().get() else { return Confirmed::default() };
+        let applied = self.consensus.metrics().borrow_watched().last_applied;
+        // A synced entry of another leader than the applied one may have been replaced since.
+        let both =
+            synced.last_log_id.zip(applied).filter(|(synced, applied)| synced.committed_leader_id() == applied.committed_leader_id());
+        Confirmed { term: synced.vote.leader_id.term, index: index(both.map(|(synced, applied)| synced.min(applied)).as_ref()) }
+    }
+
+    /// What `peer` is known to have had. A leader adds the committed entries that it has acknowledged.
+    pub(super) fn disk_of(&self, peer: u64) -> Confirmed {
+        let acknowledged = {
+            let metrics = self.consensus.metrics();
+            let now = metrics.borrow_watched();
+            now.replication.as_ref().and_then(|members| members.get(&peer).copied().flatten()).min(now.cluster_committed)
+        };
+        self.remember(peer, Confirmed { term: 0, index: index(acknowledged.as_ref()) })
+    }
+
+    fn remember(&self, peer: u64, seen: Confirmed) -> Confirmed {
+        let mut all = self.confirmed.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = all.entry(peer).or_default();
+        *known = Confirmed { term: known.term.max(seen.term), index: known.index.max(seen.index) };
+        *known
+    }
+}
+
+fn index(id: Option<&LogId>) -> u64 {
+    id.map_or(0, |id| log_index(id).0)
+}

@@ -1,0 +1,40 @@
+//! Which cluster this one replaces, and which one has replaced it.
+//!
+//! The file exists only after a restore that named a cluster, in the new one and in the old one. Older builds do not read it.
+
+use holdfast_inventory::codec;
+use serde::{Deserialize, Serialize};
+
+use super::data_dir::DataDir;
+use crate::disk::durable_file::DurableFile;
+use crate::{ClusterId, OpenError};
+
+const SUCCESSION_KIND: u8 = 7;
+
+/// What a node knows of the clusters before and after its own. Its layout is a format of disk and wire.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Succession {
+    /// The cluster that must stop selling when it meets this one.
+    pub supersedes: Option<ClusterId>,
+    /// The cluster that has told this one to stop.
+    pub superseded_by: Option<ClusterId>,
+}
+
+impl DataDir {
+    /// What was last written; nothing by default.
+    pub fn succession(&self) -> Result<Succession, OpenError> {
+        let file = self.succession_file();
+        let Some(body) = file.read()? else { return Ok(Succession::default()) };
+        codec::decode(&body).map_err(|error| OpenError::Damaged { path: file.path().to_owned(), reason: error.to_string() })
+    }
+
+    /// Replaces it, synced before this returns.
+    pub fn set_succession(&self, succession: Succession) -> Result<(), OpenError> {
+        let file = self.succession_file();
+        file.write(&codec::encode(&succession)).map_err(OpenError::io(file.path()))
+    }
+
+    fn succession_file(&self) -> DurableFile {
+        DurableFile::new(self.path().join("succession"), SUCCESSION_KIND)
+    }
+}
