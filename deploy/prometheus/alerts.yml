@@ -244,6 +244,15 @@ groups:
           summary: "Node {{ $labels.node }} found damaged data at a start."
           manual: docs/operating/alerts.md#holdfastdamagesetaside
 
+      - alert: HoldfastBackupStale
+        # The time is 0 before the first backup.
+        expr: time() - max(holdfast_last_backup_timestamp_seconds) > 26 * 3600
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "The cluster knows of no backup in the last 26 hours."
+          manual: docs/operating/alerts.md#holdfastbackupstale
+
       - alert: HoldfastNotScrubbed
         expr: holdfast_unscrubbed_seconds > 14 * 86400
         labels: { severity: ticket }

@@ -1,5 +1,6 @@
 # Scrapes the admin listeners of a three-node cluster. The label `node` is the member id in cluster.toml: correct it when you replace a
 # node, because alerts and dashboard name nodes by it.
+# For a cluster of `holdfast init`, `holdfast deploy all` writes this file with addresses, authority and key.
 
 global:
   # A flash sale lasts seconds; a scrape per minute would miss it.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types the commands of docs/operating/going-live.md: from the Debian package to nodes that systemd runs, on machines made of namespaces.
+"""Types docs/operating/going-live.md, but what `disaster.py` does: from the Debian package to nodes that systemd runs, on machines made of namespaces.
 
 Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, tcpdump, ip and dpkg-dev.
 """
@@ -35,8 +35,14 @@ NEED_A_KEY: list[tuple[int, str, str, object]] = [
 ]
 # The machines have no SSH.
 SCP = r"""scp() {
-  local to=${*: -1}; local host=${to%%:*} path=${to#*:}
-  cp -r "${@:1:$#-1}" "$MACHINES/machine-${host##*.}/root${path:-/srv/operator}"
+  local word host path words=()
+  for word; do
+    host=${word%%:*} path=${word#*:}
+    [[ $path = /* ]] || path=/srv/operator/$path
+    [[ $word != root@* ]] || word=$MACHINES/machine-${host##*.}/root$path
+    words+=("$word")
+  done
+  cp -L "${words[@]}"
 }"""
 
 
@@ -81,6 +87,10 @@ class Operator:
         self.opening += "".join(f"\n{line}" for line in commands.splitlines() if line.startswith(". "))
         return said
 
+    def forgets(self) -> None:
+        """Opens a new shell."""
+        self.opening = SCP
+
     def awaits(self, commands: str) -> str:
         """Repeats commands until they succeed. The last failure says what is wrong."""
         said: list[str] = []
@@ -124,16 +134,24 @@ def capture(site: Site, name: str) -> Iterator[Path]:
     assert "\n0 packets dropped by kernel" in site.log(name), site.log(name)
 
 
-def go_live(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
+def for_node(commands: str, node: int) -> str:
+    """The manual's commands for node 1, for another node. Its address ends in its number."""
+    return re.sub(r"(node-|holdfast@|10\.0\.0\.1?)1\b", rf"\g<1>{node}", commands)
+
+
+def start_selling(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
     checks.that(is_printed(operator.types(*blocks(PAGE, "Write the files"))), "init prints what the page shows")
     copy, start = blocks(PAGE, "Start the nodes")
     for node in FOUNDERS:
-        own_copy, own_start = (re.sub(r"(node-|@|10\.0\.0\.)1\b", rf"\g<1>{node}", commands) for commands in (copy, start))
-        operator.types(own_copy)
-        machines[node].types(own_start)
+        operator.types(for_node(copy, node))
+        machines[node].types(for_node(start, node))
     until("the founders", lambda: all(map(operator.is_ready, FOUNDERS)))
     operator.types(*blocks(PAGE, "Make keys"))
     operator.types(*blocks(PAGE, "Sell"))
+
+
+def go_live(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
+    start_selling(checks, operator, machines)
     checks.that(is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))), "doctor finds nothing, as the page shows")
     checks.that("peers:       encrypted\n" in operator.types("holdfast status"), "status says that the peers are encrypted")
 
@@ -183,8 +201,7 @@ def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
     isolate()
     with Site(args.holdfast, args.base_port) as site:
-        package = run(TOP / "deploy/package/build.sh", "--binary", args.holdfast, "--out", site.dir).splitlines()[1]
-        network = Network(site, Path(package))
+        network = Network(site)
         machines = {node: Machine(network, node) for node in (*FOUNDERS, NEWCOMER)}
         operator, strangers = Operator(site, network), [Stranger(node) for node in machines]
         until("the strangers", lambda: all(stranger.seen["https", 0] for stranger in strangers))

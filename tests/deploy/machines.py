@@ -1,7 +1,7 @@
 """Debian machines made of namespaces, each with its own files, address and systemd. Call `isolate` first.
 
 A machine sees this system's files through an overlay in memory, and the kernel's settings read-only, so it changes nothing here. Its systemd knows
-the package's units and empty targets, and no other unit.
+the package's units, those of nginx and Prometheus, those that a script installs, and empty targets.
 """
 
 import os
@@ -10,11 +10,12 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-from harness import PATIENCE_SECONDS, Site, run, until
+from harness import PATIENCE_SECONDS, TOP, Site, run, until
 
 BRIDGE = "drill"
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-TARGETS = ("multi-user", "basic", "sysinit", "shutdown", "network-online")
+TARGETS = ("multi-user", "basic", "sysinit", "shutdown", "network-online", "timers")
+UNITS = ("holdfast@", "holdfast-webhook@", "nginx", "prometheus")
 LOG = "var/log/holdfast.log"
 # Runs in new namespaces: makes $1 the root, and runs the other arguments there.
 ENTER = """
@@ -25,6 +26,8 @@ mount -t tmpfs -o mode=755 none run && mount -t tmpfs none tmp && mount -t tmpfs
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev && mkdir dev/shm dev/pts && ln -s /console.log dev/console
 mount -t devpts -o newinstance devpts dev/pts && ln -s pts/ptmx dev/ptmx
 pivot_root . mnt && umount --lazy /mnt
+# Only among the machine's own services. systemd passes credentials that way.
+mount --make-rshared /
 exec setpriv --bounding-set -sys_boot,-sys_module,-sys_rawio,-sys_time "$@"
 """
 UNSHARE = ["unshare", "--pid", "--kill-child", "--mount", "--uts", "--ipc", "--cgroup", "sh", "-ec", ENTER, "-"]
@@ -35,9 +38,10 @@ def address(number: int) -> str:
 
 
 class Network:
-    """A bridge, and the files of a system on which `package` is installed."""
+    """A bridge, and the files of a system on which the Debian package of the site's program is installed."""
 
-    def __init__(self, site: Site, package: Path) -> None:
+    def __init__(self, site: Site) -> None:
+        package = run(TOP / "deploy/package/build.sh", "--binary", site.program, "--out", site.dir).splitlines()[1]
         self.site, self.memory = site, site.dir / "machines"
         self.memory.mkdir()
         run("mount", "-t", "tmpfs", "-o", "size=4g", "none", self.memory)
@@ -50,7 +54,12 @@ class Network:
         (root / "holdfast.deb").unlink()
         (root / "units/service.d").mkdir(parents=True)
         (root / "units/service.d/log.conf").write_text(f"[Service]\nStandardOutput=append:/{LOG}\n")
-        shutil.copy(root / "usr/lib/systemd/system/holdfast@.service", root / "units")
+        for unit in UNITS:
+            with suppress(FileNotFoundError):
+                shutil.copy(root / f"usr/lib/systemd/system/{unit}.service", root / "units")
+        # What this system has enabled must not start.
+        shutil.rmtree(root / "etc/systemd/system")
+        (root / "etc/systemd/system").mkdir()
         for target in TARGETS:
             (root / f"units/{target}.target").write_text("[Unit]\nDefaultDependencies=no\n")
         run("umount", root)
@@ -80,7 +89,7 @@ def remove_cgroup(group: Path) -> None:
 
 
 class Machine:
-    """Runs until its site ends."""
+    """Runs until its site ends, or until it is lost."""
 
     def __init__(self, network: Network, number: int) -> None:
         site, name = network.site, f"machine-{number}"
@@ -100,11 +109,15 @@ class Machine:
         # It ends with this script, also if that is killed.
         placed = ["setpriv", "--pdeathsig=KILL", "sh", "-ec", 'echo $$ >"$0" && exec "$@"', f"{group}/cgroup.procs"]
         boot = [*placed, "nsenter", f"--net=/run/netns/{name}", *UNSHARE, str(self.root), "/lib/systemd/systemd", "--unit=multi-user.target"]
-        env = {"PATH": PATH, "container": "other", "SYSTEMD_UNIT_PATH": "/units", "SYSTEMD_GENERATOR_PATH": "/none"}
+        env = {"PATH": PATH, "container": "other", "SYSTEMD_UNIT_PATH": "/units:/etc/systemd/system", "SYSTEMD_GENERATOR_PATH": "/none"}
         self.process = subprocess.Popen([*boot, "--log-target=console"], env=env, stdin=subprocess.DEVNULL)
         site.callback(self.process.wait, PATIENCE_SECONDS)
         site.callback(self.process.kill)
         until(f"systemd on {name}", self.has_booted)
+
+    def lose(self) -> None:
+        self.process.kill()
+        self.process.wait(PATIENCE_SECONDS)
 
     def has_booted(self) -> bool:
         assert self.process.poll() is None, "the machine has ended"

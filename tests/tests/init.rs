@@ -84,3 +84,29 @@ async fn a_cluster_of_init_is_never_open_and_doctor_finds_it_sound() -> Result<(
     let _alone = serve(room, 1, &["--data=restored/node-1"])?;
     asks_for_a_key(room, base + 11).await
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_after_a_replacement_runs_with_the_files_that_the_machines_have() -> Result<()> {
+    let (_turn, folder, base) = (Turn::share().await?, tempfile::tempdir()?, ports::free_base(4)?);
+    let (room, host) = (folder.path(), |node: u16| format!("127.0.0.1:{}", base + 10 * node));
+    done(room, &format!("holdfast init {} {} {}", host(1), host(2), host(3))).await?;
+    let mut nodes = (1..=3).map(|node| serve(room, node, &["--bootstrap"])).collect::<Result<Vec<_>>>()?;
+    in_the_end(room, "holdfast status --check").await?;
+    done(room, "holdfast sku create tee --stock 9 && holdfast key create web --role shop > web.key").await?;
+    done(room, &format!("holdfast enroll {}", host(4))).await?;
+    nodes.push(serve(room, 4, &["--join", "--replace=2"])?);
+    in_the_end(room, "holdfast member list | grep '^2 .* gone'").await?;
+    done(room, "holdfast backup --out backup").await?;
+    drop(nodes);
+
+    // Only the backup knows whose place node 4 has taken.
+    let said = done(room, "holdfast restore backup --config cluster/cluster.toml --out restored").await?;
+    ensure!(said.contains("restored/node-1, restored/node-3, restored/node-4\n") && said.contains("node 4 has replaced node 2"), "{said}");
+    let _nodes =
+        [1, 3, 4].map(|node| serve(room, node, &[&format!("--data=restored/node-{node}")])).into_iter().collect::<Result<Vec<_>>>()?;
+    in_the_end(room, "holdfast status --check").await?;
+    done(room, &format!("HOLDFAST_KEY=$(cat web.key) holdfast buy tee --buyer ann --api https://{}", host(4))).await?;
+    let said = done(room, "holdfast enroll --sync && . cluster/operator.sh && echo $HOLDFAST_API").await?;
+    ensure!(said.contains("voters: 1, 3, 4.") && said.contains(&host(4)) && !said.contains(&host(2)), "{said}");
+    Ok(())
+}

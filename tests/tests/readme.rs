@@ -14,8 +14,13 @@ use holdfast_tests::{ports, program, skip};
 use regex_lite::{Captures, Regex};
 
 /// Their commands build, install or test the program, or need several machines. The scripts in `tests/deploy` run all but the first.
-const NOT_TYPED: [&str; 4] =
-    ["docs/testing.md", "docs/operating/going-live.md", "docs/operating/installing.md", "docs/operating/kubernetes.md"];
+const NOT_TYPED: [&str; 5] = [
+    "docs/testing.md",
+    "docs/operating/disaster.md",
+    "docs/operating/going-live.md",
+    "docs/operating/installing.md",
+    "docs/operating/kubernetes.md",
+];
 
 /// Pages mostly wait for their clusters.
 const SIDE_BY_SIDE: usize = 3;

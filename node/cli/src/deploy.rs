@@ -1,11 +1,11 @@
-//! `holdfast deploy`: writes configuration for the programs around a cluster.
+//! `holdfast deploy nginx`: writes the nodes that sell as the servers of nginx.
 
 use std::fs::{self, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use holdfast_client::api::{MemberList, MemberSeat, Standing};
 
 use crate::endpoints::Endpoints;
@@ -16,21 +16,9 @@ use crate::whole_file::WholeFile;
 /// Permissions of a new file. It holds no secret.
 const READABLE_BY_ALL: u32 = 0o644;
 
-/// Print configuration for the programs around the cluster.
+/// Print the servers of nginx, which deploy/nginx/holdfast.conf includes. Run it again when members have changed.
 #[derive(Debug, Args)]
-pub(crate) struct DeployArgs {
-    #[command(subcommand)]
-    command: DeployCommand,
-}
-
-#[derive(Debug, Subcommand)]
-enum DeployCommand {
-    /// Print the servers of nginx, which deploy/nginx/holdfast.conf includes. Run it again when members have changed.
-    Nginx(NginxArgs),
-}
-
-#[derive(Debug, Args)]
-struct NginxArgs {
+pub struct NginxArgs {
     /// Replace this file atomically instead of printing. After a failure the file is as it was.
     #[arg(long, value_name = "FILE", conflicts_with = "json")]
     out: Option<PathBuf>,
@@ -38,15 +26,15 @@ struct NginxArgs {
     endpoints: Endpoints,
 }
 
-impl DeployArgs {
-    pub(crate) fn json(&self) -> bool {
-        let DeployCommand::Nginx(nginx) = &self.command;
-        nginx.endpoints.json
+impl NginxArgs {
+    /// Whether errors are JSON.
+    pub fn json(&self) -> bool {
+        self.endpoints.json
     }
 }
 
-pub(crate) async fn run(args: DeployArgs) -> Result<(), Failure> {
-    let DeployCommand::Nginx(NginxArgs { out, endpoints }) = args.command;
+/// Asks the cluster for its members, and prints or writes those that sell.
+pub async fn run(NginxArgs { out, endpoints }: NginxArgs) -> Result<(), Failure> {
     let list = endpoints.client()?.members().await.map_err(Failure::of_newer_call)?;
     let sellers: Vec<&MemberSeat> = list.members.iter().filter(|record| shall_sell(record)).collect();
     if sellers.is_empty() {
@@ -73,7 +61,8 @@ fn shall_sell(record: &MemberSeat) -> bool {
     record.standing == Standing::Member && !record.drained
 }
 
-fn servers(list: &MemberList) -> String {
+/// The text of `holdfast-servers.conf`, without its last line break.
+pub fn servers(list: &MemberList) -> String {
     let mut lines = vec!["# Written by `holdfast deploy nginx`. holdfast.conf includes it and explains max_fails=0.".to_owned()];
     let sellers = list.members.iter().filter(|record| shall_sell(record));
     lines.extend(sellers.map(|record| format!("server {} weight={} max_fails=0;", record.api, record.weight)));

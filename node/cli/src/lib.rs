@@ -15,7 +15,7 @@ mod buy;
 mod buyer;
 pub mod ca;
 mod checks;
-mod deploy;
+pub mod deploy;
 mod doctor;
 pub mod endpoints;
 pub mod failure;
@@ -100,6 +100,5 @@ commands! {
     Audit(audit::AuditArgs),
     History(history::HistoryArgs),
     Webhook(webhook::WebhookArgs),
-    Deploy(deploy::DeployArgs),
     Bench(bench::BenchArgs),
 }

@@ -26,6 +26,7 @@ use super::lines::Lines;
 use super::seats::Seats;
 use super::summary::Summary;
 use crate::failure::of_node;
+use crate::init::successors;
 use crate::limits::{RESTORE_ROOM_FACTOR, RESTORE_SPARE_BYTES};
 
 /// Make the data directories of a new cluster from a backup. The old cluster must never sell again.
@@ -34,7 +35,8 @@ pub(crate) struct RestoreArgs {
     /// The backup.
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Configuration of the new cluster. Its members may differ from the old ones. All of them vote.
+    /// Configuration of the new cluster. Its members may differ from the old ones. All of them vote. In the folder of
+    /// `holdfast init`, a member that was replaced gives way to its successor.
     #[arg(long, value_name = "FILE", default_value = "cluster.toml")]
     config: PathBuf,
     /// Where to write a directory `node-ID` for each member. None of them may exist.
@@ -64,6 +66,8 @@ struct Report {
     cluster_id: String,
     index: u64,
     directories: Vec<String>,
+    /// Where the members are not those of the configuration, or should not be.
+    member_notes: Vec<String>,
     /// How far cluster time in the backup is ahead of this machine's clock.
     time_ahead_ms: u64,
     /// Whether the new cluster begins that much earlier.
@@ -88,10 +92,12 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     let Some(out) = args.out.as_deref().filter(|_| !args.check) else {
         return Summary::of(&args.file, &read(&args.file)?.manifest)?.show(args.json);
     };
-    let config = Config::load(&args.config).map_err(of_node)?;
+    let mut config = Config::load(&args.config).map_err(of_node)?;
     refuse_members(&config, out)?;
     let backup = read(&args.file)?;
     let supersedes = args.supersede.map(|old| predecessor(old, &backup, &config)).transpose()?;
+    let member_notes = successors::put_in(&args.config, &mut config.members, backup.state.member_records());
+    refuse_members(&config, out)?;
     refuse_small_disk(&args.file, &config, out)?;
     let summary = Summary::of(&args.file, &backup.manifest)?;
     let now = Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or(u64::MAX)));
@@ -119,6 +125,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         cluster_id: cluster.to_string(),
         index: index.0,
         directories,
+        member_notes,
         time_ahead_ms: ahead.0,
         time_reset,
         time_note,
@@ -217,6 +224,7 @@ impl Report {
     fn show(&self) -> Result<(), Failure> {
         let mut new =
             vec![("new cluster", format!("{}, from index {}", self.cluster_id, self.index)), ("written", self.directories.join(", "))];
+        new.extend(self.member_notes.iter().map(|note| ("members", note.clone())));
         new.extend(self.time_note.clone().map(|note| ("time", note)));
         output::fields(&[self.backup.fields(), new, self.access.fields(), self.lines.fields(), self.seats.fields()].concat())?;
         output::line(&format!("\n{WARNING}"))?;

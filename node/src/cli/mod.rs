@@ -17,7 +17,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
-use crate::{backup, dev, init, scrub, serve, verify};
+use crate::{backup, deploy, dev, init, scrub, serve, verify};
 pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
@@ -36,6 +36,7 @@ enum Command {
     Serve(serve::ServeArgs),
     #[command(flatten)]
     Call(Box<holdfast_node_cli::Command>),
+    Deploy(deploy::DeployArgs),
     Backup(backup::take::BackupArgs),
     Restore(backup::restore::RestoreArgs),
     Verify(verify::VerifyArgs),
@@ -76,6 +77,7 @@ impl Command {
         match self {
             Self::Dev(_) | Self::Init(_) | Self::Enroll(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) => false,
             Self::Call(command) => command.json(),
+            Self::Deploy(args) => args.json(),
             Self::Backup(args) => args.json(),
             Self::Restore(args) => args.json(),
             Self::Verify(args) => args.json(),
@@ -87,7 +89,8 @@ impl Command {
         match self {
             Self::Dev(args) => Box::pin(dev::run(args)).await,
             Self::Init(args) => init::run(&args),
-            Self::Enroll(args) => init::enroll::run(&args),
+            Self::Enroll(args) => Box::pin(init::enroll::run(&args)).await,
+            Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Serve(args) => Box::pin(serve::run(args, disk)).await,
             Self::Call(command) => command.run().await,
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,

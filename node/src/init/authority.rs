@@ -16,19 +16,23 @@ use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
     SerialNumber, date_time_ymd,
 };
-use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::ParsedCertificate;
 
-use super::folder::{unreadable, write_public, write_secret};
+use super::folder::{read, unreadable, write_public, write_secret};
 use super::host;
 use crate::limits::{AUTHORITY_LIFE, CERTIFICATE_BACKDATED, CERTIFICATE_DAYS, MAX_CERTIFICATE_DAYS};
 
 pub(super) const CERTIFICATE: &str = "ca.pem";
 pub(super) const KEY: &str = "ca.key";
 
+/// Every certificate lists this name, for a proxy that checks one name for all nodes. It needs no entry in DNS.
+pub(super) const SHARED_NAME: &str = "node.holdfast.internal";
+
 /// The option `--days`.
 #[derive(Clone, Copy, Debug, Args)]
-pub(super) struct Life {
+pub(crate) struct Life {
     /// Days for which a node's certificate is valid: at most 824.
     #[arg(long, value_name = "N", default_value_t = CERTIFICATE_DAYS, value_parser = clap::value_parser!(u16).range(1..=MAX_CERTIFICATE_DAYS))]
     days: u16,
@@ -54,13 +58,21 @@ pub(super) struct Authority {
 }
 
 impl Authority {
-    /// Makes a new one, and writes its two files into `folder`.
-    pub(super) fn create(folder: &Path, now: SystemTime) -> Result<Self, Failure> {
+    /// Makes a new one, and writes its two files into `folder`. Its `ca.pem` also lists the `earlier` authorities.
+    pub(super) fn create(folder: &Path, earlier: &[u8], now: SystemTime) -> Result<Self, Failure> {
         let (key, ends_at) = (KeyPair::generate().map_err(failed)?, now + AUTHORITY_LIFE);
         let params = valid(own_params(&key), now..ends_at);
-        write_public(&folder.join(CERTIFICATE), params.self_signed(&key).map_err(failed)?.pem())?;
+        write_public(&folder.join(CERTIFICATE), [params.self_signed(&key).map_err(failed)?.pem().as_bytes(), earlier].concat())?;
         write_secret(&folder.join(KEY), key.serialize_pem())?;
         Ok(Self { issuer: Issuer::new(params, key), ends_at })
+    }
+
+    /// Copies the one in `from` into `folder`.
+    pub(super) fn copy(folder: &Path, from: &Path) -> Result<Self, Failure> {
+        let authority = Self::open(from)?;
+        write_public(&folder.join(CERTIFICATE), read(&from.join(CERTIFICATE))?)?;
+        write_secret(&folder.join(KEY), read(&from.join(KEY))?)?;
+        Ok(authority)
     }
 
     /// Reads the one in `folder`. Its `ca.pem` may list other authorities too.
@@ -95,6 +107,7 @@ impl Authority {
         }
         let mut names: Vec<String> = [&member.api, &member.admin].map(|address| host::of_address(address).to_owned()).into();
         names.extend_from_slice(further);
+        names.push(SHARED_NAME.into());
         names.sort_unstable();
         names.dedup();
         let mut params = valid(CertificateParams::new(names).map_err(failed)?, now..end);
@@ -105,6 +118,13 @@ impl Authority {
         let certificate = params.signed_by(key, &self.issuer).map_err(failed)?.pem();
         Ok(Pair { certificate, key: key.serialize_pem(), ends_at: time(end) })
     }
+}
+
+/// Whether the certificate in `file` can be read, and lists `name`.
+pub(super) fn lists(file: &Path, name: &str) -> bool {
+    let Some(der) = read_pem(file).ok().and_then(|pem| CertificateDer::from_pem_slice(&pem).ok()) else { return false };
+    let (Ok(certificate), Ok(name)) = (ParsedCertificate::try_from(&der), ServerName::try_from(name)) else { return false };
+    rustls::client::verify_server_name(&certificate, &name).is_ok()
 }
 
 /// Errors of the parser are not passed on: they may quote the key.

@@ -1,32 +1,24 @@
-//! `holdfast enroll`: makes the folder of a node that joins, or renews a node's certificate. It talks to no node.
-//!
-//! The operator's `cluster.toml` is never changed. A later node is known by its own entry in its own folder.
+//! `holdfast enroll`: makes the folder of a node that joins, renews a node's certificate, or syncs the operator's folder.
 
-use std::collections::BTreeMap;
-use std::fs::{self, Permissions};
-use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 use clap::{ArgGroup, Args};
 use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
-use holdfast_node_cli::whole_file::WholeFile;
-use holdfast_node_server::config::{Config, Member};
-use toml::Table;
+use holdfast_node_server::config::Member;
 
-use super::DEFAULT_FOLDER;
 use super::authority::{self, Authority, Life};
-use super::folder::{CERTIFICATE, CONFIG, Draft, KEY, Settings, node_folder, unreadable, unwritable};
+use super::folder::{CERTIFICATE, CONFIG, KEY, PUBLIC, replace};
 use super::host::{self, Host};
-use crate::failure::of_node;
+use super::top::{Top, current};
+use super::{DEFAULT_FOLDER, sync};
 
-/// Make the folder of a node that joins, or renew a node's certificate.
+/// Make the folder of a node that joins, renew a node's certificate, or bring the operator's folder up to date.
 ///
-/// It needs the folder that `holdfast init` wrote, and talks to no node. A new node gets the `cluster.toml` and the secrets at the top of that
-/// folder.
+/// It needs the folder that `holdfast init` wrote. Only --sync talks to a node. A new node gets the `cluster.toml` and the secrets at the top
+/// of that folder.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("what").required(true))]
 pub(crate) struct EnrollArgs {
@@ -34,14 +26,17 @@ pub(crate) struct EnrollArgs {
     #[arg(value_name = "HOST", group = "what")]
     host: Option<Host>,
     /// Id of the new node. Default: the highest in the folder, plus one.
-    #[arg(long, value_name = "ID", conflicts_with = "renew", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync"], value_parser = clap::value_parser!(u32).range(1..))]
     node: Option<u32>,
     /// The node that has this host so far, and whose disk is lost. Without it, a host that has a node is refused.
-    #[arg(long, value_name = "ID", conflicts_with = "renew")]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync"])]
     replace: Option<u64>,
     /// Replace `cert.pem` in the folder of this node. Its key stays.
     #[arg(long, value_name = "ID", group = "what")]
     renew: Option<u64>,
+    /// Ask the cluster for its members, and write them into `cluster.toml` and `operator.sh`. A member without a folder gets one.
+    #[arg(long, group = "what")]
+    sync: bool,
     /// The folder that `holdfast init` wrote.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_FOLDER)]
     dir: PathBuf,
@@ -49,19 +44,9 @@ pub(crate) struct EnrollArgs {
     life: Life,
 }
 
-/// The operator's folder.
-struct Top<'a> {
-    dir: &'a Path,
-    table: Table,
-    config: Config,
-    /// All nodes that it knows, also those that were replaced or removed.
-    members: BTreeMap<NodeId, Member>,
-    authority: Authority,
-}
-
-/// Writes one folder or one file, whole or not at all. Blocks.
-pub(crate) fn run(args: &EnrollArgs) -> Result<(), Failure> {
-    output::line(&write(args)?)
+/// Writes each folder and each file whole or not at all. Blocks the thread that it is awaited on: the program has no other work.
+pub(crate) async fn run(args: &EnrollArgs) -> Result<(), Failure> {
+    if args.sync { output::lines(&sync::run(&Top::read(&args.dir)?, args.life).await?.lines) } else { output::line(&write(args)?) }
 }
 
 /// Returns what to tell the operator.
@@ -74,54 +59,31 @@ pub(super) fn write(args: &EnrollArgs) -> Result<String, Failure> {
     }
 }
 
-impl<'a> Top<'a> {
-    fn read(dir: &'a Path) -> Result<Self, Failure> {
-        if !dir.join(authority::KEY).exists() {
-            let (dir, key) = (dir.display(), authority::KEY);
-            return Err(Failure::Failed(format!("{dir} has no {key}: name the folder that `holdfast init` wrote in --dir")));
-        }
-        let (text, config) = read_config(&dir.join(CONFIG))?;
-        let mut members: BTreeMap<NodeId, Member> = config.members.iter().map(|member| (member.id, member.clone())).collect();
-        for entry in fs::read_dir(dir).map_err(|error| unreadable(dir, &error))? {
-            let entry = entry?;
-            let Some(id) = entry.file_name().to_str().and_then(|name| name.strip_prefix("node-")?.parse().ok()).map(NodeId) else {
-                continue;
-            };
-            let file = entry.path().join(CONFIG);
-            let (_, own) = read_config(&file)?;
-            own.require_member(&file, id).map_err(of_node)?;
-            members.extend(own.member(id).map(|member| (id, member.clone())));
-        }
-        let table = text.parse().map_err(|error: toml::de::Error| Failure::Failed(error.message().to_owned()))?;
-        Ok(Self { dir, table, config, members, authority: Authority::open(dir)? })
-    }
-
+impl Top<'_> {
     fn add(&self, host: &Host, id: Option<u32>, replaced: Option<NodeId>, life: Life) -> Result<String, Failure> {
-        let next = self.members.keys().last().map_or(1, |id| id.0 + 1);
+        let nodes = self.nodes();
+        let next = nodes.keys().chain(&self.gone).max().map_or(1, |id| id.0.saturating_add(1));
         let new = host.member(NodeId(id.map_or(next, u64::from)));
-        if self.members.contains_key(&new.id) {
+        if nodes.contains_key(&new.id) || self.gone.contains(&new.id) {
             return Err(Failure::Failed(format!("the id {} is taken, and an id belongs to one disk for ever: take {next}", new.id)));
         }
         self.check_host(host, &new, replaced)?;
-        let (members, left_out) = current(self.members.values().chain([&new]));
-        let (settings, now) = (Settings::new(&self.dir.join(CONFIG), self.table.clone(), &members)?, SystemTime::now());
-        let folder = self.dir.join(node_folder(new.id));
-        let draft = Draft::begin(&folder, "choose another --node")?;
-        settings.fill(draft.path(), self.dir, &self.authority.new_pair(&new, settings.further_names(), life.end(now), now)?)?;
-        draft.finish()?;
+        let (members, left_out) = current(nodes.values().chain([&new]));
+        let folder = self.write_node(&new, &members, life)?;
         let start = match replaced {
             Some(old) => format!("Stop node {old}, and start node {} once with --join --replace {old}", new.id),
             None => format!("Start node {} once with --join", new.id),
         };
         let mut lines = vec![format!("{} is written: copy it to {}. {start}.", folder.display(), host.name())];
         lines.extend(left_out.iter().map(|(old, by)| format!("Its {CONFIG} leaves out node {old}, because node {by} has its addresses.")));
+        lines.push("When it has joined, run `holdfast enroll --sync` or `holdfast deploy all`.".into());
         lines.push("To undo an enroll, delete the folder of that node before its first start.".into());
         Ok(lines.join("\n"))
     }
 
     /// A host that has a node is more often a slip than a lost disk, and the new node would push the other out of all later files.
     fn check_host(&self, host: &Host, new: &Member, replaced: Option<NodeId>) -> Result<(), Failure> {
-        let (members, _) = current(self.members.values());
+        let (members, _) = current(self.nodes().values());
         let there: Vec<NodeId> = members.iter().filter(|member| host::collide(member, new)).map(|member| member.id).collect();
         Err(Failure::Failed(match (there.first(), replaced) {
             (None, None) => return Ok(()),
@@ -130,45 +92,32 @@ impl<'a> Top<'a> {
             (Some(old), _) => format!(
                 "node {old} has these addresses on {}, so nothing was written. Its folder is {}. If its disk is lost, add --replace {old}",
                 host.name(),
-                self.dir.join(node_folder(*old)).display()
+                self.folder(*old).display()
             ),
         }))
     }
 
     /// The key stays, so a node needs one new file that is no secret, and never sees half of a pair.
     fn renew(&self, id: NodeId, life: Life) -> Result<String, Failure> {
-        let Some(member) = self.members.get(&id) else {
-            return Err(Failure::Failed(format!("{} has no node {id}", self.dir.display())));
-        };
-        let (folder, now) = (self.dir.join(node_folder(id)), SystemTime::now());
-        let pair =
-            self.authority.sign(&authority::read_key(&folder.join(KEY))?, member, &self.config.http.admin_names, life.end(now), now)?;
+        let (member, folder, now) = (self.running(id)?, self.folder(id), SystemTime::now());
+        let (authority, key) = (Authority::open(self.dir)?, authority::read_key(&folder.join(KEY))?);
+        let pair = authority.sign(&key, &member, &self.config.http.admin_names, life.end(now), now)?;
         let file = folder.join(CERTIFICATE);
-        let replace = || {
-            let mut next = WholeFile::create(&file)?;
-            next.file().write_all(pair.certificate.as_bytes())?;
-            next.file().set_permissions(Permissions::from_mode(0o644))?;
-            next.finish()
-        };
-        replace().map_err(|error| unwritable(&file, &error))?;
+        replace(&file, pair.certificate, PUBLIC)?;
         let (file, host) = (file.display(), host::of_address(&member.admin));
         Ok(format!("{file} is valid until {}: copy it to {host}. The node needs no restart.", pair.ends_at))
     }
-}
 
-/// Of nodes with the same addresses, only the last can still run. Returns those that can, and each other with the one that took its place.
-fn current<'a>(all: impl Iterator<Item = &'a Member>) -> (Vec<Member>, Vec<(NodeId, NodeId)>) {
-    let (mut members, mut left_out) = (Vec::<Member>::new(), Vec::new());
-    for member in all {
-        left_out.extend(members.extract_if(.., |older| host::collide(older, member)).map(|older| (older.id, member.id)));
-        members.push(member.clone());
+    /// Refuses a replaced node: its certificate would go to a machine that has the key of another.
+    fn running(&self, id: NodeId) -> Result<Member, Failure> {
+        let (members, _) = current(self.nodes().values());
+        let own = self.folders.get(&id).or_else(|| self.config.member(id));
+        let there = own.and_then(|own| members.into_iter().find(|member| host::collide(member, own)));
+        Err(Failure::Failed(match there {
+            Some(member) if member.id != id => format!("node {0} has replaced node {id}: run `holdfast enroll --renew {0}`", member.id),
+            Some(member) if self.folders.contains_key(&id) => return Ok(member),
+            _ if self.gone.contains(&id) => format!("node {id} has left the cluster, and needs no certificate"),
+            _ => format!("{} has no node {id}: if it is a member, `holdfast enroll --sync` makes its folder", self.dir.display()),
+        }))
     }
-    (members, left_out)
-}
-
-/// Not [`Config::load`], which takes a secret from the environment.
-fn read_config(file: &Path) -> Result<(String, Config), Failure> {
-    let text = Config::read_text(file).map_err(of_node)?;
-    let config = Config::parse(file, &text).map_err(of_node)?;
-    Ok((text, config))
 }

@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 
 use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
-use holdfast_node_cli::whole_file::{UNFINISHED, folder_of, sync_folder};
+use holdfast_node_cli::whole_file::{UNFINISHED, WholeFile, folder_of, sync_folder};
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use holdfast_node_server::config::{Config, Member};
 use tempfile::TempDir;
 use toml::{Table, Value};
 
-use super::authority::Pair;
+use super::authority::{self, Pair};
 use crate::failure::of_node;
 
 pub(super) const CONFIG: &str = "cluster.toml";
@@ -22,6 +22,11 @@ pub(super) const CLUSTER_SECRET: &str = "cluster.secret";
 pub(super) const ACCESS_SECRET: &str = "access.secret";
 pub(super) const CERTIFICATE: &str = "cert.pem";
 pub(super) const KEY: &str = "key.pem";
+
+/// The permissions of a file that holds no secret.
+pub(crate) const PUBLIC: u32 = 0o644;
+/// The permissions of a file that holds a secret.
+pub(crate) const SECRET: u32 = 0o600;
 
 const HEAD: &str =
     "# Keys that are missing here have their defaults: see docs/reference/config.md. Files are named relative to this one.\n\n";
@@ -52,8 +57,9 @@ impl Settings {
         Ok(settings)
     }
 
-    pub(super) fn text(&self) -> &str {
-        &self.text
+    /// The file of the access secret.
+    pub(super) fn access_secret(&self) -> &Path {
+        self.config.access.secret_file.as_deref().unwrap_or(Path::new(ACCESS_SECRET))
     }
 
     /// The names that every certificate lists.
@@ -61,15 +67,22 @@ impl Settings {
         &self.config.http.admin_names
     }
 
-    /// Writes the files of a node into `folder`, with the secrets in `top`.
+    /// Writes the files of a node into `folder`, with the secrets and the authorities in `top`.
     pub(super) fn fill(&self, folder: &Path, top: &Path, pair: &Pair) -> Result<(), Failure> {
-        for name in self.secrets() {
-            let from = top.join(name);
-            write_secret(&folder.join(name), bounded_file::read(&from, MAX_SMALL_FILE_BYTES).map_err(|error| unreadable(&from, &error))?)?;
-        }
-        write_new(&folder.join(CONFIG), self.text.as_bytes(), if self.config.cluster.secret.is_some() { 0o600 } else { 0o644 })?;
+        self.copy_secrets(folder, top)?;
+        self.write(folder)?;
+        write_public(&folder.join(authority::CERTIFICATE), read(&top.join(authority::CERTIFICATE))?)?;
         write_public(&folder.join(CERTIFICATE), &pair.certificate)?;
         write_secret(&folder.join(KEY), &pair.key)
+    }
+
+    pub(super) fn copy_secrets(&self, folder: &Path, from: &Path) -> Result<(), Failure> {
+        self.secrets().try_for_each(|name| write_secret(&folder.join(name), read(&from.join(name))?))
+    }
+
+    /// Writes `cluster.toml` into `folder`.
+    pub(super) fn write(&self, folder: &Path) -> Result<(), Failure> {
+        write_new(&folder.join(CONFIG), self.text.as_bytes(), if self.config.cluster.secret.is_some() { SECRET } else { PUBLIC })
     }
 
     fn secrets(&self) -> impl Iterator<Item = &PathBuf> {
@@ -107,11 +120,31 @@ impl Draft {
 }
 
 pub(super) fn write_public(file: &Path, content: impl AsRef<[u8]>) -> Result<(), Failure> {
-    write_new(file, content.as_ref(), 0o644)
+    write_new(file, content.as_ref(), PUBLIC)
 }
 
 pub(super) fn write_secret(file: &Path, content: impl AsRef<[u8]>) -> Result<(), Failure> {
-    write_new(file, content.as_ref(), 0o600)
+    write_new(file, content.as_ref(), SECRET)
+}
+
+/// Writes a file that may exist, whole or not at all.
+pub(crate) fn replace(file: &Path, content: impl AsRef<[u8]>, mode: u32) -> Result<(), Failure> {
+    let write = || {
+        let mut next = WholeFile::create(file)?;
+        next.file().write_all(content.as_ref())?;
+        next.file().set_permissions(Permissions::from_mode(mode))?;
+        next.finish()
+    };
+    write().map_err(|error| unwritable(file, &error))
+}
+
+/// Replaces a file, which keeps its permissions.
+pub(super) fn rewrite(file: &Path, content: &str) -> Result<(), Failure> {
+    replace(file, content, fs::metadata(file).map_err(|error| unreadable(file, &error))?.permissions().mode())
+}
+
+pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
+    bounded_file::read(file, MAX_SMALL_FILE_BYTES).map_err(|error| unreadable(file, &error))
 }
 
 fn write_new(file: &Path, content: &[u8], mode: u32) -> Result<(), Failure> {
@@ -123,6 +156,6 @@ pub(super) fn unreadable(file: &Path, error: &io::Error) -> Failure {
     Failure::Failed(format!("cannot read {}: {error}", file.display()))
 }
 
-pub(super) fn unwritable(file: &Path, error: &io::Error) -> Failure {
+pub(crate) fn unwritable(file: &Path, error: &io::Error) -> Failure {
     Failure::Failed(format!("cannot write {}: {error}", file.display()))
 }

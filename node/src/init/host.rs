@@ -49,14 +49,29 @@ impl FromStr for Host {
     }
 }
 
-/// A name for `http.admin_names`.
-pub(super) fn further_name(text: &str) -> Result<String, String> {
+/// A name for `http.admin_names`, or of a load balancer.
+pub(crate) fn further_name(text: &str) -> Result<String, String> {
     if text.contains(':') { Err("it must be a name or an IPv4 address, without scheme and port".into()) } else { name(text) }
 }
 
 /// The host of `host:port`, as a certificate lists it.
 pub(super) fn of_address(address: &str) -> &str {
     address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
+}
+
+/// The URL of a listener.
+pub(super) fn url(address: &str) -> String {
+    format!("https://{address}")
+}
+
+/// The URLs of one listener of each member, as `HOLDFAST_API` and `HOLDFAST_ADMIN` list them.
+pub(crate) fn urls(members: &[Member], address: fn(&Member) -> &String) -> String {
+    members.iter().map(|member| url(address(member))).collect::<Vec<_>>().join(",")
+}
+
+/// Whether two members have all addresses in common.
+pub(super) fn is_same(one: &Member, other: &Member) -> bool {
+    (&one.api, &one.admin, &one.peer) == (&other.api, &other.admin, &other.peer)
 }
 
 /// Whether two members have an address in common.

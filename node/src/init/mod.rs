@@ -5,20 +5,26 @@
 //! | `node-ID/` | all that one node needs. Its paths are relative, so it runs from `/etc/holdfast` or anywhere else |
 //! | `operator.sh` | addresses, authority and a key for the operator's shell |
 //! | `ca.pem`, `ca.key` | the authority. No node gets its key |
-//! | `cluster.toml` and the secrets | what `holdfast enroll` copies for later nodes |
+//! | `cluster.toml` and the secrets | what `holdfast enroll` copies for later nodes, and what a restore needs |
+//! | `node-ID.gone` | nothing: it marks a node that has left |
+//! | `deploy/` | what `holdfast deploy all` writes |
 
-mod authority;
+pub(crate) mod authority;
 pub(crate) mod enroll;
-mod folder;
-mod host;
+pub(crate) mod folder;
+pub(crate) mod host;
 mod shell;
+pub(crate) mod successors;
+pub(crate) mod sync;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
+pub(crate) mod top;
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use clap::Args;
+use holdfast_client::Trust;
 use holdfast_inventory::NodeId;
 use holdfast_node_access::Root;
 use holdfast_node_cli::failure::Failure;
@@ -28,11 +34,13 @@ use holdfast_node_server::limits::MAX_VOTERS;
 use toml::Table;
 
 use self::authority::{Authority, Life};
-use self::folder::{ACCESS_SECRET, CERTIFICATE, CLUSTER_SECRET, CONFIG, Draft, KEY, Settings, node_folder, write_public, write_secret};
+use self::folder::{
+    ACCESS_SECRET, CERTIFICATE, CLUSTER_SECRET, CONFIG, Draft, KEY, Settings, node_folder, read, write_public, write_secret,
+};
 use self::host::Host;
 
 /// The operator's folder, unless an option names another.
-const DEFAULT_FOLDER: &str = "cluster";
+pub(crate) const DEFAULT_FOLDER: &str = "cluster";
 
 /// Write the files of a new cluster that asks for keys and TLS from its first request.
 ///
@@ -42,11 +50,15 @@ const DEFAULT_FOLDER: &str = "cluster";
 pub(crate) struct InitArgs {
     /// Name or IP address of each node: usually three, at most seven. HOST:PORT sets the api port, and the admin and peer ports follow it.
     /// Default port: 7110.
-    #[arg(value_name = "HOST", required = true, num_args = 1..=MAX_VOTERS)]
+    #[arg(value_name = "HOST", required_unless_present = "from", num_args = 1..=MAX_VOTERS)]
     hosts: Vec<Host>,
     /// The folder to write. It must not exist yet.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_FOLDER)]
     out: PathBuf,
+    /// Keep the settings, the secrets and the authority of this folder: an operator's, or a copy of a node's, which gives a new authority.
+    /// With hosts, it prepares a restore onto them. Without, it replaces a lost folder of a cluster that still runs.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["name", "also"])]
+    from: Option<PathBuf>,
     /// Name of the cluster. It cannot change later.
     #[arg(long, value_name = "NAME", default_value = "holdfast")]
     name: String,
@@ -59,19 +71,27 @@ pub(crate) struct InitArgs {
 
 /// Writes the whole folder, or nothing. Blocks.
 pub(crate) fn run(args: &InitArgs) -> Result<(), Failure> {
-    let members = members(&args.hosts)?;
-    write(args, &members)?;
+    let nodes = members(&args.hosts)?;
+    write(args, &nodes)?;
     let place = |name: &str| args.out.join(name).display().to_string();
-    let mut rows: Vec<[String; 2]> = members
-        .iter()
-        .zip(&args.hosts)
-        .map(|(member, host)| [place(&node_folder(member.id)), format!("copy it to {}", host.name())])
-        .collect();
+    let mut rows: Vec<[String; 2]> =
+        nodes.iter().zip(&args.hosts).map(|(node, host)| [place(&node_folder(node.id)), format!("copy it to {}", host.name())]).collect();
     rows.push([place(shell::FILE), "read it into your shell with `.`".into()]);
-    rows.push([place(authority::CERTIFICATE), "give it to every caller".into()]);
+    let has_old_authority = args.from.as_deref().is_some_and(has_authority);
+    let trust = match &args.from {
+        None => "give it to every caller",
+        Some(_) if has_old_authority => "nothing: callers have it",
+        Some(_) => "give it to every caller: it has a new authority",
+    };
+    rows.push([place(authority::CERTIFICATE), trust.into()]);
     output::table(["WRITTEN", "NEXT"], &rows)?;
-    output::line(&format!("\nKeep {} secret, and off the nodes. Start each node once with --bootstrap.", args.out.display()))?;
-    if members.len() < 3 {
+    let next = match &args.from {
+        None => "Start each node once with --bootstrap.".to_owned(),
+        Some(_) if nodes.is_empty() => "`holdfast enroll --sync` makes the folders of the running nodes.".to_owned(),
+        Some(_) => format!("Restore a backup with --config {}, and start the nodes without --bootstrap.", place(CONFIG)),
+    };
+    output::line(&format!("\nKeep {} secret, and off the nodes. {next}", args.out.display()))?;
+    if (1..3).contains(&nodes.len()) {
         output::warning("warning: with fewer than three nodes, the cluster stops selling when one is down");
     }
     Ok(())
@@ -93,22 +113,57 @@ fn members(hosts: &[Host]) -> Result<Vec<Member>, Failure> {
     Ok(members)
 }
 
-fn write(args: &InitArgs, members: &[Member]) -> Result<(), Failure> {
-    let settings = Settings::new(Path::new(CONFIG), secure(args), members)?;
-    let draft = Draft::begin(&args.out, "choose another --out. `holdfast enroll` adds a node to it")?;
+/// Writes the operator's folder, with a folder for each of `nodes`.
+fn write(args: &InitArgs, nodes: &[Member]) -> Result<(), Failure> {
+    let file = args.from.as_deref().unwrap_or(Path::new("")).join(CONFIG);
+    let (table, members) = match args.from.as_ref().map(|_| top::read_config(&file)).transpose()? {
+        Some((table, config)) if nodes.is_empty() => (table, config.members),
+        Some((table, _)) => (table, nodes.to_vec()),
+        None => (secure(args), nodes.to_vec()),
+    };
+    let settings = Settings::new(&file, table, &members)?;
+    let otherwise = if args.from.is_some() {
+        "move it away, or choose another --out"
+    } else {
+        "choose another --out. `holdfast enroll` adds a node to it"
+    };
+    let draft = Draft::begin(&args.out, otherwise)?;
     let (top, now) = (draft.path(), SystemTime::now());
-    write_public(&top.join(CONFIG), settings.text())?;
-    let secret: Vec<String> = rand::random::<[u8; 32]>().iter().map(|byte| format!("{byte:02x}")).collect();
-    write_secret(&top.join(CLUSTER_SECRET), secret.concat() + "\n")?;
-    Root::create(&top.join(ACCESS_SECRET)).map_err(|error| Failure::Failed(error.to_string()))?;
-    let authority = Authority::create(top, now)?;
-    for member in members {
+    settings.write(top)?;
+    let authority = if let Some(from) = &args.from {
+        settings.copy_secrets(top, from)?;
+        inherit_authority(top, from, nodes.is_empty(), now)?
+    } else {
+        let secret: Vec<String> = rand::random::<[u8; 32]>().iter().map(|byte| format!("{byte:02x}")).collect();
+        write_secret(&top.join(CLUSTER_SECRET), secret.concat() + "\n")?;
+        Root::create(&top.join(ACCESS_SECRET)).map_err(|error| Failure::Failed(error.to_string()))?;
+        Authority::create(top, &[], now)?
+    };
+    for member in nodes {
         let node = Draft::begin(&top.join(node_folder(member.id)), "run the command again")?;
         settings.fill(node.path(), top, &authority.new_pair(member, settings.further_names(), args.life.end(now), now)?)?;
         node.finish()?;
     }
-    write_public(&top.join(shell::FILE), shell::text(&std::path::absolute(&args.out)?, members))?;
+    write_public(&top.join(shell::FILE), shell::text(&std::path::absolute(&args.out)?, settings.access_secret(), &members))?;
     draft.finish()
+}
+
+fn has_authority(folder: &Path) -> bool {
+    folder.join(authority::KEY).exists()
+}
+
+/// No node has the authority's key. Nodes that still run have certificates of the lost authority, so the new `ca.pem` lists that one too.
+fn inherit_authority(top: &Path, from: &Path, nodes_run: bool, now: SystemTime) -> Result<Authority, Failure> {
+    if has_authority(from) {
+        return Authority::copy(top, from);
+    }
+    if !nodes_run {
+        return Authority::create(top, &[], now);
+    }
+    let file = from.join(authority::CERTIFICATE);
+    let earlier = read(&file).ok().filter(|pem| Trust::from_pem(pem).is_ok());
+    let missing = || Failure::Failed(format!("{} must have the running nodes' authority: copy it there from any caller", file.display()));
+    Authority::create(top, &earlier.ok_or_else(missing)?, now)
 }
 
 /// The configuration without its members.

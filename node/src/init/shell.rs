@@ -2,34 +2,53 @@
 
 use std::path::Path;
 
+use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output::word;
 use holdfast_node_server::config::Member;
 
-use super::authority;
-use super::folder::ACCESS_SECRET;
+use super::folder::{read, rewrite};
+use super::{authority, host};
 
 pub(super) const FILE: &str = "operator.sh";
 
-/// The file for the absolute path `folder`.
-pub(super) fn text(folder: &Path, members: &[Member]) -> String {
-    let urls = |address: fn(&Member) -> &String| {
-        let urls: Vec<String> = members.iter().map(|member| format!("https://{}", address(member))).collect();
-        word(&urls.join(",")).into_owned()
-    };
-    let (api, admin) = (urls(|member| &member.api), urls(|member| &member.admin));
+const API: &str = "export HOLDFAST_API=";
+const ADMIN: &str = "export HOLDFAST_ADMIN=";
+
+/// The file for the absolute path `folder`, in which the access secret has the name `secret`.
+pub(super) fn text(folder: &Path, secret: &Path, members: &[Member]) -> String {
+    let ([(_, api), (_, admin)], secret) = (addresses(members), word(&secret.to_string_lossy()).into_owned());
     let (own, ca) = (word(&folder.join(FILE).to_string_lossy()).into_owned(), authority::CERTIFICATE);
     format!(
         r#"# shellcheck shell=bash
 # Read this file into your shell with `.`, and again when its key has ended, after an hour.
-export HOLDFAST_API={api}
-export HOLDFAST_ADMIN={admin}
+{API}{api}
+{ADMIN}{admin}
 # If you move the folder, correct this line. Only bash finds the file by itself.
 holdfast_file={own}
 holdfast_folder=$(CDPATH='' cd -- "$(dirname -- "${{BASH_SOURCE:-$holdfast_file}}")" && pwd)
 HOLDFAST_CA=$holdfast_folder/{ca}
-HOLDFAST_KEY=$(holdfast key root --secret-file "$holdfast_folder/{ACCESS_SECRET}")
+HOLDFAST_KEY=$(holdfast key root --secret-file "$holdfast_folder"/{secret})
 export HOLDFAST_CA HOLDFAST_KEY
 unset holdfast_file holdfast_folder
 "#
     )
+}
+
+/// Replaces the addresses in `file`, if it exists. The operator may have edited its other lines.
+pub(super) fn follow(file: &Path, members: &[Member]) -> Result<(), Failure> {
+    if !file.exists() {
+        return Ok(());
+    }
+    let (old, addresses) = (String::from_utf8_lossy(&read(file)?).into_owned(), addresses(members));
+    let followed = |line: &str| match addresses.iter().find(|(start, _)| line.starts_with(start)) {
+        Some((start, urls)) => format!("{start}{urls}\n"),
+        None => format!("{line}\n"),
+    };
+    let new: String = old.lines().map(followed).collect();
+    if new == old { Ok(()) } else { rewrite(file, &new) }
+}
+
+fn addresses(members: &[Member]) -> [(&'static str, String); 2] {
+    let urls = |address| word(&host::urls(members, address)).into_owned();
+    [(API, urls(|member| &member.api)), (ADMIN, urls(|member| &member.admin))]
 }

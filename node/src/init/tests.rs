@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use clap::Parser;
+use holdfast_api::{MemberList, MemberSeat, Standing};
+use holdfast_inventory::{Addresses, DiskId, MemberRecord, Stay};
 use holdfast_node_listen::Tls;
 use holdfast_node_server::config::Config;
 use rustls::RootCertStore;
@@ -15,6 +17,8 @@ use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 
+use super::sync::Synced;
+use super::top::Top;
 use super::*;
 
 #[derive(Parser)]
@@ -28,15 +32,54 @@ fn typed(top: &Path, line: &str) -> Result<(), Failure> {
     let option = if line.starts_with("init") { "--out" } else { "--dir" };
     match Typed::parse_from(["holdfast"].into_iter().chain(line.split(' ')).chain([option, top.to_str().unwrap()])) {
         Typed::Init(args) => run(&args),
-        Typed::Enroll(args) => enroll::run(&args),
+        Typed::Enroll(args) => enroll::write(&args).map(drop),
     }
 }
 
-fn written(line: &str) -> (tempfile::TempDir, PathBuf) {
+pub(crate) fn written(line: &str) -> (tempfile::TempDir, PathBuf) {
     let room = tempfile::tempdir().unwrap();
     let top = room.path().join("it's mine");
     typed(&top, line).unwrap();
     (room, top)
+}
+
+/// A voter that sells.
+pub(crate) fn seat(id: u64, host: &str) -> MemberSeat {
+    let Member { api, admin, peer, weight, .. } = host.parse::<Host>().unwrap().member(NodeId(id));
+    let (standing, replaces, behind, silent_ms) = (Standing::Member, None, None, None);
+    MemberSeat {
+        id,
+        standing,
+        votes: true,
+        shall_vote: true,
+        drained: false,
+        sells: true,
+        weight,
+        replaces,
+        api,
+        admin,
+        peer,
+        behind,
+        silent_ms,
+    }
+}
+
+pub(crate) fn standby(id: u64, host: &str) -> MemberSeat {
+    MemberSeat { votes: false, shall_vote: false, drained: true, sells: false, ..seat(id, host) }
+}
+
+fn gone(id: u64) -> MemberSeat {
+    MemberSeat { standing: Standing::Gone, api: String::new(), admin: String::new(), peer: String::new(), ..standby(id, "none") }
+}
+
+/// Syncs `top` with a cluster of these members.
+pub(crate) fn synced(top: &Path, members: Vec<MemberSeat>) -> Result<Synced, Failure> {
+    let Typed::Init(InitArgs { life, .. }) = Typed::parse_from(["holdfast", "init", "a"]) else { panic!("no init") };
+    sync::follow(&Top::read(top)?, MemberList { leader: Some(1), members, changes: Vec::new() }, life)
+}
+
+fn ids(members: &[Member]) -> Vec<u64> {
+    members.iter().map(|member| member.id.0).collect()
 }
 
 /// Every file under `folder` with its content.
@@ -74,7 +117,7 @@ fn each_node_gets_its_own_certificate_and_only_the_owner_reads_secrets() {
         assert!(!is_trusted(&top, node, name, 366) && !is_trusted(&top, node % 3 + 1, name, 0));
     }
     let (files, mode) = (tree(&top), |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o077);
-    assert_eq!(files.len(), 6 + 3 * 5);
+    assert_eq!(files.len(), 6 + 3 * 6);
     assert_eq!(files.values().filter(|content| **content == files[&top.join("ca.key")]).count(), 1, "no node has the authority's key");
     assert_ne!(files[&top.join("cluster.secret")], files[&top.join("access.secret")]);
     for path in files.keys() {
@@ -163,4 +206,115 @@ fn no_certificate_outlives_its_authority() {
     let last = authority.new_pair(&member, &[], end + day, end - day).unwrap();
     assert!(UNIX_EPOCH + Duration::from_millis(last.ends_at.0) <= end);
     assert!(authority.new_pair(&member, &[], end + 2 * day, end + day).is_err());
+}
+
+#[test]
+fn a_sync_follows_the_members_and_keeps_the_operators_edits() {
+    let (_room, top) = written("init a b c");
+    let append = |file: &str, text: &str| fs::write(top.join(file), fs::read_to_string(top.join(file)).unwrap() + text).unwrap();
+    append(CONFIG, "\n# Our network is slow.\n[raft]\nheartbeat_ms = 60 # measured\n");
+    append(shell::FILE, "export OURS=1\n");
+    typed(&top, "enroll d").unwrap();
+    let members = vec![MemberSeat { weight: 2, ..seat(1, "a") }, gone(2), seat(3, "moved"), seat(4, "d"), standby(9, "far"), gone(10)];
+    let said = synced(&top, members.clone()).unwrap().lines.join("\n");
+    assert!(said.contains("Node 3 has moved") && said.contains("node-9 is written") && said.ends_with("1, 3, 4."), "{said}");
+
+    let (config, text) = (Config::load(&top.join(CONFIG)).unwrap(), |file: &str| fs::read_to_string(top.join(file)).unwrap());
+    assert_eq!((ids(&config.members), config.members[0].weight), (vec![1, 3, 4], 2));
+    assert!(text(CONFIG).contains("# Our network is slow.\n[raft]\nheartbeat_ms = 60 # measured\n"));
+    assert!(text(shell::FILE).contains("=https://a:7111,https://moved:7111,https://d:7111\n") && text(shell::FILE).contains("OURS"));
+    let before = tree(&top);
+    synced(&top, members).unwrap();
+    assert!(synced(&top, vec![gone(1)]).is_err() && tree(&top) == before);
+
+    assert!(typed(&top, "enroll --renew 2").unwrap_err().to_string().contains("has left the cluster"));
+    for line in ["enroll --renew 3", "enroll --renew 9", "enroll b"] {
+        typed(&top, line).unwrap();
+    }
+    assert!(is_trusted(&top, 3, "moved", 0) && is_trusted(&top, 9, "far", 0));
+    assert_eq!(ids(&loaded(&top, 11).members), [1, 3, 4, 9, 11]);
+}
+
+#[test]
+fn a_replaced_node_gets_no_certificate() {
+    let (_room, top) = written("init a b c");
+    typed(&top, "enroll b --replace 2").unwrap();
+    assert!(typed(&top, "enroll --renew 2").unwrap_err().to_string().contains("--renew 4"));
+    typed(&top, "enroll --renew 4").unwrap();
+}
+
+#[test]
+fn a_restore_takes_the_successors_unless_the_operator_has_chosen_others() {
+    let (_room, top) = written("init a b c");
+    for line in ["enroll b --replace 2", "enroll b --replace 4", "enroll d", "enroll d --replace 6", "enroll learner"] {
+        typed(&top, line).unwrap();
+    }
+    let record = |(id, stay, host): (u64, Stay, Option<&str>)| {
+        let addresses = host.map(|host| Addresses { peer: format!("{host}:7112").into(), ..Addresses::default() });
+        MemberRecord { node: NodeId(id), disk: DiskId(0), addresses, weight: 1, vote: id != 8, drained: false, stay, replaces: None }
+    };
+    let restored = |hosts: &[&str], records: &[(u64, Stay, Option<&str>)]| {
+        let mut members = members(&hosts.iter().map(|host| host.parse().unwrap()).collect::<Vec<_>>()).unwrap();
+        let records: Vec<MemberRecord> = records.iter().copied().map(record).collect();
+        let notes = successors::correct(&Top::read(&top).unwrap(), &mut members, &records.iter().collect::<Vec<_>>());
+        (ids(&members), notes.len())
+    };
+    assert_eq!(restored(&["a", "b", "c"], &[]), (vec![1, 3, 5], 1));
+    // Node 6 has replaced node 3 on another machine, and has lost its disk after the backup.
+    let mut records = vec![(1, Stay::Here, None), (3, Stay::Gone, None), (6, Stay::Here, Some("d")), (8, Stay::Here, Some("learner"))];
+    assert_eq!(restored(&["a", "b", "c"], &records), (vec![1, 5, 7], 2));
+    assert_eq!(restored(&["a"], &records), (vec![1], 0));
+    assert_eq!(restored(&["x", "y", "z"], &records).0, [1, 2, 3]);
+    records[2].2 = Some("of-another-cluster");
+    assert_eq!(restored(&["a", "b", "c"], &records), (vec![1, 3, 5], 1));
+    assert_eq!(restored(&["a", "b", "c"], &[(1, Stay::Here, None), (3, Stay::Gone, None)]), (vec![1, 3, 5], 2), "node 3 is named");
+}
+
+#[test]
+fn a_folder_for_new_hosts_keeps_secrets_settings_and_authority() {
+    let (room, old) = written("init a b c --name shop --also stock.internal");
+    let (new, from) = (room.path().join("new"), room.path().join("old"));
+    fs::rename(old, &from).unwrap();
+    typed(&new, &format!("init x y z --from {}", from.display())).unwrap();
+    for file in ["ca.pem", "ca.key", "access.secret", "cluster.secret"] {
+        assert_eq!(fs::read(new.join(file)).unwrap(), fs::read(from.join(file)).unwrap(), "{file}");
+    }
+    assert_eq!((loaded(&new, 2).cluster.name.as_str(), loaded(&new, 2).members[1].api.as_str()), ("shop", "y:7110"));
+    assert!(is_trusted(&new, 2, "y", 0) && is_trusted(&new, 2, "stock.internal", 0) && !is_trusted(&new, 2, "b", 0));
+}
+
+#[test]
+fn a_nodes_folder_replaces_a_lost_one_and_callers_trust_both_authorities() {
+    let (room, old) = written("init a b c");
+    let (new, from) = (room.path().join("new"), room.path().join("salvaged"));
+    fs::rename(old.join("node-3"), &from).unwrap();
+    let line = format!("init --from {}", from.display());
+    // Release 0.3.0 gave a node no copy.
+    fs::remove_file(from.join("ca.pem")).unwrap();
+    assert!(typed(&new, &line).unwrap_err().to_string().contains("from any caller") && !new.exists());
+    fs::copy(old.join("ca.pem"), from.join("ca.pem")).unwrap();
+    typed(&new, &line).unwrap();
+    assert!(fs::read(new.join("ca.pem")).unwrap().ends_with(&fs::read(old.join("ca.pem")).unwrap()));
+    synced(&new, vec![gone(1), gone(2), gone(3), seat(4, "a"), seat(9, "b"), seat(10, "c")]).unwrap();
+    for line in ["enroll --renew 9", "enroll d"] {
+        typed(&new, line).unwrap();
+    }
+    assert!(is_trusted(&new, 9, "b", 0));
+    assert_eq!((ids(&loaded(&new, 11).members), loaded(&new, 11).cluster.secret), (vec![4, 9, 10, 11], loaded(&old, 1).cluster.secret));
+}
+
+#[test]
+fn certificates_without_a_shared_name_are_named() {
+    let (_room, top) = written("init 10.0.0.1 10.0.0.2 --also 10.0.0.9");
+    let name = || {
+        let top = Top::read(&top).unwrap();
+        top.shared_name(&top.config.members).map(str::to_owned).map_err(|failure| failure.to_string())
+    };
+    assert_eq!(name().unwrap(), authority::SHARED_NAME);
+    assert!(is_trusted(&top, 1, authority::SHARED_NAME, 0));
+    // Like those of release 0.3.0, it lacks that name.
+    fs::copy(top.join("ca.pem"), top.join("node-2/cert.pem")).unwrap();
+    assert!(name().unwrap_err().contains("run `holdfast enroll --renew 2`, copy"));
+    typed(&top, "enroll --renew 2").unwrap();
+    assert!(name().is_ok());
 }

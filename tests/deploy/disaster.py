@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Types the manual from `init` to a restore on other machines, with nginx, Prometheus, the backup timer and a webhook sender.
+
+A disk is replaced, the operator's folder is lost, and then every node. Needs what `going_live.py` needs, nginx, prometheus, openssl and curl.
+"""
+
+import json
+import re
+import secrets
+import shlex
+import shutil
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from typing import Any
+from urllib.parse import urlencode
+
+from going_live import FOUNDERS, NEWCOMER, Operator, a_node_joins, for_node, start_selling
+from going_live import PAGE as GOING_LIVE
+from harness import TOP, Checks, Site, arguments, blocks, call, isolate, until
+from machines import Machine, Network, address
+
+PAGE = "docs/operating/disaster.md"
+# The machines of the pages.
+AROUND, ELSEWHERE, OWN = 9, (11, 12, 13), 100
+
+
+class Receiver(HTTPServer):
+    """Takes webhooks, and remembers their buyers."""
+
+    def __init__(self, site: Site) -> None:
+        super().__init__((address(OWN), 0), Handler)
+        self.url = f"http://{address(OWN)}:{self.server_port}/hooks"
+        self.buyers: set[str] = set()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        site.callback(self.shutdown)
+
+
+class Handler(BaseHTTPRequestHandler):
+    server: Receiver
+
+    def do_POST(self) -> None:
+        event = json.loads(self.rfile.read(int(self.headers["content-length"])))
+        self.server.buyers.add(event["data"].get("order", {}).get("buyer", ""))
+        self.send_response_only(204)
+        self.end_headers()
+
+
+def steps(heading: str) -> list[str]:
+    """The blocks of a section, without the indentation of its list."""
+    return [re.sub(r"^ +([#$] )?", "", block, flags=re.MULTILINE) for block in blocks(PAGE, heading)]
+
+
+def prometheus(path: str, **query: str) -> Any:
+    return call(f"http://{address(AROUND)}:9090/api/v1/{path}?{urlencode(query)}")["data"]
+
+
+def scraped() -> dict[str, str]:
+    """Each target that Prometheus has now, with its label `node` if it answers."""
+    targets = prometheus("targets")["activeTargets"]
+    return {one["labels"]["instance"].split(":")[0]: one["labels"]["node"] if one["health"] == "up" else one["lastError"] for one in targets}
+
+
+class Shop:
+    """Calls nginx with the key that it got on the first day."""
+
+    def __init__(self, operator: Operator) -> None:
+        self.operator, self.key = operator, (operator.dir / "cluster/shop-web.key").read_text().strip()
+
+    def calls(self, path: str, *options: str) -> Any:
+        curl = ["curl", "--fail-with-body", "-sS", "--resolve", f"stock.internal:80:{address(AROUND)}", "--oauth2-bearer", self.key]
+        return json.loads(self.operator.awaits(shlex.join([*curl, *options, f"http://stock.internal{path}"])))
+
+    def sells(self) -> Any:
+        order = {"buyer": secrets.token_hex(8), "lines": [{"sku": "tee-m", "quantity": 1}], "confirm": True}
+        return self.calls("/v1/orders", "-H", f"Idempotency-Key: {order['buyer']}", "--json", json.dumps(order))
+
+
+def surround(checks: Checks, operator: Operator, around: Machine, nodes: dict[int, int], when: str) -> None:
+    """`nodes` has the id of the node on each machine."""
+    write, install, _ = blocks(GOING_LIVE, "Surround it")
+    operator.types(write)
+    around.types(install)
+    until(f"Prometheus to scrape {nodes}", lambda: scraped() == {address(machine): str(node) for machine, node in nodes.items()})
+    alerts = {rule["name"] for group in prometheus("rules")["groups"] for rule in group["rules"]}
+    until("the time of the backup", lambda: prometheus("query", query="time() - max(holdfast_last_backup_timestamp_seconds) < 600")["result"])
+    has_timer = around.types("systemctl is-active holdfast-backup.timer") == "active"
+    checks.that("HoldfastBackupStale" in alerts and has_timer, f"{when}: Prometheus scrapes {sorted(nodes.values())}, and sees the backup")
+
+
+def old_backups_are_deleted(checks: Checks, around: Machine) -> None:
+    around.types("cd /var/lib/holdfast-backups/ && touch -d '8 days ago' old.backup && touch -d '6 days ago' recent.backup")
+    left = around.types("sleep 1 && systemctl start holdfast-backup && ls /var/lib/holdfast-backups/").split()
+    checks.that("old.backup" not in left and "recent.backup" in left, f"backups are kept for a week: {left}")
+
+
+def replace_a_disk(operator: Operator, machine: Machine) -> None:
+    machine.types("systemctl stop holdfast@2 && rm -r /var/lib/holdfast/node-2")
+    enroll, start = blocks(GOING_LIVE, "Replace a lost disk")
+    operator.types(enroll)
+    machine.types(start)
+    operator.awaits("holdfast member list | grep '^2 .* gone'")
+
+
+def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Machine], nodes: dict[int, int]) -> None:
+    shutil.rmtree(operator.dir / "cluster")
+    operator.forgets()
+    make, copy = steps("The operator's folder is lost")
+    operator.types(make)
+    surround(checks, operator, machines[AROUND], nodes, "with a new folder")
+    for machine, node in nodes.items():
+        operator.types(copy.replace("node-1", f"node-{node}").replace(address(1), address(machine)))
+    operator.types("openssl x509 -in cluster/ca.pem -out new-ca.pem")
+    for machine in nodes:
+        operator.awaits(f"curl -sS --cacert new-ca.pem https://{address(machine)}:7110/v1/time")
+    checks.that("no alarms" in operator.awaits("holdfast status"), "all nodes have certificates of the new authority")
+
+
+def restore(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
+    write, copy, start, wait = steps("Restore the cluster")
+    operator.forgets()
+    checks.that("shop-web.1 (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
+    for node, machine in enumerate(ELSEWHERE, 1):
+        operator.types(for_node(copy, node))
+        machines[machine].types(for_node(start, node))
+    operator.awaits(wait)
+
+
+def main() -> None:
+    args, checks = arguments(__doc__).parse_args(), Checks()
+    assert (TOP / PAGE).read_text().count("```console") == 6, "a block of the page is not typed"
+    isolate()
+    with Site(args.holdfast, args.base_port) as site:
+        network = Network(site)
+        machines = {number: Machine(network, number) for number in (*FOUNDERS, NEWCOMER, AROUND, *ELSEWHERE)}
+        operator, around, receiver = Operator(site, network), machines[AROUND], Receiver(site)
+        start_selling(checks, operator, machines)
+        shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
+        surround(checks, operator, around, nodes, "at first")
+        around.types(blocks(GOING_LIVE, "Surround it")[2].replace("https://shop.example/hooks", receiver.url))
+        until("a webhook", lambda: shop.sells() and receiver.buyers)
+        old_backups_are_deleted(checks, around)
+
+        a_node_joins(checks, operator, machines[NEWCOMER])
+        operator.types(f"holdfast member drain {NEWCOMER}")
+        replace_a_disk(operator, machines[2])
+        nodes |= {NEWCOMER: NEWCOMER, 2: 5}
+        surround(checks, operator, around, nodes, "after a replacement")
+        checks.that("learner, drained" in operator.awaits("holdfast status --check"), "a standby is no alarm")
+
+        lose_the_folder(checks, operator, machines, nodes)
+        order = shop.sells()
+        until("a webhook with the new authority", lambda: order["buyer"] in receiver.buyers)
+        around.types("systemctl start holdfast-backup")
+        shutil.copy(site.dir / "cluster/ca.pem", site.dir / "callers.pem")
+        for machine in nodes:
+            machines[machine].lose()
+        until("the alert", lambda: prometheus("query", query='ALERTS{alertname="HoldfastMajorityLost",alertstate="firing"}')["result"])
+
+        restore(checks, operator, machines)
+        surround(checks, operator, around, {machine: node for node, machine in enumerate(ELSEWHERE, 1)}, "after the restore")
+        checks.that(shop.calls(f"/v1/orders/{order['id']}")["status"] == "confirmed", "the last order before the backup is there")
+        checks.that(shop.sells()["status"] == "confirmed", "the restored cluster sells through nginx, with the old key")
+        direct = operator.types(f"HOLDFAST_CA=callers.pem HOLDFAST_KEY={shop.key} holdfast buy tee-m --buyer direct")
+        checks.that("held" in direct, "and directly, with the callers' ca.pem")
+        until("the alert to end", lambda: not prometheus("query", query='ALERTS{severity="page"}')["result"])
+        backup = (site.dir / "shop.backup").read_bytes()
+        hidden = [(site.dir / "cluster" / name).read_text().strip() for name in ("cluster.secret", "access.secret")]
+        forms = [*map(bytes.fromhex, hidden), *map(str.encode, hidden), shop.key.encode(), b"PRIVATE KEY"]
+        checks.that(not any(form in backup for form in forms), "the backup has no secret of the folder")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
