@@ -1,14 +1,14 @@
 //! The alarms in what the members say about themselves. `holdfast status` and the console show them behind those of `alarms`.
 
 use super::{Alarm, Cause};
-use crate::{ClusterHealth, ClusterStatus, HistoryGap, MemberHealth, Standing};
+use crate::{ClusterHealth, ClusterStatus, HistoryGap, MemberHealth, Role, Standing};
 
 /// The sentences of [`of_health`].
 pub fn health_alarms(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<String> {
     of_health(cluster, health).into_iter().map(|alarm| alarm.text).collect()
 }
 
-/// One alarm for each member that is not ready, whatever its reason is, for each gap in history that was not accepted, and those of the
+/// One alarm for each member but a standby that is not ready, whatever its reason is, for each gap in history that was not accepted, and those of the
 /// sales.
 pub fn of_health(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<Alarm> {
     let mut alarms: Vec<Alarm> = health.members.iter().flat_map(|member| member_alarms(cluster, health, member)).collect();
@@ -28,7 +28,11 @@ fn member_alarms(cluster: &ClusterStatus, health: &ClusterHealth, member: &Membe
     if seen.is_some_and(|seen| seen.standing != Standing::Member) {
         return alarms;
     }
-    alarms.extend(member.reason.as_ref().map(|reason| Cause::Unready(id).alarm(format!("node {id} is not ready: {reason}"))));
+    // A standby, which is a drained learner, is never ready.
+    let is_standby = seen.is_some_and(|seen| seen.drained && seen.role == Role::Learner);
+    alarms.extend(
+        member.reason.as_ref().filter(|_| !is_standby).map(|reason| Cause::Unready(id).alarm(format!("node {id} is not ready: {reason}"))),
+    );
     // A member that the leader misses has its alarm already.
     if !member.answered && seen.is_none_or(|seen| seen.alive != Some(false)) {
         let text = format!("node {id} does not answer node {}: check that it is running and can be reached", health.node);

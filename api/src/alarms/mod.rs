@@ -152,6 +152,20 @@ mod tests {
     }
 
     #[test]
+    fn a_standby_is_an_alarm_only_when_it_is_down_or_lags() {
+        let causes = |member: Member| {
+            let said = crate::MemberHealth { id: 4, answered: true, reason: Some("it is drained".into()), ..Default::default() };
+            let (cluster, health) = (cluster(vec![member]), crate::ClusterHealth { members: vec![said], ..Default::default() });
+            of_cluster(&cluster).into_iter().chain(of_health(&cluster, &health)).map(|alarm| alarm.cause).collect::<Vec<_>>()
+        };
+        let standby = || Member { role: Role::Learner, drained: true, session: None, ..member(4) };
+        assert_eq!(causes(standby()), []);
+        assert_eq!(causes(Member { alive: Some(false), ..standby() }), [Cause::Down(4)]);
+        assert_eq!(causes(Member { lag: Some(100_000), ..standby() }), [Cause::Behind(4)]);
+        assert_eq!(causes(Member { role: Role::Voter, ..standby() }), [Cause::Unready(4)]);
+    }
+
+    #[test]
     fn each_trouble_is_an_alarm_that_names_its_node() {
         type Cause = fn(&mut ClusterStatus);
         let troubles: [(&str, Cause); 8] = [
