@@ -107,19 +107,19 @@ tests:
           - exp_labels: {severity: ticket, exported_node: "4"}
             exp_annotations: {summary: "Node 4 is 3m 0s behind the leader.", manual: "docs/operating/alerts.md#holdfastmemberlags"}
       - {eval_time: 9m, alertname: HoldfastMemberLags, exp_alerts: []}
-  # The last backup is of hour 1, until one succeeds at hour 30. Node 2 is behind, and knows of none.
-  - interval: 4m
+  # The last backup is 26 hours old at minute 10, and one succeeds at minute 75. Node 2 is behind, and knows only an older one.
+  - interval: 1m
     input_series:
-      - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '3600x449 108000x15'}
-      - {series: 'holdfast_last_backup_timestamp_seconds{node="2"}', values: '0x465'}
+      - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '-93000x74 4500x5'}
+      - {series: 'holdfast_last_backup_timestamp_seconds{node="2"}', values: '-200000x80'}
     alert_rule_test:
-      - {eval_time: 27h50m, alertname: HoldfastBackupStale, exp_alerts: []}
-      - eval_time: 28h10m
+      - {eval_time: 69m, alertname: HoldfastBackupStale, exp_alerts: []}
+      - eval_time: 72m
         alertname: HoldfastBackupStale
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations: {summary: "The cluster knows of no backup in the last 26 hours.", manual: "docs/operating/alerts.md#holdfastbackupstale"}
-      - {eval_time: 30h5m, alertname: HoldfastBackupStale, exp_alerts: []}
+      - {eval_time: 77m, alertname: HoldfastBackupStale, exp_alerts: []}
   # The order log of node 2 passes 14 days after an erasure, and is then scrubbed.
   - interval: 1m
     input_series:
