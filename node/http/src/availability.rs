@@ -5,26 +5,29 @@
 //!
 //! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
 //! is nothing at all to buy is always said by a node, because a buyer who reads it gives up.
+//!
+//! The answer for a large sale takes milliseconds. It is built from an excerpt of the state, without the lock, and its readers share it.
+
+use std::future::ready;
+use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::{
     Availability, AvailabilityInfo, Consistency, JourneyQuery, PresaleAvailability, ProblemKind, ProblemType, SaleState, Time,
 };
 use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp};
-use http::header::CACHE_CONTROL;
-use http::{HeaderValue, StatusCode};
 
 use crate::app::App;
+use crate::app::builds::{Built, Question};
 use crate::gate::Caller;
 use crate::gate::endpoints;
 use crate::limits::UNCACHED_BEFORE_OPENING;
 use crate::line::board;
 use crate::port::{Port, Unavailable};
-use crate::reply::{NO_STORE, Reply, json_answer, problem, seat_problems};
+use crate::reply::{NO_STORE, Reply, problem, seat_problems};
 use crate::request::params::{PathParam, QueryOf};
 use crate::request::seats::Ends;
-use crate::skus::{command, is_unlimited, kind, name_of, sale_above, sale_state, seating};
+use crate::skus::{command, is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, seating};
 use crate::spec::response_headers::STAMP;
 use crate::spec::{Listener, Permission, json, query};
 
@@ -35,7 +38,7 @@ endpoints! {
     /// Reads how many units of a SKU are left, and of all SKUs under it if it is a sale. For a train it counts the seats of a journey.
     READ_AVAILABILITY = "readAvailability" GET AVAILABILITY => availability {
         listener: Listener::Both, may: Permission::Anyone, query: query::<JourneyQuery>(), answer: json::<AvailabilityInfo>(),
-        sends: &[STAMP], problems: &[ProblemType::UnknownSku, ProblemType::NoLeader, ProblemType::Stale],
+        sends: &[STAMP], problems: &[ProblemType::UnknownSku, ProblemType::NoLeader, ProblemType::Overloaded, ProblemType::Stale],
         newer_problems: &[ProblemKind::UnknownStop, ProblemKind::NoPlan],
     }
 }
@@ -46,78 +49,110 @@ pub(crate) async fn availability<P: Port>(caller: Caller<P>, name: PathParam, qu
     caller.respond(outcome)
 }
 
-async fn run<P: Port>(app: &App<P>, name: &str, query: &JourneyQuery) -> Result<Response, Reply> {
-    let ends = Ends { from: query.from.as_deref(), to: query.to.as_deref() };
-    let (now, is_local) = read_as_asked(app, name, query.consistency, |sku, proven| read(app, sku, ends, proven), has_sold_out).await?;
-    Ok(answer(&now, if is_local { cached_for(&now) } else { NO_STORE }))
+async fn run<P: Port>(caller: &Caller<P>, name: &str, query: &JourneyQuery) -> Result<Response, Reply> {
+    let read = |sku, proven| built(caller, sku, query, proven);
+    let (now, is_local) = read_as_asked(caller, name, query.consistency, read, |now| now.has_sold_out).await?;
+    Ok(Built { cached_for: if is_local { now.cached_for } else { NO_STORE }, ..now }.into_response())
+}
+
+/// Whether the availability of a SKU costs no more than an order: it is neither a sale nor on a train.
+pub(crate) fn is_cheap(inventory: &Inventory, sku: SkuId) -> bool {
+    inventory.sku(sku).is_some_and(|sku| !sku.is_sale()) && !is_on_train(inventory, sku)
 }
 
 /// The availability of a SKU for its whole route, from the node's own state.
 pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
-    read_locally(app, |proven| read(app, sku, Ends::default(), proven), has_sold_out).await
+    read_locally(app, |proven| ready(read(app, sku, Ends::default(), proven)), has_sold_out).await
 }
 
 /// What `read` finds of the SKU called `name`, and whether that was read locally. Its second argument is a cluster time up to which the state
 /// is proven complete.
-pub(crate) async fn read_as_asked<P: Port, T>(
+pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     name: &str,
     consistency: Consistency,
-    read: impl Fn(SkuId, Option<Stamp>) -> Result<T, Reply>,
+    read: impl Fn(SkuId, Stamp) -> F,
     has_sold_out: fn(&T) -> bool,
 ) -> Result<(T, bool), Reply> {
     if consistency == Consistency::Linearizable {
         let asked_at = app.port.time().earliest();
         app.port.linearize().await.map_err(problem::of_unavailable)?;
         let sku = command::named(app, name).await?;
-        return Ok((read(sku, Some(asked_at))?, false));
+        return Ok((read(sku, asked_at).await?, false));
     }
     let sku = command::named(app, name).await?;
     Ok((read_locally(app, |proven| read(sku, proven), has_sold_out).await?, true))
 }
 
 /// Reads the node's own state. It may be slightly behind, except when it shows that nothing is left.
-async fn read_locally<P: Port, T>(
+async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
-    read: impl Fn(Option<Stamp>) -> Result<T, Reply>,
+    read: impl Fn(Stamp) -> F,
     has_sold_out: fn(&T) -> bool,
 ) -> Result<T, Reply> {
     app.port.await_notice().await;
     // Checked before the state is read: a proof that arrives in between does not cover what was read.
     let is_fresh = app.port.is_fresh();
-    let now = read(app.port.fresh_as_of())?;
+    let now = read(app.port.fresh_as_of().unwrap_or_default()).await?;
     if !has_sold_out(&now) || is_fresh {
         return Ok(now);
     }
     if !app.port.ask_freshness().await {
         return Err(problem::of_unavailable(Unavailable::Stale));
     }
-    read(app.port.fresh_as_of())
+    read(app.port.fresh_as_of().unwrap_or_default()).await
+}
+
+async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, proven: Stamp) -> Result<Built, Reply> {
+    let (app, from, to) = (Arc::clone(caller), query.from.clone(), query.to.clone());
+    let build = move |proven| {
+        let now = read(&app, sku, Ends { from: from.as_deref(), to: to.as_deref() }, proven)?;
+        Ok(Built { has_sold_out: has_sold_out(&now), ..Built::new(&now, Some(Stamp(now.as_of_ms)), cached_for(&now)) })
+    };
+    if !is_large_sale(&caller.port.inventory(), sku) {
+        return build(proven);
+    }
+    caller.admit_costly_read()?;
+    // Boxed, because its state is many times larger than that of the other reads.
+    Box::pin(caller.builds.next((sku, Question::Availability { from: query.from.clone(), to: query.to.clone() }), proven, build)).await
 }
 
 /// `proven` is a cluster time up to which the state is proven complete. The stamp of its last entry is another one.
-fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, proven: Option<Stamp>) -> Result<AvailabilityInfo, Reply> {
+fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, proven: Stamp) -> Result<AvailabilityInfo, Reply> {
     let now = app.port.time().now;
     let inventory = app.port.inventory();
     // The number may be that of a removed SKU whose name another one has by now.
     let of_that_name = || inventory.sku(inventory.sku_id(inventory.sku_or_removed(sku)?.name.as_str())?);
     let sku = inventory.sku(sku).or_else(of_that_name).ok_or_else(|| command::removed(&inventory, sku))?;
     let journey = asked_journey(&inventory, sku, ends)?;
-    let mut shown = offered(&inventory, sku, journey, now);
-    shown.as_of_ms = proven.unwrap_or_default().max(inventory.clock()).0;
-    let path: Vec<&Sku> = sales_above(&inventory, sku).collect();
+    let waiting = board::waiting(&inventory, sales_above(&inventory, sku).last().unwrap_or(sku));
+    let as_of_ms = proven.max(inventory.clock()).0;
+    let mut shown = if sku.is_sale() && is_large_sale(&inventory, sku.id) {
+        let (excerpt, sku) = (inventory.excerpt(sku.id), sku.clone());
+        drop(inventory);
+        with_related(&excerpt, &sku, journey, now)
+    } else {
+        with_related(&inventory, sku, journey, now)
+    };
+    (shown.waiting, shown.as_of_ms) = (waiting, as_of_ms);
+    Ok(shown)
+}
+
+/// The offer of a SKU, with its presales and the SKUs under it.
+fn with_related(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stamp) -> AvailabilityInfo {
+    let mut shown = offered(inventory, sku, journey, now);
+    let path: Vec<&Sku> = sales_above(inventory, sku).collect();
     let top = path.last().copied().unwrap_or(sku);
-    shown.top_sale = path.last().map(|top| name_of(&inventory, top.id));
-    shown.waiting = board::waiting(&inventory, top);
+    shown.top_sale = path.last().map(|top| name_of(inventory, top.id));
     // A presale passes only the opening of its own SKU.
     let others_open =
         [sku].into_iter().chain(path.iter().copied()).filter(|sku| sku.id != top.id).filter_map(|sku| sku.settings.opens_at).max();
     shown.presales = top.settings.options.presales().iter().map(|one| presale(one, top, others_open, &shown, now)).collect();
     if sku.is_sale() {
         let under = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id));
-        shown.skus = under.map(|sku| offered(&inventory, sku, journey, now).into()).collect();
+        shown.skus = under.map(|sku| offered(inventory, sku, journey, now).into()).collect();
     }
-    Ok(shown)
+    shown
 }
 
 /// The journey of the query, if that names a stop. All SKUs under this one then share its route.
@@ -191,11 +226,4 @@ pub(crate) fn cached_for(now: &AvailabilityInfo) -> &'static str {
     let opens_soon =
         now.opens_at.is_some_and(|at| is_soon(now.state, at)) || now.presales.iter().any(|one| is_soon(one.state, one.opens_at));
     if sells(now.state, now.sold_out) && has_goods && !opens_soon { BRIEFLY } else { NO_STORE }
-}
-
-fn answer(body: &AvailabilityInfo, cached_for: &'static str) -> Response {
-    let mut response = json_answer(StatusCode::OK, body);
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(cached_for));
-    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(body.as_of_ms));
-    response
 }

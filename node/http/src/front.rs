@@ -1,6 +1,7 @@
 //! The entry point of requests that the fast path leaves: orders go directly to their handler, all other calls through the router.
 //!
 //! The router's own work (matching, boxed futures of its layers, storing the path) is a measurable part of an order's cost.
+//! Reads [give way](crate::readers) here.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -9,7 +10,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::Router;
-use axum::body::Body;
+use axum::body::{Body, HttpBody as _};
 use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::paths;
@@ -17,12 +18,14 @@ use http::{Method, Request};
 use tower_service::Service;
 
 use crate::gate::Gate;
+use crate::limits::LARGE_ANSWER_BYTES;
 use crate::orders::{CREATE_ORDER, create};
 use crate::port::Port;
+use crate::readers::Readers;
 use crate::request::origin::{self, AdminNames};
 use crate::request::{asked, head};
 use crate::router;
-use crate::spec::Listener;
+use crate::spec::{Listener, Permission};
 
 /// The service of one listener.
 pub struct Front<P> {
@@ -30,24 +33,36 @@ pub struct Front<P> {
     /// [`Listener::Both`] for the calls of the api listener, which both have.
     listener: Listener,
     names: Arc<AdminNames>,
+    readers: Arc<Readers>,
     router: Router,
 }
 
 impl<P> Clone for Front<P> {
     fn clone(&self) -> Self {
-        Self { gate: Arc::clone(&self.gate), listener: self.listener, names: Arc::clone(&self.names), router: self.router.clone() }
+        let (names, readers) = (Arc::clone(&self.names), Arc::clone(&self.readers));
+        Self { gate: Arc::clone(&self.gate), listener: self.listener, names, readers, router: self.router.clone() }
     }
 }
 
 impl<P: Port> Front<P> {
     /// The calls for shops.
     pub fn api(gate: &Arc<Gate<P>>) -> Self {
-        Self { gate: Arc::clone(gate), listener: Listener::Both, names: Arc::default(), router: router::of(Listener::Both, gate) }
+        Self::new(Listener::Both, gate)
     }
 
     /// The calls for operators.
     pub fn admin(gate: &Arc<Gate<P>>) -> Self {
-        Self { gate: Arc::clone(gate), listener: Listener::Admin, names: Arc::default(), router: router::of(Listener::Admin, gate) }
+        Self::new(Listener::Admin, gate)
+    }
+
+    fn new(listener: Listener, gate: &Arc<Gate<P>>) -> Self {
+        Self {
+            gate: Arc::clone(gate),
+            listener,
+            names: Arc::default(),
+            readers: Arc::new(Readers::new()),
+            router: router::of(listener, gate),
+        }
     }
 
     /// Sets the names by which browsers may call.
@@ -68,6 +83,32 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
+        // A load balancer whose probe waited behind a crowd would take the node's orders away.
+        if !request.method().is_safe() || [paths::READYZ, paths::LIVEZ].contains(&request.uri().path()) {
+            return self.serve(request);
+        }
+        let (gate, readers, listener, uri) = (Arc::clone(&self.gate), Arc::clone(&self.readers), self.listener, request.uri().clone());
+        let answer = self.serve(request);
+        Box::pin(async move {
+            let Ok(answer) = readers.in_turns(answer).await;
+            if let Some(bytes) = answer.body().size_hint().exact().filter(|bytes| *bytes > LARGE_ANSWER_BYTES)
+                && is_for_the_public(listener, uri.path())
+                && let Err(reply) = readers.pace(bytes).await
+            {
+                return Ok(gate.respond(Err(reply)));
+            }
+            Ok(answer)
+        })
+    }
+}
+
+/// Whether a crowd may read this path. Metrics and exports must not wait behind one.
+fn is_for_the_public(listener: Listener, path: &str) -> bool {
+    listener == Listener::Both || router::find(listener, &Method::GET, path).is_none_or(|call| call.may == Permission::Anyone)
+}
+
+impl<P: Port> Front<P> {
+    fn serve(&mut self, request: Request<Body>) -> <Self as Service<Request<Body>>>::Future {
         let gate = Arc::clone(&self.gate);
         let checked = head::check(&request).and_then(|()| origin::check(self.listener, &self.names, &request));
         if let Err(reply) = checked {
@@ -85,9 +126,7 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
         }
         self.route(gate, request)
     }
-}
 
-impl<P: Port> Front<P> {
     fn route(&mut self, gate: Arc<Gate<P>>, request: Request<Body>) -> <Self as Service<Request<Body>>>::Future {
         if request.method() == Method::POST
             && request.uri().path() == paths::ORDERS

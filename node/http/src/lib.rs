@@ -6,6 +6,7 @@
 //! * The checks of a request have one fixed order.
 //! * A malformed request is refused before it reaches the Desk or the log.
 //! * What a request says is done or refused, never passed over.
+//! * No number of readers without a key starves an order.
 //!
 //! *Architecture invariant:* no handler decides about stock, holds a lock across an await, or spawns a task that outlives its request. One
 //! exception: all buyers' event streams share a task. Handlers reach the node only through [`Port`](port::Port), and that only through a
@@ -17,6 +18,7 @@
 //! |---|---|
 //! | `cors`, `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
 //! | `orders`, `skus`, `availability`, `seats`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
+//! | `readers` | how all reads give way to orders |
 //! | `pages` | the console and the shop page |
 //! | `gate` | who may make which call |
 //! | `app` | what the handlers share |
@@ -44,6 +46,7 @@ mod orders;
 mod pages;
 mod planted;
 pub mod port;
+mod readers;
 mod reply;
 mod request;
 mod router;

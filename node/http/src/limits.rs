@@ -65,9 +65,31 @@ pub const EVENT_READ_BYTES: usize = 64 << 10;
 /// Maximum number of concurrent history reads of operators' event streams.
 pub const MAX_EVENT_READS: usize = 4;
 /// Maximum number of concurrent history reads of buyers' event streams that start in the past. Few, because orders need the processor.
-pub const MAX_CATCH_UPS: usize = 2;
-/// Queues in front of those reads, of which a hash of the buyer chooses one.
-pub const CATCH_UP_QUEUES: usize = 64;
+pub const MAX_CATCH_UPS: u32 = 2;
+/// Concurrent lists of callers without a key, for each worker thread. More than one, because they also wait for the disk.
+pub const LISTS_AT_ONCE: u32 = 2;
+/// A page with more orders is written on a blocking thread.
+pub const MAX_INLINE_ORDERS: usize = 32;
+/// The availability and the board of a sale with more SKUs under it are built in a lane, and shared.
+pub const MAX_INLINE_SKUS: usize = 16;
+/// A SKU on a train counts as this many of those, because its map is scanned.
+pub const SKUS_PER_TRAIN: usize = 4;
+/// Steps that reads take between two rounds of the other tasks, for each worker thread.
+pub const READ_STEPS_AT_ONCE: usize = 4;
+/// Queues in front of a lane. A hash of what is read chooses one.
+pub const LANE_QUEUES: usize = 64;
+/// A lane gets one in this many parts of the time of its cores.
+pub const LANE_PART: u32 = 4;
+/// Most that one piece of work adds to the wait in its lane. A pause of the process or the disk must not keep readers out afterwards.
+pub const MAX_LANE_CHARGE: Duration = Duration::from_millis(250);
+/// An answer to a read is large above this length.
+pub const LARGE_ANSWER_BYTES: u64 = 16 << 10;
+/// Rate at which a listener sends large answers to reads, for each worker thread.
+pub const LARGE_ANSWER_BYTES_PER_SECOND: u32 = 128 << 20;
+/// Readers may be this far ahead of a rate without waiting.
+pub const READ_BURST: Duration = Duration::from_millis(50);
+/// Longest wait of a read for a lane, and for sending a large answer. It is refused instead of waiting longer.
+pub const READ_WAIT: Duration = Duration::from_secs(2);
 /// Bytes of events that wait for the client of a buyer's event stream. For more, the stream reads history again when its client is ready.
 pub const MAX_WAITING_BYTES: usize = 4 << 10;
 /// A buyer's event stream that starts in the past looks up this many of the buyer's orders to skip history without events for it.

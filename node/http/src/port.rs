@@ -218,6 +218,8 @@ impl SentFacts {
 pub enum Work {
     /// A new order.
     Order,
+    /// A costly read of a caller without a key.
+    Read,
     /// A list of orders.
     List,
 }

@@ -46,7 +46,9 @@ topics! {
 
 endpoints! {
     /// Returns this document.
-    OPENAPI = "openapi" GET OPENAPI => serve_openapi { listener: Listener::Both, may: Permission::Anyone, answer: Answer::Object }
+    OPENAPI = "openapi" GET OPENAPI => serve_openapi {
+        listener: Listener::Both, may: Permission::Anyone, answer: Answer::Object, problems: &[ProblemType::Overloaded],
+    }
     /// Tells the caller who it is, and which operations it may use on this listener.
     READ_CALLER = "readCaller" GET ME => me_on_admin | on api me_on_api {
         listener: Listener::Both, may: Permission::Anyone, guard: Guard::NamesCaller, answer: json::<CallerInfo>(),

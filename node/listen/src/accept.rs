@@ -5,12 +5,13 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
-use tokio::time::Instant;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::limits::{ACCEPT_PAUSE, FULL_WARNING_EVERY};
+use crate::limits::{ACCEPT_PAUSE, FULL_WARNING_EVERY, ROOM_MADE_WITHIN};
+use crate::room::{Doing, Room};
 use crate::signal::Signal;
 use crate::socket::Socket;
 use crate::tls::Handshakes;
@@ -20,8 +21,8 @@ use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 ///
 /// `fast` gets each request first, and `router` those that `fast` does not serve.
 ///
-/// A connection above `config.max_connections` is accepted, answered `503 overloaded` and closed: in the kernel's queue, the client would
-/// only notice by its own timeout.
+/// A connection above `config.max_connections` takes the place of one that only waits or reads. If there is none, it is answered
+/// `503 overloaded` and closed: in the kernel's queue, the client would only notice by its own timeout.
 ///
 /// Returns when the last connection has ended, or closes the remaining ones after `config.drain_timeout`.
 pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, fast: F, config: ListenConfig, shutdown: CancellationToken) {
@@ -29,6 +30,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
         connections: Arc::new(Semaphore::new(config.max_connections)),
         refusals: Arc::new(Semaphore::new(config.max_refusals)),
         handshakes: Arc::new(Handshakes::new()),
+        room: Room::new(config.grace),
         warned: None,
         tasks: TaskTracker::new(),
         finish: Signal::default(),
@@ -60,6 +62,7 @@ struct Acceptor {
     connections: Arc<Semaphore>,
     refusals: Arc<Semaphore>,
     handshakes: Arc<Handshakes>,
+    room: Room,
     /// When the log last said that the listener is full.
     warned: Option<Instant>,
     tasks: TaskTracker,
@@ -69,34 +72,65 @@ struct Acceptor {
     config: Arc<ListenConfig>,
 }
 
+/// What a new connection has.
+enum Entry {
+    Place(OwnedSemaphorePermit),
+    /// A spare descriptor, and the places if one of them is being freed for it.
+    Spare(OwnedSemaphorePermit, Option<Arc<Semaphore>>),
+}
+
+impl Entry {
+    /// The connection with its place; `None` after it was turned away.
+    async fn into_place(self, stream: TcpStream, takes_tls: bool) -> Option<(TcpStream, OwnedSemaphorePermit)> {
+        let (_spare, places) = match self {
+            Self::Place(place) => return Some((stream, place)),
+            Self::Spare(spare, places) => (spare, places),
+        };
+        // Boxed, because otherwise every connection would keep the memory for it.
+        Box::pin(async {
+            if let Some(places) = places
+                && let Ok(Ok(place)) = timeout(ROOM_MADE_WITHIN, places.acquire_owned()).await
+            {
+                return Some((stream, place));
+            }
+            refusal::turn_away(stream, takes_tls).await;
+            None
+        })
+        .await
+    }
+}
+
 impl Acceptor {
     fn admit<S: Ordinary, F: FastPath>(&mut self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
+        let Some(entry) = self.entry(&stream) else { return };
+        let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
+        let (mut finish, cut, handshakes) = (self.finish.subscribe(), self.cut.subscribe(), Arc::clone(&self.handshakes));
+        let activity = self.room.activity();
+        let serving = Arc::clone(&activity).of(async move {
+            let Some((stream, place)) = entry.into_place(stream, config.tls.is_some()).await else { return };
+            Doing::Waiting.note();
+            // Not inside the `match`, where its future would take memory until the connection ends.
+            let opened = Socket::open(stream, &config, &handshakes, &mut finish).await;
+            match opened {
+                Ok(stream) => connection::run(stream, router, fast, config, finish, cut).await,
+                Err(error) => tracing::debug!(%error, "a connection closed before its first request"),
+            }
+            drop(place);
+        });
+        self.room.add(activity, self.tasks.spawn(with_peer(peer, serving)).abort_handle());
+    }
+
+    fn entry(&mut self, stream: &TcpStream) -> Option<Entry> {
         if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
-            let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
-            let (mut finish, cut, handshakes) = (self.finish.subscribe(), self.cut.subscribe(), Arc::clone(&self.handshakes));
-            self.tasks.spawn(with_peer(peer, async move {
-                // Not inside the `match`, where its future would take memory until the connection ends.
-                let opened = Socket::open(stream, &config, &handshakes, &mut finish).await;
-                match opened {
-                    Ok(stream) => connection::run(stream, router, fast, config, finish, cut).await,
-                    Err(error) => tracing::debug!(%error, "a connection closed before its first request"),
-                }
-                drop(place);
-            }));
-            return;
+            return Some(Entry::Place(place));
         }
-        self.warn_of_refusal(&stream);
-        if let Ok(place) = Arc::clone(&self.refusals).try_acquire_owned() {
-            let takes_tls = self.config.tls.is_some();
-            self.tasks.spawn(async move {
-                refusal::turn_away(stream, takes_tls).await;
-                drop(place);
-            });
-        }
+        self.warn_if_due(stream);
+        let spare = Arc::clone(&self.refusals).try_acquire_owned().ok()?;
+        Some(Entry::Spare(spare, self.room.make().then(|| Arc::clone(&self.connections))))
     }
 
     /// A client with TLS gets no answer, so only the log can say why.
-    fn warn_of_refusal(&mut self, stream: &TcpStream) {
+    fn warn_if_due(&mut self, stream: &TcpStream) {
         if self.warned.is_none_or(|at| at.elapsed() >= FULL_WARNING_EVERY)
             && let Ok(listener) = stream.local_addr()
         {
@@ -104,7 +138,7 @@ impl Acceptor {
             tracing::warn!(
                 %listener,
                 most = self.config.max_connections,
-                "a listener is full, and refuses new connections: see http.max_connections and http.max_admin_connections"
+                "a listener is full, and closes idle connections or refuses new ones: see http.max_connections and http.max_admin_connections"
             );
         }
     }
@@ -112,7 +146,7 @@ impl Acceptor {
     async fn drain(self) {
         self.finish.send();
         self.tasks.close();
-        if tokio::time::timeout(self.config.drain_timeout, self.tasks.wait()).await.is_err() {
+        if timeout(self.config.drain_timeout, self.tasks.wait()).await.is_err() {
             tracing::warn!(connections = self.tasks.len(), "closed connections that did not finish within the drain timeout");
             self.cut.send();
             self.tasks.wait().await;

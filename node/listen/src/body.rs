@@ -14,6 +14,7 @@ use tokio::time::{Sleep, sleep};
 use crate::ListenConfig;
 use crate::memory::Claim;
 use crate::phase::Phase;
+use crate::room::Doing;
 
 /// The body of a request did not arrive in time.
 #[derive(Debug, Error)]
@@ -42,6 +43,7 @@ pub(crate) fn bounded(body: Incoming, claim: &Arc<Claim>, config: &ListenConfig)
 pub(crate) fn announced(body: Body, phase: Phase) -> Body {
     if body.size_hint().exact().is_some() {
         phase.request_ended();
+        Doing::Waiting.note();
         return body;
     }
     Body::new(AnswerStream { body, phase })
@@ -62,6 +64,11 @@ impl HttpBody for TimedBody {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
+        // A request has no effect before its body is complete.
+        let doing = if frame.is_ready() { Doing::Working } else { Doing::Waiting };
+        if !doing.begin() {
+            return Poll::Pending;
+        }
         if let Poll::Ready(Some(Ok(piece))) = &frame {
             self.received_bytes += piece.data_ref().map_or(0, Bytes::len);
             self.claim.resize(self.received_bytes)?;
@@ -108,5 +115,6 @@ impl HttpBody for AnswerStream {
 impl Drop for AnswerStream {
     fn drop(&mut self) {
         self.phase.request_ended();
+        Doing::Waiting.note();
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::limits::MAX_REFUSALS_IN_FLIGHT;
+use crate::limits::{IDLE_AFTER, MAX_REFUSALS_IN_FLIGHT};
 use crate::{RequestMemory, Tls};
 
 /// The bounds of a listener.
@@ -13,8 +13,11 @@ use crate::{RequestMemory, Tls};
 pub struct ListenConfig {
     /// Maximum number of open connections.
     pub max_connections: usize,
-    /// Maximum number of further connections that are being answered `overloaded`. More are closed without an answer.
+    /// Maximum number of further connections that wait for a place or are being answered `overloaded`. More are closed without an answer.
     pub max_refusals: usize,
+    /// A full listener closes no connection that began to wait or to read less than this ago. With zero it always makes room, but a
+    /// client in steady use may then lose a request that is on its way, where a new one would have got a clear refusal.
+    pub grace: Duration,
     /// Time for the first byte of a connection, and for a request's head from its first byte.
     pub header_timeout: Duration,
     /// Time for the body of a request, from the end of its head.
@@ -44,6 +47,7 @@ impl Default for ListenConfig {
         Self {
             max_connections: 16_384,
             max_refusals: MAX_REFUSALS_IN_FLIGHT,
+            grace: IDLE_AFTER,
             header_timeout: Duration::from_secs(5),
             body_timeout: Duration::from_secs(10),
             idle_timeout: Duration::from_secs(75),

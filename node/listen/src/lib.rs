@@ -3,6 +3,7 @@
 //! Promises:
 //!
 //! * A slow, silent or greedy client costs bounded time and memory, and one of a bounded number of connections.
+//! * No client keeps others out by holding connections: a full listener closes those that only wait or read.
 //! * A shutdown finishes the requests in progress within a deadline.
 //!
 //! This crate knows no paths, and only the problems of `refusal`.
@@ -10,6 +11,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
+//! | `room` | which connection a full listener closes for a new one |
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
@@ -37,6 +39,7 @@ mod plain;
 mod platform;
 mod refusal;
 mod requests;
+mod room;
 mod serving;
 mod signal;
 mod socket;

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::convert::Infallible;
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::pin::pin;
 use std::sync::Arc;
 
@@ -18,6 +18,7 @@ use hyper_util::rt::TokioIo;
 use crate::kinds::{Ordinary, Stream};
 use crate::phase::Phase;
 use crate::requests::HandOver;
+use crate::room::Doing;
 use crate::signal::SignalReceiver;
 use crate::stream::TimedStream;
 use crate::{ListenConfig, body, plain, refusal};
@@ -46,6 +47,9 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
         let claim = Arc::new(config.memory.claim());
         let request = request.map(|incoming| body::bounded(incoming, &claim, &config));
         async move {
+            if !Doing::serving(request.method()).begin() {
+                pending::<()>().await;
+            }
             let mut answer = match given {
                 Some(answer) => *answer,
                 None => ask(router, request).await,
@@ -59,6 +63,10 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
             }
             if answer.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == EVENT_STREAM) {
                 phase.watch_client();
+                Doing::Reading.note();
+            } else {
+                // No other stream can be resumed.
+                Doing::Working.note();
             }
             Ok::<_, Infallible>(answer.map(|content| body::announced(content, phase)))
         }

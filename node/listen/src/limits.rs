@@ -22,6 +22,12 @@ pub const HANDSHAKES_AT_ONCE: usize = 4;
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 /// Most connections above the limit that get the answer `overloaded` at a time. Further ones are closed without an answer.
 pub const MAX_REFUSALS_IN_FLIGHT: usize = 64;
+/// A connection that has waited this long for its client is the first that a full listener closes.
+pub const IDLE_AFTER: Duration = Duration::from_secs(1);
+/// A full listener looks through its connections at most this often within its grace period.
+pub const LOOKS_PER_GRACE: u32 = 10;
+/// Time that a new connection waits for the place of one that is being closed.
+pub const ROOM_MADE_WITHIN: Duration = Duration::from_secs(1);
 /// Least time between two warnings that a listener is full.
 pub const FULL_WARNING_EVERY: Duration = Duration::from_secs(10);
 /// Time for a client to read its last answer before the node closes the connection.

@@ -10,6 +10,7 @@
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
 use holdfast_node_http::Gate;
@@ -74,7 +75,8 @@ impl Entrances {
         let (api, admin) = listeners;
         let bounds = ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving: leaving.clone(), ..common.clone() };
         let api = listen::serve(api, Cors::new(origins, self.api.clone()), Cors::new(origins, self.fast.clone()), bounds, stop.clone());
-        let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, ..common.clone() };
+        // Without a grace period, so that an operator always gets in.
+        let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, grace: Duration::ZERO, ..common.clone() };
         let admin = listen::serve(admin, self.admin.clone(), NoFastPath, bounds, stop.clone());
         tokio::spawn(async move {
             tokio::join!(api, admin);
@@ -237,8 +239,6 @@ fn log_panics() {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use holdfast_storage::limits::STALL_LIMIT_MS;
 
     use super::*;

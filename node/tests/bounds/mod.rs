@@ -23,7 +23,7 @@ const CRATES: [&str; 6] = ["inventory", "storage", "raft", "api", "node", "clien
 type Limit = (&'static str, &'static str, &'static str);
 
 /// Limits that users and operators encounter, by topic.
-const TOPICS: [(&str, &[Limit]); 5] = [
+const TOPICS: [(&str, &[Limit]); 6] = [
     (
         "Orders and SKUs",
         &[
@@ -60,6 +60,15 @@ const TOPICS: [(&str, &[Limit]); 5] = [
             ("Tickets of one line: one in so many of its `max_places`", "inventory/src/line", "TICKETS_PER_SHARE"),
             ("Fewest such tickets, unless that is more than half of the line", "inventory/src/line", "LEAST_TICKET_SHARE"),
             ("Most such tickets", "inventory/src/line", "MOST_TICKET_SHARE"),
+        ],
+    ),
+    (
+        "Reads",
+        &[
+            ("SKUs under a sale above which its readers share one answer", "node/http/src", "MAX_INLINE_SKUS"),
+            ("Length above which the answer to a read is large", "node/http/src", "LARGE_ANSWER_BYTES"),
+            ("Large answers that a listener sends in a second, for each core", "node/http/src", "LARGE_ANSWER_BYTES_PER_SECOND"),
+            ("Time that a read waits to be built, and again to be sent", "node/http/src", "READ_WAIT"),
         ],
     ),
     (

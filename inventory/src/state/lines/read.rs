@@ -102,6 +102,16 @@ impl Inventory {
         places.map_while(|at| Some(self.receipt(at, self.claim(at)?.0)))
     }
 
+    /// Whether a SKU has a line that has not ended. Unlike the board of a sale, this and the next read none of its goods.
+    pub fn has_open_line(&self, sku: SkuId) -> bool {
+        self.lines.get(sku).is_some_and(|line| !line.head.ended)
+    }
+
+    /// The number of tickets in the draw of a line, once that is fixed.
+    pub fn frozen_tickets(&self, sku: SkuId) -> Option<u32> {
+        self.lines.get(sku)?.head.frozen
+    }
+
     /// The order of a line; none until it is drawn.
     pub fn turns(&self, sku: SkuId) -> Option<Shuffle> {
         self.lines.get(sku)?.turns.clone()

@@ -17,8 +17,9 @@
 //! | `party` | the seats of a new order |
 //! | `steps` | seats in the later life of an order |
 //! | `guards` | what maps demand of operators' commands |
-//! | `read`, `written` | read access; maps in snapshots |
+//! | `read`, `excerpt`, `written` | read access, also without a lock; maps in snapshots |
 
+mod excerpt;
 mod guards;
 mod map;
 mod party;

@@ -3,8 +3,10 @@
 //! A handler that panics ends only its own request: the caller gets `internal`, and the log has the request id. A panic in the middle of a
 //! change of shared state still ends the process, through the poisoned lock: see [`locked`](holdfast_node_process::locks::locked).
 
+pub(crate) mod builds;
 mod feeds;
 mod lacks;
+pub(crate) mod lane;
 pub(crate) mod level;
 mod plan_bodies;
 pub(crate) mod sku_names;
@@ -21,11 +23,15 @@ use holdfast_api::limits::MAX_PLAN_BYTES;
 use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
 use tokio::sync::{Mutex, Semaphore};
 
+use self::builds::Builds;
 use self::feeds::Feeds;
+use self::lane::Lane;
 use self::level::FailedRaise;
 use self::plan_bodies::PlanBodies;
 use self::sku_names::SkuNames;
-use crate::limits::{MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS};
+use crate::limits::{
+    LISTS_AT_ONCE, MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS,
+};
 use crate::metrics::Metrics;
 use crate::planted::{self, Planted};
 use crate::port::{Port, Unavailable};
@@ -77,6 +83,10 @@ pub(crate) struct App<P> {
     pub(crate) limits: HttpLimits,
     pub(crate) names: SkuNames,
     pub(crate) plan_bodies: PlanBodies,
+    /// Large sales and rolls.
+    pub(crate) builds: Builds,
+    /// Lists of one buyer's orders for callers without a key.
+    pub(crate) lists: Lane,
     pub(crate) feeds: Feeds,
     /// A permit for each backup that is being sent.
     pub(crate) backups: Arc<Semaphore>,
@@ -141,12 +151,15 @@ impl ProvenFresh {
 impl<P: Port> App<P> {
     /// The shared state of a node's handlers. Only the gate makes one, so that nobody else hands it out.
     pub(crate) fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits) -> Arc<Self> {
+        let workers = lane::workers();
         Arc::new(Self {
             port,
             metrics,
             limits,
             names: SkuNames::default(),
             plan_bodies: PlanBodies::default(),
+            builds: Builds::new(Lane::new(workers.div_ceil(2), workers.div_ceil(2))),
+            lists: Lane::new(LISTS_AT_ONCE * workers, workers),
             feeds: Feeds::new(&limits),
             backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),

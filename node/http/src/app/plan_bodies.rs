@@ -1,7 +1,7 @@
 //! The JSON of the plans that were read last.
 //!
 //! Anybody may read a plan, and writing that of a stadium takes milliseconds and a megabyte. So a crowd shares one copy, and the node writes
-//! one plan at a time.
+//! one plan at a time, in a lane: readers who ask for more plans than are kept get only its part of the processor.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -9,20 +9,20 @@ use std::sync::Mutex;
 use bytes::Bytes;
 use holdfast_inventory::PlanId;
 use holdfast_node_process::locks::locked;
-use tokio::sync::Semaphore;
 
+use super::lane::Lane;
 use crate::limits::MAX_PLAN_BODIES;
 use crate::reply::Reply;
 
 /// The kept bodies, oldest first.
 pub(crate) struct PlanBodies {
     kept: Mutex<VecDeque<(PlanId, Bytes)>>,
-    writer: Semaphore,
+    writer: Lane,
 }
 
 impl Default for PlanBodies {
     fn default() -> Self {
-        Self { kept: Mutex::default(), writer: Semaphore::new(1) }
+        Self { kept: Mutex::default(), writer: Lane::new(1, 1) }
     }
 }
 
@@ -32,11 +32,11 @@ impl PlanBodies {
         if let Some(body) = self.find(plan) {
             return Ok(body);
         }
-        let _turn = self.writer.acquire().await.map_err(|_| Reply::internal())?;
+        let turn = self.writer.turn_in_time(plan).await?;
         if let Some(body) = self.find(plan) {
             return Ok(body);
         }
-        let body = holdfast_raft::blocking(write).await.map_err(|_| Reply::internal())?;
+        let body = turn.run(write).await?;
         let mut kept = locked(&self.kept);
         if kept.len() == MAX_PLAN_BODIES {
             kept.pop_front();

@@ -4,7 +4,7 @@
 //!
 //! * a new order needs a length, one key, and a valid body with known SKUs;
 //! * a step needs a valid order id and no body;
-//! * a look at the availability needs a known SKU and no query.
+//! * a look at the availability needs a known SKU that is neither a sale nor a train, and no query.
 //!
 //! The ordinary handlers [`create`], [`transition`] and [`availability`] get everything else, and answer what is wrong with it. So one place
 //! judges faulty requests. A test compares the answers of both ways.
@@ -192,7 +192,9 @@ impl<P: Port> FastOrders<P> {
         // A question mark would begin the query. The ordinary handler asks the cluster about unknown SKUs.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
         self.let_in(&READ_AVAILABILITY, head.authorization, head.bytes, |app| {
-            app.names.id(&name, || app.port.inventory()).map(Call::Availability)
+            let sku = app.names.id(&name, || app.port.inventory())?;
+            // Costlier reads must take turns.
+            availability::is_cheap(&app.port.inventory(), sku).then_some(Call::Availability(sku))
         })
     }
 

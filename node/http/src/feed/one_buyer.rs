@@ -99,9 +99,9 @@ impl<P: Port> OneBuyer<P> {
     }
 
     async fn read(&mut self) -> Option<Rest> {
-        let _turn = self.app.feeds.catch_up_turn(&self.buyer).await?;
+        let turn = self.app.feeds.catch_ups.turn(&*self.buyer).await?;
         let (app, buyer, at) = (Arc::clone(&self.app), Arc::clone(&self.buyer), self.at);
-        let (frames, at, rest) = history::blocking(move || step(&app, &buyer, at)).await?;
+        let (frames, at, rest) = history::blocking(turn.charged(move || step(&app, &buyer, at))).await?;
         self.ready.extend(frames);
         self.at = at;
         Some(rest)

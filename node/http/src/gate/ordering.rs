@@ -20,6 +20,7 @@ use http::{HeaderMap, HeaderValue};
 use super::Caller;
 use super::caller::Who;
 use super::refusal::Refusal;
+use crate::app::lane::Turn;
 use crate::port::{Port, Work};
 use crate::reply::Reply;
 use crate::reply::problem::of_answer;
@@ -134,6 +135,20 @@ impl<P: Port> Caller<P> {
     /// Refuses a list of orders if the node is too far behind.
     pub(crate) fn admit_list(&self) -> Result<(), Reply> {
         if self.port.sheds(Work::List) { Err(self.counted(shed())) } else { Ok(()) }
+    }
+
+    /// Refuses a costly read if the node is behind. That begins before it sheds orders.
+    pub(crate) fn admit_costly_read(&self) -> Result<(), Reply> {
+        if self.port.sheds(Work::Read) { Err(self.counted(shed())) } else { Ok(()) }
+    }
+
+    /// Admits a list of one buyer's orders, and waits for its turn. A caller with a key needs none: a crowd must not keep it out.
+    pub(crate) async fn list_turn(&self, buyer: &str) -> Result<Option<Turn<'_>>, Reply> {
+        if matches!(self.identity(), Some(Identity::Key { .. })) {
+            return Ok(None);
+        }
+        self.admit_costly_read()?;
+        self.lists.turn_in_time(buyer).await.map(Some)
     }
 
     /// Counts a refusal, and names its rule.

@@ -2,33 +2,40 @@
 //!
 //! Both need fresh state. The board of a node that is cut off would stand still, and its readers would miss their offers.
 
+use std::sync::Arc;
+
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{BeaconFormat, Board, Draw, LineBoard, LineOrder, Roll, RollPage, RollQuery, Time, hex};
 use holdfast_inventory::{self as core, Inventory, PlaceRef, Sku, SkuId, Stamp, Ticket};
-use http::header::CACHE_CONTROL;
-use http::{HeaderValue, StatusCode};
+use http::StatusCode;
 
 use crate::app::App;
+use crate::app::builds::{Built, Question};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::line_problems::no_line_in;
 use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
-use crate::skus::{is_unlimited, known_sku, sale_state};
+use crate::skus::{is_large_sale, is_unlimited, known_sku, sale_state};
 
 /// `public`: also for a request with a token.
-const CACHED_FOR: HeaderValue = HeaderValue::from_static("public, max-age=1");
+const CACHED_FOR: &str = "public, max-age=1";
 
 const NO_BEACON: &str = "This draw uses no public number: anyone who can read a node's disk or a backup could steer it.";
 
-/// Reads the board.
+/// Reads the board. It is not shed: its readers would miss their offers.
 pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
     let board = async {
         caller.require_fresh().await?;
-        read(&caller, with_line(&caller, name.text()?).await?)
+        let (app, sku) = (Arc::clone(&caller), with_line(&caller, name.text()?).await?);
+        let build = move |_| read(&app, sku).map(|board| Built::new(&board, Some(Stamp(board.board.as_of_ms)), CACHED_FOR));
+        if !is_large_sale(&caller.port.inventory(), sku) {
+            return build(Stamp::default());
+        }
+        caller.builds.next((sku, Question::Board), Stamp::default(), build).await
     };
-    caller.respond(board.await.map(|board| cacheable(answer(&board))))
+    caller.respond(board.await.map(Built::into_response))
 }
 
 /// Reads a page of the roll.
@@ -36,10 +43,13 @@ pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: Que
     let roll = async {
         let from = query.get()?.from.unwrap_or(0);
         caller.admit_list()?;
+        caller.admit_costly_read()?;
         caller.require_fresh().await?;
-        page(&caller, with_line(&caller, name.text()?).await?, from)
+        let (app, sku) = (Arc::clone(&caller), with_line(&caller, name.text()?).await?);
+        let build = move |_| page(&app, sku, from).map(|page| Built::new(&page, None, CACHED_FOR));
+        caller.builds.next((sku, Question::Roll { from }), Stamp::default(), build).await
     };
-    caller.respond(roll.await.map(|roll| cacheable(json_answer(StatusCode::OK, &roll))))
+    caller.respond(roll.await.map(Built::into_response))
 }
 
 /// The SKU called `name`, if it has or had a line. Every call but the one that sets a line begins here, so no other raises the level.
@@ -58,7 +68,7 @@ pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId
 
 /// Places that wait for a SKU; `None` unless it has a line that takes buyers.
 pub(crate) fn waiting(inventory: &Inventory, sku: &Sku) -> Option<u32> {
-    sku.waiting.filter(|waiting| *waiting > 0 || inventory.board(sku.id).is_some_and(|board| !board.ended))
+    sku.waiting.filter(|waiting| *waiting > 0 || inventory.has_open_line(sku.id))
 }
 
 /// Whether a line stands still until an operator enters its number.
@@ -142,9 +152,4 @@ fn page<P: Port>(app: &App<P>, sku: SkuId, from: u32) -> Result<RollPage, Reply>
 
 pub(super) fn answer(board: &LineBoard) -> Response {
     super::place::stamped(json_answer(StatusCode::OK, board), Stamp(board.board.as_of_ms))
-}
-
-fn cacheable(mut response: Response) -> Response {
-    response.headers_mut().insert(CACHE_CONTROL, CACHED_FOR);
-    response
 }

@@ -71,9 +71,11 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
 
 fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Listed, Reply> {
     let inventory = app.port.inventory();
-    let frozen = inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?.frozen;
+    if !inventory.has_open_line(sku) {
+        return Err(no_line_in(&inventory, sku));
+    }
     let (tickets, next) = choose(&inventory, sku, query, limit);
-    let seen = tickets.into_iter().map(|ticket| Seen::in_line(&inventory, PlaceRef { sku, ticket }, || frozen));
+    let seen = tickets.into_iter().map(|ticket| Seen::in_state(&inventory, PlaceRef { sku, ticket }));
     let seen = seen.collect::<Result<Vec<_>, _>>()?;
     let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, order_with_seats(&inventory, &seen.place)?)));
     let seated: Vec<_> = seated.collect();

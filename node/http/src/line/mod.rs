@@ -42,7 +42,8 @@ endpoints! {
     }
     /// Reads the public board of a line. Caches may keep it for a second.
     READ_BOARD = "readBoard" GET LINE => board::board {
-        listener: Both, may: Permission::Anyone, answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
+        listener: Both, may: Permission::Anyone, answer: json::<LineBoard>(), sends: &[STAMP],
+        problems: &[P::UnknownSku, P::NoLine, P::Overloaded],
     }
     /// Lists the receipts of a line by ticket, and what became of each ticket.
     READ_ROLL = "readRoll" GET ROLL => board::roll {

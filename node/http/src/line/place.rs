@@ -104,15 +104,10 @@ impl Seen {
     }
 
     pub(crate) fn in_state(inventory: &Inventory, at: PlaceRef) -> Result<Self, Reply> {
-        Self::in_line(inventory, at, || inventory.board(at.sku).and_then(|board| board.frozen))
-    }
-
-    /// `frozen` gives the number of tickets in the draw. It is called only before the draw, because the board of a sale reads all its goods.
-    pub(super) fn in_line(inventory: &Inventory, at: PlaceRef, frozen: impl FnOnce() -> Option<u32>) -> Result<Self, Reply> {
         let (index, stamp) = (inventory.last_index(), inventory.clock());
         let (place, sku) = inventory.place(at).zip(inventory.sku(at.sku)).ok_or_else(|| unknown_place().at(index, stamp))?;
         let turns = inventory.turns(at.sku);
-        let is_late = turns.is_none() && frozen().is_some_and(|drawn| at.ticket.0 >= drawn);
+        let is_late = turns.is_none() && inventory.frozen_tickets(at.sku).is_some_and(|drawn| at.ticket.0 >= drawn);
         let name = |sku| name_of(inventory, sku);
         let (choices, goods) = (place.choices.iter().copied().map(name).collect(), place.goods.map(name));
         Ok(Self { place, sku: sku.name.as_str().to_owned(), choices, goods, turns, is_late, index, stamp })

@@ -21,9 +21,10 @@ use super::listed_metadata::Listed;
 use super::order_json::OrderView;
 use super::terms::read_reference;
 use super::{find, reply};
+use crate::app::lane::Turn;
 use crate::app::{App, Lacks};
 use crate::gate::Caller;
-use crate::limits::MAX_LOG_READS;
+use crate::limits::{MAX_INLINE_ORDERS, MAX_LOG_READS};
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
 use crate::request::paging::{bad_cursor, page_limit};
@@ -69,8 +70,17 @@ async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed)
     caller.admit_list()?;
     caller.port.await_notice().await;
     let query = query(caller, &asked).await?;
-    let (page, stamp) = current_page(caller, query, asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
-    let mut response = answer(caller, &asked, &page, listed)?;
+    let turn = match &asked.buyer {
+        Some(buyer) => caller.list_turn(buyer).await?,
+        None => None,
+    };
+    let (page, stamp) = current_page(caller, turn.as_ref(), query, asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
+    let mut response = if page.orders.len() + page.unknown.len() <= MAX_INLINE_ORDERS {
+        answer(caller, &asked, &page, listed)?
+    } else {
+        let app = Arc::clone(caller);
+        blocking(turn.as_ref(), move || Ok(answer(&app, &asked, &page, listed))).await??
+    };
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
     Ok(response)
 }
@@ -83,8 +93,9 @@ pub(crate) async fn live_orders<P: Port>(
     limit: usize,
 ) -> Result<(Vec<OrderInfo>, bool), Reply> {
     let statuses = vec![OrderStatus::Held.word(), OrderStatus::Confirmed.word()];
-    let (page, _) =
-        current_page(caller, Query { skus: with_goods(caller, sku), statuses, limit, ..Query::default() }, Some(buyer), None).await?;
+    let turn = caller.list_turn(buyer).await?;
+    let query = Query { skus: with_goods(caller, sku), statuses, limit, ..Query::default() };
+    let (page, _) = current_page(caller, turn.as_ref(), query, Some(buyer), None).await?;
     let live = page.orders.iter().filter(|row| row.status.is_live());
     let retired = |row: &Row| reply::retired_skus(&caller.port.inventory(), &row.order.lines);
     let orders = live.map(|row| reply::to_api(caller, (&row.order, &retired(row)), &row.options, row.status, row.index));
@@ -102,6 +113,7 @@ fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
 /// A page of the order log with the statuses of the state, and the time of that state. `wanted` filters by these statuses.
 async fn current_page<P: Port>(
     caller: &Caller<P>,
+    turn: Option<&Turn<'_>>,
     query: Query,
     buyer: Option<&str>,
     wanted: Option<&'static str>,
@@ -121,7 +133,7 @@ async fn current_page<P: Port>(
     for attempt in 1..=MAX_LOG_READS {
         let read = Arc::clone(&read);
         let mut current =
-            find::blocking(move || read(attempt == MAX_LOG_READS)).await?.ok_or_else(|| Reply::new(ProblemType::Stale, NEEDS_GAP))?;
+            blocking(turn, move || read(attempt == MAX_LOG_READS)).await?.ok_or_else(|| Reply::new(ProblemType::Stale, NEEDS_GAP))?;
         if !current.is_old {
             read_doubtful(caller, &mut current).await?;
             current.orders.retain(|row| wanted.is_none_or(|word| word == row.status.word()));
@@ -130,6 +142,17 @@ async fn current_page<P: Port>(
         caller.port.await_applied(current.index).await;
     }
     Err(find::behind())
+}
+
+/// Works on a blocking thread, at the cost of the turn if there is one.
+async fn blocking<T: Send + 'static>(
+    turn: Option<&Turn<'_>>,
+    work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
+) -> Result<T, Reply> {
+    match turn {
+        Some(turn) => find::blocking(turn.charged(work)).await,
+        None => find::blocking(work).await,
+    }
 }
 
 /// Reads those orders again, one by one, that a cancel may have changed during the read of the page. While many old orders are cancelled,

@@ -2,6 +2,8 @@
 //!
 //! It follows the rules of `availability`: caches may keep a map with a free seat for a second, and a full one is read from fresh state.
 
+use std::future::ready;
+
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::{MapQuery, SeatBits, SeatMap};
@@ -26,7 +28,7 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam, query: Que
 
 async fn run<P: Port>(app: &App<P>, name: &str, query: &MapQuery) -> Result<Response, Reply> {
     let is_full = |map: &SeatMap| map.available == 0;
-    let (map, is_local) = read_as_asked(app, name, query.consistency, |sku, proven| look(app, sku, query, proven), is_full).await?;
+    let (map, is_local) = read_as_asked(app, name, query.consistency, |sku, proven| ready(look(app, sku, query, proven)), is_full).await?;
     let mut response = json_answer(StatusCode::OK, &map);
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(if is_local && !is_full(&map) { BRIEFLY } else { NO_STORE }));
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(map.as_of_ms));
@@ -34,7 +36,7 @@ async fn run<P: Port>(app: &App<P>, name: &str, query: &MapQuery) -> Result<Resp
 }
 
 /// `proven` is a cluster time up to which the state is proven complete.
-fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, proven: Option<Stamp>) -> Result<SeatMap, Reply> {
+fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, proven: Stamp) -> Result<SeatMap, Reply> {
     let inventory = app.port.inventory();
     let name = name_of(&inventory, sku);
     let seating = inventory.seating(sku).ok_or_else(|| seat_problems::no_plan(&name, "path"))?;
@@ -44,7 +46,7 @@ fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, proven: Option<Stam
     (shown.sku, shown.plan) = (name_of(&inventory, seating.map), seating.plan.id().to_string());
     (shown.seats, shown.available) = (seating.plan.seat_count(), map.count);
     (shown.from, shown.to) = seating.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
-    (shown.index, shown.as_of_ms) = (inventory.last_index().0, proven.unwrap_or_default().max(inventory.clock()).0);
+    (shown.index, shown.as_of_ms) = (inventory.last_index().0, proven.max(inventory.clock()).0);
     (shown.free, shown.blocked) = (SeatBits::from_bytes(map.free), query.blocked.then(|| SeatBits::from_bytes(map.blocked)));
     Ok(shown)
 }

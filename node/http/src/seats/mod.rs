@@ -26,11 +26,11 @@ endpoints! {
     }
     /// Reads a seating plan. Caches may keep it for ever.
     READ_PLAN = "readPlan" GET PLAN => read_plan::read {
-        listener: Both, may: Permission::Anyone, answer: json::<Plan>(), newer_problems: &[K::UnknownPlan],
+        listener: Both, may: Permission::Anyone, answer: json::<Plan>(), problems: &[P::Overloaded], newer_problems: &[K::UnknownPlan],
     }
     /// Reads which seats are free for a journey. Caches may keep it for a second while any is.
     READ_MAP = "readMap" GET MAP => map::read {
         listener: Both, may: Permission::Anyone, query: query::<MapQuery>(), answer: json::<SeatMap>(), sends: &[STAMP],
-        problems: &[P::UnknownSku, P::NoLeader], newer_problems: &[K::UnknownStop, K::NoPlan],
+        problems: &[P::UnknownSku, P::NoLeader, P::Overloaded], newer_problems: &[K::UnknownStop, K::NoPlan],
     }
 }

@@ -18,7 +18,7 @@ pub(crate) mod seating;
 mod settings;
 
 pub(crate) use command::{known as known_sku, run as run_on_sku};
-pub(crate) use reply::{is_unlimited, kind, name_of, sale_above, sale_state, state_word};
+pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word};
 
 use holdfast_api::{
     AuditInfo, AuditPage, NewAdjustment, NewSku, PageQuery, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage,

@@ -12,6 +12,7 @@ use siphasher::sip::SipHasher13;
 
 use super::{command, presales, seating};
 use crate::app::App;
+use crate::limits::{MAX_INLINE_SKUS, SKUS_PER_TRAIN};
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
 
@@ -105,6 +106,18 @@ pub(crate) fn sale_above(sku: &core::Sku, inventory: &Inventory) -> Option<Strin
 /// The name of a SKU, also of a removed one.
 pub(crate) fn name_of(inventory: &Inventory, sku: SkuId) -> String {
     inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned()
+}
+
+/// Whether reading the offers of all SKUs under this one takes too long for a worker thread.
+pub(crate) fn is_large_sale(inventory: &Inventory, sku: SkuId) -> bool {
+    let under = inventory.skus_under(sku);
+    let weight = |sku: &SkuId| if is_on_train(inventory, *sku) { SKUS_PER_TRAIN } else { 1 };
+    under.len() > MAX_INLINE_SKUS || under.iter().map(weight).sum::<usize>() > MAX_INLINE_SKUS
+}
+
+/// Whether a SKU is a train, or lies in a sale that is one.
+pub(crate) fn is_on_train(inventory: &Inventory, sku: SkuId) -> bool {
+    inventory.path(sku).into_iter().filter_map(|id| inventory.sku(id)).any(core::Sku::is_train)
 }
 
 /// Whether the stock stands for "no limit". Outside of sales and trains the largest stock is a number like any other.

@@ -10,6 +10,7 @@ mod batch;
 mod buying;
 mod commands;
 mod cors;
+mod crowds;
 mod description;
 mod erasing;
 mod fake;

@@ -135,7 +135,7 @@ async fn a_head_over_the_bound_is_431() {
 
 #[tokio::test]
 async fn a_connection_over_the_bound_is_answered_overloaded_until_one_is_free() {
-    let server = start(router(), ListenConfig { max_connections: 1, ..bounds() }).await;
+    let server = start(router(), ListenConfig { max_connections: 1, grace: SOON * 6, ..bounds() }).await;
     let mut first = connect(&server).await;
     first.write_all(b"GET /hello HTTP/1.1\r\nHost: x\r\n\r\n").await.unwrap();
     answer(&mut first, "hello").await;

@@ -4,6 +4,7 @@ mod badly;
 mod fast;
 mod memory;
 mod mixed;
+mod room;
 mod tls;
 
 use std::time::Duration;

@@ -152,7 +152,7 @@ async fn a_shutdown_waits_for_no_handshake_and_ends_idle_connections_cleanly() {
 #[tokio::test]
 async fn a_full_listener_makes_no_handshake() {
     let site = Site::new();
-    let (server, _) = site.start(false, ListenConfig { max_connections: 1, ..bounds() }).await;
+    let (server, _) = site.start(false, ListenConfig { max_connections: 1, grace: SOON * 6, ..bounds() }).await;
     let mut first = connect(&server).await;
     greet(&mut first).await;
     assert_ne!(site.connect(&server).await.unwrap_err().kind(), std::io::ErrorKind::InvalidData, "it must not answer in plain text");

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct HttpSection {
-    /// Most connections to the api listener. Further ones are answered `overloaded` and closed.
+    /// Most connections to the api listener. A further one replaces one that has only waited or read for a second, or gets `overloaded`.
     pub max_connections: u32,
-    /// Most connections to the admin listener.
+    /// Most connections to the admin listener. A further one replaces one that only waits or reads.
     pub max_admin_connections: u32,
     /// Time for the first byte of a connection, and for the whole head of a request.
     pub header_timeout_ms: Millis,

@@ -4,9 +4,10 @@
 //! as in RFC 8289: a pause of the process is no overload. The other is the time for the full batches at the Desk. It counts at once, because
 //! confirms wait in the same queue, and a flash can fill it beyond their deadline between two samples.
 //!
-//! * New orders go first, because no work is lost with them. They are shed only while a full batch waits. A refusal costs half as much as
-//!   an order, so a node that shed by lateness alone could spend all its time on refusals.
-//! * Lists go at twice that delay.
+//! * Costly reads of callers without a key go first.
+//! * New orders go at twice that delay, because no work is lost with them. They are shed only while a full batch waits. A refusal costs half
+//!   as much as an order, so a node that shed by lateness alone could spend all its time on refusals.
+//! * The other lists go at twice that again.
 //! * Confirms and the other steps are never shed by delay.
 //! * What queues up in an election is no delay: orders outlive it.
 
@@ -20,7 +21,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep_until;
 
 use super::Runtime;
-use super::limits::{DELAY_LOOK, DELAY_SAMPLES, PACE_GRAIN, SHED_LISTS_AT_PART, SHED_ORDERS_AT_PART, SLOWEST_PACE};
+use super::limits::{DELAY_LOOK, DELAY_SAMPLES, PACE_GRAIN, SHED_LISTS_AT_PART, SHED_ORDERS_AT_PART, SHED_READS_AT_PART, SLOWEST_PACE};
 
 /// The delay of a node.
 #[derive(Default)]
@@ -99,6 +100,7 @@ impl Delay {
         }
         let delay = self.millis();
         match work {
+            Work::Read => delay > request_ttl.0 / SHED_READS_AT_PART,
             Work::Order => delay > request_ttl.0 / SHED_ORDERS_AT_PART && self.has_backlog(),
             Work::List => delay > request_ttl.0 / SHED_LISTS_AT_PART,
         }
@@ -148,9 +150,18 @@ mod tests {
     }
 
     #[test]
-    fn orders_go_first_but_not_while_the_log_could_take_them() {
+    fn orders_go_before_lists_but_not_while_the_log_could_take_them() {
         for (lateness, batches, shed) in [(0, 5, [false, false]), (1, 5, [true, false]), (0, 11, [true, true]), (5_000, 0, [false, true])] {
             assert_eq!(shed_after(&selling(), DELAY_SAMPLES, NOW, lateness, batches), shed, "{lateness} ms, {batches} batches");
+        }
+    }
+
+    #[test]
+    fn costly_reads_go_before_orders() {
+        for (lateness, batches, shed) in [(0, 2, [false, false]), (0, 3, [true, false]), (251, 0, [true, false]), (0, 6, [true, true])] {
+            let delay = selling();
+            let [orders, _] = shed_after(&delay, DELAY_SAMPLES, NOW, lateness, batches);
+            assert_eq!([delay.sheds(Work::Read, TTL), orders], shed, "{lateness} ms, {batches} batches");
         }
     }
 

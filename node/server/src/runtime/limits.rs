@@ -82,6 +82,8 @@ pub const DELAY_SAMPLES: usize = 5;
 pub const PACE_GRAIN: Millis = Millis(100);
 /// They follow it up to this time.
 pub const SLOWEST_PACE: Millis = Millis(1_000);
+/// Costly reads of callers without a key are shed above a delay of `orders.request_ttl_ms` divided by this.
+pub const SHED_READS_AT_PART: u64 = 8;
 /// New orders are shed above a delay of `orders.request_ttl_ms` divided by this.
 pub const SHED_ORDERS_AT_PART: u64 = 4;
 /// Lists of orders are shed above a delay of `orders.request_ttl_ms` divided by this.

@@ -56,6 +56,15 @@ pub const STOCK: u64 = 100_000_000_000;
 /// Stadiums that are on sale together, for each second of a round: more seats than any run sells.
 pub const STADIUMS_PER_SECOND: u32 = 4;
 
+/// Connections of a crowd of readers.
+pub const CROWD_READERS: u32 = 500;
+
+/// Connections that order beside it. Few, so that every delay of an order lowers their rate.
+pub const CROWD_BUYERS: u32 = 10;
+
+/// The crowd reads for this long before they prepare to begin.
+pub const CROWD_LEAD: Duration = Duration::from_millis(500);
+
 /// Bytes of the file that each writer syncs into.
 pub const SYNCED_FILE_BYTES: u64 = 4 * 1024 * 1024;
 

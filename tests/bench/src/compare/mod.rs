@@ -19,12 +19,14 @@
 //! | `growth`, `space` | millions of orders |
 //! | `builds` | two builds, in turn |
 //! | `sides`, `encryption`, `prepared` | keys, sales, seats, reads and encrypted peers, in turn; the requests of both sides |
+//! | `crowds` | orders beside the readers of each public read |
 //! | `extra` | figures that are no ratios of cells |
 
 pub mod bare;
 pub mod bares;
 pub mod builds;
 pub mod cell;
+mod crowds;
 pub mod disk;
 mod encryption;
 pub mod etcd;

@@ -49,6 +49,8 @@ pub enum Part {
     Seats,
     /// Orders behind nginx with 1 % reads ÷ without. Not in a usual run.
     Reads,
+    /// Orders beside 500 readers of each public read at its largest ÷ beside 500 of one SKU. Not in a usual run.
+    Crowds,
     /// Orders with encrypted traffic between the nodes ÷ with plain. Not in a usual run.
     Encryption,
     /// What --floor measures.

@@ -67,7 +67,7 @@ pub(super) async fn interleave(
     Ok(pairs)
 }
 
-fn wrk(to: &Subject, requests: &NamedTempFile, connections: u32, seconds: u32) -> Wrk {
+pub(super) fn wrk(to: &Subject, requests: &NamedTempFile, connections: u32, seconds: u32) -> Wrk {
     Wrk { script: "prepared", connections, seconds, targets: to.targets.clone(), words: vec![requests.path().display().to_string()] }
 }
 

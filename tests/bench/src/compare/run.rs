@@ -23,7 +23,7 @@ use super::recommended::Recommended;
 use super::results::Results;
 use super::row::{BARE, CONNECTIONS, Target, USUAL_CONNECTIONS};
 use super::stack::Redis;
-use super::{builds, floor, overload, refusals, sides, syncs, wrk};
+use super::{builds, crowds, floor, overload, refusals, sides, syncs, wrk};
 use crate::start::Verdict;
 
 /// A comparison, as it was asked for.
@@ -142,6 +142,7 @@ impl Run<'_> {
             Part::Keys | Part::BuildsKeys => sides::keys(asked, turn, part == Part::BuildsKeys).await,
             Part::Encryption => sides::encryption(asked, turn).await,
             Part::Sales => sides::sales(asked, turn).await,
+            Part::Crowds => crowds::measure(asked, turn).await,
             Part::Seats => sides::seats(asked, turn).await,
             _ => {
                 let holdfast = Holdfast::start(turn, &asked.holdfast).await?;

@@ -1,0 +1,30 @@
+//! A copy of what the offers of one SKU depend on. Reading those of a large sale scans hundreds of maps, which is too long for a lock.
+//!
+//! A clone of the whole state would make `apply` copy each shard and page that it touches meanwhile. An excerpt shares only the SKUs, and
+//! the maps that it needs.
+
+use std::sync::Arc;
+
+use super::Maps;
+use crate::SkuId;
+use crate::state::Inventory;
+
+impl Inventory {
+    /// A state with the same paths, seatings and offers for this SKU and for those above and under it. It has no orders, lines or members,
+    /// so apply nothing to it.
+    #[must_use]
+    pub fn excerpt(&self, sku: SkuId) -> Self {
+        let related = self.upwards(sku).chain(self.under(sku));
+        let by_sku = related.filter_map(|sku| Some((sku.id, Arc::clone(self.maps.by_sku.get(&sku.id)?)))).collect();
+        let empty = Self::founded((*self.founding).clone());
+        Self {
+            last_index: self.last_index,
+            clock: self.clock,
+            level: self.level,
+            skus: self.skus.clone(),
+            sales: self.sales.clone(),
+            maps: Maps { plans: Arc::clone(&self.maps.plans), by_sku: Arc::new(by_sku), ..empty.maps },
+            ..empty
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! Builds a costly answer once for all readers who wait for it.
+//!
+//! A reader joins only a build that has not begun. So each gets state that is at least as new as its request, as if it had read alone,
+//! and nothing is kept or invalidated. The larger the crowd, the more readers share a build.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use axum::response::Response;
+use bytes::Bytes;
+use holdfast_api::headers::HOLDFAST_STAMP;
+use holdfast_inventory::{SkuId, Stamp};
+use holdfast_node_process::locks::locked;
+use http::header::CACHE_CONTROL;
+use http::{HeaderValue, StatusCode};
+use serde::Serialize;
+use tokio::sync::OnceCell;
+
+use super::lane::Lane;
+use crate::reply::{Reply, json_bytes};
+
+/// What readers ask about a SKU.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Question {
+    Availability { from: Option<String>, to: Option<String> },
+    Board,
+    Roll { from: u32 },
+}
+
+/// An answer that readers can share.
+#[derive(Clone)]
+pub(crate) struct Built {
+    pub(crate) body: Bytes,
+    /// The answer's `Holdfast-Stamp`, if it has one.
+    pub(crate) as_of: Option<Stamp>,
+    /// Its `Cache-Control`.
+    pub(crate) cached_for: &'static str,
+    /// Whether it says that something is sold out.
+    pub(crate) has_sold_out: bool,
+}
+
+/// The builds that have not begun.
+pub(crate) struct Builds {
+    lane: Lane,
+    waiting: Mutex<HashMap<(SkuId, Question), Arc<Build>>>,
+}
+
+#[derive(Default)]
+struct Build {
+    /// The latest time up to which one of its readers has proven the state complete.
+    proven: AtomicU64,
+    built: OnceCell<Result<Built, Reply>>,
+}
+
+/// Readers can join a build until this is dropped.
+struct Joinable<'a> {
+    builds: &'a Builds,
+    key: &'a (SkuId, Question),
+    build: &'a Arc<Build>,
+}
+
+impl Built {
+    pub(crate) fn new(body: &impl Serialize, as_of: Option<Stamp>, cached_for: &'static str) -> Self {
+        // Serializing the contract's structs into memory does not fail.
+        Self { body: serde_json::to_vec(body).unwrap_or_default().into(), as_of, cached_for, has_sold_out: false }
+    }
+
+    pub(crate) fn into_response(self) -> Response {
+        let mut response = json_bytes(StatusCode::OK, self.body);
+        let headers = response.headers_mut();
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static(self.cached_for));
+        if let Some(as_of) = self.as_of {
+            headers.insert(HOLDFAST_STAMP, as_of.0.into());
+        }
+        response
+    }
+}
+
+impl Builds {
+    pub(crate) fn new(lane: Lane) -> Self {
+        Self { lane, waiting: Mutex::default() }
+    }
+
+    /// For tests that keep builds waiting.
+    #[cfg(test)]
+    pub(crate) fn lane(&self) -> &Lane {
+        &self.lane
+    }
+
+    /// The answer of the next build for this question. `work` of one of its readers runs on a blocking thread, with the latest `proven`
+    /// of them all: a cluster time up to which the state is proven complete.
+    pub(crate) async fn next(
+        &self,
+        key: (SkuId, Question),
+        proven: Stamp,
+        work: impl FnOnce(Stamp) -> Result<Built, Reply> + Send + 'static,
+    ) -> Result<Built, Reply> {
+        let build = {
+            let mut waiting = locked(&self.waiting);
+            let build = waiting.entry(key.clone()).or_default();
+            // Under the lock, which orders it before the start of the build.
+            build.proven.fetch_max(proven.0, Ordering::Relaxed);
+            Arc::clone(build)
+        };
+        // If the reader that runs this leaves, the next one takes over.
+        let run = async {
+            let joinable = Joinable { builds: self, key: &key, build: &build };
+            let turn = self.lane.turn_in_time(key.0).await?;
+            drop(joinable);
+            let proven = Stamp(build.proven.load(Ordering::Relaxed));
+            turn.run(move || work(proven)).await?
+        };
+        build.built.get_or_init(|| run).await.clone()
+    }
+}
+
+impl Drop for Joinable<'_> {
+    fn drop(&mut self) {
+        let mut waiting = locked(&self.builds.waiting);
+        if waiting.get(self.key).is_some_and(|build| Arc::ptr_eq(build, self.build)) {
+            waiting.remove(self.key);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::future::join_all;
+    use futures_util::poll;
+
+    use super::*;
+
+    /// Returns the number of its build, and the proof that this had.
+    async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, proven: u64) -> (Bytes, u64) {
+        let count = Arc::clone(count);
+        let work = move |proven| Ok(Built::new(&count.fetch_add(1, Ordering::Relaxed), Some(proven), ""));
+        let built = builds.next((SkuId(1), Question::Roll { from }), Stamp(proven), work).await.unwrap();
+        (built.body, built.as_of.unwrap().0)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn readers_share_the_build_that_begins_after_them_and_its_latest_proof() {
+        let (builds, count) = (Builds::new(Lane::new(1, 1)), Arc::default());
+        let taken = builds.lane.turn(SkuId(1)).await;
+        let mut readers: Vec<_> = [(0, 5), (0, 9), (0, 7), (1, 3)].map(|(from, at)| Box::pin(read(&builds, &count, from, at))).into();
+        for reader in &mut readers {
+            assert!(poll!(reader).is_pending());
+        }
+        drop(taken);
+        assert_eq!(join_all(readers).await, [("0", 9), ("0", 9), ("0", 9), ("1", 3)].map(|(body, at)| (Bytes::from(body), at)));
+        assert_eq!(read(&builds, &count, 0, 1).await, ("2".into(), 1), "nothing is kept");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn readers_that_leave_strand_nobody_and_leave_nothing() {
+        let (builds, count) = (Builds::new(Lane::new(1, 1)), Arc::default());
+        let taken = builds.lane.turn(SkuId(1)).await;
+        let [mut first, mut second, mut other] = [0, 0, 1].map(|from| Box::pin(read(&builds, &count, from, 4)));
+        assert!(poll!(&mut first).is_pending() && poll!(&mut second).is_pending() && poll!(&mut other).is_pending());
+        drop((first, other, taken));
+        assert_eq!(second.await, ("0".into(), 4));
+        assert!(locked(&builds.waiting).is_empty());
+    }
+}

@@ -1,0 +1,142 @@
+//! Bounds the processor time of reads that are costly and that anybody may ask for.
+//!
+//! Such work runs on a blocking thread, because the workers carry orders and heartbeats. Its duration is charged to a budget, and further
+//! readers wait until the budget allows them. A waiting reader costs nothing but its connection. Durations are those of the wall clock, so
+//! a node whose cores are busy gives its readers less.
+//!
+//! Readers first wait in one of several queues, by what they read. So a crowd at one sale delays the readers of another by one turn.
+
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash};
+use std::sync::Arc;
+use std::time::Duration;
+
+use holdfast_api::ProblemType;
+use holdfast_node_process::locks::locked;
+use tokio::runtime::Handle;
+use tokio::sync::{Mutex, MutexGuard, OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::limits::{LANE_PART, LANE_QUEUES, MAX_LANE_CHARGE, READ_BURST, READ_WAIT};
+use crate::reply::Reply;
+
+/// Time that readers have used ahead of the clock.
+#[derive(Default)]
+pub(crate) struct Budget {
+    used_until: std::sync::Mutex<Option<Instant>>,
+}
+
+/// The turns of one kind of costly read.
+pub(crate) struct Lane {
+    queues: [Mutex<()>; LANE_QUEUES],
+    threads: Arc<Semaphore>,
+    budget: Arc<Budget>,
+    cores: u32,
+}
+
+/// The right to do costly work.
+pub(crate) struct Turn<'a> {
+    lane: &'a Lane,
+    thread: Arc<OwnedSemaphorePermit>,
+    _first: MutexGuard<'a, ()>,
+}
+
+/// Number of threads that run the node's tasks.
+pub(crate) fn workers() -> u32 {
+    Handle::try_current().ok().and_then(|runtime| u32::try_from(runtime.metrics().num_workers()).ok()).unwrap_or(1)
+}
+
+/// The refusal of a read that would wait longer than [`READ_WAIT`].
+pub(crate) fn crowded() -> Reply {
+    Reply::new(ProblemType::Overloaded, "Too many costly reads wait at this node. Repeat the request later, or read through a cache.")
+}
+
+impl Budget {
+    /// How long the next reader must wait.
+    pub(crate) fn debt(&self) -> Duration {
+        let ahead = locked(&self.used_until).map(|until| until.saturating_duration_since(Instant::now()));
+        ahead.unwrap_or_default().saturating_sub(READ_BURST)
+    }
+
+    pub(crate) fn spend(&self, time: Duration) {
+        let (mut until, now) = (locked(&self.used_until), Instant::now());
+        *until = Some(until.map_or(now, |until| until.max(now)) + time);
+    }
+}
+
+impl Lane {
+    /// A lane with at most `at_once` turns, which together get one in [`LANE_PART`] of the time of `cores` cores.
+    pub(crate) fn new(at_once: u32, cores: u32) -> Self {
+        let threads = Arc::new(Semaphore::new(at_once as usize));
+        Self { queues: std::array::from_fn(|_| Mutex::default()), threads, budget: Arc::default(), cores }
+    }
+
+    /// Waits for a turn, however long that takes. Readers of one `subject` have one at a time.
+    pub(crate) async fn turn(&self, subject: impl Hash) -> Option<Turn<'_>> {
+        // Without random keys, so that a seed of the simulation repeats its run.
+        let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(subject);
+        let first = self.queues[usize::try_from(hash % LANE_QUEUES as u64).ok()?].lock().await;
+        let thread = Arc::new(Arc::clone(&self.threads).acquire_owned().await.ok()?);
+        let debt = self.budget.debt();
+        if !debt.is_zero() {
+            sleep(debt).await;
+        }
+        Some(Turn { lane: self, thread, _first: first })
+    }
+
+    /// Like [`turn`](Self::turn), but refuses after [`READ_WAIT`].
+    pub(crate) async fn turn_in_time(&self, subject: impl Hash) -> Result<Turn<'_>, Reply> {
+        timeout(READ_WAIT, self.turn(subject)).await.ok().flatten().ok_or_else(crowded)
+    }
+}
+
+impl Turn<'_> {
+    /// `work` for a blocking thread. It is charged, and keeps the thread's permit, also if its reader has left.
+    pub(crate) fn charged<T, W: FnOnce() -> T>(&self, work: W) -> impl FnOnce() -> T + use<T, W> {
+        let (thread, budget, cores) = (Arc::clone(&self.thread), Arc::clone(&self.lane.budget), self.lane.cores);
+        move || {
+            let began = Instant::now();
+            let done = work();
+            budget.spend((began.elapsed() * LANE_PART / cores).min(MAX_LANE_CHARGE));
+            drop(thread);
+            done
+        }
+    }
+
+    /// Runs `work` on a blocking thread.
+    pub(crate) async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Reply> {
+        holdfast_raft::blocking(self.charged(work)).await.map_err(|_| Reply::internal())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_subject_leaves_a_turn_to_the_others_and_work_outlives_its_reader() {
+        let lane = Lane::new(2, 1);
+        let turn = |buyer: &str| lane.turn(buyer).now_or_never().flatten();
+        let first = turn("ann").unwrap();
+        assert!(turn("ann").is_none());
+        let second = turn("bob").unwrap();
+        let work = second.charged(|| ());
+        drop(second);
+        assert!(turn("bob").is_none(), "both threads are taken");
+        drop((work, first));
+        assert!(turn("ann").is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn work_is_paid_for_by_a_wait_and_a_long_wait_is_refused() {
+        let (lane, took) = (Lane::new(1, 1), READ_BURST);
+        // The first poll moves the clock.
+        lane.turn("ann").await.unwrap().charged(|| tokio::time::advance(took).now_or_never())();
+        let began = Instant::now();
+        drop(lane.turn_in_time("bob").await.unwrap());
+        assert_eq!(began.elapsed() + READ_BURST, took * LANE_PART);
+        lane.budget.spend(2 * READ_WAIT);
+        assert_eq!(lane.turn_in_time("bob").await.err().unwrap().kind, ProblemType::Overloaded);
+    }
+}

@@ -1,0 +1,143 @@
+//! Makes room on a full listener by closing the connection that needs its place least.
+//!
+//! Otherwise clients without a key could hold every place, and keep out orders and operators. A connection that has been idle for a while
+//! goes first, then the one whose wait or read began earliest. A request that may change something is never interrupted.
+//!
+//! Each connection notes what it does in one atomic word. Only a full listener looks at those words.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use http::Method;
+use tokio::task::AbortHandle;
+use tokio::time::Instant;
+
+use crate::limits::{IDLE_AFTER, LOOKS_PER_GRACE};
+
+/// What a connection does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Doing {
+    /// It waits for its client: to send a request or the rest of one, or to take an answer.
+    Waiting,
+    /// It serves a read or an event stream, which its client can repeat or resume.
+    Reading,
+    /// It must not be interrupted.
+    Working,
+}
+
+const DOING_BITS: u32 = 2;
+const EVICTED: u64 = u64::MAX;
+
+/// What one connection does, and since when.
+pub(crate) struct Activity {
+    /// Microseconds since `epoch`, then the bits of [`Doing`].
+    word: AtomicU64,
+    epoch: Instant,
+}
+
+/// The connections of a listener.
+pub(crate) struct Room {
+    epoch: Instant,
+    grace: Duration,
+    /// Also some that have ended.
+    known: Vec<(Arc<Activity>, AbortHandle)>,
+    /// Length of `known` at which the ended ones are removed.
+    prune_at: usize,
+    /// From the last look, the next to close last: its word at that time, and its position in `known`.
+    candidates: Vec<(u64, usize)>,
+    next_look: Instant,
+}
+
+tokio::task_local! {
+    static ACTIVITY: Arc<Activity>;
+}
+
+impl Doing {
+    /// While a handler has a request with this method.
+    pub(crate) fn serving(method: &Method) -> Self {
+        if method.is_safe() { Self::Reading } else { Self::Working }
+    }
+
+    /// Notes it for the connection of this task. `false` if that is being closed: it must then begin nothing.
+    #[must_use]
+    pub(crate) fn begin(self) -> bool {
+        ACTIVITY.try_with(|activity| activity.set(self)).unwrap_or(true)
+    }
+
+    /// Like [`begin`](Self::begin), where nothing with an effect follows.
+    pub(crate) fn note(self) {
+        let _is_open = self.begin();
+    }
+
+    fn is_in(self, word: u64) -> bool {
+        word % (1 << DOING_BITS) == self as u64
+    }
+}
+
+impl Activity {
+    /// Runs `serving` as the task of this connection.
+    pub(crate) fn of<F: Future>(self: Arc<Self>, serving: F) -> impl Future<Output = F::Output> {
+        ACTIVITY.scope(self, serving)
+    }
+
+    fn set(&self, doing: Doing) -> bool {
+        // The age of work decides nothing, so an order reads the clock only once.
+        let since = if doing == Doing::Working { 0 } else { u64::try_from(self.epoch.elapsed().as_micros()).unwrap_or(0) };
+        self.word.fetch_update(Relaxed, Relaxed, |word| (word != EVICTED).then_some(since << DOING_BITS | doing as u64)).is_ok()
+    }
+}
+
+impl Room {
+    /// No connection is closed that began to wait or to read less than `grace` ago.
+    pub(crate) fn new(grace: Duration) -> Self {
+        let epoch = Instant::now();
+        Self { epoch, grace, known: Vec::new(), prune_at: 0, candidates: Vec::new(), next_look: epoch }
+    }
+
+    /// The activity of a new connection. It counts as working until it has a place.
+    pub(crate) fn activity(&self) -> Arc<Activity> {
+        Arc::new(Activity { word: AtomicU64::new(Doing::Working as u64), epoch: self.epoch })
+    }
+
+    /// Adds the connection that `task` serves.
+    pub(crate) fn add(&mut self, activity: Arc<Activity>, task: AbortHandle) {
+        if self.known.len() >= self.prune_at {
+            self.known.retain(|(_, task)| !task.is_finished());
+            self.prune_at = 2 * self.known.len();
+            // The positions have changed.
+            self.candidates.clear();
+            self.next_look = self.epoch;
+        }
+        self.known.push((activity, task));
+    }
+
+    /// Closes one connection, if any may be closed. Its place is free when its task has ended.
+    pub(crate) fn make(&mut self) -> bool {
+        let now = Instant::now();
+        // A look at thousands of connections for each new one would itself overload the node.
+        if now >= self.next_look {
+            self.look(now - self.epoch);
+            self.next_look = now + self.grace / LOOKS_PER_GRACE;
+        }
+        while let Some((word, position)) = self.candidates.pop() {
+            let (activity, task) = &self.known[position];
+            if !task.is_finished() && activity.word.compare_exchange(word, EVICTED, Relaxed, Relaxed).is_ok() {
+                task.abort();
+                return true;
+            }
+        }
+        false
+    }
+
+    fn look(&mut self, now: Duration) {
+        let age = |word: u64| now.saturating_sub(Duration::from_micros(word >> DOING_BITS));
+        let may_close = |word: u64| (Doing::Waiting.is_in(word) || Doing::Reading.is_in(word)) && age(word) >= self.grace;
+        let words = self.known.iter().map(|(activity, _)| activity.word.load(Relaxed));
+        self.candidates = words.zip(0..).filter(|(word, _)| may_close(*word)).collect();
+        // A new connection waits too. If all that wait went first, readers that connect again would push out each newcomer.
+        self.candidates.sort_unstable_by_key(|(word, _)| (Doing::Waiting.is_in(*word) && age(*word) >= IDLE_AFTER, Reverse(*word)));
+    }
+}

@@ -1,0 +1,143 @@
+//! Tests of a full listener.
+
+use std::future::pending;
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::{Body, Bytes};
+use axum::routing::{any, get};
+use futures_util::{StreamExt as _, stream};
+use holdfast_api::headers::EVENT_STREAM;
+use tokio::io::AsyncWriteExt;
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio::task::{JoinHandle, yield_now};
+use tokio::time::{advance, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::badly::{Server, answer, connect, router, start};
+use super::{SOON, bounds, rest};
+use crate::ListenConfig;
+use crate::limits::IDLE_AFTER;
+use crate::room::{Doing, Room};
+
+const HELLO: &str = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n";
+
+/// A listener with one place. `/slow` reports its start, and answers when the gate opens. The other new paths never end.
+async fn one_place() -> (Server, mpsc::Receiver<()>, CancellationToken) {
+    let ((started, starts), gate) = (mpsc::channel(1), CancellationToken::new());
+    let opened = gate.clone();
+    let slow = async move |_: Bytes| {
+        started.send(()).await.unwrap();
+        opened.cancelled().await;
+        "done"
+    };
+    let endless = || Body::from_stream(stream::iter([Ok::<_, std::io::Error>("begun")]).chain(stream::pending()));
+    let routes: Router = router()
+        .route("/slow", any(slow))
+        .route("/events", get(async move || ([("content-type", EVENT_STREAM)], endless())))
+        .route("/download", get(async move || endless()));
+    (start(routes, ListenConfig { max_connections: 1, grace: Duration::ZERO, ..bounds() }).await, starts, gate)
+}
+
+async fn send(server: &Server, text: &str) -> TcpStream {
+    let mut client = connect(server).await;
+    client.write_all(text.as_bytes()).await.unwrap();
+    client
+}
+
+async fn is_served(server: &Server) -> bool {
+    rest(&mut send(server, "GET /hello HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n").await).await.ends_with("hello")
+}
+
+#[tokio::test]
+async fn a_connection_that_waits_or_reads_gives_its_place_to_a_new_one() {
+    for (request, received) in [
+        ("", ""),
+        (HELLO, "hello"),
+        ("GET /hel", ""),
+        ("POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\nhalf", ""),
+        ("POST /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n", "hi"),
+        ("POST /echo HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n", "Continue\r\n\r\n"),
+        ("GET /events HTTP/1.1\r\nHost: x\r\n\r\n", "begun\r\n"),
+    ] {
+        let (server, ..) = one_place().await;
+        let mut first = send(&server, request).await;
+        answer(&mut first, received).await;
+        // A connection that has not had its first turn is safe.
+        timeout(SOON, async { while !is_served(&server).await {} }).await.unwrap_or_else(|_| panic!("{request}"));
+        assert_eq!(rest(&mut first).await, "", "{request}");
+    }
+    let (server, mut starts, _gate) = one_place().await;
+    let mut reader = send(&server, "GET /slow HTTP/1.1\r\nHost: x\r\n\r\n").await;
+    starts.recv().await.unwrap();
+    assert!(is_served(&server).await);
+    assert_eq!(rest(&mut reader).await, "");
+}
+
+#[tokio::test]
+async fn a_change_and_a_download_keep_their_places() {
+    for body in ["Content-Length: 2\r\n\r\nhi", "Transfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n"] {
+        let (server, mut starts, gate) = one_place().await;
+        let mut first = send(&server, &format!("POST /slow HTTP/1.1\r\nHost: x\r\n{body}")).await;
+        starts.recv().await.unwrap();
+        assert!(rest(&mut connect(&server).await).await.starts_with("HTTP/1.1 503 "));
+        gate.cancel();
+        answer(&mut first, "done").await;
+        assert!(is_served(&server).await, "now it is idle");
+    }
+    let (server, ..) = one_place().await;
+    let mut first = send(&server, "GET /download HTTP/1.1\r\nHost: x\r\n\r\n").await;
+    answer(&mut first, "begun\r\n").await;
+    assert!(rest(&mut connect(&server).await).await.starts_with("HTTP/1.1 503 "));
+}
+
+/// Adds a connection that does one thing for ever, and lets `then` pass.
+async fn add(room: &mut Room, doing: Doing, then: Duration) -> JoinHandle<()> {
+    let activity = room.activity();
+    let task = tokio::spawn(activity.clone().of(async move {
+        doing.note();
+        pending::<()>().await;
+    }));
+    room.add(activity, task.abort_handle());
+    yield_now().await;
+    advance(then).await;
+    task
+}
+
+/// The positions of the tasks, in the order in which the room closes them.
+async fn closed(room: &mut Room, tasks: &[JoinHandle<()>]) -> Vec<usize> {
+    let mut order = Vec::new();
+    while room.make() {
+        yield_now().await;
+        order.push((0..tasks.len()).find(|at| tasks[*at].is_finished() && !order.contains(at)).unwrap());
+    }
+    order
+}
+
+#[tokio::test(start_paused = true)]
+async fn idle_connections_go_first_then_the_oldest_and_none_within_the_grace() {
+    use Doing::{Reading, Waiting, Working};
+    let moment = Duration::from_millis(1);
+    let all = [(Working, moment), (Reading, moment), (Waiting, moment), (Waiting, IDLE_AFTER), (Reading, moment), (Waiting, moment)];
+    for (grace, order) in [(Duration::ZERO, &[2, 3, 1, 4, 5][..]), (IDLE_AFTER, &[2, 3, 1])] {
+        let (mut room, mut tasks) = (Room::new(grace), Vec::new());
+        for (doing, then) in all {
+            tasks.push(add(&mut room, doing, then).await);
+        }
+        assert_eq!(closed(&mut room, &tasks).await, order);
+    }
+}
+
+#[tokio::test]
+async fn a_connection_that_is_being_closed_begins_no_request() {
+    let mut room = Room::new(Duration::ZERO);
+    let activity = room.activity();
+    room.add(activity.clone(), tokio::spawn(pending::<()>()).abort_handle());
+    let serving = async {
+        assert!(Doing::Working.begin() && !room.make());
+        assert!(Doing::Waiting.begin() && room.make());
+        assert!(!Doing::Working.begin());
+    };
+    activity.of(serving).await;
+}
