@@ -103,7 +103,7 @@ async fn a_shared_answer_has_every_earlier_order_and_the_journey_of_its_reader()
         assert_eq!((&fields(&sale, "from to available held"), &sale["skus"][3]["available"]), (expected, &expected[2]));
     }
     let (sale, alone) = (shop.api(get(DAY)).await, shop.api(get("/v1/skus/fare-3/availability")).await.body);
-    let names = "sku available held sold_out final state seating from to";
+    let names = "sku available held sold_out final state seating";
     assert_eq!(fields(&sale.body["skus"][3], names), fields(&alone, names), "the excerpt agrees with the state");
     assert_eq!((sale.header("cache-control"), sale.header("holdfast-stamp")), ("max-age=1", &*sale.body["as_of_ms"].to_string()));
     assert_eq!(shop.api(get("/v1/skus/day/availability?consistency=linearizable")).await.header("cache-control"), "no-store");

@@ -51,7 +51,7 @@ pub(super) async fn set(holdfast: &Holdfast, key: &str) -> Result<(Crowd, Vec<Cr
     let plain = crowd("one SKU", 200, false, &|_| format!("/v1/skus/{SKU}/availability")).await?;
     let crowds = vec![
         crowd("a sale of trains", 200, false, &|_| "/v1/skus/day/availability".into()).await?,
-        crowd("its journeys", 200, false, &|number| format!("/v1/skus/day/availability?{}", journey(number))).await?,
+        crowd("a train's fares by journey", 200, false, &|number| format!("/v1/skus/express/availability?{}", journey(number))).await?,
         crowd("single trains", 200, false, &|number| format!("/v1/skus/train-{}/availability?{}", number % 251, journey(number))).await?,
         crowd("a sale that is not shared", 200, false, &|_| "/v1/skus/few/availability?consistency=linearizable".into()).await?,
         crowd("unknown SKUs", 404, false, &|number| format!("/v1/skus/none-{number}/availability")).await?,
@@ -108,10 +108,15 @@ async fn stadiums(admin: SocketAddr) -> Result<Vec<String>> {
 }
 
 /// The sale `day` with all the trains that fit, in a sale of their own so that each is scanned twice. `few` has the most that a worker reads.
+/// `express` is one train with all the fares that fit.
 async fn trains(admin: SocketAddr) -> Result<()> {
     let (plan, stops) = (plan(admin, "car", MAP_WORDS / (MAX_STOPS - 1)).await?, (0..MAX_STOPS).map(stop).collect::<Vec<_>>());
     for sale in [json!({ "sku": "day" }), json!({ "sku": "east", "sale": "day" }), json!({ "sku": "few" })] {
         create_sku_with(admin, &json!({ "sku": sale["sku"], "sale": sale["sale"], "kind": "sale" })).await?;
+    }
+    create_sku_with(admin, &json!({ "sku": "express", "kind": "sale", "plan": plan, "stops": stops })).await?;
+    for fare in 0..MAX_SALE_SKUS {
+        create_sku_with(admin, &json!({ "sku": format!("fare-{fare}"), "sale": "express" })).await?;
     }
     for number in 0..MAX_SALE_SKUS + 3 {
         let (sale, title) = (if number + 1 < MAX_SALE_SKUS { "east" } else { "few" }, "票".repeat(MAX_TITLE_CHARS));
