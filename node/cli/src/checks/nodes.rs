@@ -26,8 +26,6 @@ fn treatment(look: &Look, cause: Cause) -> Option<(Check, String)> {
                  to its peer port and its cluster secret: docs/operating/failures.md"
             ),
         ),
-        // A standby is not meant to sell.
-        Cause::Unready(node) if member(node).is_some_and(is_standby) => return None,
         Cause::Unready(node) if member(node).is_some_and(|member| member.drained) => {
             (Check::Nodes, format!("`holdfast member resume {node}`"))
         }
