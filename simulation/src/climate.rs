@@ -49,7 +49,7 @@ pub(crate) struct HalfBroken {
 
 impl HalfBroken {
     pub(crate) fn draw(seed: u64, nodes: u64) -> Self {
-        let mut random = SmallRng::seed_from_u64(seed.rotate_left(8) ^ 44);
+        let mut random = SmallRng::seed_from_u64(seed.rotate_left(8));
         let target = if random.random_range(0..4) > 0 { Target::Leader } else { Target::Node(random.random_range(1..=nodes)) };
         Self { handicap: Handicap::draw(&mut random), target, at: Duration::from_millis(random.random_range(200..2_000)) }
     }

@@ -93,9 +93,9 @@ fn poll_handicap(context: &Context<'_>, holds: impl Fn(&str, Handicap) -> bool) 
     })
 }
 
-/// The same for a connection that `caller` makes to `called`.
-fn poll_port(caller: &str, called: &str, context: &Context<'_>) -> Poll<()> {
-    poll_handicap(context, |host, it| it == Handicap::PortClosed && host == called || it == Handicap::CannotDial && host == caller)
+/// The same for a connection that `from` makes to `to`.
+fn poll_port(from: &str, to: &str, context: &Context<'_>) -> Poll<()> {
+    poll_handicap(context, |host, it| it == Handicap::PortClosed && host == to || it == Handicap::CannotDial && host == from)
 }
 
 /// Queues a packet on a link if that is thin, and returns the time until it is sent.

@@ -134,7 +134,7 @@ fn every_refusal_names_file_key_and_reason() {
         ),
         (
             with("heartbeat_ms = 50", "heartbeat_ms\u{a0}= 50"),
-            "raft.heartbeat_ms: invalid unquoted key, expected letters, numbers, `-`, `_` (line 55): write a plain space instead of the \
+            "raft.heartbeat_ms: invalid unquoted key, expected letters, numbers, `-`, `_` (line 57): write a plain space instead of the \
              character U+00A0",
         ),
         (String::new(), "members: must be 1 to 64 members; there are 0"),
