@@ -28,7 +28,7 @@ use holdfast_inventory::{Incarnation, Level, MemberRecords, NodeId, Stay, codec}
 use holdfast_storage::{AdmitError, ClusterId, DiskId, Identity, OwnStarts, Peers, Roster, Succession};
 use thiserror::Error;
 
-use super::hello::{Hello, MAGIC, NodeIdentity, PROTOCOL, Purpose, Refusal, SeenStart, Verdict, Welcome, level_of};
+use super::hello::{Hello, MAGIC, NodeIdentity, PROTOCOL, Purpose, Refusal, SeenStart, Verdict, Welcome, exchanges_verdicts, level_of};
 use super::levels::Levels;
 use super::proof::{ClusterKey, ClusterKeys};
 use super::strangers::Strangers;
@@ -294,11 +294,6 @@ impl Transcript {
 /// The input of a welcome's proof: the transcript with zeros in place of that proof.
 fn proved_by_welcome(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter>) -> Vec<u8> {
     Transcript::new(hello, &Welcome { proof: [0; 32], ..welcome.clone() }, exporter).0
-}
-
-/// Whether nodes of two clusters both send their verdicts. Before, the hello ended with the first refusal.
-fn exchanges_verdicts(protocol: u16) -> bool {
-    level_of(protocol) >= Some(Level::CHANGES)
 }
 
 /// The caller's side, with the newest peer protocol that it offers. Afterwards the connection takes full-sized frames.

@@ -22,6 +22,11 @@ pub(crate) fn level_of(protocol: u16) -> Option<Level> {
     protocol.checked_sub(FIRST_PROTOCOL).map(Level)
 }
 
+/// Whether nodes of two clusters both send their verdicts. Before, the hello ended with the first refusal.
+pub(super) fn exchanges_verdicts(protocol: u16) -> bool {
+    level_of(protocol) >= Some(Level::CHANGES)
+}
+
 /// What a connection is for. Each purpose has its own connection, so that a snapshot never delays a heartbeat; the price is more
 /// handshakes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

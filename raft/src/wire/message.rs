@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use holdfast_inventory::{Addresses, Level, LogIndex, MemberCommand, MemberDone, NodeId, Who};
-use holdfast_storage::{KnownMembers, Missing, Succession};
+use holdfast_storage::{KnownMembers, Missing};
 use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse};
 use serde::{Deserialize, Serialize};
 
+use super::Pong;
 use super::frame::Message;
 use crate::mirror::{EntryV1, LogIdV1, SnapshotMetaV1, VoteV1};
 use crate::types::{LogEntry, TypeConfig};
-use crate::{LinkFault, MemberError, RecordList};
+use crate::{MemberError, RecordList};
 
 /// Entries for a follower. A heartbeat has none.
 #[derive(Debug, Serialize, Deserialize)]
@@ -191,34 +192,6 @@ pub(crate) enum ControlResponse {
     Stopped,
     /// To a ping.
     Pong(Pong),
-}
-
-/// The response to a ping.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Pong {
-    /// That of the ping.
-    pub(crate) padding: Bytes,
-    /// What the responding node has on its disk.
-    pub(crate) own: Confirmed,
-    /// What it knows the caller to have had.
-    pub(crate) yours: Confirmed,
-    /// The lasting fault that its own pings to the caller show.
-    pub(crate) fault: Option<LinkFault>,
-    /// The leader that it wants replaced.
-    pub(crate) objection: Option<VoteV1>,
-    /// Whether it has working links to a majority.
-    pub(crate) reaches_majority: bool,
-    /// The typical time of its syncs.
-    pub(crate) sync_ms: u64,
-    /// What it knows of the clusters before and after this one.
-    pub(crate) succession: Succession,
-}
-
-/// A term and a committed entry that a disk has held. Entries count from 1.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Confirmed {
-    pub(crate) term: u64,
-    pub(crate) index: u64,
 }
 
 impl Message for ControlResponse {

@@ -3,6 +3,7 @@
 pub(crate) mod frame;
 pub(crate) mod link;
 mod message;
+mod pong;
 mod records;
 pub(crate) mod sequence;
 mod tls;
@@ -13,4 +14,5 @@ pub(crate) use frame::{Connection, WireError, connection, pack, receive, send, u
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) use frame::{Message, seal};
 pub(crate) use message::*;
+pub(crate) use pong::{Confirmed, Pong};
 pub(crate) use tls::Tls;
