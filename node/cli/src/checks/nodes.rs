@@ -12,13 +12,13 @@ use crate::output::counted;
 /// The alarms of `status` that belong to `check`, each with its fix.
 pub(super) fn alarms(look: &Look, check: Check) -> Vec<Finding> {
     let finding =
-        |alarm: &Alarm| treatment(look, alarm.cause).filter(|(of, _)| *of == check).map(|(_, fix)| Finding::fault(&alarm.text, fix));
+        |alarm: &Alarm| Some(treatment(look, alarm.cause)).filter(|(of, _)| *of == check).map(|(_, fix)| Finding::fault(&alarm.text, fix));
     look.alarms.iter().filter_map(finding).collect()
 }
 
-fn treatment(look: &Look, cause: Cause) -> Option<(Check, String)> {
+fn treatment(look: &Look, cause: Cause) -> (Check, String) {
     let member = |node| look.members().find(move |member| member.id == node);
-    Some(match cause {
+    match cause {
         Cause::Down(node) => (
             Check::Nodes,
             format!(
@@ -34,7 +34,7 @@ fn treatment(look: &Look, cause: Cause) -> Option<(Check, String)> {
         Cause::Clocks => (Check::Clocks, "`timedatectl set-ntp true` there, or a sale may open and holds may end at a wrong time".into()),
         Cause::Disk => (Check::Disk, "enlarge the disk, or remove other files: `df -h DIR` shows the room for a data directory".into()),
         _ => (Check::Nodes, "see docs/operating/failures.md, until `holdfast status --check` passes".into()),
-    })
+    }
 }
 
 fn is_standby(member: &Member) -> bool {
