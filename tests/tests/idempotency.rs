@@ -1,13 +1,16 @@
 //! An idempotency key makes one order: with concurrent requests, and after a restart, a snapshot or a new leader.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
-use futures_util::stream::{self, StreamExt, TryStreamExt};
+use futures_util::stream::{self, StreamExt};
 use holdfast_tests::buyer::{Buyer, Wanted, hear};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::enter;
-use holdfast_tests::http::Call;
+use holdfast_tests::http::{Call, Connection};
 use holdfast_tests::keys::{self, Keys, SECRET_FILE};
-use holdfast_tests::limits::LEADER_WITHIN;
+use holdfast_tests::limits::{CALL_WITHIN, LEADER_WITHIN, ORDER_WITHIN};
 use holdfast_tests::report::Fate;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
@@ -15,6 +18,9 @@ use holdfast_tests::{http, ledger, operator, program, wait};
 use tokio::task::JoinSet;
 
 const AT_ONCE: usize = 100;
+
+/// What `key-in-progress` asks for.
+const REPEAT_AFTER: Duration = Duration::from_millis(200);
 
 /// Orders while a node is stopped.
 const MEANWHILE: usize = 600;
@@ -62,7 +68,10 @@ async fn an_order_sent_a_thousand_times_by_its_buyer_and_by_the_shop_is_one_orde
         [shop.clone(), keys::token(&shop, "ann").context("no token")?].map(|key| Wanted::one("ann", "one-key", "ticket").call().key(&key));
 
     let repeats = (0..1_000).zip(calls.iter().cycle()).map(|(number, call)| answered(&cluster, number % 3 + 1, call));
-    let answers: Vec<http::Answer> = stream::iter(repeats).buffer_unordered(60).try_collect().await?;
+    // A node answers one request of a key at a time, and any of those that wait may be the next.
+    let count = AtomicUsize::new(0);
+    let answers = stream::iter(repeats).buffer_unordered(60).inspect(|_| _ = count.fetch_add(1, Ordering::Relaxed));
+    let answers: Vec<http::Answer> = wait::while_it_advances(ORDER_WITHIN, &count, answers.collect()).await?;
     let order = answers[0].expect(201)?;
     for answer in &answers {
         ensure!(answer.expect(201)?["id"] == order["id"], "another order than {order}: {answer:?}");
@@ -124,11 +133,14 @@ async fn ensure_known(cluster: &Cluster, wanted: &Wanted, order: &str) -> Result
 }
 
 /// Repeats the request while there is no leader, or another request with its key is in progress.
-async fn answered(cluster: &Cluster, id: u64, call: &Call) -> Result<http::Answer> {
-    wait::until(&format!("a definite answer of node {id}"), holdfast_tests::limits::ORDER_WITHIN, async || {
-        http::call(cluster.api(id), call).await.ok().filter(|answer| !matches!(hear(answer), Fate::Unknown(_)))
-    })
-    .await
+async fn answered(cluster: &Cluster, id: u64, call: &Call) -> http::Answer {
+    let mut connection = Connection::to(cluster.api(id));
+    loop {
+        match connection.send(call, CALL_WITHIN).await {
+            Ok(answer) if !matches!(hear(&answer), Fate::Unknown(_)) => return answer,
+            _ => tokio::time::sleep(REPEAT_AFTER).await,
+        }
+    }
 }
 
 /// Sends the same request many times at once and returns the order id of each answer.

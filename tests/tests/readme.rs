@@ -45,22 +45,22 @@ async fn the_commands_that_the_manual_prints_work_when_pasted() -> Result<()> {
     }
     pages.retain(|(_, steps)| !steps.is_empty());
     ensure!(pages.len() > 1, "the manual was not found: {}", found.stderr);
-    let turn = &Turn::share().await?;
-    let runs = stream::iter(&pages).map(async |(page, steps)| paste(turn, steps).await.err().map(|error| format!("{page}: {error:#}")));
+    let runs = stream::iter(&pages).map(async |(page, steps)| paste(steps).await.err().map(|error| format!("{page}: {error:#}")));
     let failed: Vec<String> = runs.buffer_unordered(SIDE_BY_SIDE).filter_map(std::future::ready).collect().await;
     ensure!(failed.is_empty(), "{}", failed.join("\n\n"));
     Ok(())
 }
 
 /// Types the steps of a page into one shell, which ends at the first that fails, and compares what they print.
-async fn paste(turn: &Turn, steps: &[Step]) -> Result<()> {
+async fn paste(steps: &[Step]) -> Result<()> {
+    let turn = Turn::share().await?;
     // With the ports of two nodes that may join later.
     let (room, base) = (tempfile::tempdir()?, ports::free_base(5)?);
     // `cargo run --release` has left the program here. A newcomer has none on the path.
     std::fs::create_dir_all(room.path().join("target/release"))?;
     std::os::unix::fs::symlink(program!(), room.path().join("target/release/holdfast"))?;
     std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/../examples"), room.path().join("examples"))?;
-    let dev = Dev::start(turn, program!(), &room.path().join("shop"), base).await?;
+    let dev = Dev::start(&turn, program!(), &room.path().join("shop"), base).await?;
     // The pages print the ports from 7110 on; every base is a multiple of 100.
     let port = Regex::new(r"\b71([1-5][0-2])\b")?;
     let moved = |text: &str| port.replace_all(text, |found: &Captures<'_>| format!("{}{}", base / 100, &found[1])).into_owned();
@@ -72,9 +72,9 @@ async fn paste(turn: &Turn, steps: &[Step]) -> Result<()> {
         shell.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/python"));
     }
     let said = command_line::run_within(shell, PASTED_WITHIN).await?;
-    ensure!(said.code == Some(0), "exit code {:?} after:\n{}\n{}", said.code, said.stdout, said.stderr);
+    ensure!(said.code == Some(0), "exit code {:?} after:\n{}\n{}\n{}", said.code, said.stdout, said.stderr, dev.logs());
     for (step, real) in steps.iter().zip(said.stdout.split(END)).filter(|(step, _)| !step.output.is_empty()) {
-        console::compare(&moved(&step.output), real).with_context(|| format!("not as printed:\n{}", step.command))?;
+        console::compare(&moved(&step.output), real).with_context(|| format!("not as printed:\n{}\n{}", step.command, dev.logs()))?;
     }
     ensure!(dev.interrupt().await? == Some(0), "Ctrl-C must end `dev` with exit code 0");
     Ok(())

@@ -115,11 +115,21 @@ fn a_list_by_sku_has_every_order_that_was_there_before_while_the_writer_moves_th
     let root = tempfile::tempdir().unwrap();
     let log = open(root.path());
     std::thread::scope(|scope| {
-        scope.spawn(|| (1..=LAST).for_each(|index| append(&log, index, &seats(index, 60))));
+        // The writer cannot outrun the lists: it starts each hundred entries when a list starts.
+        let (log, (listing, listings)) = (&log, std::sync::mpsc::sync_channel(0));
+        scope.spawn(move || {
+            for index in 1..=LAST {
+                if index % 100 == 1 {
+                    listings.recv().unwrap();
+                }
+                append(log, index, &seats(index, 60));
+            }
+        });
         let mut lists = 0;
         loop {
+            _ = listing.try_send(());
             let before = log.appended_index().map_or(0, |index| index.0);
-            let orders = list_all(&log, Query { skus: vec![SkuId(3_017)], limit: 1_000, ..Query::default() });
+            let orders = list_all(log, Query { skus: vec![SkuId(3_017)], limit: 1_000, ..Query::default() });
             let expected: Vec<_> = (1..=before).rev().filter(|index| index % 10 == 3).map(|index| at(index, 17)).collect();
             assert!(orders.ends_with(&expected) && orders.is_sorted_by(|a, b| a > b), "{before}: {orders:?}");
             lists += 1;

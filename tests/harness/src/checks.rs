@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
@@ -238,8 +239,12 @@ pub async fn end_of_feed(admin: SocketAddr) -> Result<String> {
 /// The events of a node that are about these SKUs.
 async fn events(admin: SocketAddr, end: &str, skus: &[SkuInfo]) -> Result<Vec<Event>> {
     let (mut events, is_wanted) = (Vec::new(), |event: &Event| skus.iter().any(|sku| is_about(&event.change, &sku.sku)));
-    let reading = feed::read_until(admin, end, |event| events.extend(is_wanted(event).then(|| event.clone())));
-    tokio::time::timeout(AGREED_WITHIN, reading).await.context("it does not end")??;
+    let read = AtomicUsize::new(0);
+    let reading = feed::read_until(admin, end, |event| {
+        read.fetch_add(1, Ordering::Relaxed);
+        events.extend(is_wanted(event).then(|| event.clone()));
+    });
+    wait::while_it_advances(AGREED_WITHIN, &read, reading).await??;
     Ok(events)
 }
 

@@ -75,6 +75,11 @@ impl Dev {
         std::fs::read_to_string(&self.output).unwrap_or_default()
     }
 
+    /// The last lines of the logs of its three nodes.
+    pub fn logs(&self) -> String {
+        [1, 2, 3].map(|id| format!("---- node {id}\n{}\n", tail(&self.data.join(format!("node-{id}.log")), LOG_TAIL_LINES))).concat()
+    }
+
     /// API address of node `id`.
     pub fn api(&self, id: u16) -> SocketAddr {
         (Ipv4Addr::LOCALHOST, self.base + 10 * id).into()

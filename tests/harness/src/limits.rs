@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+/// Clusters that run side by side. More would finish no sooner, and each would miss its deadlines when all sell at once.
+pub const CLUSTERS_A_CORE: usize = 2;
+
 /// From the start of a node until it accepts orders. Generous: a debug build on a busy machine.
 pub const READY_WITHIN: Duration = Duration::from_secs(30);
 

@@ -2,10 +2,12 @@
 
 use std::fs::File;
 use std::io;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, LazyLock, Weak};
 
 use anyhow::{Context, Result};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
+
+use crate::limits::CLUSTERS_A_CORE;
 
 /// The right to run a cluster on this machine; held for a whole test.
 ///
@@ -13,12 +15,13 @@ use tokio::sync::Mutex;
 #[derive(Debug)]
 pub struct Turn {
     _lock: File,
+    _place: Option<SemaphorePermit<'static>>,
 }
 
 impl Turn {
     /// Waits until no other test runs a cluster, and keeps others from it. For a test that measures time or needs all cores. Cancel safe.
     pub async fn take() -> Result<Turn> {
-        Turn::wait(File::lock).await
+        Turn::wait(File::lock, None).await
     }
 
     /// The same for tests that measure time and mostly sleep: those of one process share it. Cancel safe.
@@ -30,12 +33,14 @@ impl Turn {
         Ok(turn)
     }
 
-    /// Waits until no test has the machine for itself. Cancel safe.
+    /// Waits until no test has the machine for itself, and there is room for one more cluster. A test takes one at a time. Cancel safe.
     pub async fn share() -> Result<Turn> {
-        Turn::wait(File::lock_shared).await
+        static PLACES: LazyLock<Semaphore> =
+            LazyLock::new(|| Semaphore::new(CLUSTERS_A_CORE * std::thread::available_parallelism().map_or(1, usize::from)));
+        Turn::wait(File::lock_shared, Some(PLACES.acquire().await?)).await
     }
 
-    async fn wait(lock: fn(&File) -> io::Result<()>) -> Result<Turn> {
+    async fn wait(lock: fn(&File) -> io::Result<()>, place: Option<SemaphorePermit<'static>>) -> Result<Turn> {
         // Unlike a file lock, it keeps the order of those who wait.
         static ORDER: Mutex<()> = Mutex::const_new(());
         let _first = ORDER.lock().await;
@@ -44,7 +49,7 @@ impl Turn {
             let _queue = locked("queue", File::lock)?;
             locked("lock", lock)
         });
-        Ok(Turn { _lock: locked.await?? })
+        Ok(Turn { _lock: locked.await??, _place: place })
     }
 }
 
