@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use holdfast_tests::chaos::crowd::Crowd;
 use holdfast_tests::chaos::links::Links;
 use holdfast_tests::cluster::{Cluster, Start};
@@ -57,6 +57,15 @@ async fn a_transfer_passes_over_a_voter_with_a_slow_disk() -> Result<()> {
     let named = transfer(&["2"]).await?;
     ensure!(named.code == Some(1) && named.stderr.contains("slow disk"), "{named:?}");
     ensure!(transfer(&[]).await?.json()?["leader"] == 3);
+
+    // The two drained voters must not pass the lead back and forth.
+    for drained in ["1", "3"] {
+        ask(&cluster, 1, &["member", "drain", drained, "--json"]).await?.json()?;
+    }
+    let term = async || http::call(cluster.admin(1), &Call::get("/v1/cluster")).await?.expect(200)?["term"].as_u64().context("no term");
+    let before = term().await?;
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    ensure!(term().await? == before, "a drained leader has handed over");
     cluster.end().await
 }
 

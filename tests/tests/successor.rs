@@ -1,5 +1,7 @@
 //! A restored cluster starts at the address of a node of the old one, which still runs.
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::Cluster;
@@ -7,7 +9,12 @@ use holdfast_tests::command_line::{ask, enter};
 use holdfast_tests::limits::READY_WITHIN;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::{http, operator, wait};
+use tokio::time::{Instant, sleep_until};
 
+use crate::sales::Operator;
+
+/// Usually ends after the clusters have met.
+const HOLD: Duration = Duration::from_secs(12);
 const OLD: [u64; 2] = [1, 2];
 const NEW: u64 = 3;
 
@@ -24,8 +31,16 @@ async fn without_the_flag_both_clusters_raise_an_alarm_and_the_old_one_sells_on(
 #[tokio::test(flavor = "multi_thread")]
 async fn the_named_cluster_stops_selling_until_an_operator_undoes_that() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options()).await?;
+    Operator(&cluster, "")
+        .run_all(&[&format!("sku create cap --stock 1 --hold-ttl-ms {}s", HOLD.as_secs()), "buy cap --buyer ann"])
+        .await?;
+    let long_expired = Instant::now() + HOLD + Duration::from_secs(2);
     let [_, new] = restore_in_place_of_a_node(&mut cluster, |old| format!(" --supersede {old}")).await?;
     old_nodes_refuse(&cluster, &new).await?;
+    let held = async || Operator(&cluster, "").run("sku show cap").await?["held"].as_u64().context("no held units");
+    let held_at_stop = held().await?;
+    sleep_until(long_expired).await;
+    ensure!(held().await? == held_at_stop, "the stopped cluster has expired a hold");
     sell(&cluster, &[NEW], "new").await?;
     let wrong = enter(&cluster, NEW, "", &format!("restore saved --out again --supersede {new}")).await?;
     ensure!(wrong.code == Some(1) && wrong.stderr.contains("the backup is of cluster"), "{wrong:?}");

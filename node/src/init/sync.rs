@@ -11,7 +11,7 @@ use holdfast_node_server::config::{Config, Member};
 use toml::{Table, Value};
 
 use super::authority::Life;
-use super::folder::{CERTIFICATE, CONFIG, KEY, rewrite, unwritable, write_public};
+use super::folder::{CONFIG, rewrite, unwritable, write_public};
 use super::top::{Top, current, read_config};
 use super::{host, shell};
 use crate::failure::of_node;
@@ -72,7 +72,10 @@ fn follow_node(top: &Top<'_>, node: &Member, members: &[Member], life: Life) -> 
         }
         None => {
             let folder = top.write_node(node, members, life)?;
-            Ok(Some(format!("{} is written with a new key: copy its {CERTIFICATE} and {KEY} to {host}.", folder.display())))
+            Ok(Some(format!(
+                "{} is written with a new key. Once every caller has this ca.pem, copy its *.pem files to {host}.",
+                folder.display()
+            )))
         }
     }
 }

@@ -71,14 +71,19 @@ impl RaftNode {
             let look = self.look(Arc::clone(&records)).await;
             let best = |among: &[NodeId]| self.steward().next_leader(&look.view(), among);
             let able = among.iter().copied().filter(|node| best(&[*node]).is_some());
-            let asked: Vec<_> = able.map(|node| self.if_it_leads_well(node)).collect();
-            let well: Vec<NodeId> = join_all(asked).await.into_iter().flatten().collect();
+            let well = self.that_lead_well(able.collect()).await;
             let next = best(&well).or_else(|| best(among).filter(|_| takes_any));
             if next.is_some() || Instant::now() >= until {
                 return next;
             }
             sleep(Duration::from_millis(limits::MEMBER_RETRY_MS)).await;
         }
+    }
+
+    /// Those of `voters` that have working links to a majority, and a disk that is not much slower than this node's.
+    pub async fn that_lead_well(&self, voters: Vec<NodeId>) -> Vec<NodeId> {
+        let asked: Vec<_> = voters.into_iter().map(|node| self.if_it_leads_well(node)).collect();
+        join_all(asked).await.into_iter().flatten().collect()
     }
 
     /// An older build cannot say, and gets the benefit of the doubt.

@@ -4,8 +4,8 @@
 //! named its id, and the verdict that says so is proved with the cluster secret. No backup holds that secret, so a stolen backup stops nothing,
 //! and neither does a rehearsal, which names no cluster.
 //!
-//! Members copy each other's [`Succession`] from the responses to pings, and keep it on disk. So one meeting stops the whole cluster, also after
-//! a restart, and a member that joins the new cluster supersedes the old one too. It is not in the log, so it needs no majority and no level.
+//! Members copy each other's [`Succession`] from the responses to pings, and keep it on disk. So one meeting of a voter stops the whole cluster,
+//! also after a restart, and a member that joins the new cluster supersedes the old one too. It is not in the log, so it needs no majority and no level.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;

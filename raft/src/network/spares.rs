@@ -4,7 +4,7 @@
 //! row: for the votes, for the entries, and for the batches. So each voter keeps a spare of each kind to every other voter. A connection
 //! that has done its work returns here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -27,6 +27,8 @@ type Idle = BTreeMap<u64, Vec<(Purpose, Connection)>>;
 pub(crate) struct Spares {
     pub(crate) dialer: Dialer,
     idle: Arc<Mutex<Idle>>,
+    /// Peers to which a dial has failed.
+    failed: Arc<Mutex<BTreeSet<u64>>>,
 }
 
 impl std::fmt::Debug for Spares {
@@ -37,7 +39,7 @@ impl std::fmt::Debug for Spares {
 
 impl Spares {
     pub(crate) fn new(dialer: Dialer) -> Self {
-        Self { dialer, idle: Arc::default() }
+        Self { dialer, idle: Arc::default(), failed: Arc::default() }
     }
 
     /// An idle connection, or a new one. See [`Dialer::dial`].
@@ -45,8 +47,21 @@ impl Spares {
         let spare = self.with_open(to, |open| open.iter().rposition(|(kept, _)| *kept == purpose).map(|at| open.remove(at).1));
         match spare {
             Some(connection) => Ok(connection),
-            None => Ok(self.dialer.dial(to, fallback, purpose).await?.0),
+            None => self.dial(to, fallback, purpose).await,
         }
+    }
+
+    async fn dial(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<Connection, HandshakeError> {
+        let dialled = self.dialer.dial(to, fallback, purpose).await;
+        if dialled.is_err() {
+            self.failed.lock().unwrap_or_else(PoisonError::into_inner).insert(to);
+        }
+        Ok(dialled?.0)
+    }
+
+    /// Whether a dial to this peer has failed since the last call.
+    pub(crate) fn take_failure(&self, to: u64) -> bool {
+        self.failed.lock().unwrap_or_else(PoisonError::into_inner).remove(&to)
     }
 
     /// Keeps a connection on which no response is due.
@@ -106,7 +121,7 @@ impl Spares {
         for purpose in KEPT {
             if self.with_open(to, |open| count(open, purpose)) == 0 {
                 // The dialer logs a failure.
-                let Ok((connection, _)) = self.dialer.dial(to, &address, purpose).await else { break };
+                let Ok(connection) = self.dial(to, &address, purpose).await else { break };
                 self.put(to, purpose, connection);
             }
         }

@@ -90,7 +90,8 @@ impl Pings {
         let (members, own, now) = (self.members(), self.own(), Instant::now());
         let near: Vec<u64> = members.voter_ids().filter(|voter| self.links.is_good(*voter, now)).collect();
         let with_this = |others: &[u64]| is_majority(members.membership(), |voter| voter == own || others.contains(&voter));
-        if !members.voter_ids().any(|voter| voter == own) || !with_this(&near) {
+        // A voter that the others cannot dial would be replaced next, and so on for ever.
+        if !members.voter_ids().any(|voter| voter == own) || !with_this(&near) || !self.reaches_majority() {
             return false;
         }
         let objects = async |voter: u64| (self.ask(voter, self.timing.lease()).await?.objection == Some(leader)).then_some(voter);

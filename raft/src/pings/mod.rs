@@ -154,7 +154,9 @@ impl Pings {
 
     /// Sends both pings. The connection is `kept` only if no response is due on it.
     async fn measure(&self, peer: u64, kept: &mut Option<Connection>) -> Result<(Grade, Option<Pong>), LinkFault> {
-        let mut connection = if let Some(connection) = kept.take() {
+        // Most firewalls spare the connections that exist, so an old one says nothing about new ones.
+        let must_dial = self.spares.take_failure(peer);
+        let mut connection = if let Some(connection) = kept.take().filter(|_| !must_dial) {
             connection
         } else {
             let address = self.address(peer);

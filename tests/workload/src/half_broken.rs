@@ -80,15 +80,17 @@ impl Handicap {
 pub async fn demand(actor: &Actor, handicap: Handicap, broken: u64, sound: &[u64]) -> Result<String> {
     let (began, told) = (Instant::now(), format!("{handicap:?} at node {broken}"));
     let sales = join_all(sound.iter().map(|node| longest_pause(actor, *node, began)));
-    let (pauses, own_pause, leaders) = tokio::join!(sales, longest_pause(actor, broken, began), leaders(actor, sound[0], began));
+    let (pauses, own_pause, leaders, was_unready) =
+        tokio::join!(sales, longest_pause(actor, broken, began), leaders(actor, sound[0], began), was_unready(actor, broken, began));
     let longest = pauses.iter().copied().max().unwrap_or_default();
     ensure!(longest <= SOUND_SELL_WITHIN, "I35: with {told}, nodes {sound:?} sold nothing for {pauses:.2?}; leaders {leaders:?}");
     ensure!(!leaders.iter().skip(1).any(|leader| *leader == broken), "I35: with {told}, the leaders were {leaders:?}");
 
     let sells = own_pause < BLAMED_WITHIN;
-    if !sells {
-        let ready = actor.attempt(broken, &Request::get("/readyz")).await;
-        ensure!(!ready.is_ok_and(|answer| answer.is_ok()), "I36: with {told}, that node sells nothing and says that it is ready");
+    if !sells && is_ready(actor, broken).await {
+        // It may have caught up a moment ago. Then it said so until then, and sells from now on.
+        let has_recovered = was_unready && longest_pause(actor, broken, Instant::now()).await <= SOUND_SELL_WITHIN;
+        ensure!(has_recovered, "I36: with {told}, that node sells nothing and says that it is ready");
     }
     if !sells || !matches!(handicap, Handicap::Slow(_) | Handicap::Thin(_)) {
         let cluster: ClusterStatus = actor.get(&Request::get("/v1/cluster").admin().at(sound[0])).await?;
@@ -112,6 +114,22 @@ async fn longest_pause(actor: &Actor, node: u64, began: Instant) -> Duration {
         sleep(HALF_BROKEN_PAUSE).await;
     }
     longest.max(sold_at.elapsed())
+}
+
+async fn is_ready(actor: &Actor, node: u64) -> bool {
+    actor.attempt(node, &Request::get("/readyz")).await.is_ok_and(|answer| answer.is_ok())
+}
+
+/// Whether the node was not ready at some time in the second half.
+async fn was_unready(actor: &Actor, node: u64, began: Instant) -> bool {
+    sleep(BLAMED_WITHIN / 2).await;
+    while began.elapsed() < BLAMED_WITHIN {
+        if !is_ready(actor, node).await {
+            return true;
+        }
+        sleep(HALF_BROKEN_PAUSE).await;
+    }
+    false
 }
 
 /// The leaders that a node names, one after the other.

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use holdfast_inventory::{LogIndex, NodeId};
 use holdfast_node_process::locks::read;
 use holdfast_raft::{RaftNode, RaftStatus};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use super::{Runtime, limits};
 
@@ -41,7 +41,7 @@ impl Runtime {
             if stands_still {
                 tracing::warn!("alarm: this leader's disk stands still, and the others commit without it");
             }
-            if stands_still || self.is_drained(raft) {
+            if stands_still || !raft.that_lead_well(self.better_than_drained(raft)).await.is_empty() {
                 self.hand_over().await;
                 // With a hanging disk this node cannot even write down that another one leads.
                 sleep(limits::HAND_OVER_PAUSE).await;
@@ -49,14 +49,15 @@ impl Runtime {
         }
     }
 
-    /// Whether an operator drained this node, it has finished its orders, and another voter may sell. If all are drained, none is better.
-    fn is_drained(&self, raft: &RaftNode) -> bool {
+    /// The other voters that may sell, if an operator drained this node and it has finished its orders. One of them must also lead well.
+    /// Otherwise the transfer would choose another drained voter, which would hand back.
+    fn better_than_drained(&self, raft: &RaftNode) -> Vec<NodeId> {
         let own = self.config.node;
         let voters: Vec<NodeId> = other_voters(raft).collect();
         let state = read(raft.inventory());
         let records = state.member_records();
         let is_done = records.get(own).is_some_and(|record| record.drained) && state.session_of(own).is_none_or(|session| !session.open);
-        is_done && voters.into_iter().any(|voter| records.may_sell(voter))
+        voters.into_iter().filter(|voter| is_done && records.may_sell(*voter)).collect()
     }
 }
 
@@ -65,11 +66,12 @@ fn other_voters(raft: &RaftNode) -> impl Iterator<Item = NodeId> {
     raft.status().members.into_iter().filter(move |(node, member)| *node != own && member.voter).map(|(node, _)| node)
 }
 
-/// Notices that the others have committed entries which this leader's disk does not take.
+/// Notices that the others have committed entries which this leader's disk does not take. It counts looks and not time, so that a pause of
+/// the process, or a long wait for a core, does not count against the disk.
 #[derive(Default)]
 struct Stall {
-    /// The last entry on this disk, and since when it has been behind the committed ones.
-    since: Option<(LogIndex, Instant)>,
+    /// The last entry on this disk, and how many looks ago it was first seen behind the committed ones.
+    since: Option<(LogIndex, u32)>,
 }
 
 impl Stall {
@@ -79,13 +81,9 @@ impl Stall {
             self.since = None;
             return false;
         };
-        match self.since {
-            Some((before, since)) if before == written => since.elapsed() >= limits::STALL_BEFORE_HAND_OVER,
-            _ => {
-                self.since = Some((written, Instant::now()));
-                false
-            }
-        }
+        let looks = self.since.filter(|(before, _)| *before == written).map_or(0, |(_, looks)| looks.saturating_add(1));
+        self.since = Some((written, looks));
+        limits::HAND_OVER_LOOK * looks >= limits::STALL_BEFORE_HAND_OVER
     }
 }
 
@@ -123,12 +121,13 @@ mod tests {
     async fn only_a_disk_that_takes_nothing_while_others_commit_stands_still() {
         let mut stall = Stall::default();
         let mut looks = |written, committed| stall.lasts(NodeId(1), &status(written, committed));
+        let patience = limits::STALL_BEFORE_HAND_OVER.as_millis() / limits::HAND_OVER_LOOK.as_millis();
         assert!(!looks(5, 9), "it has only begun");
-        tokio::time::advance(limits::STALL_BEFORE_HAND_OVER).await;
+        tokio::time::advance(limits::STALL_BEFORE_HAND_OVER * 10).await;
+        assert!((1..patience).all(|_| !looks(5, 9)), "the whole process stood still");
         assert!(looks(5, 12));
         assert!(!looks(6, 12), "it writes again");
-        tokio::time::advance(limits::STALL_BEFORE_HAND_OVER).await;
-        assert!(!looks(12, 12), "nothing is missing");
+        assert!((0..=patience).all(|_| !looks(12, 12)), "nothing is missing");
         assert!(!looks(12, 13));
     }
 }
