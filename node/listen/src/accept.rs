@@ -10,6 +10,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::give_way::GiveWay;
 use crate::limits::{ACCEPT_PAUSE, FULL_WARNING_EVERY, ROOM_MADE_WITHIN};
 use crate::room::{Doing, Room};
 use crate::signal::Signal;
@@ -31,6 +32,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
         refusals: Arc::new(Semaphore::new(config.max_refusals)),
         handshakes: Arc::new(Handshakes::new()),
         room: Room::new(config.grace),
+        give_way: GiveWay::new(),
         warned: None,
         tasks: TaskTracker::new(),
         finish: Signal::default(),
@@ -63,6 +65,7 @@ struct Acceptor {
     refusals: Arc<Semaphore>,
     handshakes: Arc<Handshakes>,
     room: Room,
+    give_way: Arc<GiveWay>,
     /// When the log last said that the listener is full.
     warned: Option<Instant>,
     tasks: TaskTracker,
@@ -117,7 +120,7 @@ impl Acceptor {
             }
             drop(place);
         });
-        self.room.add(activity, self.tasks.spawn(with_peer(peer, serving)).abort_handle());
+        self.room.add(activity, self.tasks.spawn(self.give_way.queued(with_peer(peer, serving))).abort_handle());
     }
 
     fn entry(&mut self, stream: &TcpStream) -> Option<Entry> {

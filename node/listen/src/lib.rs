@@ -12,6 +12,7 @@
 //! |---|---|
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
 //! | `room` | which connection a full listener closes for a new one |
+//! | `give_way` | lets heartbeats pass the connections of an overloaded node |
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
@@ -27,6 +28,7 @@ mod body;
 mod config;
 mod connection;
 mod fast_path;
+mod give_way;
 mod kinds;
 mod library;
 pub mod limits;

@@ -18,6 +18,13 @@ pub const SMALL_REQUEST_BYTES: usize = 4 << 10;
 pub const CERTIFICATE_LOOK: Duration = Duration::from_secs(2);
 /// TLS handshakes that a listener answers before other tasks get a turn.
 pub const HANDSHAKES_AT_ONCE: usize = 4;
+/// Interval of the timer that watches the runtime while connections work.
+pub const LAG_WATCHED_EVERY: Duration = Duration::from_millis(10);
+/// Connections queue when that timer is this late. A heartbeat then waits for a small part of the leader's lease.
+pub const MAX_LAG: Duration = Duration::from_millis(20);
+/// Connections that leave that queue at a time, for each worker. Fewer than the 61 tasks after which Tokio resumes one that has yielded, so
+/// that the tasks behind them are reached too.
+pub const CALLED_A_WORKER: usize = 32;
 /// Connections that the kernel queues until the node accepts them.
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 /// Most connections above the limit that get the answer `overloaded` at a time. Further ones are closed without an answer.
