@@ -9,7 +9,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use holdfast_inventory::{
-    Attempt, Batch, Bootstrap, Command, CreateSku, Entry, Incarnation, Inventory, Line, LogIndex, Millis, NodeId, OpenSession,
+    Attempt, Batch, Bootstrap, Command, CreateSku, Entry, Incarnation, Inventory, Level, Line, LogIndex, Millis, NodeId, OpenSession,
     OrderRequest, Params, Request, Secret, Seq, SessionId, SettingsPatch, SkuId, SkuName, Stamp, codec,
 };
 use holdfast_storage::{DataDir, OpenMode, OrderLog};
@@ -117,6 +117,7 @@ fn measure(dir: &Path, (orders, skus): (usize, u32), batch: usize, way: Way) -> 
     let log = if way == Way::Appended {
         let dir = DataDir::open(dir, OpenMode::Create)?;
         dir.start(NodeId(1))?;
+        dir.raise_level(Level::NEWEST)?;
         let log = dir.orders()?;
         log.jump_to(LogIndex(run.index))?;
         Some(log)

@@ -12,6 +12,9 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::limits::{CPU_SAMPLE_EVERY_NS, CPU_SAMPLE_PIECES};
 
+/// Processor time of the order log's writer in this process.
+pub static ORDER_LOG_TIME: CpuTime = CpuTime::zero();
+
 /// The processor time of one kind of work. Concurrent use is safe, but less exact.
 #[derive(Debug)]
 pub struct CpuTime {

@@ -7,6 +7,7 @@
 use std::fmt::Write as _;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use holdfast_inventory::{
@@ -16,15 +17,23 @@ use holdfast_inventory::{
 
 use crate::directory::identity::IdentityV1;
 use crate::disk::durable_file::DurableFile;
+use crate::disk::lock::DirLock;
+use crate::limits::{PACK_BYTES, PACKING, Packing};
 use crate::log::group::{Edit, Group};
 use crate::log::segment::Segment;
+use crate::orders::core::OrderCore;
+use crate::orders::items::put_all;
 use crate::orders::marks::{self, Marks};
+use crate::orders::packer::Form;
+use crate::orders::page_writer::write_round;
 use crate::orders::pages::{Page, puts_of};
 use crate::orders::statuses::{self, ByOrder};
-use crate::{ClusterId, DataDir, DataSync, DiskId, KnownMembers, LogRecord, OpenMode, Roster};
+use crate::{ClusterId, DataDir, DataSync, Disk, DiskId, KnownMembers, LogRecord, OpenMode, OrderLog, Roster};
 use crate::{OwnStarts, PeerStart};
 
 const FIXTURE: &str = include_str!("../tests/fixtures/directory-v4.txt");
+/// The order log from level 11 on.
+const PACKS: &str = include_str!("../tests/fixtures/packs.txt");
 
 fn record(index: u64) -> LogRecord {
     LogRecord { index, head: Bytes::from_static(b"head"), payload: vec![index.to_le_bytes()[0]; 300].into() }
@@ -205,6 +214,33 @@ fn this_build_reads_the_committed_bytes() {
             _ => assert!(value.is_empty()),
         }
     }
+}
+
+/// One round, and then a full set: pages, keys of every letter, a run with its filter, and `MI`.
+#[test]
+fn this_build_writes_and_reads_the_committed_packs() {
+    let open = |dir: &Path| {
+        let form = Form::of(Packing { pack_bytes: PACK_BYTES, set_keys: 1, slice_keys: 99, ..PACKING });
+        form.allow_packs();
+        Arc::new(OrderCore::open(&dir.join("orders"), &Disk::default(), form, Arc::new(DirLock::take(dir).unwrap())).unwrap())
+    };
+    let (dir, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (core, entries) = (open(dir.path()), [(258, events()), (300, events_of_shops()), (301, events_of_operators())]);
+    for (index, events) in &entries {
+        OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
+    }
+    let gathered = core.memtable().gather();
+    write_round(&core, &gathered).unwrap();
+    while core.packer().pack_slice(&core).unwrap() {}
+    let items = core.items.engine.range(b"A", b"z").map(Result::unwrap);
+    let text = items.map(|(key, value)| format!("{} = {}\n", hex(&key), hex(&value))).collect::<Vec<_>>().concat();
+    assert!(text == PACKS, "the format changed; now it is:\n{text}");
+
+    let core = Arc::into_inner(open(other.path())).unwrap();
+    put_all(&core.items.engine, fixture(PACKS).into_iter().map(|(key, value)| (unhex(&key), value.into()))).unwrap();
+    let log = OrderLog::of(&Arc::new(core.restarted().unwrap()));
+    log.check().unwrap();
+    assert!(entries.into_iter().all(|(index, events)| log.events_of(LogIndex(index)).unwrap() == Some(events)));
 }
 
 #[test]

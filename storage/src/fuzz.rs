@@ -20,8 +20,9 @@ use crate::disk::frame::seal;
 use crate::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::log::group::{Edit, Group, GroupHeader, read_entry};
 use crate::log::segment::{header, read_header};
-use crate::orders::keys::{mark_list_key, page_key, place_of, sku_of, statuses_key};
+use crate::orders::keys::{Put, mark_list_key, pack_key, page_key, place_of, sku_of, status_in, statuses_key};
 use crate::orders::marks::{self, Marks};
+use crate::orders::packs::{Cutter, unpack};
 use crate::orders::pages::{Page, puts_of};
 use crate::orders::statuses::{self, ByOrder, StatusV1};
 use crate::snapshots::reader::SnapshotReader;
@@ -35,6 +36,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "order_page", check: order_page, seeds: order_pages },
     Target { name: "order_status", check: order_status, seeds: statuses },
     Target { name: "order_marks", check: order_marks, seeds: mark_lists },
+    Target { name: "order_pack", check: order_pack, seeds: || vec![b"\0\x02Ta\x01\x81b\x01\0\0\0v\x01\x01c".to_vec()] },
     Target { name: "small_file", check: small_file, seeds: small_files },
     Target { name: "snapshot_file", check: snapshot_file, seeds: snapshot_files },
 ];
@@ -114,6 +116,30 @@ fn order_pages() -> Vec<Vec<u8>> {
         body.extend_from_slice(&event);
     }
     vec![body]
+}
+
+/// A pack is refused, or its items give packs that read back as the same items.
+fn order_pack(body: &[u8]) {
+    let read = |packs: &[Put]| {
+        let mut items = Vec::new();
+        for (key, value) in packs {
+            unpack(key, value, |key, value| {
+                drop(status_in(key));
+                items.push((key.to_vec(), value.to_vec()));
+                Ok(())
+            })
+            .ok()?;
+        }
+        Some(items)
+    };
+    let key = pack_key(b"Tc");
+    let Some(found) = read(&[(key.clone(), seal(&key, &[body]).into())]) else { return };
+    let mut cutter = Cutter::new(64);
+    for (key, value) in &found {
+        cutter.push(key, value);
+    }
+    cutter.cut();
+    assert_eq!(read(&cutter.full), Some(found));
 }
 
 /// A list of marks is refused, or reads back as it is written, even if its marks are split differently.

@@ -47,7 +47,7 @@ mod platform;
 pub mod simulated;
 mod snapshots;
 
-pub use cpu_time::{CpuTime, Timed};
+pub use cpu_time::{CpuTime, ORDER_LOG_TIME, Timed};
 pub use directory::cleaning::CleaningNote;
 pub use directory::data_dir::{DataDir, OpenMode};
 pub use directory::identity::{ClusterId, Identity, Roster};

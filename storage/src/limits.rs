@@ -71,8 +71,56 @@ pub const ORDER_GATHER_MS: u64 = 200;
 /// Bytes of one batch of the order log. sled takes longer for each key of a larger one.
 pub const ORDER_BATCH_BYTES: usize = 64 << 10;
 
+/// Bytes to which a new pack is filled. Later items may add a fourteenth, which stays within [`MAX_VALUE_BYTES`].
+pub const PACK_BYTES: usize = 3_800;
+
+/// Bytes of new items from which on a pack is cut before more join it. All its pieces go into one batch.
+pub const PACK_CUT_BYTES: usize = 256 << 10;
+
+/// Keys that the writer opens before it lets readers in.
+pub const OPEN_KEYS_AT_ONCE: usize = 256;
+
+/// Memory for each key of a forgotten buyer or of a reference. One look-up in 2,500 then reads a pack of a run in vain.
+pub const FILTER_BITS_PER_KEY: usize = 20;
+
+/// When the order log's writer makes packs, and of which size.
+#[derive(Clone, Copy, Debug)]
+pub struct Packing {
+    /// Bytes to which a new pack is filled.
+    pub pack_bytes: usize,
+    /// A round waits for this many bytes, because its last pack never grows.
+    pub round_bytes: usize,
+    /// A round waits for them at most this long. The Raft log has the entries meanwhile.
+    pub round_ms: u64,
+    /// The open keys are frozen when they are this many, at about 80 bytes each. There are at most two sets.
+    pub set_keys: usize,
+    /// They are also frozen when their pages have this many bytes: a start reads those.
+    pub set_page_bytes: usize,
+    /// Keys that are packed between two looks for a round.
+    pub slice_keys: usize,
+}
+
+/// The sizes of this build. Those for tests are small, so that short runs meet every step.
+pub const PACKING: Packing = if cfg!(feature = "simulation") {
+    Packing { pack_bytes: 300, round_bytes: 2 << 10, round_ms: 2_000, set_keys: 64, set_page_bytes: 16 << 10, slice_keys: 16 }
+} else if cfg!(feature = "abort-points") {
+    Packing { pack_bytes: PACK_BYTES, round_bytes: 8 << 10, round_ms: 2_000, set_keys: 1 << 10, set_page_bytes: 1 << 20, slice_keys: 256 }
+} else {
+    Packing {
+        pack_bytes: PACK_BYTES,
+        round_bytes: 64 << 10,
+        round_ms: 60_000,
+        set_keys: 1 << 19,
+        set_page_bytes: 64 << 20,
+        slice_keys: 1 << 13,
+    }
+};
+
 /// Neighbouring positions of an entry whose orders' statuses are stored together. A look-up reads all statuses of its group.
 pub const STATUS_GROUP: u16 = 32;
+
+/// Plain items of statuses that the writer looks up between two batches.
+pub const STATUSES_AT_ONCE: usize = 1_024;
 
 /// Neighbouring entries whose marks of SKUs are stored together if there are many.
 pub const MARK_REGION: u64 = 64;

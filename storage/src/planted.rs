@@ -30,6 +30,30 @@ pub enum Planted {
     KeepSpareSegment,
     /// A scrub replaces the order log with its copy before that is synced.
     ExchangeBeforeSync,
+    /// Frozen keys are dropped before all are packed.
+    SetDroppedEarly,
+    /// A reader of several packs keeps one iterator of the engine.
+    StaleLeaf,
+    /// The plain statuses of a group are not read if it has packed ones.
+    PackHidesOldStatus,
+    /// The keys of a round are stored before its pages.
+    KeysBeforePages,
+    /// `MI` is stored before the keys that it covers.
+    MarkBeforeKeys,
+    /// `MI` also covers the rounds since its keys were frozen.
+    MarkOfLaterRound,
+    /// A start derives no keys in the gaps of `MI`.
+    GapsNotDerived,
+    /// The last piece of a pack is stored before the others.
+    CutInTwoBatches,
+    /// A round leaves out its last page.
+    SyncLeavesTail,
+    /// Packs are written before the directory's identity has their level.
+    PackBeforeIdentity,
+    /// A scrub keeps the hash of an erased text if it is the key of a pack.
+    ScrubKeepsPackKey,
+    /// A log with only packed pages counts as one that needs no scrub.
+    PacksLookEmpty,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

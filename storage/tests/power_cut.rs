@@ -18,7 +18,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use common::history::{is_sold, sold, stamp};
 use common::{append_and_wait, record};
-use holdfast_inventory::{LogIndex, NodeId};
+use holdfast_inventory::{Level, LogIndex, NodeId};
 use holdfast_storage::limits::SNAPSHOT_CHUNK_BYTES;
 use holdfast_storage::{DataDir, Disk, OpenMode, Syncer};
 
@@ -38,6 +38,7 @@ const CUT: &str = "import fcntl,os,struct,sys; fcntl.ioctl(os.open(sys.argv[1], 
 fn open(root: &Path) -> DataDir {
     let dir = DataDir::open(root, OpenMode::Create).unwrap().on_disk(Disk { stall_limit: STALL_LIMIT, ..Disk::default() });
     dir.start(NodeId(1)).unwrap();
+    dir.raise_level(Level::NEWEST).unwrap();
     dir
 }
 

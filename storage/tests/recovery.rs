@@ -12,7 +12,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use common::history::{is_sold, sold, stamp};
 use common::{append_and_wait, record, started};
-use holdfast_inventory::LogIndex;
+use holdfast_inventory::{Level, LogIndex};
 use holdfast_storage::OpenError;
 
 const CHILD_DIR: &str = "STORAGE_TEST_CHILD_DIR";
@@ -77,6 +77,8 @@ fn after_a_kill_every_acknowledged_record_and_synced_order_is_there() {
     for round in 1..=4 {
         let acknowledged = append_and_kill(root.path(), round * 60);
         let dir = started(root.path());
+        // The later rounds write packs.
+        dir.raise_level(if round < 2 { Level::RELEASED } else { Level::NEWEST }).unwrap();
         let log = dir.log().unwrap();
         let last = log.bounds().last.unwrap().0;
         assert!(last >= acknowledged, "acknowledged {acknowledged}, found {last}");

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use common::history::{accepted, at, changed, forgotten, order, stamp};
-use holdfast_inventory::{Event, LogIndex, NodeId, Status};
+use holdfast_inventory::{Event, Level, LogIndex, NodeId, Status};
 use holdfast_storage::{DataDir, OpenMode, OrderLog, Query};
 
 /// Requests a longer run.
@@ -50,6 +50,7 @@ fn disk_grows_by_the_history_alone_and_memory_by_a_small_part_of_it() {
     let root = tempfile::tempdir().unwrap();
     let dir = DataDir::open(root.path(), OpenMode::Create).unwrap();
     dir.start(NodeId(1)).unwrap();
+    dir.raise_level(Level::NEWEST).unwrap();
     let log = dir.orders().unwrap();
     let mut sizes = Vec::new();
     for round in 0.. {

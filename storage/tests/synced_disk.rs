@@ -14,7 +14,7 @@ use bytes::Bytes;
 use common::history::{accepted, at, order, stamp};
 use common::record;
 use common::synced_disk::SyncedDisk;
-use holdfast_inventory::{LogIndex, NodeId};
+use holdfast_inventory::{Level, LogIndex, NodeId};
 use holdfast_storage::{Completion, DataDir, DataSync, Disk, LogStore, OpenMode};
 use tempfile::TempDir;
 
@@ -105,7 +105,8 @@ fn orders_that_are_durable_are_there() {
     let mut rig = Rig::new();
     let orders = rig.data.orders().unwrap();
     rig.disk.trust(rig.data.path());
-    for last in [20, 40, 60] {
+    for (last, level) in [(20, Level::RELEASED), (40, Level::NEWEST), (60, Level::NEWEST)] {
+        rig.data.raise_level(level).unwrap();
         for index in last - 19..=last {
             orders.append(LogIndex(index), stamp(index), &[accepted(order(at(index, 0), "ann", &[1], None))]).unwrap();
         }

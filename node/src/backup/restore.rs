@@ -60,11 +60,17 @@ pub(crate) struct RestoreArgs {
 
 const WARNING: &str = "STOP EVERY NODE OF THE OLD CLUSTER FOR GOOD before the new one sells. Otherwise both sell the same units.";
 
+/// A backup has neither name nor secret, so a restore cannot check them.
+const SUPERSEDES_IF: &str = "but only if that has the same name and cluster secret, and dials an address of the new cluster";
+
 #[derive(Serialize)]
 struct Report {
     backup: Summary,
     cluster_id: String,
     index: u64,
+    /// The cluster that stops when it meets the new one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    supersedes: Option<String>,
     directories: Vec<String>,
     /// Where the members are not those of the configuration, or should not be.
     member_notes: Vec<String>,
@@ -124,6 +130,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         backup: summary,
         cluster_id: cluster.to_string(),
         index: index.0,
+        supersedes: supersedes.map(|old| old.to_string()),
         directories,
         member_notes,
         time_ahead_ms: ahead.0,
@@ -224,6 +231,7 @@ impl Report {
     fn show(&self) -> Result<(), Failure> {
         let mut new =
             vec![("new cluster", format!("{}, from index {}", self.cluster_id, self.index)), ("written", self.directories.join(", "))];
+        new.extend(self.supersedes.iter().map(|old| ("supersedes", format!("{old}, {SUPERSEDES_IF}"))));
         new.extend(self.member_notes.iter().map(|note| ("members", note.clone())));
         new.extend(self.time_note.clone().map(|note| ("time", note)));
         output::fields(&[self.backup.fields(), new, self.access.fields(), self.lines.fields(), self.seats.fields()].concat())?;

@@ -77,7 +77,7 @@ pub(super) fn check(orders: &OrderLog, certainly_reached: LogIndex) -> Result<()
 /// Checks that the order log has every order that the state remembers, unless the order is in a range recorded as missing. Status and
 /// content must be equal, unless the order log may have later ones, in such a range or after the state's last entry.
 pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Result<(), ReplayError> {
-    let is_level = orders.missing().is_empty() && orders.appended_index() <= Some(inventory.last_index());
+    let is_level = orders.missing().is_empty() && orders.reached_index().map_err(damaged)? <= Some(inventory.last_index());
     // The orders of one entry follow each other, so the pages of each entry are read once.
     let mut entry: Option<(LogIndex, bool)> = None;
     for at in inventory.orders() {
@@ -142,7 +142,7 @@ pub(super) fn compare(orders: &OrderLog, inventory: &Inventory) -> Result<Histor
         let is_accepted = orders.missing().iter().all(|range| inventory.accepted_gaps().since(range.entries()).is_some());
         return Ok(History::Missing { from: first.from.0, through: last.through, is_accepted });
     }
-    if let Some(ahead) = orders.appended_index().filter(|reached| *reached > inventory.last_index()) {
+    if let Some(ahead) = orders.reached_index().map_err(|error| error.to_string())?.filter(|reached| *reached > inventory.last_index()) {
         return Ok(History::Ahead(ahead));
     }
     let ledger = Ledger::read(orders, inventory)?;

@@ -176,7 +176,7 @@ fn applied_end(log: &LogStore, orders: &OrderLog) -> io::Result<u64> {
     let committed = committed_in(log)?.map_or(0, |committed| committed + 1);
     let logged = log.bounds().last.map_or(0, |(last, _)| last + 1);
     // The order log counts from 1, so the index of its last entry is the end in the log.
-    let recorded = orders.appended_index().map_or(0, |appended| appended.0);
+    let recorded = orders.reached_index()?.map_or(0, |reached| reached.0);
     Ok(committed.max(recorded.min(logged)))
 }
 

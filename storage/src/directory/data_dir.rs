@@ -14,7 +14,9 @@ use crate::disk::files::{self, DirBuilder};
 use crate::disk::lock::DirLock;
 use crate::limits::{LOG_FIRST_SEGMENT_BYTES, LOG_SEGMENT_BYTES};
 use crate::log::segment::SegmentBytes;
+use crate::orders::packer::Form;
 use crate::orders::scrub::{self, ScrubStep, ScrubbedOrders};
+use crate::planted::{self, Planted};
 use crate::{Disk, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, OwnStarts, Peers, Roster, SnapshotReader, Snapshots, Syncer};
 
 const IDENTITY_KIND: u8 = 1;
@@ -44,6 +46,8 @@ pub struct DataDir {
     path: PathBuf,
     lock: Arc<DirLock>,
     disk: Disk,
+    /// Shared with the order log.
+    form: Form,
 }
 
 impl DataDir {
@@ -58,7 +62,7 @@ impl DataDir {
         refuse_foreign(path)?;
         files::set_permissions(path, std::fs::Permissions::from_mode(0o700)).map_err(OpenError::io(path))?;
         let lock = Arc::new(DirLock::take(path)?);
-        let dir = Self { path: path.to_owned(), lock, disk: Disk::default() };
+        let dir = Self { path: path.to_owned(), lock, disk: Disk::default(), form: Form::default() };
         dir.refuse_parts_without_identity()?;
         dir.refuse_member_without_log()?;
         scrub::finish(path).map_err(OpenError::io(path))?;
@@ -128,16 +132,23 @@ impl DataDir {
         let written = IdentityV1 { disk, node, incarnation, cluster: Some(roster.clone()) };
         self.write_identity(&IdentityV2 { identity: written, level: identity.level }).map_err(OpenError::io(path))?;
         identity.cluster = Some(roster);
+        self.allow_form_of(identity.level);
         Ok(())
     }
 
     /// Records that the cluster uses `level`, synced before this returns. Builds that do not know it refuse the directory from then on.
     pub fn raise_level(&self, level: Level) -> Result<(), OpenError> {
-        match self.read_identity()? {
-            Some(stored) if stored.level < level => {
-                self.write_identity(&IdentityV2 { level, ..stored }).map_err(OpenError::io(self.identity_file().path()))
-            }
-            _ => Ok(()),
+        if let Some(stored) = self.read_identity()?.filter(|stored| stored.level < level) {
+            self.write_identity(&IdentityV2 { level, ..stored }).map_err(OpenError::io(self.identity_file().path()))?;
+            self.allow_form_of(level);
+        }
+        Ok(())
+    }
+
+    /// The identity must have this level, durably.
+    fn allow_form_of(&self, level: Level) {
+        if level >= Level::CHANGES || planted::is(Planted::PackBeforeIdentity) {
+            self.form.allow_packs();
         }
     }
 
@@ -167,7 +178,8 @@ impl DataDir {
 
     /// Opens the order log. Call it once per process. A damaged one is set aside and comes back empty: see [`OrderLog::was_reset`].
     pub fn orders(&self) -> Result<OrderLog, OpenError> {
-        OrderLog::open(&self.path.join("orders"), &self.disk, Arc::clone(&self.lock))
+        self.allow_form_of(self.read_identity()?.map_or(Level::RELEASED, |stored| stored.level));
+        OrderLog::open(&self.path.join("orders"), &self.disk, self.form.clone(), Arc::clone(&self.lock))
     }
 
     /// Replaces the order log with a copy that has no text of its [erased](OrderLog::erase) orders, which must be those of the entry `index`,

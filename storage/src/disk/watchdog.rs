@@ -2,7 +2,8 @@
 //!
 //! A write or sync that hangs reports nothing: its thread stops, and so does everyone who waits for that thread. So a second thread checks
 //! the first one a fixed number of times within the limit. It poisons the store if it finds the same write running at each check. It counts
-//! checks and not time, so that a pause of the whole process does not count against the disk.
+//! checks and not time, so that a pause of the whole process does not count against the disk. A watched write may consist of many batches, and
+//! on busy cores all of them can take any time. So each batch that returns counts as progress.
 
 use std::io;
 use std::sync::Arc;
@@ -22,8 +23,8 @@ pub(crate) struct Watchdog {
 pub(crate) struct Watched<'a>(&'a AtomicU64);
 
 impl Watchdog {
-    /// Poisons the store once a write has taken `limit`, or when a check finds that `fault` gives an error.
-    pub(crate) fn start(limit: Duration, poison: &Arc<Poison>, fault: impl Fn() -> io::Result<()> + Send + 'static) -> io::Result<Self> {
+    /// Poisons the store once a write has taken `limit`, or when `batches` gives an error instead of the number of batches so far.
+    pub(crate) fn start(limit: Duration, poison: &Arc<Poison>, batches: impl Fn() -> io::Result<u64> + Send + 'static) -> io::Result<Self> {
         let writes = Arc::new(AtomicU64::new(0));
         if cfg!(feature = "simulation") {
             // Simulated disks never hang, and checks are counted in real time.
@@ -31,19 +32,19 @@ impl Watchdog {
         }
         let (watched, poison) = (Arc::downgrade(&writes), Arc::clone(poison));
         let watch = move || {
-            let (mut seen, mut checks) = (0, 0);
+            let (mut seen, mut checks) = ((0, 0), 0);
             loop {
                 std::thread::sleep(limit / STALL_CHECKS);
                 let Some(writes) = watched.upgrade() else { return };
-                let now = writes.load(Ordering::Acquire);
+                let now = match batches() {
+                    Ok(batches) => (writes.load(Ordering::Acquire), batches),
+                    Err(error) => return poison.raise("the database failed", &error),
+                };
                 let is_logged = checks >= STALL_LOGGED_CHECKS;
-                checks = if now == seen && !now.is_multiple_of(2) { checks + 1 } else { 0 };
+                checks = if now == seen && !now.0.is_multiple_of(2) { checks + 1 } else { 0 };
                 seen = now;
                 if is_logged != (checks >= STALL_LOGGED_CHECKS) {
                     poison.log_stall(limit / STALL_CHECKS * STALL_LOGGED_CHECKS, is_logged);
-                }
-                if let Err(error) = fault() {
-                    return poison.raise("the database failed", &error);
                 }
                 if checks >= STALL_CHECKS {
                     let error = io::Error::new(io::ErrorKind::TimedOut, format!("a write has not returned for {limit:?}"));
@@ -79,28 +80,38 @@ mod tests {
     /// Far longer than the limit: whatever must happen has happened by then.
     const PATIENCE: Duration = Duration::from_secs(20);
 
-    fn watched(limit: Duration, fault: impl Fn() -> io::Result<()> + Send + 'static) -> (Watchdog, Receiver<String>) {
+    fn watched(limit: Duration, batches: impl Fn() -> io::Result<u64> + Send + 'static) -> (Watchdog, Receiver<String>) {
         let (poison, (sender, reason)) = (Arc::new(Poison::new(std::path::Path::new("store"))), channel());
         poison.on_raise(Box::new(move |reason| sender.send(reason.to_owned()).unwrap()));
-        (Watchdog::start(limit, &poison, fault).unwrap(), reason)
+        (Watchdog::start(limit, &poison, batches).unwrap(), reason)
     }
 
     #[test]
     fn a_write_that_does_not_return_poisons_the_store() {
-        let (dog, reason) = watched(LIMIT, || Ok(()));
+        let (dog, reason) = watched(LIMIT, || Ok(0));
         let _hangs = dog.watch();
         assert!(reason.recv_timeout(PATIENCE).unwrap().contains("the disk hangs"));
     }
 
     #[test]
     fn slow_writes_that_return_and_a_long_rest_do_not() {
-        let (dog, reason) = watched(LIMIT, || Ok(()));
+        let (dog, reason) = watched(LIMIT, || Ok(0));
         for _ in 0..6 {
             let slow = dog.watch();
             assert!(reason.recv_timeout(LIMIT / 3).is_err());
             drop(slow);
         }
         assert!(reason.recv_timeout(2 * LIMIT).is_err());
+    }
+
+    #[test]
+    fn a_long_write_poisons_only_when_its_batches_end() {
+        let (checks, batches) = (Arc::new(AtomicU64::new(0)), 3 * u64::from(STALL_CHECKS));
+        let counted = Arc::clone(&checks);
+        let (dog, reason) = watched(LIMIT, move || Ok(counted.fetch_add(1, Ordering::Relaxed).min(batches)));
+        let _round = dog.watch();
+        assert!(reason.recv_timeout(PATIENCE).unwrap().contains("the disk hangs"));
+        assert!(checks.load(Ordering::Relaxed) > batches);
     }
 
     #[test]

@@ -42,7 +42,7 @@ impl LogStore {
         let Recovered { tail, image, position, seen, ready } = recover(dir)?;
         sync_recovered(dir, &position, &image, &*disk.syncer).map_err(OpenError::io(dir))?;
         let poison = Arc::new(Poison::new(dir));
-        let watchdog = Watchdog::start(disk.stall_limit, &poison, || Ok(())).map_err(OpenError::io(dir))?;
+        let watchdog = Watchdog::start(disk.stall_limit, &poison, || Ok(0)).map_err(OpenError::io(dir))?;
         let files = LogFiles { dir: dir.to_owned(), segment_bytes: sizes, syncer: Arc::clone(&disk.syncer), poison, watchdog };
         let core = Arc::new(LogCore::new(files, tail, image, lock));
         let writer = start_log_writer(&core, Resume { position, seen, ready }).map_err(OpenError::io(dir))?;

@@ -11,13 +11,13 @@ use std::io;
 use holdfast_inventory::{Act, EventKind, Lines, OrderOptions, OrderRef, Seats, Stamp, Status};
 
 use super::core::OrderCore;
-use super::keys::{Later, page_key, statuses_range};
+use super::keys::{Later, page_key};
 use super::later::LaterReader;
 use super::order_log::OrderLog;
 use super::pages::Page;
 use super::place::{END, Place, after};
 use super::seats::without_seats;
-use super::statuses::{self, ByOrder, group_of};
+use super::statuses::{self, group_of};
 use crate::limits::BIOGRAPHY_SCAN;
 
 /// The events of an order.
@@ -112,12 +112,7 @@ impl OrderCore {
     /// The places of all stored statuses. Reads memory first: the writer drops an item from memory only when the database has it.
     fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<Place>> {
         let mut places = BTreeSet::from_iter(self.memtable().status_places(order));
-        let (from, to) = statuses_range(group_of(order));
-        for item in self.engine.range(&from, &to) {
-            let ((key, value), mut round) = (item?, ByOrder::new());
-            statuses::read(&key, &value, &mut round)?;
-            places.extend(round.get(&order).map(|status| status.at));
-        }
+        statuses::each_of(&self.items, group_of(order), |of, status| places.extend((of == order).then_some(status.at)))?;
         Ok(places)
     }
 

@@ -2,31 +2,30 @@
 
 use std::io;
 
-use holdfast_inventory::{EventKind, LogIndex, SkuId};
+use holdfast_inventory::{EventKind, LogIndex};
 
 use super::core::OrderCore;
 use super::keys::{
     ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
     mark_lists_from, page_begins, page_key, place_of, sku_key, sku_of,
 };
-use super::marks;
 use super::pages::{Page, Puts, derive};
 use super::place::{Place, after};
 use super::seats::are_only_seats;
-use super::statuses;
+use super::{marks, packs, statuses};
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
 
 /// Where the keys begin and end by which partial returns, options, references and acts are found.
 const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_ACTS];
 
-/// A page, and a SKU with orders in it.
-type Mark = (Place, SkuId);
-
 impl OrderCore {
     /// `InvalidData` if an item can't be read, a mark names a page without an order of its SKU, or a written page lacks a mark. The same
-    /// for the keys of partial returns, options, references and acts.
+    /// for the keys of partial returns, options, references and acts. A key may be in several forms, so all counts are of copies.
     pub(crate) fn check_all(&self) -> io::Result<()> {
+        let _unchanged = self.packer();
+        packs::check(&self.items.engine)?;
+        self.items.runs.check(&self.items.engine)?;
         let (mut from, mut singles, mut indexed) = ((LogIndex(0), 0), 0, 0);
         while let Some(next) = self.first_page_or_list(from)? {
             let region = next.0.0 / MARK_REGION;
@@ -37,13 +36,13 @@ impl OrderCore {
         }
         self.check_single_marks(singles)?;
         self.check_index(indexed)?;
-        statuses::check(&self.engine)
+        statuses::check(&self.items)
     }
 
     /// The first place from `from` on at which a page or a list of marks begins.
     fn first_page_or_list(&self, from: Place) -> io::Result<Option<Place>> {
-        let page = self.engine.range(&page_key(from), ALL_PAGES.1).next().transpose()?;
-        let list = self.engine.range(&mark_lists_from(from), ALL_MARK_LISTS.1).next().transpose()?;
+        let page = self.items.first_in(&page_key(from), ALL_PAGES.1)?;
+        let list = self.items.first_in(&mark_lists_from(from), ALL_MARK_LISTS.1)?;
         let page = page.map(|(key, _)| page_begins(&key)).transpose()?;
         let list = list.map(|(key, _)| list_begins(&key)).transpose()?;
         Ok(page.into_iter().chain(list).min())
@@ -51,47 +50,37 @@ impl OrderCore {
 
     /// Checks the marks of a region. Gives the number of its single marks, and adds the other keys of its events to `indexed`.
     fn check_region(&self, from: Place, end: Place, indexed: &mut u64) -> io::Result<u64> {
-        let mut marks_of_pages = Vec::new();
-        for item in self.engine.range(&page_key(from), &page_key(end)) {
-            let (key, value) = item?;
+        let (mut marks_of_pages, mut next) = (Vec::new(), page_key(from));
+        while let Some((key, value)) = self.items.first_in(&next, &page_key(end))? {
+            next = [&key[..], &[0]].concat();
             let (page, puts) = puts_of_page(&key, &value)?;
             marks_of_pages.extend(puts.marks.into_iter().flat_map(|(place, skus)| skus.into_iter().map(move |sku| (place, sku))));
             for (key, _) in puts.items.iter().filter(|(key, _)| is_indexed(key)) {
-                let is_there = self.engine.get(key)?.is_some();
-                if !is_there && self.is_written(page) {
+                let copies = self.copies(key)?;
+                if copies == 0 && self.is_written(page) {
                     return Err(damaged("a partial return, an option, a reference of an order or an act cannot be found by its key"));
                 }
-                *indexed += u64::from(is_there);
+                *indexed += copies;
             }
         }
-        let mut listed: Vec<Mark> = Vec::new();
-        for item in self.engine.range(&mark_lists_from(from), &mark_lists_from(end)) {
-            let (key, value) = item?;
-            listed.extend(marks::read(&key, &value)?.into_iter().map(|(sku, page)| (page, sku)));
-        }
-        listed.sort_unstable();
+        let listed = marks::listed_in(&self.items.engine, marks::region_of(from))?;
         if listed.iter().any(|mark| marks_of_pages.binary_search(mark).is_err()) {
             return Err(damaged("a list of marks names a page without an order of the SKU"));
         }
         let mut singles = 0;
         for (page, sku) in marks_of_pages {
-            let is_single = self.engine.get(&sku_key(sku, page))?.is_some();
-            if !is_single && listed.binary_search(&(page, sku)).is_err() && self.is_written(page) {
+            let copies = self.copies(&sku_key(sku, page))?;
+            if copies == 0 && listed.binary_search(&(page, sku)).is_err() && self.is_written(page) {
                 return Err(damaged("a page has an order without a mark of its SKU"));
             }
-            singles += u64::from(is_single);
+            singles += copies;
         }
         Ok(singles)
     }
 
     /// Checks that there are no single marks besides the `known` ones. Counting them is enough, and no page is read a second time.
     fn check_single_marks(&self, known: u64) -> io::Result<()> {
-        let mut all = 0;
-        for item in self.engine.range(ALL_SINGLE_MARKS.0, ALL_SINGLE_MARKS.1) {
-            sku_of(&item?.0)?;
-            all += 1;
-        }
-        if all != known {
+        if self.count(ALL_SINGLE_MARKS, |key| sku_of(key).map(|_| true))? != known {
             return Err(damaged("a SKU's mark names a page without an order of it"));
         }
         Ok(())
@@ -99,13 +88,7 @@ impl OrderCore {
 
     /// Checks that there are no keys of partial returns, options, references and acts besides the `known` ones.
     fn check_index(&self, known: u64) -> io::Result<()> {
-        let mut all = 0;
-        for (from, to) in INDEXED {
-            for item in self.engine.range(from, to) {
-                item?;
-                all += 1;
-            }
-        }
+        let all = INDEXED.into_iter().map(|range| self.count(range, |_| Ok(true))).sum::<io::Result<u64>>()?;
         if all != known && all != known + self.masked_keys()? {
             return Err(damaged("a key names a partial return, an option, a reference or an act that does not exist"));
         }
@@ -115,16 +98,23 @@ impl OrderCore {
     /// The number of keys that follow from a stored page no more, because it is masked: it lacks a reference, or has only seats where it had
     /// a payment too. A scrub masks pages, and after a crash a page may be written again when its order is erased.
     fn masked_keys(&self) -> io::Result<u64> {
-        let mut masked = 0;
-        for item in self.engine.range(ALL_REFERENCES.0, ALL_REFERENCES.1) {
-            let options = self.stored_event(after(place_of(&item?.0)?))?.and_then(|event| event.options());
-            masked += u64::from(options.is_some_and(|(_, options)| options.is_empty() || are_only_seats(&options)));
-        }
-        for item in self.engine.range(ALL_OPTIONS.0, ALL_OPTIONS.1) {
-            let event = self.stored_event(later_in(&item?.0)?.1)?;
-            masked += u64::from(event.is_some_and(|event| are_only_seats(&event.annotation())));
-        }
-        Ok(masked)
+        let references = self.count(ALL_REFERENCES, |key| {
+            let options = self.stored_event(after(place_of(key)?))?.and_then(|event| event.options());
+            Ok(options.is_some_and(|(_, options)| options.is_empty() || are_only_seats(&options)))
+        })?;
+        let is_masked = |key: &[u8]| Ok(self.stored_event(later_in(key)?.1)?.is_some_and(|event| are_only_seats(&event.annotation())));
+        Ok(references + self.count(ALL_OPTIONS, is_masked)?)
+    }
+
+    fn copies(&self, key: &[u8]) -> io::Result<u64> {
+        self.count((key, &[key, &[0]].concat()), |_| Ok(true))
+    }
+
+    /// The number of keys in a range that `counts` accepts.
+    fn count(&self, (from, to): (&[u8], &[u8]), counts: impl Fn(&[u8]) -> io::Result<bool>) -> io::Result<u64> {
+        let mut count = 0;
+        self.items.each_in(from, to, |key, _| counts(key).map(|counts| count += u64::from(counts)))?;
+        Ok(count)
     }
 
     /// An event as it is stored.
@@ -157,7 +147,7 @@ mod tests {
     use std::path::Path;
 
     use holdfast_inventory::{
-        Act, ActResult, Deed, Event, EventKind, KeyHash, Line, NodeId, Order, OrderOption, OrderRef, Stamp, Status, Who,
+        Act, ActResult, Deed, Event, EventKind, KeyHash, Line, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp, Status, Who,
     };
 
     use super::*;
@@ -198,7 +188,7 @@ mod tests {
         for (key, value) in items {
             batch.put(&key, value);
         }
-        core.engine.apply(batch).unwrap();
+        core.items.engine.apply(batch).unwrap();
         log.check()
     }
 

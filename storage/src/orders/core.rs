@@ -1,6 +1,7 @@
 //! What the order log's handles and its writer share: the database, and the unwritten items over it.
 
 use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
@@ -8,9 +9,11 @@ use std::time::Duration;
 use holdfast_inventory::{ErasedOrders, LogIndex, codec};
 
 use super::aside;
-use super::engine::{Engine, Slice};
+use super::engine::Engine;
+use super::items::{Items, first_of, last_of};
 use super::keys::{ALL_STATUSES, MISSING_KEY, Put, SCRUBBED_KEY, SKU_COUNTS_KEY, THROUGH_KEY, is_of_version_1, page_key};
 use super::memtable::Memtable;
+use super::packer::{Form, Packer};
 use super::pages::Page;
 use super::place::{Missing, Place, after};
 use crate::disk::bell::Bell;
@@ -19,11 +22,14 @@ use crate::disk::lock::DirLock;
 use crate::disk::poison::Poison;
 use crate::disk::watchdog::Watchdog;
 use crate::limits::POISON_CHECK_MS;
-use crate::{Disk, OpenError, Syncer};
+use crate::{Disk, OpenError};
 
 /// What the order log's handles and its writer share.
 pub(crate) struct OrderCore {
-    pub(crate) engine: Engine,
+    pub(crate) items: Items,
+    pub(crate) form: Form,
+    /// Locked while the database changes, and before the memtable.
+    packer: Mutex<Packer>,
     pub(crate) poison: Arc<Poison>,
     pub(crate) watchdog: Watchdog,
     memtable: Mutex<Memtable>,
@@ -39,24 +45,26 @@ pub(crate) struct OrderCore {
 
 impl OrderCore {
     /// Opens the database in `dir`. A damaged one is set aside and comes back empty. One of version 1 is refused and stays as it is.
-    pub(crate) fn open(dir: &Path, disk: &Disk, lock: Arc<DirLock>) -> Result<Self, OpenError> {
-        let (engine, memtable, was_reset) = match open_database(dir, &disk.syncer) {
-            Ok((engine, memtable)) => (engine, memtable, false),
+    pub(crate) fn open(dir: &Path, disk: &Disk, form: Form, lock: Arc<DirLock>) -> Result<Self, OpenError> {
+        let open = || recover(Engine::open(dir, Arc::clone(&disk.syncer))?);
+        let ((items, memtable, packer), was_reset) = match open() {
+            Ok(found) => (found, false),
             Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                 set_aside(dir, &error)?;
-                let (engine, memtable) = open_database(dir, &disk.syncer).map_err(OpenError::io(dir))?;
-                (engine, memtable, true)
+                (open().map_err(OpenError::io(dir))?, true)
             }
             Err(error) => return Err(OpenError::io(dir)(error)),
         };
-        let status = engine.range(ALL_STATUSES.0, ALL_STATUSES.1).next().transpose().map_err(OpenError::io(dir))?;
+        let status = items.engine.range(ALL_STATUSES.0, ALL_STATUSES.1).next().transpose().map_err(OpenError::io(dir))?;
         if status.is_some_and(|(key, _)| is_of_version_1(&key)) {
             return Err(OpenError::Version { path: dir.to_owned(), version: 1 });
         }
-        let (poison, fault) = (Arc::new(Poison::new(dir)), engine.fault());
+        let (poison, fault) = (Arc::new(Poison::new(dir)), items.engine.fault());
         let watchdog = Watchdog::start(disk.stall_limit, &poison, move || fault.check()).map_err(OpenError::io(dir))?;
         Ok(Self {
-            engine,
+            items,
+            form,
+            packer: Mutex::new(packer),
             poison,
             watchdog,
             memtable: Mutex::new(memtable),
@@ -70,6 +78,18 @@ impl OrderCore {
 
     pub(crate) fn memtable(&self) -> MutexGuard<'_, Memtable> {
         self.memtable.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The writer writes nothing while another thread holds this.
+    pub(crate) fn packer(&self) -> MutexGuard<'_, Packer> {
+        self.packer.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Begins again with only what the engine has.
+    #[cfg(test)]
+    pub(crate) fn restarted(self) -> io::Result<Self> {
+        let (items, memtable, packer) = recover(self.items.engine)?;
+        Ok(Self { items, memtable: Mutex::new(memtable), packer: Mutex::new(packer), ..self })
     }
 
     /// Waits until the writer has made progress, or until it is time to check for a failure again.
@@ -101,25 +121,13 @@ impl OrderCore {
 
     // Each look-up reads the memtable first: the writer drops an item from memory only when the database has it.
 
-    pub(crate) fn get(&self, key: &[u8]) -> io::Result<Option<Slice>> {
-        if let Some(value) = self.memtable().get(key) {
-            return Ok(Some(value));
-        }
-        self.engine.get(key)
-    }
-
     /// The last key in `from..to`, with its value.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         if from >= to {
             return Ok(None);
         }
         let new = self.memtable().last_in(from, to);
-        let old = self.engine.range(from, to).next_back().transpose()?;
-        Ok(match (new, old) {
-            (Some(new), Some(old)) if new.0[..] < old.0[..] => Some(owned(old)),
-            (None, old) => old.map(owned),
-            (new, _) => new,
-        })
+        Ok(last_of([new, self.items.last_in(from, to)?]))
     }
 
     /// The first key in `from..to`, with its value.
@@ -128,12 +136,7 @@ impl OrderCore {
             return Ok(None);
         }
         let new = self.memtable().first_in(from, to);
-        let old = self.engine.range(from, to).next().transpose()?;
-        Ok(match (new, old) {
-            (Some(new), Some(old)) if new.0[..] > old.0[..] => Some(owned(old)),
-            (None, old) => old.map(owned),
-            (new, _) => new,
-        })
+        Ok(first_of([new, self.items.first_in(from, to)?]))
     }
 
     /// The page with the event at `place`, if there is one.
@@ -141,16 +144,6 @@ impl OrderCore {
         let found = self.last_in(&page_key((place.0, 0)), &page_key(after(place)))?;
         found.map(|(key, value)| self.page(&key, &value)).transpose()
     }
-}
-
-fn owned((key, value): (Slice, Slice)) -> Put {
-    (key.to_vec(), value)
-}
-
-fn open_database(dir: &Path, syncer: &Arc<dyn Syncer>) -> io::Result<(Engine, Memtable)> {
-    let engine = Engine::open(dir, Arc::clone(syncer))?;
-    let memtable = recover(&engine)?;
-    Ok((engine, memtable))
 }
 
 /// Renames a damaged database, which is kept for inspection. Its pages are fetched from a peer again.
@@ -161,17 +154,20 @@ fn set_aside(dir: &Path, error: &io::Error) -> Result<(), OpenError> {
 }
 
 /// Reads how far the database goes. `InvalidData` if it is damaged.
-pub(crate) fn recover(engine: &Engine) -> io::Result<Memtable> {
-    let through: Option<LogIndex> = read_meta(engine, THROUGH_KEY)?;
-    let missing: Vec<Missing> = read_meta(engine, MISSING_KEY)?.unwrap_or_default();
+fn recover(engine: Engine) -> io::Result<(Items, Memtable, Packer)> {
+    let through: Option<LogIndex> = read_meta(&engine, THROUGH_KEY)?;
+    let missing: Vec<Missing> = read_meta(&engine, MISSING_KEY)?.unwrap_or_default();
     // Opening has synced the file, so what was read here is durable.
     let mut memtable = Memtable::recovered(through, missing);
-    memtable.sku_counts = read_meta(engine, SKU_COUNTS_KEY)?.unwrap_or_default();
-    memtable.scrubbed = read_meta(engine, SCRUBBED_KEY)?.unwrap_or_default();
-    Ok(memtable)
+    memtable.sku_counts = read_meta(&engine, SKU_COUNTS_KEY)?.unwrap_or_default();
+    memtable.scrubbed = read_meta(&engine, SCRUBBED_KEY)?.unwrap_or_default();
+    let items = Items::new(engine);
+    // It reads many pages, and a damaged one can make the engine panic.
+    let packer = catch_unwind(AssertUnwindSafe(|| Packer::recover(&items, &memtable))).map_err(|_| damaged("reading it panicked"))??;
+    Ok((items, memtable, packer))
 }
 
-fn read_meta<T: serde::de::DeserializeOwned>(engine: &Engine, key: &[u8]) -> io::Result<Option<T>> {
+pub(crate) fn read_meta<T: serde::de::DeserializeOwned>(engine: &Engine, key: &[u8]) -> io::Result<Option<T>> {
     let Some(value) = engine.get(key)? else { return Ok(None) };
     codec::decode(unseal(key, &value)?).map(Some).map_err(|error| damaged(&error.to_string()))
 }

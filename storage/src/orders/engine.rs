@@ -2,7 +2,7 @@
 //!
 //! * sled's `flush` is `sync_file_range` on Linux: it survives a killed process, but not a power cut. So every database keeps its own
 //!   handle of its file and calls `fdatasync` on it after each flush. `conf`, `db` and the directory are synced once at opening.
-//! * Values have at most 4 KiB: sled stores longer ones in files that it never syncs.
+//! * Values have about 4 KiB at most. sled stores a leaf of more than 128 KiB in a file that it never syncs, and a leaf has up to 17 values.
 //! * One thread writes.
 //! * `flush_async` is never called, because it deadlocks sled's own pool.
 //! * A write error in that pool may never reach the thread that waits in `flush`. So the watchdog asks [`EngineFault`] for it.
@@ -15,6 +15,7 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::Syncer;
@@ -33,21 +34,24 @@ pub(crate) struct Engine {
     fault: EngineFault,
     file: File,
     syncer: Arc<dyn Syncer>,
+    /// Every batch so far. A crash leaves the first of them.
+    #[cfg(test)]
+    pub(crate) applied: std::sync::Mutex<Vec<Batch>>,
 }
 
-/// Reports errors of sled's own threads. Does not keep the database open.
+/// Reports progress, and errors of sled's own threads. Does not keep the database open.
 #[derive(Clone)]
-pub(crate) struct EngineFault(sled::Config);
+pub(crate) struct EngineFault(sled::Config, Arc<AtomicU64>);
 
 impl EngineFault {
-    /// Fails if a write of sled's own threads has failed.
-    pub(crate) fn check(&self) -> io::Result<()> {
-        self.0.global_error().map_err(into_io)
+    /// The number of batches that were applied. Fails if a write of sled's own threads has failed.
+    pub(crate) fn check(&self) -> io::Result<u64> {
+        self.0.global_error().map(|()| self.1.load(Ordering::Relaxed)).map_err(into_io)
     }
 }
 
 /// Writes that become visible together.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Batch {
     inner: sled::Batch,
     bytes: usize,
@@ -81,12 +85,23 @@ impl Engine {
         }
         sync_dir(dir)?;
         let file = File::options().read(true).write(true).open(&path)?;
-        Ok(Self { db, fault, file, syncer })
+        Ok(Self {
+            db,
+            fault,
+            file,
+            syncer,
+            #[cfg(test)]
+            applied: std::sync::Mutex::default(),
+        })
     }
 
     /// Applies a batch. Readers see it at once; it is durable after [`sync`](Self::sync).
     pub(crate) fn apply(&self, batch: Batch) -> io::Result<()> {
-        self.db.apply_batch(batch.inner).map_err(into_io)
+        #[cfg(test)]
+        self.applied.lock().unwrap().push(batch.clone());
+        self.db.apply_batch(batch.inner).map_err(into_io)?;
+        self.fault.1.fetch_add(1, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Makes everything applied before it durable: sled writes its buffers, then the file is synced.
@@ -141,7 +156,7 @@ fn open_and_wait(dir: &Path) -> io::Result<(sled::Db, EngineFault)> {
     let deadline = Instant::now() + Duration::from_millis(ENGINE_LOCK_WAIT_MS);
     loop {
         match catch_unwind(AssertUnwindSafe(|| config.open())) {
-            Ok(Ok(db)) => return Ok((db, EngineFault(config))),
+            Ok(Ok(db)) => return Ok((db, EngineFault(config, Arc::default()))),
             // sled's own threads release a database a little after this process has closed it.
             Ok(Err(error)) if is_lock(&error) && Instant::now() < deadline => std::thread::sleep(Duration::from_millis(5)),
             Ok(Err(error)) => return Err(into_io(error)),

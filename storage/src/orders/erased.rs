@@ -13,12 +13,13 @@ use std::sync::PoisonError;
 use holdfast_inventory::{ErasedOrders, Event, EventKind, LogIndex, OrderRef, mask};
 
 use super::core::OrderCore;
-use super::keys::{ALL_PAGES, scrubbed_item};
+use super::keys::{ALL_PAGES, SCRUBBED_KEY, meta_item};
 use super::listing::{BuyerChain, Query};
 use super::order_log::OrderLog;
 use super::pages::Page;
 use super::place::Missing;
 use crate::limits::LIST_MAX;
+use crate::planted::{self, Planted};
 
 /// The orders of one buyer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,10 +44,11 @@ impl OrderLog {
     pub fn erase_as_of(&self, erased: &ErasedOrders, index: LogIndex) -> io::Result<()> {
         self.erase(erased);
         let core = self.core();
-        if !erased.is_empty() && self.poison_on_error(core.first_in(ALL_PAGES.0, ALL_PAGES.1))?.is_none() {
+        let looks_empty = planted::is(Planted::PacksLookEmpty) && core.items.engine.range(ALL_PAGES.0, ALL_PAGES.1).next().is_none();
+        if !erased.is_empty() && (looks_empty || self.poison_on_error(core.first_in(ALL_PAGES.0, ALL_PAGES.1))?.is_none()) {
             let mut memtable = core.memtable();
             let scrubbed = memtable.scrubbed.max(index);
-            memtable.put(scrubbed_item(scrubbed));
+            memtable.put(meta_item(SCRUBBED_KEY, &scrubbed));
             memtable.scrubbed = scrubbed;
             core.filled.notify_one();
         }

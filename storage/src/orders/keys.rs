@@ -16,23 +16,43 @@
 //! | `M` `S` | numbers of SKUs at their ends |
 //! | `M` `C` | the entry up to which no text of an erased order is in the database |
 //!
-//! A round of the writer writes in the order of keys. A key that leads to a page has a letter behind `E`: else a crash could leave the key
+//! From level 11 on, new items of the letters `E K N O P T U` are in packs, and none of `S` is written:
+//!
+//! | key | value |
+//! |---|---|
+//! | `p` key | a pack, whose last item has this key |
+//! | `T` index position index position status | empty: the event at the second place gave this status to the order at the first |
+//! | `U` run key | empty: a key of `B` or `R`, in a run |
+//! | `F` run piece | a piece of the filter of a run |
+//! | `M` `I` | the pages whose keys are all stored, and the number of runs |
+//!
+//! A round of plain items is written in the order of keys. A key that leads to a page has a letter behind `E`: else a crash could leave the key
 //! without its page. A key with a text of an order, or with a hash of one, must end with the place of that order, and `scrub` must drop it.
 
-use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, codec};
+use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, codec, reference_hash};
+use serde::Serialize;
+use smallvec::SmallVec;
 
 use super::engine::Slice;
 use super::place::Place;
+use super::statuses::StatusV1;
 use crate::disk::frame::{damaged, seal};
 use crate::limits::STATUS_GROUP;
 
 /// A key and its value, to be written.
 pub(crate) type Put = (Vec<u8>, Slice);
 
+/// A key that takes no allocation, unless it has the status of a hold.
+pub(crate) type Key = SmallVec<[u8; 32]>;
+
 pub(crate) const THROUGH_KEY: &[u8] = b"MT";
 pub(crate) const MISSING_KEY: &[u8] = b"MG";
 pub(crate) const SKU_COUNTS_KEY: &[u8] = b"MS";
 pub(crate) const SCRUBBED_KEY: &[u8] = b"MC";
+pub(crate) const INDEXED_KEY: &[u8] = b"MI";
+
+/// Bytes before a key in a run.
+pub(crate) const RUN_BYTES: usize = 5;
 
 const PLACE_BYTES: usize = 10;
 /// Length of a key with one place, such as a page has.
@@ -40,9 +60,57 @@ const PAGE_KEY_BYTES: usize = 1 + PLACE_BYTES;
 /// Length of a key with two places, such as a list of marks has.
 const LIST_KEY_BYTES: usize = 1 + 2 * PLACE_BYTES;
 
-/// The item that says that the database has no text of an order that was erased up to `index`.
-pub(crate) fn scrubbed_item(index: LogIndex) -> Put {
-    (SCRUBBED_KEY.to_vec(), seal(SCRUBBED_KEY, &[&codec::encode(&index)])[..].into())
+/// An item of the letter `M`.
+pub(crate) fn meta_item(key: &[u8], body: &impl Serialize) -> Put {
+    (key.to_vec(), seal(key, &[&codec::encode(body)]).into())
+}
+
+/// Whether packs have items with the letter of this key.
+pub(crate) fn is_packed(key: &[u8]) -> bool {
+    matches!(key, [b'E' | b'K' | b'N' | b'O' | b'P' | b'T', ..])
+}
+
+/// Whether runs have them.
+pub(crate) fn is_hashed(key: &[u8]) -> bool {
+    matches!(key, [b'B' | b'R', ..])
+}
+
+/// Whether they are open keys before that.
+pub(crate) fn is_open(key: &[u8]) -> bool {
+    is_hashed(key) || (is_packed(key) && !key.starts_with(ALL_PAGES.0))
+}
+
+pub(crate) fn pack_key(last: &[u8]) -> Vec<u8> {
+    [ALL_PACKS.0, last].concat()
+}
+
+pub(crate) fn run_key(run: u32, key: &[u8]) -> Key {
+    joined(&[ALL_RUNS.0, &run.to_be_bytes(), key])
+}
+
+pub(crate) fn filter_key(run: u32, piece: u32) -> Vec<u8> {
+    [ALL_FILTERS.0, &run.to_be_bytes(), &piece.to_be_bytes()].concat()
+}
+
+/// The first bytes of the hash in a key of a buyer or of a reference.
+pub(crate) fn hash_in(key: &[u8]) -> Option<u64> {
+    key.get(1..)?.first_chunk().copied().map(u64::from_be_bytes)
+}
+
+/// The key of one change of an order's status. The status is in it, so that equal keys cannot differ.
+pub(crate) fn status_key(order: OrderRef, change: StatusV1) -> Key {
+    joined(&[ALL_CHANGES.0, &bytes_of((order.index, order.position)), &bytes_of(change.at), &codec::encode(&change.status)])
+}
+
+pub(crate) fn status_in(key: &[u8]) -> std::io::Result<(OrderRef, StatusV1)> {
+    let (places, status) = key.split_at_checked(LIST_KEY_BYTES).ok_or_else(|| damaged("the key of a status has a wrong length"))?;
+    let status = codec::decode(status).map_err(|error| damaged(&format!("an order's status: {error}")))?;
+    later_in(places).map(|(order, at)| (order, StatusV1 { at, status }))
+}
+
+/// Where the keys of a group's changes of status begin and end.
+pub(crate) fn changes_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
+    [group, next_group(group)].map(|order| key(b'T', &[], (order.index, order.position))).into()
 }
 
 pub(crate) fn page_key(place: Place) -> Vec<u8> {
@@ -51,9 +119,7 @@ pub(crate) fn page_key(place: Place) -> Vec<u8> {
 
 /// The key of an item with statuses of the group that begins with `group`.
 pub(crate) fn statuses_key(group: OrderRef, newest: Place) -> Vec<u8> {
-    let mut key = statuses_from(group);
-    push_place(&mut key, newest);
-    key
+    with_place(&statuses_from(group), newest)
 }
 
 /// Where the items of a group begin and end.
@@ -86,6 +152,18 @@ pub(crate) const ALL_MARK_LISTS: (&[u8], &[u8]) = (b"L", b"M");
 
 /// Where all items with statuses begin and end.
 pub(crate) const ALL_STATUSES: (&[u8], &[u8]) = (b"S", b"T");
+
+/// Where all keys of single changes of status begin and end.
+pub(crate) const ALL_CHANGES: (&[u8], &[u8]) = (b"T", b"U");
+
+/// Where the keys of all runs begin and end.
+pub(crate) const ALL_RUNS: (&[u8], &[u8]) = (b"U", b"V");
+
+/// Where the filters of all runs begin and end.
+pub(crate) const ALL_FILTERS: (&[u8], &[u8]) = (b"F", b"G");
+
+/// Where all packs begin and end.
+pub(crate) const ALL_PACKS: (&[u8], &[u8]) = (b"p", b"q");
 
 /// Where all partial returns begin and end.
 pub(crate) const ALL_REDUCTIONS: (&[u8], &[u8]) = (b"P", b"Q");
@@ -128,9 +206,7 @@ pub(crate) enum Later {
 
 /// The key of the event at `at`, which is about an earlier order.
 pub(crate) fn later_key(kind: Later, order: OrderRef, at: Place) -> Vec<u8> {
-    let mut key = later_from(kind, order);
-    push_place(&mut key, at);
-    key
+    with_place(&later_from(kind, order), at)
 }
 
 /// Where the later events of a group of orders begin and end.
@@ -153,9 +229,9 @@ pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
     }
 }
 
-/// The key of an order with a reference of this hash.
-pub(crate) fn reference_key(hash: u64, order: Place) -> Vec<u8> {
-    key(b'R', &hash.to_be_bytes(), order)
+/// What the keys of the orders with this reference have before their place.
+pub(crate) fn of_reference(text: &str) -> Key {
+    joined(&[ALL_REFERENCES.0, &reference_hash(text).to_be_bytes()])
 }
 
 /// The key of the event at `at`, which is an act of an operator.
@@ -176,9 +252,7 @@ pub(crate) fn sku_of(key: &[u8]) -> std::io::Result<SkuId> {
 }
 
 pub(crate) fn mark_list_key(first: Place, last: Place) -> Vec<u8> {
-    let mut key = mark_lists_from(first);
-    push_place(&mut key, last);
-    key
+    with_place(&mark_lists_from(first), last)
 }
 
 /// The place of a page.
@@ -202,21 +276,32 @@ pub(crate) fn mark_lists_from(first: Place) -> Vec<u8> {
     key(b'L', &[], first)
 }
 
-pub(crate) fn buyer_key(buyer: BuyerHash, place: Place) -> Vec<u8> {
-    key(b'B', &buyer.0.to_be_bytes(), place)
+/// What the keys of this buyer's forgotten chains have before their place.
+pub(crate) fn of_buyer(buyer: BuyerHash) -> Key {
+    joined(&[ALL_BUYERS.0, &buyer.0.to_be_bytes()])
+}
+
+pub(crate) fn with_place(prefix: &[u8], place: Place) -> Vec<u8> {
+    [prefix, &bytes_of(place)].concat()
 }
 
 fn key(tag: u8, scope: &[u8], place: Place) -> Vec<u8> {
-    let mut key = Vec::with_capacity(1 + scope.len() + PLACE_BYTES);
-    key.push(tag);
-    key.extend_from_slice(scope);
-    push_place(&mut key, place);
+    [&[tag], scope, &bytes_of(place)].concat()
+}
+
+fn joined(parts: &[&[u8]]) -> Key {
+    let mut key = Key::new();
+    for part in parts {
+        key.extend_from_slice(part);
+    }
     key
 }
 
-fn push_place(key: &mut Vec<u8>, place: Place) {
-    key.extend_from_slice(&place.0.0.to_be_bytes());
-    key.extend_from_slice(&place.1.to_be_bytes());
+fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {
+    let mut bytes = [0; PLACE_BYTES];
+    bytes[..8].copy_from_slice(&place.0.0.to_be_bytes());
+    bytes[8..].copy_from_slice(&place.1.to_be_bytes());
+    bytes
 }
 
 /// The place at the end of a key.

@@ -44,10 +44,9 @@ impl OrderCore {
         for key in self.memtable().keys_in(&from, &to) {
             events.push(later_in(&key)?);
         }
-        for item in self.engine.range(&from, &to) {
-            events.push(later_in(&item?.0)?);
-        }
+        self.items.each_in(&from, &to, |key, _| later_in(key).map(|event| events.push(event)))?;
         events.sort_unstable();
+        events.dedup();
         Ok(events)
     }
 

@@ -15,12 +15,13 @@ use std::io;
 use holdfast_inventory::{BuyerHash, Line, OrderRef, SkuId};
 
 use super::core::OrderCore;
-use super::keys::{buyer_key, page_key, place_of};
+use super::keys::{of_buyer, page_key};
 use super::marked_pages::{Marked, MarkedPages};
 use super::memtable::Memtable;
 use super::order_reader::{OrderReader, StoredOrder};
 use super::pages::Page;
 use super::place::{END, FIRST, Missing, Place, after};
+use super::runs::Hashed;
 use crate::disk::frame::damaged;
 use crate::limits::{LIST_MAX, LIST_SCAN, LIST_SCAN_MARKS};
 
@@ -200,32 +201,32 @@ impl OrderCore {
     }
 
     fn marked_page(&self, place: Place) -> io::Result<Page> {
-        let key = page_key(place);
-        let value = self.get(&key)?.ok_or_else(|| damaged("a page named by a SKU's mark is missing"))?;
+        let found = self.first_in(&page_key(place), &page_key(after(place)))?;
+        let (key, value) = found.ok_or_else(|| damaged("a page named by a SKU's mark is missing"))?;
         self.page(&key, &value)
     }
 
     /// Walks a buyer's chain from order to order, and continues with the next older chain where the state had forgotten the buyer.
     /// Ends before `begin`.
     fn list_chain(&self, query: &Query, chain: &BuyerChain, holes: &Holes, begin: Place) -> Result<ListPage, Stop> {
-        let mut list = ListPage::default();
+        let (mut list, mut forgotten) = (ListPage::default(), Hashed::new(self, of_buyer(chain.hash)));
         let mut next = match (query.before, chain.head) {
             (None, Some(head)) => Some(head),
-            (None, None) => self.forgotten_chain(chain, END, holes)?,
+            (None, None) => forgotten_chain(&mut forgotten, END, holes)?,
             (Some(before), _) => {
                 // A cursor from another list may name a place without an order.
                 let stored = self.order(before, END)?;
                 if stored.is_none() {
                     holes.none_in(place(before), after(place(before)))?;
                 }
-                self.older(chain, before, stored.as_ref(), holes)?
+                older(chain, (before, stored.as_ref()), &mut forgotten, holes)?
             }
         };
         for _ in 0..LIST_SCAN {
             let Some(at) = next.filter(|at| place(*at) >= begin) else { break };
             // Every order named by a chain exists. If it is not found, its page has not arrived yet.
             let stored = self.order(at, END)?.ok_or(Stop::Missing)?;
-            let older = self.older(chain, at, Some(&stored), holes)?.filter(|older| place(*older) >= begin);
+            let older = older(chain, (at, Some(&stored)), &mut forgotten, holes)?.filter(|older| place(*older) >= begin);
             list.orders.extend(Some(stored).filter(|stored| query.takes(stored)));
             list.next = older.map(|_| at);
             if list.orders.len() == query.limit() {
@@ -235,23 +236,27 @@ impl OrderCore {
         }
         Ok(list)
     }
+}
 
-    /// The buyer's previous order before the one at `at`. An order of another buyer is not followed.
-    fn older(&self, chain: &BuyerChain, at: OrderRef, stored: Option<&StoredOrder>, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
-        let own = stored.filter(|stored| *stored.order.buyer == *chain.name);
-        match own.and_then(|stored| stored.order.previous).filter(|previous| *previous < at) {
-            Some(previous) => Ok(Some(previous)),
-            None => self.forgotten_chain(chain, place(at), holes),
-        }
+/// The buyer's previous order before the one at `at`. An order of another buyer is not followed.
+fn older(
+    chain: &BuyerChain,
+    (at, stored): (OrderRef, Option<&StoredOrder>),
+    forgotten: &mut Hashed<'_>,
+    holes: &Holes,
+) -> Result<Option<OrderRef>, Stop> {
+    let own = stored.filter(|stored| *stored.order.buyer == *chain.name);
+    match own.and_then(|stored| stored.order.previous).filter(|previous| *previous < at) {
+        Some(previous) => Ok(Some(previous)),
+        None => forgotten_chain(forgotten, place(at), holes),
     }
+}
 
-    /// Head of the latest forgotten chain before `end`. Any missing page from there on could name a later one.
-    fn forgotten_chain(&self, chain: &BuyerChain, end: Place, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
-        let found = self.last_in(&buyer_key(chain.hash, FIRST), &buyer_key(chain.hash, end))?;
-        let found = found.map(|(key, _)| place_of(&key)).transpose()?;
-        holes.none_in(found.unwrap_or(FIRST), end)?;
-        Ok(found.map(order_at))
-    }
+/// Head of the latest forgotten chain before `end`. Any missing page from there on could name a later one.
+fn forgotten_chain(forgotten: &mut Hashed<'_>, end: Place, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
+    let found = forgotten.before(end)?;
+    holes.none_in(found.unwrap_or(FIRST), end)?;
+    Ok(found.map(order_at))
 }
 
 pub(crate) fn order_at(place: Place) -> OrderRef {

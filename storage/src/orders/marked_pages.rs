@@ -9,7 +9,7 @@ use std::io;
 use holdfast_inventory::SkuId;
 
 use super::core::OrderCore;
-use super::engine::Engine;
+use super::items::Items;
 use super::keys::{ALL_MARK_LISTS, list_begins, mark_lists_from, place_of, sku_key};
 use super::marks::{read, region_of, start_of};
 use super::place::{END, Place};
@@ -27,7 +27,7 @@ pub(crate) enum Marked {
 
 /// Walks through the pages with orders of some SKUs, newest first.
 pub(crate) struct MarkedPages<'a> {
-    engine: &'a Engine,
+    items: &'a Items,
     /// Ascending.
     skus: &'a [SkuId],
     /// For each SKU that may have more, its single mark that was read last.
@@ -50,12 +50,12 @@ impl<'a> MarkedPages<'a> {
         drop(memtable);
         unwritten.extend(writing.iter().flat_map(|table| table.marked(skus, end)));
         unwritten.sort_unstable();
-        Self::new(&core.engine, skus, unwritten)
+        Self::new(&core.items, skus, unwritten)
     }
 
-    fn new(engine: &'a Engine, skus: &'a [SkuId], unwritten: Vec<Place>) -> Self {
+    fn new(items: &'a Items, skus: &'a [SkuId], unwritten: Vec<Place>) -> Self {
         let singles = skus.iter().map(|sku| (END, *sku)).collect();
-        Self { engine, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
+        Self { items, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
     }
 
     /// The newest single mark before `end`. It looks up only the SKUs whose last mark the walk has passed.
@@ -65,7 +65,7 @@ impl<'a> MarkedPages<'a> {
                 return Ok(Some(place));
             }
             self.singles.pop();
-            if let Some((key, _)) = self.engine.range(&sku_key(sku, Place::default()), &sku_key(sku, end)).next_back().transpose()? {
+            if let Some((key, _)) = self.items.last_in(&sku_key(sku, Place::default()), &sku_key(sku, end))? {
                 self.singles.push((place_of(&key)?, sku));
             }
         }
@@ -83,7 +83,7 @@ impl<'a> MarkedPages<'a> {
             }
             // A list that begins at `end` or later has no page before it.
             let to = end.min(start_of(self.region));
-            let list = self.engine.range(ALL_MARK_LISTS.0, &mark_lists_from(to)).next_back().transpose()?;
+            let list = self.items.engine.range(ALL_MARK_LISTS.0, &mark_lists_from(to)).next_back().transpose()?;
             let Some((key, _)) = list else { return Ok(found.map_or(Marked::End, Marked::Page)) };
             let region = region_of(list_begins(&key)?);
             self.region = region + 1;
@@ -92,7 +92,7 @@ impl<'a> MarkedPages<'a> {
                     return Ok(Marked::NoneFrom(end.min(start_of(self.region))));
                 }
                 self.listed.clear();
-                for item in self.engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(to)) {
+                for item in self.items.engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(to)) {
                     let (key, value) = item?;
                     *lists = lists.saturating_sub(1);
                     let marks = read(&key, &value)?.into_iter();
@@ -120,8 +120,8 @@ mod tests {
     use super::*;
     use crate::DataSync;
     use crate::limits::{MARK_REGION, MAX_VALUE_BYTES};
-    use crate::orders::engine::Batch;
-    use crate::orders::marks::{Marks, puts_of, without_replacing};
+    use crate::orders::engine::{Batch, Engine};
+    use crate::orders::marks::{Marks, to_store};
 
     fn page() -> impl Strategy<Value = (Place, Vec<SkuId>)> {
         let sku = prop_oneof![0..4_u32, 0..300_u32, (0..9_u32).prop_map(|n| (1 << 24) - n)];
@@ -131,7 +131,7 @@ mod tests {
 
     fn write(engine: &Engine, marks: &Marks) {
         let mut batch = Batch::default();
-        for (key, value) in puts_of(marks).into_iter().flat_map(|put| without_replacing(engine, put).unwrap()) {
+        for (key, value) in to_store(engine, marks).unwrap() {
             assert!(value.len() <= MAX_VALUE_BYTES);
             batch.put(&key, value);
         }
@@ -143,10 +143,10 @@ mod tests {
     }
 
     /// All pages of a walk that may read only `lists` lists at a time and then begins anew, like calls with a cursor.
-    fn walk(engine: &Engine, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<Place> {
+    fn walk(items: &Items, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<Place> {
         let (mut pages, mut end) = (Vec::new(), (LogIndex(u64::MAX), u16::MAX));
         loop {
-            let mut walk = MarkedPages::new(engine, skus, pages_of(unwritten, skus));
+            let mut walk = MarkedPages::new(items, skus, pages_of(unwritten, skus));
             let (from, mut left) = (end, lists);
             loop {
                 match walk.before(end, &mut left).unwrap() {
@@ -196,10 +196,10 @@ mod tests {
                 write(&engine, &part.iter().cloned().collect());
             }
             let skus: BTreeSet<SkuId> = all.values().flatten().copied().chain([SkuId(301)]).collect();
-            let skus = Vec::from_iter(skus);
+            let (skus, items) = (Vec::from_iter(skus), Items::new(engine));
             for wanted in skus.chunks(1).chain(skus.chunks(12).take(3)) {
                 let expected: Vec<Place> = pages_of(&all, wanted).into_iter().rev().collect();
-                prop_assert_eq!(walk(&engine, (wanted, &unwritten), lists), expected);
+                prop_assert_eq!(walk(&items, (wanted, &unwritten), lists), expected);
             }
         }
     }

@@ -15,7 +15,7 @@ use holdfast_inventory::{LogIndex, SkuId, codec};
 use serde::{Deserialize, Serialize};
 
 use super::engine::{Engine, Slice};
-use super::keys::{ALL_MARK_LISTS, Put, list_begins, mark_list_key, sku_key};
+use super::keys::{ALL_MARK_LISTS, Put, list_begins, mark_list_key, mark_lists_from, sku_key};
 use super::place::Place;
 use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::{MARK_BYTES, MARK_LIST_BYTES, MARK_LIST_PAGES, MARK_REGION, MAX_SINGLE_MARKS, MAX_VALUE_BYTES};
@@ -98,11 +98,28 @@ fn list(pages: &[(&Place, &Vec<SkuId>)]) -> Put {
     (key, value)
 }
 
-/// What to write for `put`, an item with marks. If a round before a crash stored another list under its key, the marks are stored singly.
-pub(crate) fn without_replacing(engine: &Engine, put: Put) -> io::Result<Vec<Put>> {
-    let (key, value) = &put;
-    let is_taken = is_list(key) && engine.get(key)?.is_some_and(|before| before != *value);
-    if is_taken { Ok(read(key, value)?.into_iter().map(single).collect()) } else { Ok(vec![put]) }
+/// What to write for `marks`. If a round before a crash stored another list under the key of a new one, its marks are stored singly.
+pub(crate) fn to_store(engine: &Engine, marks: &Marks) -> io::Result<Vec<Put>> {
+    let mut puts = Vec::new();
+    for (key, value) in puts_of(marks) {
+        if is_list(&key) && engine.get(&key)?.is_some_and(|before| before != value) {
+            puts.extend(read(&key, &value)?.into_iter().map(single));
+        } else {
+            puts.push((key, value));
+        }
+    }
+    Ok(puts)
+}
+
+/// The marks in all lists of a region, by page and SKU.
+pub(crate) fn listed_in(engine: &Engine, region: u64) -> io::Result<Vec<(Place, SkuId)>> {
+    let mut listed = Vec::new();
+    for item in engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(start_of(region + 1))) {
+        let (key, value) = item?;
+        listed.extend(read(&key, &value)?.into_iter().map(|(sku, page)| (page, sku)));
+    }
+    listed.sort_unstable();
+    Ok(listed)
 }
 
 fn is_list(key: &[u8]) -> bool {

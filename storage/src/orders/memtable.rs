@@ -2,16 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use holdfast_inventory::{LogIndex, OrderRef, SkuId};
 
 use super::engine::Slice;
 use super::keys::Put;
 use super::marks::Marks;
+use super::packer::Form;
 use super::place::{Missing, Place};
 use super::sku_counts::SkuCounts;
 use super::statuses::{ByOrder, StatusV1, put_newest, whole};
-use crate::limits::ORDER_UNWRITTEN_BYTES;
+use crate::limits::{ORDER_GATHER_BYTES, ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
 
 /// What is to be written: complete items, and marks and statuses that the writer still turns into items.
 #[derive(Default)]
@@ -67,6 +69,8 @@ pub(crate) struct Gathered {
     pub(crate) table: Arc<Table>,
     pub(crate) through: Option<LogIndex>,
     pub(crate) missing: Option<Vec<Missing>>,
+    /// Whether a caller waits for a sync.
+    pub(crate) sync: bool,
 }
 
 impl Memtable {
@@ -107,13 +111,20 @@ impl Memtable {
         self.appended != self.written || self.missing_is_new || self.active_bytes > 0
     }
 
+    /// Whether a round is to begin, when the oldest unwritten entry has `waited` so long.
+    pub(crate) fn is_due(&self, waited: Duration, form: &Form) -> bool {
+        let waits_for_more = form.may_pack() && self.active_bytes < form.sizes.round_bytes && !self.missing_is_new;
+        let has_waited = waited >= Duration::from_millis(if waits_for_more { form.sizes.round_ms } else { ORDER_GATHER_MS });
+        self.is_sync_due() || (self.is_dirty() && (has_waited || self.is_closed || self.active_bytes > ORDER_GATHER_BYTES))
+    }
+
     /// Gives everything to the writer. Readers still find it here.
     pub(crate) fn gather(&mut self) -> Gathered {
         let table = Arc::new(std::mem::take(&mut self.active));
         self.writing_bytes = std::mem::take(&mut self.active_bytes);
         self.writing = Some(Arc::clone(&table));
         let missing = std::mem::take(&mut self.missing_is_new).then(|| self.missing.clone());
-        Gathered { table, through: self.appended, missing }
+        Gathered { table, through: self.appended, missing, sync: self.is_sync_due() }
     }
 
     /// Whether a caller waits for a sync that is possible now.
@@ -126,10 +137,6 @@ impl Memtable {
         self.writing = None;
         self.writing_bytes = 0;
         self.written = through;
-    }
-
-    pub(crate) fn get(&self, key: &[u8]) -> Option<Slice> {
-        self.active.items.get(key).or_else(|| self.writing.as_ref()?.items.get(key)).cloned()
     }
 
     /// The items that the writer has not taken yet.

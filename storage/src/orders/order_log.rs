@@ -14,8 +14,10 @@ use super::acts::StoredAct;
 use super::backfill::PageBlock;
 use super::core::OrderCore;
 use super::erased::masked_events;
+use super::keys::{ALL_PAGES, page_key, place_of};
 use super::listing::{ListPage, Query};
 use super::order_reader::StoredOrder;
+use super::packer::Form;
 use super::pages::puts_of;
 use super::place::{END, Missing, Place};
 use super::worker::start_page_writer;
@@ -35,10 +37,16 @@ struct Handle {
 }
 
 impl OrderLog {
-    pub(crate) fn open(dir: &Path, disk: &Disk, lock: Arc<DirLock>) -> Result<Self, OpenError> {
-        let core = Arc::new(OrderCore::open(dir, disk, lock)?);
+    pub(crate) fn open(dir: &Path, disk: &Disk, form: Form, lock: Arc<DirLock>) -> Result<Self, OpenError> {
+        let core = Arc::new(OrderCore::open(dir, disk, form, lock)?);
         let writer = start_page_writer(&core).map_err(OpenError::io(dir))?;
         Ok(Self { handle: Arc::new(Handle { core, writer }) })
+    }
+
+    /// A log without a writer, for tests that take its steps themselves.
+    #[cfg(test)]
+    pub(crate) fn of(core: &Arc<OrderCore>) -> Self {
+        Self { handle: Arc::new(Handle { core: Arc::clone(core), writer: None }) }
     }
 
     /// Adds the events of one applied entry. Call it for **every** entry, in order, even for one without events. They are readable when
@@ -95,6 +103,12 @@ impl OrderLog {
     /// Last entry appended or skipped.
     pub fn appended_index(&self) -> Option<LogIndex> {
         self.handle.core.memtable().appended
+    }
+
+    /// Last entry of which the log has anything. After a crash within a round, pages lie beyond the [last appended](Self::appended_index).
+    pub fn reached_index(&self) -> io::Result<Option<LogIndex>> {
+        let last = self.poison_on_error(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
+        Ok(last.map(|(key, _)| place_of(&key)).transpose()?.map(|(index, _)| index).max(self.appended_index()))
     }
 
     /// Whether the database was found damaged, set aside and replaced by an empty one. Then everything before the next append is missing.
@@ -219,7 +233,7 @@ impl OrderLog {
 
     /// Bytes on disk, for the gauge.
     pub fn size_on_disk(&self) -> io::Result<u64> {
-        self.handle.core.engine.size_on_disk()
+        self.handle.core.items.engine.size_on_disk()
     }
 }
 
@@ -253,7 +267,7 @@ mod tests {
     use crate::orders::keys::THROUGH_KEY;
 
     fn open(root: &Path) -> OrderLog {
-        OrderLog::open(&root.join("orders"), &Disk::default(), Arc::new(DirLock::take(root).unwrap())).unwrap()
+        OrderLog::open(&root.join("orders"), &Disk::default(), Form::default(), Arc::new(DirLock::take(root).unwrap())).unwrap()
     }
 
     #[test]
@@ -287,7 +301,7 @@ mod tests {
         engine.apply(batch).unwrap();
         engine.sync().unwrap();
         drop(engine);
-        let opened = OrderLog::open(&dir, &Disk::default(), Arc::new(DirLock::take(root.path()).unwrap()));
+        let opened = OrderLog::open(&dir, &Disk::default(), Form::default(), Arc::new(DirLock::take(root.path()).unwrap()));
         let error = opened.map(drop).unwrap_err();
         assert!(matches!(&error, OpenError::Version { path, version: 1 } if *path == dir), "{error}");
         assert!(dir.exists() && !root.path().join("orders.damaged-1").exists());

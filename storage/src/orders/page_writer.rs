@@ -1,25 +1,23 @@
 //! The one thread that writes the order log.
 //!
-//! Order of a round: pages, marks and statuses in small batches; in the last batch also the index that they reach, and the missing ranges;
+//! Order of a round: pages, marks and statuses in small batches, plain or by the [`packer`](super::packer); the index that they reach and the missing ranges, in one batch;
 //! then a sync, if a caller waits for one. After a crash, entries after the stored index may be there in part. They are applied again and
 //! write the same pages; their marks and statuses may then be split into other items.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
-use holdfast_inventory::codec;
-
 use super::core::OrderCore;
-use super::engine::{Batch, Engine, Slice};
-use super::keys::{MISSING_KEY, Put, THROUGH_KEY};
+use super::engine::{Batch, Engine};
+use super::items::put_all;
+use super::keys::{MISSING_KEY, Put, THROUGH_KEY, meta_item};
 use super::marks;
-use super::memtable::Gathered;
+use super::memtable::{Gathered, Table};
 use super::statuses;
+use crate::ORDER_LOG_TIME;
 use crate::disk::abort;
-use crate::disk::frame::seal;
-use crate::limits::{ORDER_BATCH_BYTES, ORDER_GATHER_BYTES, ORDER_GATHER_MS};
+use crate::limits::{ORDER_GATHER_MS, STATUSES_AT_ONCE};
 use crate::planted::{self, Planted};
 use crate::platform::lower_priority;
 
@@ -35,61 +33,51 @@ pub(crate) fn run_until_closed(core: &OrderCore) {
 }
 
 fn run(core: &OrderCore) -> io::Result<()> {
-    while let Some((gathered, sync)) = gather(core) {
-        write_round(core, &gathered, sync)?;
+    let (gathering, mut dirty_since) = (Duration::from_millis(ORDER_GATHER_MS), None);
+    loop {
+        let _timed = ORDER_LOG_TIME.start();
+        let is_packing = core.packer().pack_slice(core)?;
+        let mut memtable = core.memtable();
+        let waited = memtable.is_dirty().then(|| dirty_since.get_or_insert_with(Instant::now).elapsed());
+        if memtable.is_due(waited.unwrap_or_default(), &core.form) {
+            let gathered = memtable.gather();
+            drop(memtable);
+            dirty_since = None;
+            write_round(core, &gathered)?;
+        } else if memtable.is_closed {
+            break;
+        } else if !is_packing {
+            match waited.map(|waited| gathering.checked_sub(waited).unwrap_or(gathering)) {
+                Some(wait) => drop(core.filled.wait_timeout(memtable, wait)),
+                None => drop(core.filled.wait(memtable)),
+            }
+        }
     }
     let _watched = core.watchdog.watch();
-    core.engine.sync()
+    core.items.engine.sync()
 }
 
 /// Writes the gathered items, and wakes the threads that wait for it.
-pub(crate) fn write_round(core: &OrderCore, gathered: &Gathered, sync: bool) -> io::Result<()> {
+pub(crate) fn write_round(core: &OrderCore, gathered: &Gathered) -> io::Result<()> {
+    let (mut packer, engine) = (core.packer(), &core.items.engine);
     let watched = core.watchdog.watch();
     abort::point(abort::Point::PagesWrite);
-    write(&core.engine, gathered)?;
-    if sync && !planted::is(Planted::OrdersDurableUnflushed) {
+    if packer.begin(core)? { packer.write(core, &gathered.table) } else { write_plain(engine, &gathered.table) }?;
+    write_reach(engine, gathered)?;
+    if gathered.sync && !planted::is(Planted::OrdersDurableUnflushed) {
         abort::point(abort::Point::PagesSync);
-        core.engine.sync()?;
+        engine.sync()?;
     }
     drop(watched);
     let mut memtable = core.memtable();
     memtable.written(gathered.through);
-    if sync {
+    if gathered.sync {
         memtable.durable = gathered.through;
         memtable.sync_wanted = memtable.sync_wanted.filter(|wanted| gathered.through < Some(*wanted));
     }
     drop(memtable);
     core.progress.notify_all();
-    Ok(())
-}
-
-/// Waits for items, gathers more for a while, and takes all; none when the log is closed and written. Also gives whether to sync.
-fn gather(core: &OrderCore) -> Option<(Gathered, bool)> {
-    let mut memtable = core.memtable();
-    let mut deadline = None;
-    loop {
-        let is_dirty = memtable.is_dirty();
-        if memtable.is_closed && !is_dirty {
-            return None;
-        }
-        let sync = memtable.is_sync_due();
-        let wait = match (is_dirty, deadline) {
-            (false, _) => None,
-            (true, None) => Some(Duration::from_millis(ORDER_GATHER_MS)),
-            (true, Some(deadline)) => Some(Instant::saturating_duration_since(&deadline, Instant::now())),
-        };
-        let is_full = memtable.active_bytes() > ORDER_GATHER_BYTES;
-        if sync || memtable.is_closed || is_full || wait.is_some_and(|wait| wait.is_zero()) {
-            return Some((memtable.gather(), sync));
-        }
-        memtable = match wait {
-            None => core.filled.wait(memtable).unwrap_or_else(PoisonError::into_inner),
-            Some(wait) => {
-                deadline.get_or_insert_with(|| Instant::now() + wait);
-                core.filled.wait_timeout(memtable, wait).unwrap_or_else(PoisonError::into_inner).0
-            }
-        };
-    }
+    packer.written(core, gathered)
 }
 
 /// Merges an item of statuses with the one of its key that a round before a crash stored, if there is one.
@@ -101,30 +89,21 @@ fn with_stored(engine: &Engine, (key, value): Put) -> io::Result<Put> {
     Ok((key, value))
 }
 
-fn write(engine: &Engine, gathered: &Gathered) -> io::Result<()> {
+fn write_plain(engine: &Engine, table: &Table) -> io::Result<()> {
+    let items = table.items.iter().map(|(key, value)| (key.clone(), value.clone()));
+    put_all(engine, items.chain(marks::to_store(engine, &table.marks)?))?;
+    let mut statuses = statuses::puts_of(&table.statuses).map(|put| with_stored(engine, put)).peekable();
+    while statuses.peek().is_some() {
+        put_all(engine, statuses.by_ref().take(STATUSES_AT_ONCE).collect::<io::Result<Vec<_>>>()?)?;
+    }
+    Ok(())
+}
+
+fn write_reach(engine: &Engine, gathered: &Gathered) -> io::Result<()> {
     let mut batch = Batch::default();
-    let mut put = |key: &[u8], value: Slice| {
-        batch.put(key, value);
-        if batch.bytes() < ORDER_BATCH_BYTES { Ok(()) } else { engine.apply(std::mem::take(&mut batch)) }
-    };
-    for (key, value) in &gathered.table.items {
-        put(key, value.clone())?;
-    }
-    for marks in marks::puts_of(&gathered.table.marks) {
-        for (key, value) in marks::without_replacing(engine, marks)? {
-            put(&key, value)?;
-        }
-    }
-    for statuses in statuses::puts_of(&gathered.table.statuses) {
-        let (key, value) = with_stored(engine, statuses)?;
-        put(&key, value)?;
-    }
-    if let Some(through) = gathered.through {
-        batch.put(THROUGH_KEY, seal(THROUGH_KEY, &[&codec::encode(&through)]).into());
-    }
-    if let Some(missing) = &gathered.missing {
-        batch.put(MISSING_KEY, seal(MISSING_KEY, &[&codec::encode(missing)]).into());
-    }
+    let through = gathered.through.map(|through| meta_item(THROUGH_KEY, &through));
+    let missing = gathered.missing.as_ref().map(|missing| meta_item(MISSING_KEY, missing));
+    through.into_iter().chain(missing).for_each(|(key, value)| batch.put(&key, value));
     engine.apply(batch)
 }
 
@@ -137,8 +116,8 @@ mod tests {
 
     use super::*;
     use crate::DataSync;
+    use crate::orders::items::Items;
     use crate::orders::keys::{ALL_MARK_LISTS, ALL_SINGLE_MARKS, place_of, sku_of};
-    use crate::orders::memtable::Table;
     use crate::orders::statuses::{ByOrder, StatusV1, stored};
 
     fn at(position: u16, index: u64) -> (OrderRef, StatusV1) {
@@ -154,10 +133,12 @@ mod tests {
         let engine = Engine::open(&dir.path().join("db"), Arc::new(DataSync)).unwrap();
         let (from_peer, from_log) = (at(4, 2), at(5, 3));
         for statuses in [ByOrder::from([from_peer, from_log]), ByOrder::from([from_log])] {
-            let table = Arc::new(Table { statuses, ..Table::default() });
-            write(&engine, &Gathered { table, through: None, missing: None }).unwrap();
+            write_plain(&engine, &Table { statuses, ..Table::default() }).unwrap();
         }
-        assert_eq!(stored(&engine, OrderRef { index: LogIndex(1), position: 0 }).unwrap(), ByOrder::from([from_peer, from_log]));
+        assert_eq!(
+            stored(&Items::new(engine), OrderRef { index: LogIndex(1), position: 0 }).unwrap(),
+            ByOrder::from([from_peer, from_log])
+        );
     }
 
     /// The same with the marks of a sale of seats: the marks of both rounds are found.
@@ -167,8 +148,7 @@ mod tests {
         let engine = Engine::open(&dir.path().join("db"), Arc::new(DataSync)).unwrap();
         let page = |index: u64| ((LogIndex(index), 0), (0..70).map(|n| SkuId(n * 64 + u32::try_from(index).unwrap())).collect());
         for pages in [[1, 2, 4], [1, 3, 4], [1, 3, 4]] {
-            let table = Arc::new(Table { marks: pages.into_iter().map(page).collect(), ..Table::default() });
-            write(&engine, &Gathered { table, through: None, missing: None }).unwrap();
+            write_plain(&engine, &Table { marks: pages.into_iter().map(page).collect(), ..Table::default() }).unwrap();
         }
         let lists: Vec<_> = engine.range(ALL_MARK_LISTS.0, ALL_MARK_LISTS.1).map(Result::unwrap).collect();
         assert_eq!(lists.len(), 1);

@@ -5,10 +5,10 @@
 
 use std::io;
 
-use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, StatusAt, codec, reference_hash};
+use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, StatusAt, codec};
 
 use super::engine::Slice;
-use super::keys::{Later, Put, act_key, buyer_key, later_key, page_key, place_of, reference_key};
+use super::keys::{Later, Put, act_key, later_key, of_buyer, of_reference, page_key, place_of, with_place};
 use super::options::follows_acceptance;
 use super::place::Place;
 use super::seats::are_only_seats;
@@ -136,7 +136,7 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
                 puts.statuses.push((*order, StatusV1 { at: (first.0, event.position), status }));
             }
             EventKind::BuyerForgotten { buyer, latest } => {
-                puts.items.push((buyer_key(*buyer, (latest.index, latest.position)), Slice::default()));
+                puts.items.push((with_place(&of_buyer(*buyer), (latest.index, latest.position)), Slice::default()));
             }
             EventKind::Noted { order, reference, .. } => puts.items.extend(by_reference(*order, reference.as_deref())),
             EventKind::Annotated { order, options } | EventKind::Amended { order, options, .. } => {
@@ -168,7 +168,7 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
 }
 
 fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Put> {
-    reference.map(|text| (reference_key(reference_hash(text), (order.index, order.position)), Slice::default()))
+    reference.map(|text| (with_place(&of_reference(text), (order.index, order.position)), Slice::default()))
 }
 
 #[cfg(test)]

@@ -5,25 +5,22 @@
 
 use std::io;
 
-use holdfast_inventory::reference_hash;
-
 use super::core::OrderCore;
-use super::keys::{place_of, reference_key};
+use super::keys::of_reference;
 use super::listing::{ListPage, Query, order_at};
-use super::place::{END, FIRST};
+use super::place::END;
+use super::runs::Hashed;
 use crate::limits::LIST_SCAN;
 
 impl OrderCore {
     /// Walks backwards through the orders with a reference of this hash. One whose page has not arrived is left out: the caller looks for
     /// missing ranges.
     pub(crate) fn list_references(&self, query: &Query, reference: &str) -> io::Result<ListPage> {
-        let hash = reference_hash(reference);
+        let mut places = Hashed::new(self, of_reference(reference));
         let (mut list, mut end) = (ListPage::default(), query.end());
         for _ in 0..LIST_SCAN {
-            let Some((key, _)) = self.last_in(&reference_key(hash, FIRST), &reference_key(hash, end))? else {
-                return Ok(ListPage { next: None, ..list });
-            };
-            end = place_of(&key)?;
+            let Some(place) = places.before(end)? else { return Ok(ListPage { next: None, ..list }) };
+            end = place;
             list.next = Some(order_at(end));
             list.orders.extend(self.order(order_at(end), END)?.filter(|stored| query.takes(stored)));
             if list.orders.len() == query.limit() {

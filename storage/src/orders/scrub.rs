@@ -1,25 +1,30 @@
 //! Rewrites the order log of a stopped node without the texts of erased orders.
 //!
 //! sled keeps overwritten bytes in its file, so the items are copied into a new database: pages masked, keys with a hash of an erased text
-//! dropped, everything else as it is. So the copy has the same gaps and the same end.
+//! dropped, everything else as it is. So the copy has the same gaps and the same end. Packs and filters are made anew, because the key of a pack
+//! and the bits of a filter may come from such a hash. Open keys need nothing: a start derives them from the masked pages.
 //!
 //! Order: write the copy; sync it; open it again and compare it with what was written; remove what was set aside; rename the original; rename
 //! the copy; remove the original. The directory is synced after each of the last four. The first rename decides: before it an opening removes
 //! the copy, and after it an opening takes the remaining steps. So no system needs a call that exchanges two names.
 
+use std::borrow::Cow;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use holdfast_inventory::LogIndex;
+use holdfast_inventory::{ErasedOrders, LogIndex};
 
 use super::aside::set_aside_in;
 use super::core::OrderCore;
 use super::engine::{Batch, Engine};
 use super::erased::masked_page;
-use super::keys::{ALL_BUYERS, ALL_ITEMS, ALL_PAGES, ALL_REFERENCES, SCRUBBED_KEY, place_of, scrubbed_item};
+use super::filter::Filter;
+use super::keys::{ALL_FILTERS, ALL_ITEMS, ALL_PACKS, ALL_PAGES, ALL_RUNS, Put, SCRUBBED_KEY, is_hashed, meta_item, place_of};
 use super::listing::order_at;
 use super::order_log::OrderLog;
+use super::packs::{Cutter, unpack};
+use super::runs::hashes_of;
 use crate::Syncer;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{self, File};
@@ -51,19 +56,27 @@ pub struct ScrubbedOrders {
     pub removed: Vec<String>,
 }
 
-/// Length and checksum of a row of items.
+/// Length and checksum of items, in any order.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Sum {
     bytes: u64,
     checksum: u32,
 }
 
+/// The copy while it is written.
+struct Filling<'a> {
+    engine: &'a Engine,
+    batch: Batch,
+    sum: Sum,
+    progress: &'a mut dyn FnMut(ScrubStep),
+}
+
 impl Sum {
     fn add(&mut self, key: &[u8], value: &[u8]) {
-        let mut hasher = crc32fast::Hasher::new_with_initial(self.checksum);
+        let mut hasher = crc32fast::Hasher::new();
         hasher.update(key);
         hasher.update(value);
-        *self = Self { bytes: self.bytes + (key.len() + value.len()) as u64, checksum: hasher.finalize() };
+        *self = Self { bytes: self.bytes + (key.len() + value.len()) as u64, checksum: self.checksum.wrapping_add(hasher.finalize()) };
     }
 }
 
@@ -105,30 +118,63 @@ fn refuse_without_room(free_bytes: u64, log_bytes: u64) -> io::Result<()> {
 
 /// Writes all items of the copy. Returns their sum, and the number of pages that changed.
 fn fill(from: &OrderCore, copy: &Engine, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<(Sum, u64)> {
-    let (erased, mut batch, mut sum, mut pages) = (from.erased(), Batch::default(), Sum::default(), 0);
-    for item in from.engine.range(ALL_ITEMS.0, ALL_ITEMS.1) {
-        let (key, mut value) = item?;
-        let has_hash = key.starts_with(ALL_REFERENCES.0) || key.starts_with(ALL_BUYERS.0);
-        if key[..] == *SCRUBBED_KEY || (has_hash && erased.contains(order_at(place_of(&key)?))) {
-            continue;
-        }
-        if key.starts_with(ALL_PAGES.0)
-            && let (_, std::borrow::Cow::Owned(masked)) = masked_page(&key, &value, &erased)?
-        {
-            value = masked[..].into();
-            pages += 1;
-        }
-        sum.add(&key, &value);
-        batch.put(&key, value);
-        if batch.bytes() >= ORDER_BATCH_BYTES {
-            progress(ScrubStep::Copied(batch.bytes()));
-            copy.apply(std::mem::take(&mut batch))?;
+    let _unchanged = from.packer();
+    super::packs::check(&from.items.engine)?;
+    let mut copy = Filling { engine: copy, batch: Batch::default(), sum: Sum::default(), progress };
+    let (erased, mut cutter, mut pages) = (from.erased(), Cutter::new(from.form.sizes.pack_bytes), 0);
+    for item in from.items.engine.range(ALL_ITEMS.0, ALL_ITEMS.1) {
+        let (stored, value) = item?;
+        if stored.starts_with(ALL_PACKS.0) {
+            unpack(&stored, &value, |key, value| {
+                let is_kept = planted::is(Planted::ScrubKeepsPackKey) && *key == stored[1..];
+                if let Some(value) = scrubbed(key, value, &erased, &mut pages)?.or(is_kept.then_some(value.into())) {
+                    cutter.push(key, &value);
+                }
+                Ok(())
+            })?;
+            copy.put(cutter.full.drain(..))?;
+        } else if stored[..] != *SCRUBBED_KEY && !stored.starts_with(ALL_FILTERS.0) {
+            copy.put(scrubbed(&stored, &value, &erased, &mut pages)?.map(|value| (stored.to_vec(), value[..].into())))?;
         }
     }
-    let (key, value) = scrubbed_item(index);
-    batch.put(&key, value);
-    copy.apply(batch)?;
-    Ok((sum, pages))
+    cutter.cut();
+    copy.put(cutter.full)?;
+    copy.apply()?;
+    for run in 0..from.items.runs.count() {
+        copy.put(Filter::of(&hashes_of(copy.engine, run)?).puts(run))?;
+    }
+    let (key, value) = meta_item(SCRUBBED_KEY, &index);
+    copy.batch.put(&key, value);
+    copy.apply().map(|()| (copy.sum, pages))
+}
+
+/// The value of an item in the copy; none if it is dropped. Counts the `pages` that change.
+fn scrubbed<'a>(key: &[u8], value: &'a [u8], erased: &ErasedOrders, pages: &mut u64) -> io::Result<Option<Cow<'a, [u8]>>> {
+    if key.starts_with(ALL_PAGES.0) {
+        let (_, value) = masked_page(key, value, erased)?;
+        *pages += u64::from(matches!(value, Cow::Owned(_)));
+        return Ok(Some(value));
+    }
+    let has_hash = is_hashed(key) || key.starts_with(ALL_RUNS.0);
+    Ok((!has_hash || !erased.contains(order_at(place_of(key)?))).then_some(value.into()))
+}
+
+impl Filling<'_> {
+    fn put(&mut self, puts: impl IntoIterator<Item = Put>) -> io::Result<()> {
+        for (key, value) in puts {
+            self.sum.add(&key, &value);
+            self.batch.put(&key, value);
+            if self.batch.bytes() >= ORDER_BATCH_BYTES {
+                (self.progress)(ScrubStep::Copied(self.batch.bytes()));
+                self.apply()?;
+            }
+        }
+        Ok(())
+    }
+
+    fn apply(&mut self) -> io::Result<()> {
+        self.engine.apply(std::mem::take(&mut self.batch))
+    }
 }
 
 fn check(copy: &Engine, written: Sum, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<()> {

@@ -4,12 +4,11 @@
 //! The state does not know when a SKU was created, but numbers are given in sequence. A count is true for ever, so builds that neither
 //! read nor write the item make none wrong.
 
-use holdfast_inventory::{LogIndex, SkuId, codec};
+use holdfast_inventory::{LogIndex, SkuId};
 
-use super::keys::SKU_COUNTS_KEY;
+use super::keys::{SKU_COUNTS_KEY, meta_item};
 use super::memtable::Memtable;
 use super::place::{FIRST, Missing, Place};
-use crate::disk::frame::seal;
 
 /// Entries, ascending, each with the number of SKUs that had been created up to it. At most one for each missing range.
 pub(crate) type SkuCounts = Vec<(LogIndex, u32)>;
@@ -24,7 +23,7 @@ impl Memtable {
         let mut counts: SkuCounts = self.missing.iter().filter_map(first_behind).collect();
         counts.dedup();
         if counts != self.sku_counts {
-            self.put((SKU_COUNTS_KEY.to_vec(), seal(SKU_COUNTS_KEY, &[&codec::encode(&counts)]).into()));
+            self.put(meta_item(SKU_COUNTS_KEY, &counts));
             self.sku_counts = counts;
         }
     }

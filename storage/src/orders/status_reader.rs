@@ -11,7 +11,7 @@ impl OrderCore {
     /// All statuses of a group. Reads memory first: the writer drops an item from memory only when the database has it.
     fn statuses_of(&self, group: OrderRef) -> io::Result<ByOrder> {
         let mut statuses = self.memtable().statuses_of(group);
-        for (order, status) in stored(&self.engine, group)? {
+        for (order, status) in stored(&self.items, group)? {
             put_newest(&mut statuses, order, status);
         }
         Ok(statuses)

@@ -1,5 +1,7 @@
 //! The current statuses of orders that changed since their acceptance, stored in groups.
 //!
+//! From level 11 on, each change is a key of its own in a pack. Plain items are written below it, as follows, and are always read too.
+//!
 //! A group is the orders of one entry within [`STATUS_GROUP`] neighbouring positions. Each round of the writer stores its changes of a
 //! group as one item, and an order's status is the newest in all items of its group. One item for each order would make confirming an
 //! order three times as expensive as placing it.
@@ -17,11 +19,13 @@ use std::ops::RangeInclusive;
 use holdfast_inventory::{OrderRef, StatusAt, codec};
 use serde::{Deserialize, Serialize};
 
-use super::engine::{Engine, Slice};
-use super::keys::{ALL_STATUSES, Put, group_in, statuses_key, statuses_range};
+use super::engine::Slice;
+use super::items::Items;
+use super::keys::{ALL_CHANGES, ALL_STATUSES, Put, changes_range, group_in, status_in, statuses_key, statuses_range};
 use super::place::Place;
 use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::STATUS_GROUP;
+use crate::planted::{self, Planted};
 
 /// The latest status of an order, and the place of the event that set it: an older event never replaces a newer one's status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,20 +93,35 @@ pub(crate) fn read(key: &[u8], value: &[u8], statuses: &mut ByOrder) -> io::Resu
     Ok(())
 }
 
-/// The statuses of a group that the database has.
-pub(crate) fn stored(engine: &Engine, group: OrderRef) -> io::Result<ByOrder> {
-    let (from, to) = statuses_range(group);
-    let mut statuses = ByOrder::new();
-    for item in engine.range(&from, &to) {
-        let (key, value) = item?;
-        read(&key, &value, &mut statuses)?;
+/// Visits every written status of a group, in no order.
+pub(crate) fn each_of(items: &Items, group: OrderRef, mut visit: impl FnMut(OrderRef, StatusV1)) -> io::Result<()> {
+    let (from, to) = changes_range(group);
+    items.each_in(&from, &to, |key, _| status_in(key).map(|(order, status)| visit(order, status)))?;
+    if planted::is(Planted::PackHidesOldStatus) && items.first_in(&from, &to)?.is_some() {
+        return Ok(());
     }
+    let (from, to) = statuses_range(group);
+    items.each_in(&from, &to, |key, value| {
+        let mut round = ByOrder::new();
+        read(key, value, &mut round)?;
+        for (order, status) in round {
+            visit(order, status);
+        }
+        Ok(())
+    })
+}
+
+/// The newest written statuses of a group.
+pub(crate) fn stored(items: &Items, group: OrderRef) -> io::Result<ByOrder> {
+    let mut statuses = ByOrder::new();
+    each_of(items, group, |order, status| put_newest(&mut statuses, order, status))?;
     Ok(statuses)
 }
 
-/// Fails if an item with statuses can't be read.
-pub(crate) fn check(engine: &Engine) -> io::Result<()> {
-    engine.range(ALL_STATUSES.0, ALL_STATUSES.1).try_for_each(|item| item.and_then(|(key, value)| read(&key, &value, &mut ByOrder::new())))
+/// Fails if a status can't be read.
+pub(crate) fn check(items: &Items) -> io::Result<()> {
+    items.each_in(ALL_CHANGES.0, ALL_CHANGES.1, |key, _| status_in(key).map(drop))?;
+    items.each_in(ALL_STATUSES.0, ALL_STATUSES.1, |key, value| read(key, value, &mut ByOrder::new()))
 }
 
 #[cfg(test)]
@@ -116,7 +135,7 @@ mod tests {
     use super::*;
     use crate::DataSync;
     use crate::limits::MAX_VALUE_BYTES;
-    use crate::orders::engine::Batch;
+    use crate::orders::engine::{Batch, Engine};
 
     /// The status that a change sets. Each change has a place of its own.
     fn status(order: OrderRef, change: u64) -> StatusV1 {
@@ -160,9 +179,10 @@ mod tests {
                 }
                 engine.apply(batch).unwrap();
             }
-            check(&engine).unwrap();
+            let items = Items::new(engine);
+            check(&items).unwrap();
             let groups: BTreeSet<_> = model.keys().map(|order| group_of(*order)).collect();
-            let found: ByOrder = groups.into_iter().flat_map(|group| stored(&engine, group).unwrap()).collect();
+            let found: ByOrder = groups.into_iter().flat_map(|group| stored(&items, group).unwrap()).collect();
             prop_assert_eq!(found, model);
         }
     }

@@ -257,7 +257,13 @@ impl MemoryDisk {
         self.entry(path)?.file().ok_or_else(|| io::ErrorKind::IsADirectory.into())
     }
 
+    /// A new directory is empty, also if a power cut took the name of an earlier one and left the names in it. A data directory keeps
+    /// them: a start finds the parent that it syncs through the real file system, so here that name is never stored.
     pub(crate) fn make_dir(&mut self, path: &Path) {
+        let is_part = self.names.contains_key(&path.with_file_name("identity"));
+        for (orphan, _) in self.names.extract_if(.., |name, _| is_part && name != path && name.starts_with(path)) {
+            self.stored_names.remove(&orphan);
+        }
         self.name(path, Some(Entry::Dir));
     }
 

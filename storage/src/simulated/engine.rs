@@ -22,7 +22,7 @@ type Map = BTreeMap<Vec<u8>, Vec<u8>>;
 pub(crate) struct Engine {
     file: File,
     syncer: Arc<dyn Syncer>,
-    state: Mutex<State>,
+    state: Arc<Mutex<State>>,
 }
 
 struct State {
@@ -36,8 +36,8 @@ pub(crate) struct EngineFault;
 
 impl EngineFault {
     #[allow(clippy::unnecessary_wraps, clippy::unused_self, reason = "the signature of the other engine")]
-    pub(crate) fn check(&self) -> io::Result<()> {
-        Ok(())
+    pub(crate) fn check(&self) -> io::Result<u64> {
+        Ok(0)
     }
 }
 
@@ -85,10 +85,14 @@ impl Engine {
         let (map, end) = recover(&read(&path)?);
         file.sync_all()?;
         sync_dir(dir)?;
-        Ok(Self { file, syncer, state: Mutex::new(State { map, end }) })
+        Ok(Self { file, syncer, state: Arc::new(Mutex::new(State { map, end })) })
     }
 
     pub(crate) fn apply(&self, batch: Batch) -> io::Result<()> {
+        // In the file it would look like a torn end.
+        if batch.puts.is_empty() {
+            return Ok(());
+        }
         let bytes = batch.encode();
         let mut state = self.state();
         self.file.write_all_at(&bytes, state.end)?;
@@ -108,9 +112,7 @@ impl Engine {
 
     /// Keys from `from` on and before `to`, ascending; descending from the back.
     pub(crate) fn range(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>> + use<> {
-        let state = self.state();
-        let found = state.map.range(from.to_vec()..to.to_vec()).map(|(key, value)| (key.clone(), value.clone()));
-        found.collect::<Vec<_>>().into_iter().map(Ok)
+        Range { state: Arc::clone(&self.state), from: from.to_vec(), to: to.to_vec() }
     }
 
     pub(crate) fn size_on_disk(&self) -> io::Result<u64> {
@@ -124,6 +126,35 @@ impl Engine {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The keys that were not visited yet. Each step looks at the map anew.
+struct Range {
+    state: Arc<Mutex<State>>,
+    from: Vec<u8>,
+    to: Vec<u8>,
+}
+
+impl Range {
+    fn end(&self, is_back: bool) -> Option<(Slice, Slice)> {
+        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut left = (self.from < self.to).then(|| state.map.range::<Vec<u8>, _>(&self.from..&self.to))?;
+        if is_back { left.next_back() } else { left.next() }.map(|(key, value)| (key.clone(), value.clone()))
+    }
+}
+
+impl Iterator for Range {
+    type Item = io::Result<(Slice, Slice)>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.end(false).inspect(|(key, _)| self.from = [key, &[0][..]].concat()).map(Ok)
+    }
+}
+
+impl DoubleEndedIterator for Range {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        self.end(true).inspect(|(key, _)| self.to.clone_from(key)).map(Ok)
     }
 }
 

@@ -118,10 +118,18 @@ fn spoil(job: Job) -> Job {
 pub(crate) fn start_page_writer(core: &Arc<OrderCore>) -> io::Result<Option<JoinHandle<()>>> {
     let core = Arc::clone(core);
     tokio::spawn(async move {
+        let (gathering, mut waited, mut is_packing) = (Duration::from_millis(ORDER_GATHER_MS), Duration::ZERO, false);
         while !core.memtable().is_closed && core.poison.reason().is_none() {
-            core.filled.rung().await;
-            tokio::time::sleep(Duration::from_millis(ORDER_GATHER_MS)).await;
-            round(&core);
+            if !is_packing && !core.memtable().is_dirty() {
+                core.filled.rung().await;
+            }
+            tokio::time::sleep(gathering).await;
+            waited += gathering;
+            if core.memtable().is_due(waited, &core.form) {
+                waited = Duration::ZERO;
+                round(&core);
+            }
+            is_packing = poison_on_error(&core, core.packer().pack_slice(&core));
         }
     });
     Ok(None)
@@ -129,12 +137,10 @@ pub(crate) fn start_page_writer(core: &Arc<OrderCore>) -> io::Result<Option<Join
 
 /// Writes the gathered items, and syncs them if a caller waits for that. Called where a thread would wait for the writer.
 pub(crate) fn round(core: &OrderCore) {
-    let (gathered, sync) = {
-        let mut memtable = core.memtable();
-        let sync = memtable.is_sync_due();
-        (memtable.gather(), sync)
-    };
-    if let Err(error) = write_round(core, &gathered, sync) {
-        core.poison.raise("the order log could not be written", &error);
-    }
+    let gathered = core.memtable().gather();
+    poison_on_error(core, write_round(core, &gathered));
+}
+
+fn poison_on_error<T: Default>(core: &OrderCore, written: io::Result<T>) -> T {
+    written.inspect_err(|error| core.poison.raise("the order log could not be written", error)).unwrap_or_default()
 }

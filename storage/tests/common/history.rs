@@ -1,12 +1,15 @@
 //! A history of orders for tests of the order log.
 
 use holdfast_inventory::{
-    Act, ActResult, BuyerHash, Deed, Event, EventKind, KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderRef, SkuId, Stamp, Status, Who,
+    Act, ActResult, BuyerHash, Deed, Event, EventKind, KeyHash, Level, Line, Lines, LogIndex, NodeId, Order, OrderRef, SkuId, Stamp,
+    Status, Who,
 };
 use holdfast_storage::OrderLog;
 
 pub fn open(root: &std::path::Path) -> OrderLog {
-    super::started(root).orders().unwrap()
+    let data = super::started(root);
+    data.raise_level(Level::NEWEST).unwrap();
+    data.orders().unwrap()
 }
 
 pub fn append(log: &OrderLog, index: u64, events: &[Event]) {

@@ -6,13 +6,13 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Condvar, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use holdfast_inventory::{LogIndex, NodeId};
 use holdfast_storage::{DataDir, Disk, OpenMode, Syncer};
 
-use crate::common::history::{accepted, at, order, stamp};
+use crate::common::history::{accepted, at, noted, order, stamp};
 use crate::common::{append_and_wait, record, wait};
 
 const LIMIT: Duration = Duration::from_millis(500);
@@ -90,6 +90,26 @@ fn an_order_log_whose_sync_hangs_fails_waiting_calls_and_can_be_dropped() {
     assert!(orders.append(LogIndex(2), stamp(2), &[]).is_err());
     assert_eq!(orders.durable_index(), None);
     done_in_time(move || drop(orders));
+}
+
+#[test]
+fn a_round_of_the_order_log_that_outlasts_the_limit_on_a_sound_disk_is_no_stall() {
+    const LIMIT: Duration = Duration::from_secs(1);
+    let root = tempfile::tempdir().unwrap();
+    let dir = DataDir::open(root.path(), OpenMode::Create).unwrap().on_disk(Disk { stall_limit: LIMIT, ..Disk::default() });
+    dir.start(NodeId(1)).unwrap();
+    let orders = dir.orders().unwrap();
+    // An entry is written in one round, and each reference is a key of its own. Entries double until one takes long enough.
+    for index in 1..=4 {
+        let places = (0..2_000 << index).map(|number: u16| at(index, 2 * number));
+        let events = places.flat_map(|at| [accepted(order(at, "ann", &[1], None)), noted(at, &format!("{at:?}"))]);
+        orders.append(LogIndex(index), stamp(index), &events.collect::<Vec<_>>()).unwrap();
+        let began = Instant::now();
+        orders.sync_through(LogIndex(index)).unwrap();
+        if began.elapsed() > 2 * LIMIT {
+            break;
+        }
+    }
 }
 
 #[test]

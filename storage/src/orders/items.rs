@@ -1,0 +1,77 @@
+//! All that the writer has written, in whichever form: open keys, packs, runs, and plain items of the engine.
+//!
+//! A key moves only in that order, and leaves one form after it is in the next. So every read asks them in that order. An item may be in
+//! several forms, and the first copy wins. Each range lies within one letter.
+
+use std::io;
+
+use super::engine::{Batch, Engine, Slice};
+use super::keys::{Put, RUN_BYTES, is_hashed, is_packed, run_key};
+use super::open_keys::OpenKeys;
+use super::packs;
+use super::runs::Runs;
+use crate::limits::ORDER_BATCH_BYTES;
+
+pub(crate) struct Items {
+    pub(crate) open: OpenKeys,
+    pub(crate) runs: Runs,
+    pub(crate) engine: Engine,
+}
+
+impl Items {
+    pub(crate) fn new(engine: Engine) -> Self {
+        Self { open: OpenKeys::default(), runs: Runs::default(), engine }
+    }
+
+    /// The first item in `from..to`, outside the runs.
+    pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
+        let open = self.open.first_in(from, to).map(|key| (key, Slice::default()));
+        let packed = if is_packed(from) { packs::first_in(&self.engine, from, to)? } else { None };
+        Ok(first_of([open, packed, self.engine.range(from, to).next().transpose()?.map(owned)]))
+    }
+
+    /// The last item in `from..to`, outside the runs.
+    pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
+        let open = self.open.last_in(from, to).map(|key| (key, Slice::default()));
+        let packed = if is_packed(from) { packs::last_in(&self.engine, from, to)? } else { None };
+        Ok(last_of([open, packed, self.engine.range(from, to).next_back().transpose()?.map(owned)]))
+    }
+
+    /// Visits every copy of every item in `from..to`, in no order. A range of hashed keys has one hash, or the whole letter.
+    pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
+        self.open.keys_in(from, to).iter().try_for_each(|key| visit(key, &[]))?;
+        if is_packed(from) {
+            packs::each_in(&self.engine, from, to, &mut visit)?;
+        } else if is_hashed(from) {
+            for run in self.runs.with(from, 0..self.runs.count()) {
+                packs::each_in(&self.engine, &run_key(run, from), &run_key(run, to), |key, value| visit(&key[RUN_BYTES..], value))?;
+            }
+        }
+        self.engine.range(from, to).try_for_each(|item| item.and_then(|(key, value)| visit(&key, &value)))
+    }
+}
+
+/// Of equal keys the earlier one wins, here and in [`last_of`].
+pub(crate) fn first_of<const N: usize>(found: [Option<Put>; N]) -> Option<Put> {
+    found.into_iter().flatten().reduce(|best, next| if next.0 < best.0 { next } else { best })
+}
+
+pub(crate) fn last_of<const N: usize>(found: [Option<Put>; N]) -> Option<Put> {
+    found.into_iter().flatten().reduce(|best, next| if next.0 > best.0 { next } else { best })
+}
+
+fn owned((key, value): (Slice, Slice)) -> Put {
+    (key.to_vec(), value)
+}
+
+/// Stores plain items, in small batches.
+pub(crate) fn put_all(engine: &Engine, puts: impl IntoIterator<Item = Put>) -> io::Result<()> {
+    let (mut puts, mut batch) = (puts.into_iter().peekable(), Batch::default());
+    while let Some((key, value)) = puts.next() {
+        batch.put(&key, value);
+        if batch.bytes() >= ORDER_BATCH_BYTES || puts.peek().is_none() {
+            engine.apply(std::mem::take(&mut batch))?;
+        }
+    }
+    Ok(())
+}

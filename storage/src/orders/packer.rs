@@ -1,0 +1,215 @@
+//! Writes rounds as packs, and packs the open keys between rounds. Below level 11 the writer stores plain items, and those stay as they are.
+//!
+//! Batches survive a crash in order, so this order needs no sync:
+//!
+//! 1. The directory's identity has the level, so that older builds refuse it. Applying the level is not enough.
+//! 2. `MI` is stored, as a copy of `MT` and `MG`: these pages have all their keys in the engine.
+//! 3. A round stores its pages, then its lists of marks, then `MT` and `MG`. Its other keys become [open keys](super::open_keys).
+//! 4. A full set of those is frozen and packed. Then come the filter of its run, and `MI` as of the last round *before it was frozen*.
+//!
+//! A start derives the keys of the pages behind `MI` and in its gaps. Packing a key twice does no harm.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use holdfast_inventory::{LogIndex, SkuId};
+use serde::{Deserialize, Serialize};
+
+use super::core::{OrderCore, read_meta};
+use super::filter::Filter;
+use super::items::{Items, put_all};
+use super::keys::{ALL_PAGES, INDEXED_KEY, Key, Put, is_hashed, is_open, meta_item, page_key, run_key, sku_key, status_key};
+use super::memtable::{Gathered, Memtable, Table};
+use super::pages::{Page, Puts, derive};
+use super::place::{END, FIRST, Missing, Place};
+use super::runs::hashes_of;
+use super::{marks, packs};
+use crate::limits::{PACKING, Packing};
+use crate::planted::{self, Planted};
+
+/// Whether a log may write packs, and of which sizes. Clones share the permission.
+#[derive(Clone, Debug)]
+pub(crate) struct Form {
+    may_pack: Arc<AtomicBool>,
+    pub(crate) sizes: Packing,
+}
+
+/// The writer's own state.
+pub(crate) struct Packer {
+    /// Whether the database has `MI`.
+    has_begun: bool,
+    written: Reach,
+    /// Bytes of the pages whose keys are open and not frozen.
+    page_bytes: usize,
+    frozen: Option<Frozen>,
+}
+
+/// The pages up to an entry, except some ranges. With the number of runs it is the body of `MI`.
+#[derive(Clone, Serialize, Deserialize)]
+struct Reach {
+    through: Option<LogIndex>,
+    missing: Vec<Missing>,
+}
+
+struct Frozen {
+    keys: Arc<BTreeSet<Key>>,
+    reach: Reach,
+    /// The last key that is packed.
+    packed: Option<Key>,
+}
+
+impl Default for Form {
+    fn default() -> Self {
+        Self::of(PACKING)
+    }
+}
+
+impl Form {
+    pub(crate) fn of(sizes: Packing) -> Self {
+        Self { may_pack: Arc::default(), sizes }
+    }
+
+    pub(crate) fn allow_packs(&self) {
+        self.may_pack.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn may_pack(&self) -> bool {
+        self.may_pack.load(Ordering::Acquire)
+    }
+}
+
+impl Packer {
+    /// Reads the filters and derives the open keys.
+    pub(crate) fn recover(items: &Items, memtable: &Memtable) -> io::Result<Self> {
+        let written = Reach { through: memtable.written, missing: memtable.missing.clone() };
+        let mut packer = Self { has_begun: false, written, page_bytes: 0, frozen: None };
+        let Some((indexed, runs)) = read_meta::<(Reach, u32)>(&items.engine, INDEXED_KEY)? else { return Ok(packer) };
+        packer.has_begun = true;
+        for run in 0..runs {
+            items.runs.add(Filter::read(&items.engine, run)?);
+        }
+        let gaps = indexed.missing.iter().filter(|_| !planted::is(Planted::GapsNotDerived)).map(|gap| (gap.from, gap.end()));
+        for range in gaps.chain([(indexed.through.map_or(FIRST, |last| (LogIndex(last.0.saturating_add(1)), 0)), END)]) {
+            packer.page_bytes += derive_keys(items, range)?;
+        }
+        Ok(packer)
+    }
+
+    /// Whether the next round is written as packs. Takes step 2 if that is new.
+    pub(crate) fn begin(&mut self, core: &OrderCore) -> io::Result<bool> {
+        if !self.has_begun && core.form.may_pack() {
+            store_mark(&core.items, &self.written, 0)?;
+            self.has_begun = true;
+        }
+        Ok(self.has_begun)
+    }
+
+    /// Step 3, but for `MT` and `MG`.
+    pub(crate) fn write(&mut self, core: &OrderCore, table: &Table) -> io::Result<()> {
+        let (items, mut puts) = (&core.items, marks::to_store(&core.items.engine, &table.marks)?);
+        let mut pages =
+            table.items.range::<[u8], _>((Included(ALL_PAGES.0), Excluded(ALL_PAGES.1))).map(|(key, page)| (&key[..], &page[..]));
+        let mut keys: Vec<Key> = puts.extract_if(.., |(key, _)| is_open(key)).map(|(key, _)| key[..].into()).collect();
+        for (key, value) in table.items.iter().filter(|(key, _)| !key.starts_with(ALL_PAGES.0)) {
+            if is_open(key) { keys.push(key[..].into()) } else { puts.push((key.clone(), value.clone())) }
+        }
+        keys.extend(table.statuses.iter().map(|(order, status)| status_key(*order, *status)));
+        if planted::is(Planted::KeysBeforePages) {
+            pack(core, keys.iter())?;
+        }
+        if planted::is(Planted::SyncLeavesTail) {
+            pages.next_back();
+        }
+        self.page_bytes += pages.clone().map(|(_, page)| page.len()).sum::<usize>();
+        packs::insert(&items.engine, pages, core.form.sizes.pack_bytes)?;
+        put_all(&items.engine, puts)?;
+        items.open.add(keys);
+        Ok(())
+    }
+
+    /// Notes a round that is complete, and freezes the open keys if they are enough. A second full set waits for the first, and with it
+    /// the next round: that bounds memory and the work of a start.
+    pub(crate) fn written(&mut self, core: &OrderCore, round: &Gathered) -> io::Result<()> {
+        self.written.through = round.through;
+        if let Some(missing) = &round.missing {
+            self.written.missing.clone_from(missing);
+        }
+        if core.items.open.count() >= core.form.sizes.set_keys || self.page_bytes >= core.form.sizes.set_page_bytes {
+            while self.pack_slice(core)? {}
+            self.frozen = Some(Frozen { keys: core.items.open.freeze(), reach: self.written.clone(), packed: None });
+            self.page_bytes = 0;
+            if planted::is(Planted::MarkBeforeKeys) {
+                store_mark(&core.items, &self.written, core.items.runs.count())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Does a part of step 4. Returns whether more is left.
+    pub(crate) fn pack_slice(&mut self, core: &OrderCore) -> io::Result<bool> {
+        let Some(frozen) = &mut self.frozen else { return Ok(false) };
+        let watched = core.watchdog.watch();
+        let rest = frozen.keys.range::<Key, _>((frozen.packed.as_ref().map_or(Unbounded, Excluded), Unbounded));
+        let slice: Vec<&Key> = rest.take(core.form.sizes.slice_keys).collect();
+        if let Some(&last) = slice.last() {
+            pack(core, slice.into_iter())?;
+            frozen.packed = Some(last.clone());
+            if planted::is(Planted::SetDroppedEarly) {
+                core.items.open.drop_frozen();
+            }
+            return Ok(true);
+        }
+        finish(&core.items, if planted::is(Planted::MarkOfLaterRound) { &self.written } else { &frozen.reach })?;
+        drop(watched);
+        self.frozen = None;
+        Ok(false)
+    }
+}
+
+/// Hashed keys go into the run that does not count yet.
+fn pack<'a>(core: &OrderCore, keys: impl Iterator<Item = &'a Key>) -> io::Result<()> {
+    let run = core.items.runs.count();
+    let mut keys: Vec<Key> = keys.map(|key| if is_hashed(key) { run_key(run, key) } else { key.clone() }).collect();
+    keys.sort();
+    packs::insert(&core.items.engine, keys.iter().map(|key| (&key[..], &[][..])), core.form.sizes.pack_bytes)
+}
+
+/// Ends the packing of a frozen set. One without hashed keys makes no run.
+fn finish(items: &Items, reach: &Reach) -> io::Result<()> {
+    let run = items.runs.count();
+    let hashes = hashes_of(&items.engine, run)?;
+    if !hashes.is_empty() {
+        let filter = Filter::of(&hashes);
+        put_all(&items.engine, filter.puts(run))?;
+        items.runs.add(filter);
+    }
+    store_mark(items, reach, items.runs.count())?;
+    items.open.drop_frozen();
+    Ok(())
+}
+
+fn store_mark(items: &Items, reach: &Reach, runs: u32) -> io::Result<()> {
+    put_all(&items.engine, [meta_item(INDEXED_KEY, &(reach, runs))])
+}
+
+/// Opens the keys of the pages in a range, except the marks that a list has. Returns the bytes of the pages.
+fn derive_keys(items: &Items, (from, to): (Place, Place)) -> io::Result<usize> {
+    let (mut bytes, mut region, mut listed) = (0, None, Vec::<(Place, SkuId)>::new());
+    items.each_in(&page_key(from), &page_key(to), |key, value| {
+        let (page, mut puts) = (Page::read_raw(key, value)?, Puts::default());
+        derive(page.first, page.stamp, &page.events, &mut puts);
+        if region.replace(marks::region_of(page.first)) != region {
+            listed = marks::listed_in(&items.engine, marks::region_of(page.first))?;
+        }
+        let marks = puts.marks.iter().flat_map(|(page, skus)| skus.iter().map(|sku| (*page, *sku)));
+        let singles = marks.filter(|mark| listed.binary_search(mark).is_err()).map(|(page, sku)| sku_key(sku, page)[..].into());
+        let statuses = puts.statuses.iter().map(|(order, status)| status_key(*order, *status));
+        items.open.add(puts.items.iter().map(|(key, _): &Put| key[..].into()).chain(singles).chain(statuses));
+        bytes += value.len();
+        Ok(())
+    })?;
+    Ok(bytes)
+}

@@ -1,0 +1,281 @@
+//! A log with packs against one with plain items: while it packs, after a crash behind any batch, and after a scrub.
+//!
+//! The tests take the writer's steps themselves, with tiny packs and sets.
+
+mod story;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use holdfast_inventory::{ErasedOrders, Level, LogIndex, NodeId, Stamp};
+use tempfile::TempDir;
+
+use self::story::{ENTRIES, Story};
+use super::core::OrderCore;
+use super::engine::Batch;
+use super::keys::{ALL_ITEMS, ALL_PACKS, ALL_RUNS, RUN_BYTES, of_buyer, of_reference};
+use super::packer::Form;
+use super::packs::unpack;
+use super::page_writer::write_round;
+use super::pages::puts_of;
+use super::status_reader::StatusReader;
+use crate::disk::lock::DirLock;
+use crate::limits::{ORDER_GATHER_MS, Packing};
+use crate::{ClusterId, DataDir, DataSync, Disk, OpenMode, OrderLog, Query, Roster, Syncer};
+
+const TINY: Packing =
+    Packing { pack_bytes: 200, round_bytes: 1_000, round_ms: 60_000, set_keys: 30, set_page_bytes: 1 << 20, slice_keys: 20 };
+/// The last entry before the level rises.
+const PLAIN_THROUGH: u64 = 8;
+/// The entries that a snapshot skips.
+const GAP: std::ops::RangeInclusive<u64> = 13..=21;
+
+struct Rig {
+    core: Arc<OrderCore>,
+    root: TempDir,
+}
+
+impl Rig {
+    fn new() -> Self {
+        let root = tempfile::tempdir().unwrap();
+        let lock = Arc::new(DirLock::take(root.path()).unwrap());
+        Self { core: Arc::new(OrderCore::open(&root.path().join("orders"), &Disk::default(), Form::of(TINY), lock).unwrap()), root }
+    }
+
+    /// A log with the whole story, in plain items.
+    fn plain(story: &Story) -> Self {
+        let rig = Self::new();
+        (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
+        rig.round();
+        rig
+    }
+
+    fn log(&self) -> OrderLog {
+        OrderLog::of(&self.core)
+    }
+
+    fn round(&self) {
+        let gathered = self.core.memtable().gather();
+        write_round(&self.core, &gathered).unwrap();
+    }
+
+    fn slice(&self) -> bool {
+        self.core.packer().pack_slice(&self.core).unwrap()
+    }
+
+    fn restarted(self) -> Self {
+        Self { core: Arc::new(Arc::into_inner(self.core).unwrap().restarted().unwrap()), root: self.root }
+    }
+
+    /// Writes what the log lacks of the story. It skips the gap, and fetches it from `peer` in small blocks among the last entries.
+    fn tell(&self, story: &Story, peer: &Rig) {
+        let log = self.log();
+        for step in (1..).filter(|index| !GAP.contains(index)) {
+            if step > PLAIN_THROUGH {
+                self.core.form.allow_packs();
+            }
+            if step <= ENTRIES {
+                story.append(&log, step);
+            }
+            match log.missing().first() {
+                Some(gap) if step > 26 => log.install(&peer.log().pages(gap.from, gap.through, 300).unwrap().unwrap()).unwrap(),
+                None if step > ENTRIES => break,
+                _ => {}
+            }
+            if step % 2 == 0 {
+                self.round();
+            }
+            self.slice();
+        }
+        self.round();
+    }
+
+    /// The keys of all items, also of those in packs.
+    fn stored_keys(core: &OrderCore) -> Vec<Vec<u8>> {
+        let mut keys = Vec::new();
+        for (key, value) in core.items.engine.range(ALL_ITEMS.0, ALL_ITEMS.1).map(Result::unwrap) {
+            let mut add = |key: &[u8], _: &[u8]| {
+                keys.push(key.to_vec());
+                Ok(())
+            };
+            if key.starts_with(ALL_PACKS.0) { unpack(&key, &value, add) } else { add(&key, &value) }.unwrap();
+        }
+        keys
+    }
+
+    /// What the log claims to have is there, with all its keys, and no key lacks its page.
+    fn assert_whole(&self, story: &Story) {
+        let log = self.log();
+        for index in 1..=log.appended_index().unwrap_or_default().0 {
+            let Some(events) = log.events_of(LogIndex(index)).unwrap() else { continue };
+            assert!(events == story.events(index), "entry {index} is lost");
+            let puts = puts_of(LogIndex(index), Stamp(index), &events);
+            for (key, _) in puts.items {
+                let mut copies = 0;
+                let count = |_: &[u8], _: &[u8]| {
+                    copies += 1;
+                    Ok(())
+                };
+                self.core.items.each_in(&key, &[&key[..], &[0]].concat(), count).unwrap();
+                assert!(copies > 0, "a key of entry {index} is lost");
+            }
+            for (order, change) in puts.statuses {
+                let found = StatusReader::default().status(&self.core, order).unwrap();
+                assert!(found.is_some_and(|found| found.at >= change.at), "a status of entry {index} is lost");
+            }
+        }
+        let newest = log.list(&Query { limit: 1, ..Query::default() }).unwrap().and_then(|page| page.orders.first().cloned());
+        assert!(newest.is_none_or(|stored| Some(stored.order.at.index) <= log.reached_index().unwrap()), "an order lies beyond the end");
+        log.check().unwrap();
+    }
+}
+
+#[test]
+fn reads_equal_those_of_plain_items_also_while_keys_are_packed() {
+    let (story, plain, packed) = (Story::new(1), Rig::new(), Rig::new());
+    for index in 1..=ENTRIES {
+        story.append(&plain.log(), index);
+        story.append(&packed.log(), index);
+        if index > PLAIN_THROUGH {
+            packed.core.form.allow_packs();
+        }
+        if index % 2 == 0 {
+            plain.round();
+            packed.round();
+        }
+        if packed.slice() && index % 2 == 0 || index == ENTRIES {
+            assert!(story.reads(&packed.log(), index) == story.reads(&plain.log(), index), "reads differ after entry {index}");
+        }
+    }
+    let letters: BTreeSet<u8> = Rig::stored_keys(&packed.core).iter().map(|key| key[0]).collect();
+    assert!(b"EFKLMNOPRSTU".iter().all(|letter| letters.contains(letter)) && packed.core.items.runs.count() > 3, "{letters:?}");
+}
+
+#[test]
+fn a_crash_behind_any_batch_leaves_a_whole_log_that_goes_on() {
+    let story = Story::new(2);
+    let (plain, first, mut left) = (Rig::plain(&story), Rig::new(), Rig::new());
+    first.tell(&story, &plain);
+    let batches: Vec<Batch> = first.core.items.engine.applied.lock().unwrap().clone();
+    for batch in &batches {
+        left.core.items.engine.apply(batch.clone()).unwrap();
+        left = left.restarted();
+        left.assert_whole(&story);
+    }
+    let expected = story.reads(&plain.log(), ENTRIES);
+    for survivors in (0..batches.len()).rev().step_by(13) {
+        let left = Rig::new();
+        batches[..survivors].iter().for_each(|batch| left.core.items.engine.apply(batch.clone()).unwrap());
+        let left = left.restarted();
+        left.tell(&story, &plain);
+        left.assert_whole(&story);
+        assert!(story.reads(&left.log(), ENTRIES) == expected, "reads differ after a crash behind batch {survivors}");
+    }
+}
+
+#[test]
+fn a_scrub_leaves_no_hash_of_an_erased_text_in_a_pack_or_a_filter() {
+    let (story, rig) = (Story::new(3), Rig::new());
+    rig.core.form.allow_packs();
+    rig.tell(&story, &Rig::plain(&story));
+    let erased: ErasedOrders = (0..4).flat_map(|buyer| story.orders_of(buyer)).collect();
+    let hashes: Vec<_> = (0..4).flat_map(|buyer| [of_buyer(story::hash(buyer)), of_reference(&story::name(buyer))]).collect();
+    let traces = |core: &OrderCore| {
+        let in_runs: Vec<_> = Rig::stored_keys(core).into_iter().filter(|key| key.starts_with(ALL_RUNS.0)).collect();
+        let in_packs = hashes.iter().filter(|hash| in_runs.iter().any(|key| key[RUN_BYTES..].starts_with(hash))).count();
+        (in_packs, hashes.iter().filter(|hash| !core.items.runs.with(hash, 0..core.items.runs.count()).is_empty()).count())
+    };
+    assert_eq!(traces(&rig.core), (8, 8));
+    let (log, Rig { core, root }) = (rig.log(), rig);
+    log.erase_as_of(&erased, LogIndex(ENTRIES)).unwrap();
+    assert_eq!(log.scrubbed_index(), LogIndex(0), "the log counts as scrubbed");
+    let before = story.reads(&log, ENTRIES);
+    core.memtable().durable = Some(LogIndex(ENTRIES));
+    drop(core);
+    super::scrub::scrub(root.path(), &(Arc::new(DataSync) as Arc<dyn Syncer>), log, LogIndex(ENTRIES), &mut |_| ()).unwrap();
+
+    let lock = Arc::new(DirLock::take(root.path()).unwrap());
+    let log = OrderLog::open(&root.path().join("orders"), &Disk::default(), Form::of(TINY), lock).unwrap();
+    assert_eq!(traces(log.core()), (0, 0), "hashes are left");
+    assert!(story.reads(&log, ENTRIES) == before, "reads differ after the scrub");
+    log.check().unwrap();
+}
+
+#[test]
+fn packs_are_written_only_once_the_identity_has_their_level() {
+    let (story, root) = (Story::new(4), tempfile::tempdir().unwrap());
+    let open = || DataDir::open(root.path(), OpenMode::Create).unwrap();
+    let has_packed = |log: &OrderLog, index: u64| {
+        let packs = || log.core().items.engine.range(ALL_PACKS.0, ALL_PACKS.1).count();
+        let before = packs();
+        story.append(log, index);
+        log.sync_through(LogIndex(index)).unwrap();
+        packs() > before
+    };
+    let data = open();
+    data.start(NodeId(1)).unwrap();
+    let log = data.orders().unwrap();
+    data.raise_level(Level::SEATS).unwrap();
+    assert!(!has_packed(&log, 1), "an older build would overlook a pack");
+    data.clone().raise_level(Level::CHANGES).unwrap();
+    assert!(has_packed(&log, 2));
+    drop((log, data));
+    assert!(has_packed(&open().orders().unwrap(), 3));
+
+    // A node that joins opens its order log before it learns the level.
+    let joiner = DataDir::open(&root.path().join("joiner"), OpenMode::Create).unwrap();
+    let (mut identity, log) = (joiner.start(NodeId(2)).unwrap(), joiner.orders().unwrap());
+    identity.level = Level::CHANGES;
+    let roster = Roster { cluster: ClusterId(4), members: [(NodeId(2), identity.disk)].into() };
+    joiner.set_roster(&mut identity, roster).unwrap();
+    assert!(has_packed(&log, 1));
+}
+
+#[test]
+fn a_round_of_packs_waits_for_enough_bytes_but_not_for_ever_and_not_with_a_sync_or_a_gap() {
+    let (story, rig) = (Story::new(5), Rig::new());
+    let is_due = |ms: u64| rig.core.memtable().is_due(Duration::from_millis(ms), &rig.core.form);
+    let idle = |index: u64| rig.log().append(LogIndex(index), Stamp(index), &[]).unwrap();
+    idle(1);
+    assert_eq!([0, ORDER_GATHER_MS].map(is_due), [false, true]);
+    rig.core.form.allow_packs();
+    assert_eq!([ORDER_GATHER_MS, TINY.round_ms].map(is_due), [false, true]);
+    (2..9).for_each(|index| story.append(&rig.log(), index));
+    assert_eq!([0, ORDER_GATHER_MS].map(is_due), [false, true]);
+    rig.round();
+    assert!(!is_due(TINY.round_ms));
+    idle(20);
+    assert!(is_due(ORDER_GATHER_MS));
+    rig.round();
+    rig.core.memtable().sync_wanted = Some(LogIndex(20));
+    assert!(is_due(0));
+}
+
+#[cfg(feature = "planted-bugs")]
+#[test]
+#[ignore = "plants bugs in the whole process, and runs alone"]
+fn every_planted_bug_of_packing_is_caught() {
+    use holdfast_inventory::planted::{Catch, not_caught};
+
+    use crate::planted::{Planted, plant};
+
+    let reads: fn() = reads_equal_those_of_plain_items_also_while_keys_are_packed;
+    let crash: fn() = a_crash_behind_any_batch_leaves_a_whole_log_that_goes_on;
+    let scrub: fn() = a_scrub_leaves_no_hash_of_an_erased_text_in_a_pack_or_a_filter;
+    let promises: [Catch<Planted>; 12] = [
+        (Planted::SetDroppedEarly, reads, "reads differ"),
+        (Planted::StaleLeaf, super::packs::tests::a_reader_misses_nothing_while_the_packs_ahead_of_it_are_cut, "has missed items"),
+        (Planted::PackHidesOldStatus, reads, "reads differ"),
+        (Planted::KeysBeforePages, crash, "names a"),
+        (Planted::MarkBeforeKeys, crash, "is lost"),
+        (Planted::MarkOfLaterRound, crash, "is lost"),
+        (Planted::GapsNotDerived, crash, "is lost"),
+        (Planted::CutInTwoBatches, crash, "is lost"),
+        (Planted::SyncLeavesTail, crash, "is lost"),
+        (Planted::PackBeforeIdentity, packs_are_written_only_once_the_identity_has_their_level, "would overlook"),
+        (Planted::ScrubKeepsPackKey, scrub, "hashes are left"),
+        (Planted::PacksLookEmpty, scrub, "counts as scrubbed"),
+    ];
+    assert_eq!(not_caught(plant, &promises), []);
+}

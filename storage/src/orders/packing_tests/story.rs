@@ -1,0 +1,135 @@
+//! A seeded history with every kind of key, and all that a log tells of it.
+
+use holdfast_inventory::{
+    Act, ActResult, BuyerHash, Deed, Event, EventKind, KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp,
+    Status, Who, reference_hash,
+};
+use rand::rngs::SmallRng;
+use rand::{RngExt, SeedableRng};
+
+use crate::limits::{LIST_MAX, MAX_SINGLE_MARKS};
+use crate::{BuyerChain, OrderLog, Query};
+
+pub(super) const ENTRIES: u64 = 36;
+const BUYERS: usize = 5;
+const SKUS: u32 = 3;
+
+/// The events of entries 1 to [`ENTRIES`].
+pub(super) struct Story {
+    entries: Vec<Vec<Event>>,
+}
+
+/// What the next event may refer to.
+struct Teller {
+    chance: SmallRng,
+    heads: [Option<OrderRef>; BUYERS],
+    held: Vec<OrderRef>,
+    confirmed: Vec<OrderRef>,
+}
+
+/// Also the reference of the buyer's orders.
+pub(super) fn name(buyer: usize) -> String {
+    format!("buyer-{buyer}")
+}
+
+pub(super) fn hash(buyer: usize) -> BuyerHash {
+    BuyerHash(u128::from(!reference_hash(&name(buyer))) << 64 | 7)
+}
+
+impl Teller {
+    fn events(&mut self, at: OrderRef) -> Vec<EventKind> {
+        let buyer = self.chance.random_range(0..BUYERS);
+        let changed = |order, status| EventKind::Changed { order, status, content: None };
+        match self.chance.random_range(0..10) {
+            0..3 if !self.held.is_empty() => {
+                let order = self.held.swap_remove(self.chance.random_range(0..self.held.len()));
+                self.confirmed.push(order);
+                vec![changed(order, Status::Confirmed), EventKind::annotated(order, OrderOption::Payment("pay".into()).into())]
+            }
+            3 if !self.confirmed.is_empty() => vec![changed(self.confirmed.remove(0), Status::Cancelled)],
+            4 if !self.confirmed.is_empty() => {
+                let (order, left) = (self.confirmed[0], lines(0..1));
+                vec![EventKind::Reduced { order, returned: Lines::new(), left, status: Status::Confirmed, content: None }]
+            }
+            5 | 6 => self.heads[buyer].take().map(|latest| EventKind::BuyerForgotten { buyer: hash(buyer), latest }).into_iter().collect(),
+            7 => vec![EventKind::Acted(Box::new(Act {
+                who: Who::anyone(),
+                deed: Deed::new("sku close", "tee", ""),
+                result: ActResult::Done,
+            }))],
+            _ => self.order(at, buyer),
+        }
+    }
+
+    fn order(&mut self, at: OrderRef, buyer: usize) -> Vec<EventKind> {
+        // Near the end, one order has enough marks for a list.
+        let sku = self.chance.random_range(0..SKUS);
+        let lines =
+            lines(if (at.index.0, at.position) == (30, 0) { 0..u32::try_from(MAX_SINGLE_MARKS).unwrap() + 1 } else { sku..sku + 1 });
+        let previous = self.heads[buyer].replace(at);
+        let order = Order { at, buyer: name(buyer).as_str().into(), lines, created: Stamp(7), node: NodeId(1), key: KeyHash(9), previous };
+        self.held.push(at);
+        let status = Status::Held { until: Stamp(u64::MAX), extended: false };
+        vec![EventKind::Accepted { order, status }, EventKind::Noted { order: at, reference: Some(name(buyer).into()), metadata: None }]
+    }
+}
+
+fn lines(skus: std::ops::Range<u32>) -> Lines {
+    skus.map(|sku| Line { sku: SkuId(sku), units: 1 }).collect()
+}
+
+impl Story {
+    pub(super) fn new(seed: u64) -> Self {
+        let mut teller = Teller { chance: SmallRng::seed_from_u64(seed), heads: [None; BUYERS], held: Vec::new(), confirmed: Vec::new() };
+        let entry = |index: u64| {
+            let at = |position: usize| OrderRef { index: LogIndex(index), position: position.try_into().unwrap() };
+            let mut kinds = teller.order(at(0), usize::try_from(index).unwrap() % BUYERS);
+            for _ in 0..3 {
+                kinds.extend(teller.events(at(kinds.len())));
+            }
+            (0..).zip(kinds).map(|(position, kind)| Event { position, kind }).collect()
+        };
+        Self { entries: (1..=ENTRIES).map(entry).collect() }
+    }
+
+    pub(super) fn events(&self, index: u64) -> &[Event] {
+        &self.entries[usize::try_from(index).unwrap() - 1]
+    }
+
+    pub(super) fn append(&self, log: &OrderLog, index: u64) {
+        log.append(LogIndex(index), Stamp(index), self.events(index)).unwrap();
+    }
+
+    /// The orders of a buyer, oldest first.
+    pub(super) fn orders_of(&self, buyer: usize) -> Vec<OrderRef> {
+        let own = |event: &Event| match &event.kind {
+            EventKind::Accepted { order, .. } if *order.buyer == *name(buyer) => Some(order.at),
+            _ => None,
+        };
+        self.entries.iter().flatten().filter_map(own).collect()
+    }
+
+    /// The buyer's latest order after the entry `last`, unless the state has forgotten it.
+    fn head(&self, buyer: usize, last: u64) -> Option<OrderRef> {
+        let newest = (1..=last).flat_map(|index| self.events(index)).rev().find_map(|event| match &event.kind {
+            EventKind::Accepted { order, .. } if *order.buyer == *name(buyer) => Some(Some(order.at)),
+            EventKind::BuyerForgotten { buyer: forgotten, .. } if *forgotten == hash(buyer) => Some(None),
+            _ => None,
+        });
+        newest.flatten()
+    }
+
+    /// Every kind of read of a log that ends with the entry `last`.
+    pub(super) fn reads(&self, log: &OrderLog, last: u64) -> Vec<String> {
+        let all = Query { limit: LIST_MAX, ..Query::default() };
+        let chain = |buyer| BuyerChain { hash: hash(buyer), name: name(buyer), head: self.head(buyer, last) };
+        let by_buyer = (0..BUYERS).map(|buyer| Query { buyer: Some(chain(buyer)), ..all.clone() });
+        let by_reference = (0..BUYERS).map(|buyer| Query { reference: Some(name(buyer)), ..all.clone() });
+        let by_sku = [0, SKUS].map(|sku| Query { skus: vec![SkuId(sku)], ..all.clone() });
+        let mut reads: Vec<String> = by_buyer.chain(by_reference).chain(by_sku).map(|query| format!("{:?}", log.list(&query))).collect();
+        reads.extend(self.orders_of(1).into_iter().map(|order| format!("{:?}", log.biography(order))));
+        reads.push(format!("{:?}", log.acts(None, LIST_MAX, &[])));
+        reads.push(format!("{:?}", log.pages((LogIndex(1), 0), LogIndex(last), usize::MAX)));
+        reads
+    }
+}
