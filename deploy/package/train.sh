@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The sale that compile.sh trains the program on: three nodes on loopback, for about two minutes.
+# The sale that compile.sh trains the program on: three nodes on loopback, for under three minutes.
 #
 #   deploy/package/train.sh PROGRAM
 #
@@ -99,10 +99,16 @@ buy() {
 }
 
 start
+# Whole purchases come first, and get the most time.
+for node in 10 20 30; do
+    bench purchase --connections 1 --seconds 1 --api "$(url $node)"
+    bench purchase --connections 100 --seconds 3 --api "$(url $node)"
+done
+bench purchase --seconds 15
 orders=(mix --skus 1 --confirm 0 --release 0 --duplicates 0 --reads 0)
 for node in 10 20 30; do
     for connections in 1 100; do
-        bench "${orders[@]}" --connections $connections --seconds 2 --api "$(url $node)"
+        bench "${orders[@]}" --connections $connections --seconds 1 --api "$(url $node)"
     done
 done
 bench "${orders[@]}" --connections 512 --seconds 4
@@ -123,10 +129,12 @@ HOLDFAST_KEY=$("$program" key root --secret-file "$data/cluster/access.secret")
 export HOLDFAST_KEY
 shop=$("$program" key create shop --role shop)
 quietly access keys
+bench purchase --seconds 10
 bench "${orders[@]}" --seconds 3
 bench mix --seconds 3
 
 export HOLDFAST_API=${HOLDFAST_API//http:/https:} HOLDFAST_CA=$data/cluster/tls/ca.pem
+bench purchase --seconds 5
 bench "${orders[@]}" --seconds 3
 bench mix --seconds 2
 

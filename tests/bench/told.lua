@@ -13,17 +13,17 @@ function done(summary, latency)
 end
 
 -- HOLDFAST_BENCH_TARGETS names more than one server, as host:port separated by commas: threads take them in turn.
-local threads = 0
+local threads = {}
 
 function setup(thread)
-  threads = threads + 1
-  thread:set("thread_number", threads)
+  table.insert(threads, thread)
+  thread:set("thread_number", #threads)
   local targets = {}
   for host, port in string.gmatch(os.getenv("HOLDFAST_BENCH_TARGETS") or "", "([^:,]+):(%d+)") do
     table.insert(targets, wrk.lookup(host, port)[1])
   end
   if #targets > 0 then
-    thread.addr = targets[(threads - 1) % #targets + 1]
+    thread.addr = targets[(#threads - 1) % #targets + 1]
   end
 end
 
@@ -47,4 +47,48 @@ function order()
   local body = '{"buyer":"b' .. id .. '","lines":[{"sku":"' .. of .. '","quantity":1}]}'
   local headers = { ["Content-Type"] = "application/json", ["Idempotency-Key"] = "k" .. id, Authorization = authorization }
   return wrk.format("POST", "/v1/orders", headers, body)
+end
+
+-- The rest is for purchases, each a hold and then a confirm.
+
+function seed_random(seed)
+  math.randomseed(tonumber(seed or "0") * 64 + thread_number)
+end
+
+-- Cheaper than wrk.format. `headers` are whole lines.
+local head = " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+  .. (authorization and "Authorization: " .. authorization .. "\r\n" or "")
+
+function post(path, body, headers)
+  return "POST " .. path .. head .. (headers or "") .. "Content-Length: " .. #body .. "\r\n\r\n" .. body
+end
+
+-- The counts are global, so that `done` can read them from each thread.
+local held = {}
+confirmed, failed = 0, 0
+
+function next_held()
+  return table.remove(held)
+end
+
+function note_response(held_id, is_confirmed)
+  if held_id then
+    table.insert(held, held_id)
+  elseif is_confirmed then
+    confirmed = confirmed + 1
+  else
+    failed = failed + 1
+  end
+end
+
+-- Makes the last line count purchases instead of requests. Latencies are still those of single requests.
+function count_purchases()
+  function done(summary, latency)
+    local purchases, failures = 0, 0
+    for _, thread in ipairs(threads) do
+      purchases, failures = purchases + thread:get("confirmed"), failures + thread:get("failed")
+    end
+    summary.requests = purchases + failures
+    tell(summary, latency, purchases)
+  end
 end

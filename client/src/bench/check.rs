@@ -143,7 +143,7 @@ fn terms(session: &Session<'_>, recording: &mut Recording) -> Vec<Terms> {
     let terms = |own: &OwnSku| Terms {
         sku: names.number(&own.name),
         stock: own.stock,
-        per_buyer_limit: None,
+        per_buyer_limit: own.per_buyer_limit,
         hold_ttl_ms: own.hold_ttl_ms,
         is_always_open: true,
     };

@@ -46,6 +46,10 @@ pub const READY_WITHIN: Duration = Duration::from_secs(2);
 pub const LOOK_WITHIN: Duration = Duration::from_secs(2);
 /// Stock of a SKU that is not meant to sell out.
 pub const AMPLE_STOCK: u64 = 10_000_000_000;
+/// Default for the connections of purchases.
+pub const PURCHASE_CONNECTIONS: usize = 512;
+/// Limit per buyer of their SKU. The nodes count each buyer's units, and no buyer reaches it.
+pub const PURCHASE_BUYER_LIMIT: u32 = 4;
 /// Default hold of a mix, in milliseconds. Short enough for some holds to expire.
 pub const MIX_HOLD_MS: u64 = 2_000;
 /// Most requests that a point may offer. Those that were never sent are counted one by one at its end.

@@ -12,6 +12,7 @@
 //! |---|---|
 //! | `run`, `settings`, `error`, `limits` | a run from its caller's view |
 //! | `ladder`, `rate`, `flash`, `mix`, `batch` | the modes |
+//! | `purchase` | whole purchases, as a shop makes them |
 //! | `line` | one sale by button and by line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
@@ -42,6 +43,7 @@ mod mix;
 mod mixed;
 mod outcome;
 mod pacer;
+pub mod purchase;
 mod rate;
 mod recorder;
 pub mod report;

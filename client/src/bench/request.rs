@@ -27,6 +27,61 @@ impl Names {
     }
 }
 
+/// The text of a UUID.
+pub(super) type Uuid = [u8; 36];
+
+/// Makes UUIDs that look random, so that they spread over the nodes' indexes as a shop's do. A number always gives the same one.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Uuids([u64; 2]);
+
+impl Uuids {
+    pub(super) fn random() -> Self {
+        Self([rand::random(), rand::random()])
+    }
+
+    pub(super) fn get(self, number: u64) -> Uuid {
+        // SplitMix64, once for each half.
+        let [high, low] = self.0.map(|seed| {
+            let bits = seed.wrapping_add(number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+            let bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+            let bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+            bits ^ (bits >> 31)
+        });
+        let (mut bits, mut text) = (u128::from(high) << 64 | u128::from(low), *b"xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx");
+        for digit in text.iter_mut().filter(|digit| **digit == b'x') {
+            *digit = b"0123456789abcdef"[(bits & 15) as usize];
+            bits >>= 4;
+        }
+        text
+    }
+}
+
+/// Writes `POST /v1/orders` for one unit, with a reference and metadata.
+pub(super) fn checkout(out: &mut Vec<u8>, host: &str, key: &Uuid, buyer: &Uuid, sku: &str) {
+    append(out, &[b"POST /v1/orders HTTP/1.1\r\nHost: ", host.as_bytes(), b"\r\nIdempotency-Key: ", key]);
+    let (reference, rest) = (br#"","quantity":1}],"reference":"WEB-"#, br#"","metadata":{"channel":"web","price":12900}}"#);
+    json(out, &[br#"{"buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest]);
+}
+
+/// Writes the confirm of `order` with a payment id.
+pub(super) fn payment(out: &mut Vec<u8>, host: &str, order: &str, id: &Uuid) {
+    append(out, &[b"POST /v1/orders/", order.as_bytes(), b"/confirm HTTP/1.1\r\nHost: ", host.as_bytes()]);
+    json(out, &[br#"{"payment":"pi_"#, id, br#""}"#]);
+}
+
+/// Ends the head of a request, and writes its body.
+fn json(out: &mut Vec<u8>, body: &[&[u8]]) {
+    let length = Decimal::of(body.iter().map(|part| part.len() as u64).sum());
+    append(out, &[b"\r\nContent-Type: application/json\r\nContent-Length: ", length.bytes(), b"\r\n\r\n"]);
+    append(out, body);
+}
+
+fn append(out: &mut Vec<u8>, parts: &[&[u8]]) {
+    for part in parts {
+        out.extend_from_slice(part);
+    }
+}
+
 /// Writes `POST /v1/orders` for one unit.
 pub(super) fn order(out: &mut Vec<u8>, host: &str, names: &Names, number: u64, sku: &str) {
     let number = Decimal::of(number);
@@ -134,6 +189,13 @@ mod tests {
             assert_eq!((order.buyer.as_ref(), order.lines[0].sku.as_ref(), order.lines[0].quantity), (&*names.buyer(number), "bench-x", 1));
             assert!(String::from_utf8_lossy(&out).contains(&format!("Idempotency-Key: {}\r\n", names.key(number))));
         }
+    }
+
+    #[test]
+    fn uuids_differ_from_their_first_digits_on() {
+        let (one, other) = (Uuids([1, 2]), Uuids([3, 4]));
+        let all = (0..10_000).flat_map(|number| [one.get(number), other.get(number)]);
+        assert_eq!(all.map(|uuid| uuid[..13].to_vec()).collect::<std::collections::BTreeSet<_>>().len(), 20_000);
     }
 
     #[test]

@@ -71,7 +71,13 @@ impl Mode {
 /// happens. Not cancel safe: dropping the future leaves them on sale.
 pub async fn run(settings: &Settings, mode: &Mode, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
     let mut session = Session::open(settings, watcher, stop).await?;
-    let found = find(&mut session, mode).await;
+    let measured = measure(&mut session, mode).await;
+    conclude(session, measured).await
+}
+
+/// Lets the oracle check a run, if that was asked for, and closes its SKUs.
+pub(super) async fn conclude(mut session: Session<'_>, measured: Result<Report, BenchError>) -> Result<Report, BenchError> {
+    let found = async { checked(&session, measured?).await }.await;
     session.close().await;
     let mut report = found?;
     report.notes.append(&mut session.notes);
@@ -79,8 +85,7 @@ pub async fn run(settings: &Settings, mode: &Mode, watcher: &dyn Watcher, stop: 
     Ok(report)
 }
 
-async fn find(session: &mut Session<'_>, mode: &Mode) -> Result<Report, BenchError> {
-    let mut report = measure(session, mode).await?;
+async fn checked(session: &Session<'_>, mut report: Report) -> Result<Report, BenchError> {
     if let Some(recorder) = session.recorder.clone()
         && let Some(found) = check::check(session, &recorder).await?
     {
@@ -118,8 +123,7 @@ async fn measure(session: &mut Session<'_>, mode: &Mode) -> Result<Report, Bench
         Mode::Mix(mix) => (None, vec![mix::point(session, mix).await?]),
         Mode::Batch { sizes, connections } => (None, batch::points(session, sizes, *connections, measured).await?),
     };
-    session.notes.extend(limits_of(&points));
-    Ok(Report { violations, ..report(session, mode, plateau, points) })
+    Ok(Report { violations, ..report(session, mode.name(), plateau, points) })
 }
 
 /// A note if a sale's requests could not be sent as fast as planned.
@@ -172,9 +176,10 @@ fn limits_of<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<String> {
     points.into_iter().flat_map(|point| [spoilt(point), lawless(point), unanswered(point)]).flatten().collect()
 }
 
-fn report(session: &Session<'_>, mode: &Mode, plateau: Option<Plateau>, points: Vec<Point>) -> Report {
+pub(super) fn report(session: &mut Session<'_>, mode: &'static str, plateau: Option<Plateau>, points: Vec<Point>) -> Report {
+    session.notes.extend(limits_of(&points));
     Report {
-        mode: mode.name(),
+        mode,
         version: env!("CARGO_PKG_VERSION"),
         cluster: session.cluster.clone(),
         began: httpdate::fmt_http_date(session.date),

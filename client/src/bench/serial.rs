@@ -8,13 +8,13 @@ use super::servers::sample;
 use super::target::Target;
 
 const METRIC: &str = "holdfast_serial_seconds_total";
-const PARTS: [&str; 4] = ["desk", "consensus", "log", "apply"];
+const PARTS: [&str; 5] = ["desk", "consensus", "log", "apply", "order_log"];
 
 /// Processor time of each of [`PARTS`].
-pub(super) type Seconds = [f64; 4];
+pub(super) type Seconds = [f64; 5];
 
 /// Processor time of each serial part at the node where it is longest, in microseconds for a request that the cluster answered. For
-/// batches: for an order.
+/// batches: for an order. For purchases: for a confirmed one.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Serial {
     /// Admitting and answering, under the Desk's lock.
@@ -25,47 +25,60 @@ pub struct Serial {
     pub log_us: f64,
     /// Applying the log, with the Desk's answers.
     pub apply_us: f64,
-    /// The rate at which the longest of these would fill a core.
+    /// The rate at which the longest part would fill a core: one of these, or the writer of the order log.
     pub ceiling_per_second: f64,
 }
 
 impl Serial {
     /// Shares `spent` among `requests`.
     pub(super) fn of(spent: Option<Seconds>, requests: u64) -> Option<Self> {
-        let parts @ [desk_us, consensus_us, log_us, apply_us] = spent?.map(|seconds| seconds * 1e6 / requests as f64);
+        let parts @ [desk_us, consensus_us, log_us, apply_us, _] = spent?.map(|seconds| seconds * 1e6 / requests as f64);
         let longest = parts.into_iter().fold(0.0, f64::max);
         (requests > 0 && longest > 0.0).then(|| Self { desk_us, consensus_us, log_us, apply_us, ceiling_per_second: 1e6 / longest })
+    }
+
+    /// The part that sets the ceiling, and its microseconds. This released type has no field for the order log.
+    pub(super) fn longest(self) -> (&'static str, f64) {
+        let mut fields = PARTS.into_iter().zip([self.desk_us, self.consensus_us, self.log_us, self.apply_us]);
+        fields.find(|(_, us)| 1e6 / us <= self.ceiling_per_second).unwrap_or((PARTS[4], 1e6 / self.ceiling_per_second))
     }
 }
 
 /// The admin listeners that report their serial parts.
-pub(super) struct SerialSources(pub(super) Vec<Target>);
+pub(super) struct SerialSources {
+    nodes: Vec<Target>,
+    /// How many of them report all parts. Release 0.3.0 does not report the order log.
+    pub(super) complete: usize,
+}
 
 impl SerialSources {
     /// Leaves out nodes that are down, or of an older build.
     pub(super) async fn find(admin: &[Target]) -> Self {
-        let mut found = Vec::new();
+        let mut found = Self { nodes: Vec::new(), complete: 0 };
         for node in admin {
-            found.extend(read(node).await.map(|_| node.clone()));
+            if let Some((_, is_complete)) = read(node).await {
+                found.nodes.push(node.clone());
+                found.complete += usize::from(is_complete);
+            }
         }
-        Self(found)
+        found
     }
 
     /// The counters of each node; none if one does not answer.
     pub(super) async fn read(&self) -> Option<Vec<Seconds>> {
         let mut all = Vec::new();
-        for node in &self.0 {
-            all.push(read(node).await?);
+        for node in &self.nodes {
+            all.push(read(node).await?.0);
         }
         Some(all)
     }
 }
 
-async fn read(node: &Target) -> Option<Seconds> {
+async fn read(node: &Target) -> Option<(Seconds, bool)> {
     let (_, page) = fetch::get(node, paths::METRICS).await.ok()?;
     let page = String::from_utf8_lossy(&page);
-    let [desk, consensus, log, apply] = PARTS.map(|part| sample(&page, &format!("{METRIC}{{part=\"{part}\"}}")));
-    Some([desk?, consensus?, log?, apply?])
+    let [desk, consensus, log, apply, order_log] = PARTS.map(|part| sample(&page, &format!("{METRIC}{{part=\"{part}\"}}")));
+    Some(([desk?, consensus?, log?, apply?, order_log.unwrap_or(0.0)], order_log.is_some()))
 }
 
 /// For each part the most that a node spent between two readings; none if a counter fell, as after a restart.
@@ -82,15 +95,22 @@ mod tests {
 
     #[test]
     fn each_part_counts_at_its_busiest_node_and_the_longest_is_the_ceiling() {
-        let spent = busiest(&[[1.0; 4], [10.0; 4]], &[[3.0, 2.0, 1.5, 5.0], [10.0, 13.0, 11.0, 15.0]]);
+        let spent = busiest(&[[1.0; 5], [10.0; 5]], &[[3.0, 2.0, 1.5, 5.0, 2.0], [10.0, 13.0, 11.0, 15.0, 12.0]]);
         let expected = Serial { desk_us: 2.0, consensus_us: 3.0, log_us: 1.0, apply_us: 5.0, ceiling_per_second: 200_000.0 };
         assert_eq!(Serial::of(spent, 1_000_000), Some(expected));
+        assert_eq!(expected.longest(), ("apply", 5.0));
+    }
+
+    #[test]
+    fn the_writer_of_the_order_log_can_set_the_ceiling() {
+        let serial = Serial::of(Some([0.0, 3.0, 1.0, 5.0, 25.0]), 1_000_000).unwrap();
+        assert_eq!((serial.ceiling_per_second, serial.longest()), (40_000.0, ("order_log", 25.0)));
     }
 
     #[test]
     fn there_is_no_figure_without_requests_without_nodes_or_after_a_restart() {
-        assert_eq!(Serial::of(Some([1.0; 4]), 0), None);
+        assert_eq!(Serial::of(Some([1.0; 5]), 0), None);
         assert_eq!(Serial::of(busiest(&[], &[]), 5), None);
-        assert_eq!(Serial::of(busiest(&[[5.0; 4]], &[[6.0, 6.0, 1.0, 6.0]]), 5), None);
+        assert_eq!(Serial::of(busiest(&[[5.0; 5]], &[[6.0, 6.0, 1.0, 6.0, 6.0]]), 5), None);
     }
 }

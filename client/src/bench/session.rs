@@ -25,6 +25,7 @@ pub(super) struct OwnSku {
     pub(super) name: Arc<str>,
     pub(super) stock: u64,
     pub(super) hold_ttl_ms: u64,
+    pub(super) per_buyer_limit: Option<u32>,
 }
 
 /// A run.
@@ -79,8 +80,8 @@ impl<'a> Session<'a> {
             notes.push(format!("processor time covers only the {} of {} nodes that are in --admin", admin.len(), status.members.len()));
         }
         let serial = SerialSources::find(&admin).await;
-        if serial.0.len() < status.members.len() {
-            let (found, all) = (serial.0.len(), status.members.len());
+        if serial.complete < status.members.len() {
+            let (found, all) = (serial.complete, status.members.len());
             notes.push(format!(
                 "serial times cover {found} of {all} nodes, so the ceiling may be too high: the others are not in --admin, down or older"
             ));
@@ -125,7 +126,12 @@ impl<'a> Session<'a> {
 
     /// Creates a SKU and waits briefly until every node has units of it.
     pub(super) async fn create(&mut self, stock: u64) -> Result<Arc<str>, BenchError> {
-        let sku = self.put_on_sale(stock, self.settings.hold_ttl_ms).await?;
+        self.create_with_limit(stock, None).await
+    }
+
+    /// The same with a limit per buyer.
+    pub(super) async fn create_with_limit(&mut self, stock: u64, limit: Option<u32>) -> Result<Arc<str>, BenchError> {
+        let sku = self.put_on_sale(stock, self.settings.hold_ttl_ms, limit).await?;
         self.spread(&sku, stock).await?;
         Ok(sku)
     }
@@ -134,19 +140,20 @@ impl<'a> Session<'a> {
     pub(super) async fn create_many(&mut self, count: usize, stock: u64, hold_ttl_ms: u64) -> Result<Vec<Arc<str>>, BenchError> {
         let mut skus = Vec::new();
         while skus.len() < count && !self.is_stopped() {
-            skus.push(self.put_on_sale(stock, Some(hold_ttl_ms)).await?);
+            skus.push(self.put_on_sale(stock, Some(hold_ttl_ms), None).await?);
         }
         let last = skus.last().ok_or_else(|| BenchError::Generator("the run was stopped before a SKU was on sale".into()))?;
         self.spread(last, stock).await?;
         Ok(skus)
     }
 
-    async fn put_on_sale(&mut self, stock: u64, hold_ttl_ms: Option<u64>) -> Result<Arc<str>, BenchError> {
+    async fn put_on_sale(&mut self, stock: u64, hold_ttl_ms: Option<u64>, per_buyer_limit: Option<u32>) -> Result<Arc<str>, BenchError> {
         let sku = format!("{}{}", self.prefix(), self.own_skus.len());
         let title = Some("holdfast bench".to_owned());
-        let made = self.client.create_sku(&CreateSku { sku: sku.clone(), stock, hold_ttl_ms, title, ..CreateSku::default() }).await?;
+        let wanted = CreateSku { sku: sku.clone(), stock, per_buyer_limit, hold_ttl_ms, title, ..CreateSku::default() };
+        let made = self.client.create_sku(&wanted).await?;
         let sku: Arc<str> = sku.into();
-        self.own_skus.push(OwnSku { name: Arc::clone(&sku), stock, hold_ttl_ms: made.hold_ttl_ms });
+        self.own_skus.push(OwnSku { name: Arc::clone(&sku), stock, hold_ttl_ms: made.hold_ttl_ms, per_buyer_limit });
         Ok(sku)
     }
 

@@ -106,6 +106,8 @@ pub(super) struct Tally {
     pub(super) lag: Histogram,
     /// Orders acknowledged within the window.
     pub(super) acknowledged_within: u64,
+    /// Confirms and releases that succeeded within the window.
+    pub(super) steps_within: u64,
     /// Requests answered within the window, with any outcome.
     pub(super) answered_within: u64,
     /// Requests that were sent.
@@ -151,6 +153,7 @@ impl Tally {
             latencies: Latencies::default(),
             lag: Histogram::default(),
             acknowledged_within: 0,
+            steps_within: 0,
             answered_within: 0,
             sent: 0,
             due_within: 0,
@@ -179,7 +182,10 @@ impl Tally {
                 self.last_acknowledged = self.last_acknowledged.max(Some(at));
                 self.mark(at, |slot| &mut slot.acknowledged, many);
             }
-            (Verdict::Success { .. }, Kind::Step) => counts.steps += many,
+            (Verdict::Success { .. }, Kind::Step) => {
+                counts.steps += many;
+                self.steps_within += within;
+            }
             (Verdict::Success { .. }, Kind::Read) => counts.reads += many,
             (Verdict::Refused(problem), _) => {
                 *counts.refused.entry(problem.name()).or_default() += many;
@@ -249,6 +255,7 @@ impl Tally {
         self.latencies.unknown.add(&other.latencies.unknown);
         self.lag.add(&other.lag);
         self.acknowledged_within += other.acknowledged_within;
+        self.steps_within += other.steps_within;
         self.answered_within += other.answered_within;
         self.sent += other.sent;
         self.due_within += other.due_within;

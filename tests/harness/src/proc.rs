@@ -33,17 +33,23 @@ pub fn children(id: u32) -> Vec<u32> {
 
 /// Its processor time in seconds, in user and kernel mode, with that of its ended children.
 pub fn processor_seconds(id: u32) -> f64 {
-    seconds(id, 4)
+    seconds(&stat(id), 4)
 }
 
 /// The same without its children.
 pub fn own_processor_seconds(id: u32) -> f64 {
-    seconds(id, 2)
+    seconds(&stat(id), 2)
+}
+
+/// The processor time of its running threads that have this name.
+pub fn thread_seconds(id: u32, name: &str) -> f64 {
+    let stats = listed(id, "task").into_iter().map(|thread| read(id, &format!("task/{thread}/stat")));
+    stats.filter_map(|stat| stat.split_once(&format!(" ({name}) ")).map(|(_, fields)| seconds(fields, 2))).sum()
 }
 
 /// The sum of so many times, from the user time on.
-fn seconds(id: u32, fields: usize) -> f64 {
-    stat(id).split(' ').skip(USER_TIME).take(fields).filter_map(|field| field.parse::<f64>().ok()).sum::<f64>() / TICKS
+fn seconds(stat: &str, fields: usize) -> f64 {
+    stat.split(' ').skip(USER_TIME).take(fields).filter_map(|field| field.parse::<f64>().ok()).sum::<f64>() / TICKS
 }
 
 /// The first word of a field of its status, such as `VmRSS`.
@@ -72,7 +78,9 @@ mod tests {
             std::thread::sleep(crate::limits::POLL_EVERY);
         }
         let (seconds, resident) = (processor_seconds(child.id()), status(child.id(), "VmRSS"));
+        let threads = ["a) b (c", "a"].map(|name| thread_seconds(child.id(), name));
         child.kill().and_then(|()| child.wait()).unwrap();
         assert!((0.8..1.5).contains(&seconds) && resident.unwrap().parse::<u64>().unwrap() > 0, "{seconds}");
+        assert!((0.8..1.5).contains(&threads[0]) && threads[1] == 0.0, "{threads:?}");
     }
 }

@@ -15,7 +15,7 @@ pub use table::Table;
 /// The results of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// `ladder`, `rate`, `flash`, `mix` or `batch`.
+    /// `ladder`, `rate`, `flash`, `mix`, `batch` or `purchase`.
     pub mode: &'static str,
     /// Version of the generator.
     pub version: &'static str,

@@ -24,7 +24,7 @@ pub struct Point {
     pub offered_per_second: Option<f64>,
     /// Answers a second. For batches: their orders.
     pub answered_per_second: f64,
-    /// Acknowledged orders a second.
+    /// Acknowledged orders a second. For purchases: confirmed ones.
     pub acknowledged_per_second: f64,
     /// Open loop: whether less than 99 % of the offered requests were answered, or acknowledged if all were orders.
     pub saturated: Option<bool>,
@@ -96,7 +96,7 @@ pub struct Little {
 /// What all nodes together used.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Nodes {
-    /// Processor time for an answered request, in microseconds. For batches: for an order.
+    /// Processor time for an answered request, in microseconds. For batches: for an order. For purchases: for a confirmed one.
     pub cpu_us_per_request: Option<f64>,
     /// Highest memory seen, in bytes; `None` if only metrics are available.
     pub peak_memory_bytes: Option<u64>,
@@ -189,18 +189,28 @@ impl Point {
 impl Point {
     /// The figures of a measurement of batches. Rates and processor time count each order, latencies each request.
     pub(in crate::bench) fn of_batch(load: &Load, measured: &Measured, size: u64) -> Self {
-        let point = Self::of(load, measured);
-        let orders = measured.tally.sent.saturating_mul(size);
+        let point = Self::for_each_of(measured.tally.sent.saturating_mul(size), load, measured);
+        let little = point.little.map(|_| Little::of(load.connections, point.answered_per_second / size as f64, mean_ms(&measured.tally)));
+        Self { little, batch_size: Some(size), ..point }
+    }
+
+    /// The figures of a measurement of purchases. The acknowledged rate and processor time count each confirm, latencies each request.
+    pub(in crate::bench) fn of_purchases(load: &Load, measured: &Measured) -> Self {
+        let point = Self::for_each_of(measured.tally.counts.steps, load, measured);
+        let acknowledged_per_second = if point.seconds > 0.0 { measured.tally.steps_within as f64 / point.seconds } else { 0.0 };
+        Self { acknowledged_per_second, ..point }
+    }
+
+    /// Shares the processor time among `orders` instead of requests.
+    fn for_each_of(orders: u64, load: &Load, measured: &Measured) -> Self {
         Self {
             generator: Generator::of(&measured.threads, orders, &measured.tally.lag),
             nodes: measured.servers_cpu.map(|cpu| Nodes {
                 cpu_us_per_request: (orders > 0).then(|| cpu.as_secs_f64() * 1e6 / orders as f64),
                 peak_memory_bytes: measured.peak_memory,
             }),
-            little: point.little.map(|_| Little::of(load.connections, point.answered_per_second / size as f64, mean_ms(&measured.tally))),
             serial: Serial::of(measured.serial, orders),
-            batch_size: Some(size),
-            ..point
+            ..Self::of(load, measured)
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::{Point, Report};
+use crate::bench::serial::Serial;
 
 /// A header and rows of the same length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,12 +53,13 @@ const FLASH: [Column; 9] = [
     ("CONSERVED", |point| point.flash.map_or_else(dash, |flash| if flash.sound { "yes".into() } else { "NO".into() })),
 ];
 
-const SERIAL: [Column; 6] = [
+const SERIAL: [Column; 7] = [
     ("SERIAL PARTS", WHAT.1),
     ("DESK US", |point| point.serial.map_or_else(dash, |serial| figure(serial.desk_us))),
     ("CONSENSUS US", |point| point.serial.map_or_else(dash, |serial| figure(serial.consensus_us))),
     ("LOG US", |point| point.serial.map_or_else(dash, |serial| figure(serial.log_us))),
     ("APPLY US", |point| point.serial.map_or_else(dash, |serial| figure(serial.apply_us))),
+    ("LONGEST US", |point| point.serial.map(Serial::longest).map_or_else(dash, |(part, us)| format!("{part} {}", figure(us)))),
     ("CEILING/S", |point| point.serial.map_or_else(dash, |serial| whole(serial.ceiling_per_second))),
 ];
 
@@ -81,10 +83,11 @@ pub(super) fn of(report: &Report) -> Vec<(&'static str, Table)> {
         "rate" => &[WHAT, OFFERED, ACKNOWLEDGED, SATURATED, P50, P99, P99_9, LAG, CLIENT_CPU, NODES_CPU, LIMIT],
         "flash" => &FLASH,
         "batch" => &[WHAT, ACKNOWLEDGED, P50, P99, P99_9, CLIENT_CPU, NODES_CPU, LIMIT],
+        "purchase" => &[WHAT, ("CONFIRMED/S", ACKNOWLEDGED.1), CLIENT_CPU, NODES_CPU, LIMIT],
         _ => &[WHAT, OFFERED, ANSWERED, ACKNOWLEDGED, P50, P99, P99_9, CLIENT_CPU, NODES_CPU, LIMIT],
     };
     let mut tables = vec![("figures", table(figures, &report.points))];
-    if report.mode == "mix" {
+    if matches!(report.mode, "mix" | "purchase") {
         tables.push(("latencies", latencies(&report.points)));
     }
     tables.push(("outcomes", table(&OUTCOMES, &report.points)));

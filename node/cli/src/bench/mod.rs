@@ -11,8 +11,10 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use holdfast_client::api::limits::{MAX_BATCH_ORDERS, MAX_STOCK};
-use holdfast_client::bench::limits::{AMPLE_STOCK, LADDER_TOP, MAX_CONNECTIONS, MAX_FLASH_REQUESTS, MAX_SECONDS, MAX_SKUS, MAX_THREADS};
-use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares};
+use holdfast_client::bench::limits::{
+    AMPLE_STOCK, LADDER_TOP, MAX_CONNECTIONS, MAX_FLASH_REQUESTS, MAX_SECONDS, MAX_SKUS, MAX_THREADS, PURCHASE_CONNECTIONS,
+};
+use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares, purchase};
 use holdfast_node_process::stop;
 use tokio::sync::watch;
 
@@ -35,6 +37,11 @@ pub(crate) struct BenchArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
+    /// Measure whole purchases: a hold with UUIDs, a reference and metadata, then a confirm with a payment id. Plan with this rate.
+    ///
+    /// The SKU has a limit per buyer. Use --seconds 2m or more: a short run ends before the nodes have written its history. The other
+    /// modes send bare orders, which cost much less.
+    Purchase(PurchaseArgs),
     /// Find the plateau, the highest throughput: doubles the connections until two doublings gain less than 3 %.
     Ladder(LadderArgs),
     /// Measure latency at fixed request rates, counted from the time when each request was due.
@@ -70,6 +77,15 @@ pub struct Common {
     report: Option<PathBuf>,
     #[command(flatten)]
     endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct PurchaseArgs {
+    /// Number of connections. Each makes one purchase after the other.
+    #[arg(long, default_value_t = PURCHASE_CONNECTIONS, value_parser = connections)]
+    connections: usize,
+    #[command(flatten)]
+    common: Common,
 }
 
 #[derive(Debug, Args)]
@@ -161,6 +177,12 @@ struct BatchArgs {
     common: Common,
 }
 
+/// What a run measures.
+enum Load {
+    Orders(Mode),
+    Purchases(purchase::Plan),
+}
+
 impl BenchArgs {
     pub(crate) fn json(&self) -> bool {
         self.action.common().endpoints.json
@@ -171,7 +193,7 @@ impl BenchArgs {
 pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
     let common = args.action.common().clone();
     let by_line = if let Action::Flash(flash) = &args.action { flash.sale.plan(common.seconds, flash.connections) } else { None };
-    let mode = args.action.mode()?;
+    let load = args.action.load()?;
     if let Some(file) = &common.report {
         // Fail before the measurement if the report cannot be written.
         std::fs::OpenOptions::new().create(true).append(true).open(file).map_err(|error| unwritten(file, &error))?;
@@ -193,7 +215,10 @@ pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
         progress.clear();
         return line::report(&both?, common.endpoints.json);
     }
-    let report = bench::run(&settings, &mode, &progress, is_stopping).await;
+    let report = match load {
+        Load::Orders(mode) => bench::run(&settings, &mode, &progress, is_stopping).await,
+        Load::Purchases(plan) => purchase::run(&settings, plan, &progress, is_stopping).await,
+    };
     progress.clear();
     let report = report?;
     if common.endpoints.json {
@@ -236,6 +261,7 @@ fn show(report: &Report) -> Result<(), Failure> {
 impl Action {
     fn common(&self) -> &Common {
         match self {
+            Self::Purchase(args) => &args.common,
             Self::Ladder(args) => &args.common,
             Self::Rate(args) => &args.common,
             Self::Flash(args) => &args.common,
@@ -244,8 +270,13 @@ impl Action {
         }
     }
 
-    fn mode(self) -> Result<Mode, Failure> {
-        Ok(match self {
+    fn load(self) -> Result<Load, Failure> {
+        Ok(Load::Orders(match self {
+            Self::Purchase(args) => {
+                let mut plan = purchase::Plan::default();
+                plan.connections = args.connections;
+                return Ok(Load::Purchases(plan));
+            }
             Self::Ladder(args) => Mode::Ladder { most: args.connections },
             Self::Rate(args) => Mode::Rate { plateau: args.plateau, percents: list::all(&args.at), connections: args.connections },
             Self::Flash(args) => Mode::Flash {
@@ -256,7 +287,7 @@ impl Action {
             },
             Self::Mix(args) => Mode::Mix(args.mix()?),
             Self::Batch(args) => Mode::Batch { sizes: list::all(&args.sizes), connections: args.connections },
-        })
+        }))
     }
 }
 

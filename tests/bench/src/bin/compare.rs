@@ -40,7 +40,7 @@ struct Args {
     skus: u64,
     #[command(flatten)]
     program: Program,
-    /// The `holdfast` that `keys` and the parts `builds…` divide by.
+    /// The `holdfast` that `keys`, `purchases` and the parts `builds…` divide by.
     #[arg(long)]
     against: Option<String>,
     /// Connections at which `builds` compares.
@@ -52,6 +52,9 @@ struct Args {
     /// Lets `builds`, and the lone order of `builds-latency`, ask a follower instead of the leader.
     #[arg(long)]
     follower: bool,
+    /// Lets `purchases` and `sustained` ask only the leader instead of all nodes.
+    #[arg(long)]
+    leader: bool,
     /// The lowest ratio of rates for `builds`, `builds-batches` and `builds-keys`, such as 0.97.
     #[arg(long)]
     at_least: Option<f64>,
@@ -131,7 +134,7 @@ async fn whole(args: &Args) -> Result<Verdict> {
     } else {
         args.only.clone()
     };
-    let Args { rounds, seconds, batch_seconds, follower, at_least, slower, .. } = *args;
+    let Args { rounds, seconds, batch_seconds, follower, leader, at_least, slower, .. } = *args;
     let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
     let (program, holdfast, against, connections) = (program()?, args.program.find()?, args.against.clone(), args.connections.clone());
     let syncs = args.syncs.clone();
@@ -142,6 +145,7 @@ async fn whole(args: &Args) -> Result<Verdict> {
         connections,
         syncs,
         follower,
+        leader,
         at_least,
         slower,
         rounds,

@@ -31,6 +31,7 @@ const AVAILABILITY: &str = "{\"sku\":\"bench\",\"available\":99999999999,\"held\
 pub(super) struct Order<'a> {
     pub(super) buyer: &'a str,
     pub(super) lines: Vec<Line<'a>>,
+    pub(super) reference: Option<&'a str>,
 }
 
 /// One SKU of it.

@@ -69,15 +69,19 @@ impl fmt::Display for System {
 /// What it is asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Load {
-    /// Single orders of one unit over so many connections; etcd gets puts of the same length.
+    /// Single orders of one unit over so many connections.
     Orders(u32),
     /// The same, each system over as many connections as suit it best.
     Plateau,
     /// The same over one connection.
     Single,
-    /// The plateau with so many milliseconds added to each sync.
+    /// Purchases over so many connections: a hold with UUIDs, a reference and metadata, then a confirm with a payment id.
+    Purchases(u32),
+    /// The same without reference, metadata and payment id.
+    BarePurchases(u32),
+    /// Purchases at the plateau, with so many milliseconds added to each sync.
     PlateauOn(u32),
-    /// One connection with so many milliseconds added to each sync.
+    /// Purchases over one connection, with so many milliseconds added to each sync.
     SingleOn(u32),
     /// Orders of a SKU that is sold out.
     SoldOut,
@@ -101,8 +105,10 @@ impl fmt::Display for Load {
             Load::Orders(connections) => write!(f, "orders, {connections} connections"),
             Load::Plateau => f.write_str("orders, at the plateau"),
             Load::Single => f.write_str("orders, 1 connection"),
-            Load::PlateauOn(added_ms) => write!(f, "orders, at the plateau, syncs +{added_ms} ms"),
-            Load::SingleOn(added_ms) => write!(f, "orders, 1 connection, syncs +{added_ms} ms"),
+            Load::Purchases(connections) => write!(f, "purchases, {connections} connections"),
+            Load::BarePurchases(connections) => write!(f, "bare purchases, {connections} connections"),
+            Load::PlateauOn(added_ms) => write!(f, "purchases, at the plateau, syncs +{added_ms} ms"),
+            Load::SingleOn(added_ms) => write!(f, "purchases, 1 connection, syncs +{added_ms} ms"),
             Load::SoldOut => f.write_str("sold-out refusals, 256 connections"),
             Load::Availability => f.write_str("availability, 256 connections"),
             Load::ManySkus(skus) => write!(f, "orders of {skus} SKUs"),
@@ -137,7 +143,7 @@ pub struct Measured {
     pub unexpected: u64,
     /// Processor time in microseconds for each answer as expected, by process.
     pub processor_us: BTreeMap<String, f64>,
-    /// The same by serial part, at the node where each is longest. Only for batches.
+    /// The same by serial part, at the node where each is longest. Only for batches and long runs of purchases.
     pub serial_us: BTreeMap<String, f64>,
     /// How it was asked, where that was chosen: connections, batches in flight.
     pub how: String,

@@ -33,7 +33,7 @@ impl Peer for Etcd {
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
-        self.subject.measure(Load::Plateau, clients, seconds).await
+        self.subject.measure(Load::Purchases(clients), 0, seconds).await
     }
 
     async fn end(self) -> Result<()> {

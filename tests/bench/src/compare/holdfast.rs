@@ -145,6 +145,17 @@ impl Holdfast {
         disk::settle().await
     }
 
+    /// The warnings and errors that the nodes have logged, each with its node.
+    pub fn warnings(&self) -> Result<Vec<String>> {
+        let mut warnings = Vec::new();
+        for id in 1..=Self::NODES {
+            let log = std::fs::read_to_string(self.data().join(format!("node-{id}.log")))?;
+            let lines = log.lines().filter(|line| matches!(line.split_whitespace().nth(1), Some("WARN" | "ERROR")));
+            warnings.extend(lines.map(|line| format!("node {id}: {line}")));
+        }
+        Ok(warnings)
+    }
+
     /// Where they keep what they keep.
     pub fn data(&self) -> &Path {
         self.dev.data()

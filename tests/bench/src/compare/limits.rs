@@ -53,6 +53,27 @@ pub const LADDER_SECONDS: u32 = 2;
 /// Units of the SKU that is sold: more than any run sells.
 pub const STOCK: u64 = 100_000_000_000;
 
+/// Units that one buyer may have in a purchase, as in `postgresql-schema.sql`. Each system checks it, and no buyer reaches it.
+pub const BUYER_LIMIT: u32 = 4;
+
+/// Connections of long runs of purchases.
+pub const PURCHASE_CONNECTIONS: u32 = 512;
+
+/// Connections of the rush of bare holds beside them.
+pub const RUSH_CONNECTIONS: u32 = 1024;
+
+/// How long that rush is.
+pub const RUSH_SECONDS: u32 = 3;
+
+/// A writer of the order log has caught up when it takes no processor time for this long.
+pub const WRITER_RESTS_FOR: Duration = Duration::from_secs(1);
+
+/// A sustained load goes on for this long after its last round, so that the round is counted under load.
+pub const LAST_WINDOW_MARGIN_SECONDS: u32 = 2;
+
+/// Warnings of the nodes that are printed. All are counted.
+pub const WARNINGS_SHOWN: usize = 20;
+
 /// Stadiums that are on sale together, for each second of a round: more seats than any run sells.
 pub const STADIUMS_PER_SECOND: u32 = 4;
 
@@ -123,4 +144,4 @@ pub const SKIP_LOCKED_LADDER: [u32; 7] = [8, 32, 64, 128, 256, 512, 1024];
 pub const POSTGRESQL_WARMED_A_SECOND: u32 = 128;
 
 /// Rows of units for each second of a run of pgbench: several times what it sells on two cores.
-pub const UNIT_ROWS_A_SECOND: u32 = 50_000;
+pub const UNIT_ROWS_A_SECOND: u32 = 25_000;

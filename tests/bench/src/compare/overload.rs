@@ -11,6 +11,7 @@ use super::limits::{FLOOD_CONNECTIONS, HELD_LADDER, HELD_PER_CENT, LADDER_SECOND
 use super::peer::best;
 use super::row::Target;
 use crate::generator;
+use crate::start::Verdict;
 
 /// Orders acknowledged under the flood ÷ at the plateau, and how much of the flood was answered, once for each round.
 pub async fn measure(turn: &Turn, program: &str, rounds: u32, seconds: u32) -> Result<Vec<Extra>> {
@@ -30,9 +31,11 @@ pub async fn measure(turn: &Turn, program: &str, rounds: u32, seconds: u32) -> R
         answered.push(generator::figure(&report, "/points/0/answered_per_second")? / plateau);
     }
     drop(held);
+    let moved = u8::from(holdfast.moved().await?.is_some());
     holdfast.end().await?;
     Ok(vec![
         Extra::new(format!("goodput ÷ plateau, nodes held to {HELD_PER_CENT} % of a core"), taken, Some(Target::AtLeast(0.85))),
         Extra::new(format!("answered ÷ plateau, where {OVERLOAD} were offered"), answered, None),
+        Extra::new("… the lead has moved", vec![moved.into()], Some(Target::AtMost(0.0))).or(Verdict::Violated),
     ])
 }

@@ -17,14 +17,18 @@ pub enum Part {
     Single,
     /// Batches of 8,192.
     Batches,
-    /// etcd's puts.
+    /// Purchases ÷ etcd's.
     Etcd,
-    /// The usual stack.
+    /// Purchases ÷ those of axum with Redis.
     Redis,
-    /// One hot row.
+    /// Purchases ÷ those of a database with one hot row.
     Postgresql,
-    /// A row for each unit.
+    /// The same with a row for each unit.
     SkipLocked,
+    /// Purchases for --seconds on new systems ÷ bare ones, ÷ SKIP LOCKED and ÷ the build of --against. Not in a usual run.
+    Purchases,
+    /// Purchases for --rounds × --seconds without a pause: the last round ÷ the first, and the nodes' warnings. Not in a usual run.
+    Sustained,
     /// Ten times more orders than can be served. Not in a usual run.
     Overload,
     /// Millions of orders, many SKUs, a restart. Not in a usual run.
@@ -73,7 +77,7 @@ impl Part {
         Part::SkipLocked,
     ];
 
-    /// Whether it needs Holdfast's orders at their plateau beside it.
+    /// Whether it needs Holdfast's purchases at their plateau beside it.
     pub fn is_peer(self) -> bool {
         matches!(self, Part::Etcd | Part::Redis | Part::Postgresql | Part::SkipLocked)
     }

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result};
 use holdfast_harness::turn::Turn;
 
-use super::cell::{Load, Measured, System};
+use super::cell::{Measured, System};
 use super::disk::Disk;
 use super::limits::{LADDER_SECONDS, PAST_THE_PLATEAU};
 
@@ -31,7 +31,7 @@ pub trait Peer: Sized {
     async fn why_not() -> Option<String>;
     /// Starts it.
     async fn start(site: &Site<'_>) -> Result<Self>;
-    /// Writes without pause by so many clients.
+    /// Purchases without pause by so many clients: each is a hold, then a confirm.
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured>;
     /// Ends it and removes its data.
     async fn end(self) -> Result<()>;
@@ -54,7 +54,7 @@ pub async fn best(system: System, ladder: &[u32], measure: impl AsyncFn(u32) -> 
             break;
         }
     }
-    best.with_context(|| format!("nothing succeeded for {}, {system}", Load::Plateau))
+    best.with_context(|| format!("nothing succeeded for {system}"))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use holdfast_harness::command_line::{run_within, succeed, tool};
+use holdfast_harness::command_line::{run_within, succeed};
 use holdfast_harness::limits::{READY_WITHIN, STOPPED_WITHIN};
 use holdfast_harness::process::{Process, Signal};
 use holdfast_harness::wait;
@@ -15,7 +15,7 @@ use tokio::process::Command;
 
 use super::cell::{Measured, System};
 use super::disk::Disk;
-use super::limits::{HOT_ROW_LADDER, LOAD_OVERTIME, POSTGRESQL_WARMED_A_SECOND, SKIP_LOCKED_LADDER, UNIT_ROWS_A_SECOND};
+use super::limits::{HOT_ROW_LADDER, LOAD_OVERTIME, LONG_STEP_WITHIN, POSTGRESQL_WARMED_A_SECOND, SKIP_LOCKED_LADDER, UNIT_ROWS_A_SECOND};
 use super::peer::{Peer, Site};
 use super::subject::watch;
 use super::wrk::{Told, bench_file};
@@ -27,8 +27,14 @@ const VERSIONS: &str = "/usr/lib/postgresql";
 const USER: &str = "postgres";
 
 /// For a busy server: the tables fit into memory, no checkpoint falls into a run, and a prepared statement is planned once.
-const SETTINGS: [&str; 5] =
-    ["listen_addresses=", "max_connections=1100", "shared_buffers=1GB", "max_wal_size=8GB", "plan_cache_mode=force_generic_plan"];
+const SETTINGS: [&str; 6] = [
+    "listen_addresses=",
+    "checkpoint_timeout=1h",
+    "max_connections=1100",
+    "shared_buffers=1GB",
+    "max_wal_size=8GB",
+    "plan_cache_mode=force_generic_plan",
+];
 
 /// With one row for the stock.
 pub type HotRow = PostgreSql<false>;
@@ -113,7 +119,8 @@ impl<const HAS_UNIT_ROWS: bool> PostgreSql<HAS_UNIT_ROWS> {
     /// A new table of units, as after the best vacuum: no dead rows, and fresh statistics.
     async fn restock(&self, units: u32) -> Result<()> {
         let fill = format!("TRUNCATE units; INSERT INTO units SELECT 'bench', generate_series(1, {units})");
-        tool(self.client("psql").args(["--set", "ON_ERROR_STOP=1", "-c", &fill, "-c", "VACUUM (FREEZE, ANALYZE) units"])).await
+        let words = ["--set", "ON_ERROR_STOP=1", "-c", &fill, "-c", "VACUUM (FREEZE, ANALYZE) units"];
+        succeed(self.client("psql").args(words), LONG_STEP_WITHIN).await.map(drop)
     }
 
     fn client(&self, program: &str) -> Command {

@@ -2,17 +2,21 @@
 
 use anyhow::{Result, ensure};
 use holdfast_harness::admission::{Admission, Admissions};
-use holdfast_harness::operator::peers_encrypted;
+use holdfast_harness::operator::{create_sku_with, granted, peers_encrypted};
+use serde_json::json;
 
 use super::cell::{Load, Measured, System};
 use super::holdfast::Holdfast;
-use super::limits::LADDER;
+use super::limits::{BUYER_LIMIT, LADDER, STOCK};
 use super::peer::{Peer, Site};
+
+/// What purchases buy. It has a limit per buyer.
+pub const LIMITED_SKU: &str = "limited";
 
 /// Three nodes in mode `keys`.
 #[derive(Debug)]
 pub struct Recommended {
-    holdfast: Holdfast,
+    pub(super) holdfast: Holdfast,
     _admissions: Admissions,
 }
 
@@ -27,6 +31,8 @@ impl Peer for Recommended {
     async fn start(site: &Site<'_>) -> Result<Recommended> {
         let holdfast = Holdfast::start_on(site.turn, site.holdfast, site.disk).await?;
         ensure!(peers_encrypted(holdfast.admin()).await?, "the nodes do not encrypt their traffic");
+        create_sku_with(holdfast.admin(), &json!({ "sku": LIMITED_SKU, "stock": STOCK, "per_buyer_limit": BUYER_LIMIT })).await?;
+        granted(holdfast.admin(), LIMITED_SKU, Holdfast::NODES.into()).await?;
         let (mut admissions, shop) = holdfast.require_keys(site.holdfast).await?;
         for node in holdfast.nodes(System::Spread) {
             admissions.set(node.api, Admission { tls: None, key: Some(shop.clone()) });
@@ -35,7 +41,7 @@ impl Peer for Recommended {
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
-        let measured = self.holdfast.subject(Self::SYSTEM)?.measure(Load::Plateau, clients, seconds).await;
+        let measured = self.holdfast.subject(Self::SYSTEM)?.measure(Load::Purchases(clients), 0, seconds).await;
         self.holdfast.with_testimony(measured).await
     }
 

@@ -244,8 +244,8 @@ mod tests {
     #[test]
     fn what_was_not_run_is_named_with_its_reason_and_what_was_not_asked_is_left_out() {
         let table = results().table(&[Part::Etcd, Part::Redis]);
-        assert!(line(&table, "orders ÷ etcd").ends_with("NOT RUN: etcd is not installed"));
-        assert!(line(&table, "orders ÷ axum + Redis").ends_with("NOT RUN: nothing was measured"));
+        assert!(line(&table, "purchases ÷ etcd").ends_with("NOT RUN: etcd is not installed"));
+        assert!(line(&table, "purchases ÷ axum + Redis").ends_with("NOT RUN: nothing was measured"));
         assert!(!table.contains("leader"));
     }
 

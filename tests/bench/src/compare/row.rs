@@ -156,13 +156,13 @@ fn peers(added_ms: u32) -> [Row; 4] {
     let rate = |system| Figure::rate(system, Load::PlateauOn(added_ms));
     let row = |name: &str, part, system, least: Option<f64>| {
         let target = least.filter(|_| added_ms == 0).map(Target::AtLeast);
-        Row::new(format!("orders ÷ {name}, syncs +{added_ms} ms"), part, rate(System::Recommended), rate(system), target)
+        Row::new(format!("purchases ÷ {name}, syncs +{added_ms} ms"), part, rate(System::Recommended), rate(system), target)
     };
     [
-        row("etcd's puts", Part::Etcd, System::Etcd, Some(8.0)),
+        row("etcd", Part::Etcd, System::Etcd, Some(8.0)),
         row("axum + Redis", Part::Redis, System::Redis, Some(2.0)),
         row("PostgreSQL, one hot row", Part::Postgresql, System::HotRow, Some(20.0)),
-        row("PostgreSQL, SKIP LOCKED", Part::SkipLocked, System::SkipLocked, None),
+        row("PostgreSQL, SKIP LOCKED", Part::SkipLocked, System::SkipLocked, Some(2.5)),
     ]
 }
 

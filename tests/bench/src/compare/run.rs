@@ -23,7 +23,7 @@ use super::recommended::Recommended;
 use super::results::Results;
 use super::row::{BARE, CONNECTIONS, Target, USUAL_CONNECTIONS};
 use super::stack::Redis;
-use super::{builds, crowds, floor, overload, refusals, sides, syncs, wrk};
+use super::{builds, crowds, floor, overload, purchases, refusals, sides, syncs, wrk};
 use crate::start::Verdict;
 
 /// A comparison, as it was asked for.
@@ -41,6 +41,8 @@ pub struct Compare {
     pub syncs: Vec<u32>,
     /// Whether builds are compared at a follower.
     pub follower: bool,
+    /// Whether long runs of purchases ask only the leader.
+    pub leader: bool,
     /// The lowest ratio of their rates.
     pub at_least: Option<f64>,
     /// The part of the time, in per cent, for which `builds` stops the nodes of side 0.
@@ -133,6 +135,8 @@ impl Run<'_> {
                 skip::not_run(&reason).map(|()| Vec::new())
             }
             Part::Overload => overload::measure(turn, &asked.holdfast, asked.rounds, asked.seconds).await,
+            Part::Purchases => purchases::compared(asked, turn).await,
+            Part::Sustained => purchases::sustained(asked, turn).await,
             Part::Growth => asked.growth.measure(turn, &asked.holdfast, &self.bares).await,
             Part::Builds => builds::orders::single(asked, turn, self.disks).await,
             Part::BuildsBatches => builds::orders::batches(asked, turn).await,
@@ -301,7 +305,7 @@ impl Run<'_> {
 }
 
 /// All of them, in each round beginning with another: none is always the first.
-fn in_turn<T: Copy>(all: &[T], round: usize) -> Vec<T> {
+pub(super) fn in_turn<T: Copy>(all: &[T], round: usize) -> Vec<T> {
     let mut all = all.to_vec();
     let first = round % all.len();
     all.rotate_left(first);

@@ -164,11 +164,15 @@ pub(super) fn failed(pairs: &Pairs) -> Extra {
     Extra::new("… requests without 2xx", vec![failed], Some(Target::AtMost(0.0))).or(Verdict::Violated)
 }
 
+/// Processor time of all nodes for an answer.
+pub(super) fn nodes_us(measured: &Measured) -> f64 {
+    measured.processor_us.iter().filter(|(name, _)| *name != GENERATOR).map(|(_, us)| us).sum()
+}
+
 pub(super) fn processor_time(what: &str, pairs: &Pairs) -> Extra {
-    let of_nodes = |measured: &Measured| measured.processor_us.iter().filter(|(name, _)| *name != GENERATOR).map(|(_, us)| us).sum::<f64>();
     Extra::new(
         format!("processor time of an order, {what}"),
-        pairs.0.iter().map(|[one, other]| of_nodes(one) / of_nodes(other)).collect(),
+        pairs.0.iter().map(|[one, other]| nodes_us(one) / nodes_us(other)).collect(),
         None,
     )
 }

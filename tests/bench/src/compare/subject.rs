@@ -11,6 +11,7 @@ use super::bare::SOLD_OUT;
 use super::cell::{GENERATOR, Load, Measured, System};
 use super::holdfast::SKU;
 use super::limits::SETTLES_WITHIN;
+use super::recommended::LIMITED_SKU;
 use super::row::USUAL_CONNECTIONS;
 use super::wrk::{Told, Wrk};
 
@@ -37,7 +38,7 @@ impl Subject {
         if load == Load::Pairs {
             measured = per_pair(measured);
         }
-        if load == Load::Plateau {
+        if matches!(load, Load::Plateau | Load::Purchases(_)) {
             measured.how = format!("{} connections", wrk.connections);
         }
         Ok(measured)
@@ -59,6 +60,8 @@ impl Subject {
 fn script(system: System, load: Load) -> (&'static str, Vec<String>) {
     let (script, words) = match (system, load) {
         (System::Etcd, _) => ("etcd", String::new()),
+        (_, Load::Purchases(_)) => ("purchases", LIMITED_SKU.to_owned()),
+        (_, Load::BarePurchases(_)) => ("purchases", format!("{LIMITED_SKU} bare")),
         (_, Load::SoldOut) => ("sold-out", SOLD_OUT.to_owned()),
         (_, Load::Availability) => ("availability", SKU.to_owned()),
         (_, Load::Pairs) => ("pairs", SKU.to_owned()),
@@ -71,7 +74,7 @@ fn script(system: System, load: Load) -> (&'static str, Vec<String>) {
 
 fn connections(load: Load, plateau: u32) -> u32 {
     match load {
-        Load::Orders(connections) => connections,
+        Load::Orders(connections) | Load::Purchases(connections) | Load::BarePurchases(connections) => connections,
         Load::Plateau => plateau,
         Load::Single => 1,
         _ => USUAL_CONNECTIONS,

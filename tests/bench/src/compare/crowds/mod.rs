@@ -41,8 +41,12 @@ async fn rounds(asked: &Compare, holdfast: &Holdfast) -> Result<Vec<Extra>> {
     let (plain, crowds) = stage::set(holdfast, &key).await?;
     let (leader, orders) = (holdfast.subject(System::Leader)?, prepare(|buyer| Some(order(buyer, &key)))?);
     let mut measured: Vec<_> = crowds.iter().map(|_| (Pairs(Vec::new()), Vec::new())).collect();
+    let mut of_alone = Pairs(Vec::new());
     for round in 0..asked.rounds {
+        let alone = send(&leader, &orders, CROWD_BUYERS, asked.seconds).await?;
         let control = beside(&leader, &orders, &plain, asked.seconds).await?.0;
+        eprint!("  {} ÷ nobody:", plain.name);
+        of_alone.add([control.clone(), alone])?;
         let mut in_turn: Vec<_> = crowds.iter().zip(&mut measured).collect();
         // The speed of a machine drifts, so no crowd is always the one furthest from the control.
         if round % 2 == 1 {
@@ -55,7 +59,9 @@ async fn rounds(asked: &Compare, holdfast: &Holdfast) -> Result<Vec<Extra>> {
             reads.push(read);
         }
     }
-    let (mut rows, mut all) = (Vec::new(), Pairs(Vec::new()));
+    // Shows that the control is not starved itself.
+    let mut rows = vec![Extra::new("orders beside readers of one SKU ÷ beside nobody", of_alone.ratios(), None)];
+    let mut all = of_alone;
     for (crowd, (pairs, reads)) in crowds.iter().zip(measured) {
         let name = format!("orders beside readers of {} ÷ of one SKU", crowd.name);
         rows.push(Extra::new(name, pairs.ratios(), Some(Target::AtLeast(0.5))).or(Verdict::Missed));

@@ -10,9 +10,9 @@ use super::replies::Reply;
 use super::resp::Resp;
 use crate::compare::bares::listens;
 use crate::compare::cell::{Load, Measured, System};
-use crate::compare::holdfast::SKU;
 use crate::compare::limits::{LADDER, STOCK};
 use crate::compare::peer::{Peer, Site};
+use crate::compare::recommended::LIMITED_SKU;
 use crate::compare::subject::Subject;
 
 /// Redis, as Debian has it in `redis-server`, and the service before it. Dropped: killed.
@@ -44,7 +44,8 @@ impl Peer for Redis {
         command.args(["--save", "", "--auto-aof-rewrite-percentage", "0"]);
         let store = Process::start(command, &dir.path().join("redis.log"))?;
         listens("redis", at).await?;
-        let stock = Resp::connect(at).await?.ask(&[b"SET", format!("stock:{SKU}").as_bytes(), STOCK.to_string().as_bytes()]).await?;
+        let stock =
+            Resp::connect(at).await?.ask(&[b"SET", format!("stock:{LIMITED_SKU}").as_bytes(), STOCK.to_string().as_bytes()]).await?;
         ensure!(stock == Reply::Text("OK".into()), "the stock is not taken: {stock:?}");
         let mut command = Command::new(site.program);
         command.args(["shop", &shop_at.to_string(), &at.to_string()]);
@@ -56,7 +57,7 @@ impl Peer for Redis {
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
-        self.subject.measure(Load::Plateau, clients, seconds).await
+        self.subject.measure(Load::Purchases(clients), 0, seconds).await
     }
 
     async fn end(self) -> Result<()> {

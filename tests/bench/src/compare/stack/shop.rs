@@ -6,25 +6,35 @@ use std::sync::Arc;
 use anyhow::{Result, bail};
 use axum::Router;
 use axum::body::Bytes;
-use axum::extract::State;
+use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
+use serde::Deserialize;
 
 use super::replies::Reply;
 use super::resp::Resp;
 use crate::compare::bare::{JSON, Order, held};
+use crate::compare::limits::BUYER_LIMIT;
 
 /// What an order is, in Redis.
-const SCRIPT: &str = include_str!("../../../order.redis.lua");
+const ORDER: &str = include_str!("../../../order.redis.lua");
 
-/// Units that a buyer may have: a limit is looked at, and never reached.
-const LIMIT: &str = "1000000";
+/// What a confirm is.
+const CONFIRM: &str = include_str!("../../../confirm.redis.lua");
 
 #[derive(Debug)]
 struct Shop {
     redis: Resp,
-    script: String,
+    /// The hashes of the two scripts.
+    order: String,
+    confirm: String,
+    limit: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct Paid<'a> {
+    payment: &'a str,
 }
 
 /// Serves at `address` before the Redis at `redis`, on two workers, until the process is ended.
@@ -32,11 +42,13 @@ pub fn serve(address: &str, redis: SocketAddr) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     runtime.block_on(async {
         let redis = Resp::connect(redis).await?;
-        let script = match redis.ask(&[b"SCRIPT", b"LOAD", SCRIPT.as_bytes()]).await? {
-            Reply::Text(hash) => hash,
+        let load = async |script: &str| match redis.ask(&[b"SCRIPT", b"LOAD", script.as_bytes()]).await? {
+            Reply::Text(hash) => Ok(hash),
             other => bail!("the script is not taken: {other:?}"),
         };
-        let routes = Router::new().route("/v1/orders", post(order)).with_state(Arc::new(Shop { redis, script }));
+        let shop = Shop { order: load(ORDER).await?, confirm: load(CONFIRM).await?, limit: BUYER_LIMIT.to_string(), redis };
+        let routes =
+            Router::new().route("/v1/orders", post(order)).route("/v1/orders/{id}/confirm", post(confirm)).with_state(Arc::new(shop));
         Ok(axum::serve(tokio::net::TcpListener::bind(address).await?, routes).await?)
     })
 }
@@ -52,15 +64,30 @@ async fn order(State(shop): State<Arc<Shop>>, headers: HeaderMap, body: Bytes) -
     }
 }
 
+async fn confirm(State(shop): State<Arc<Shop>>, Path(number): Path<u64>, body: Bytes) -> Response {
+    let Ok(Paid { payment }) = serde_json::from_slice(&body) else {
+        return (StatusCode::BAD_REQUEST, [JSON], String::new()).into_response();
+    };
+    match shop.redis.ask(&[b"EVALSHA", shop.confirm.as_bytes(), b"1", format!("order:{number}").as_bytes(), payment.as_bytes()]).await {
+        Ok(Reply::Text(order)) => {
+            let fields = order.trim_start_matches('{');
+            ([JSON], format!(r#"{{"id":"{number:026}","status":"confirmed","payment":"{payment}",{fields}"#)).into_response()
+        }
+        Ok(Reply::Number(_)) => (StatusCode::CONFLICT, [JSON], String::new()).into_response(),
+        other => (StatusCode::SERVICE_UNAVAILABLE, format!("{other:?}")).into_response(),
+    }
+}
+
 impl Shop {
     async fn sell(&self, order: &Order<'_>, key: &[u8], record: &[u8]) -> Result<Reply> {
         let line = &order.lines[0];
         let known = [&b"key:"[..], order.buyer.as_bytes(), b":", key].concat();
         let (stock, counts) = (format!("stock:{}", line.sku), format!("counts:{}", line.sku));
         let quantity = line.quantity.to_string();
-        let keys: [&[u8]; 4] = [&known, stock.as_bytes(), counts.as_bytes(), b"number"];
-        let values: [&[u8]; 4] = [quantity.as_bytes(), order.buyer.as_bytes(), LIMIT.as_bytes(), record];
-        let begin: [&[u8]; 3] = [b"EVALSHA", self.script.as_bytes(), b"4"];
+        let (of_buyer, of_reference) = (format!("buyer:{}", order.buyer), format!("reference:{}", order.reference.unwrap_or_default()));
+        let keys: [&[u8]; 6] = [&known, stock.as_bytes(), counts.as_bytes(), b"number", of_buyer.as_bytes(), of_reference.as_bytes()];
+        let values: [&[u8]; 4] = [quantity.as_bytes(), order.buyer.as_bytes(), self.limit.as_bytes(), record];
+        let begin: [&[u8]; 3] = [b"EVALSHA", self.order.as_bytes(), b"6"];
         self.redis.ask(&[&begin[..], &keys, &values].concat()).await
     }
 }
