@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{HistoryGap, LastErasure, NodeFacts, Overview};
+use crate::{CapacityUse, HistoryGap, LastErasure, NodeFacts, Overview};
 
 /// Answer to `GET /v1/cluster/health`. The answering node asks every member, and needs no leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -15,12 +15,15 @@ pub struct ClusterHealth {
     pub members: Vec<MemberHealth>,
     /// The history that is lost, oldest first: the accepted gaps, and those that no member can fill, if all have answered.
     pub lost: Vec<HistoryGap>,
-    /// What an operator should look at in the sales, as sentences: draws that are overdue, or can serve nobody.
+    /// What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that refuse buyers.
     #[serde(default)]
     pub alarms: Vec<String>,
     /// The latest erasure of a buyer, if there was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_erasure: Option<LastErasure>,
+    /// How full each capacity is. Empty from an older build.
+    #[serde(default)]
+    pub capacities: Vec<CapacityUse>,
 }
 
 /// What a member says about itself.

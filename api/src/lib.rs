@@ -23,7 +23,7 @@
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
-//! | `settings`, `node_facts` | the replicated settings; what each node reports of its set-up |
+//! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
 //! | `erasure` | erasing a buyer |
 //! | `gap` | gaps in the history of orders |
 //! | `compat` | released types that have a successor |
@@ -45,6 +45,7 @@ mod backup;
 mod batch;
 mod beacon_format;
 mod caller;
+mod capacity;
 mod cluster;
 mod cluster_health;
 mod compat;
@@ -97,6 +98,7 @@ pub use backup::*;
 pub use batch::*;
 pub use beacon_format::*;
 pub use caller::*;
+pub use capacity::*;
 pub use cluster::*;
 pub use cluster_health::*;
 pub use compat::*;

@@ -90,6 +90,7 @@ pub struct Problem {
     /// The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
     /// `sale-rule`: the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired.
     /// `buyer-limit`: `presale` if the limit is only that of a presale.
+    /// `capacity`, `line-full`, `malformed`: the capacity that has no room, if that is the reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
     /// `rate-limited`: work that takes this order past the limit, if the operator allows that.

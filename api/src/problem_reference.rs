@@ -86,7 +86,9 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
             "a change of a line's order after somebody joined, or a draw that is not due or was made with another number",
             "`sku`, `index`",
         ),
-        ProblemType::LineFull => ("the line has given out its `max_places` tickets", "`sku`, `index`"),
+        ProblemType::LineFull => {
+            ("the line has given out its `max_places` tickets, or the cluster all its places", "`sku`, `rule`, `index`")
+        }
         ProblemType::PlaceState => ("the buyer has a place on other terms, or the place to leave has an order", "`place`, `index`"),
         ProblemType::NoLine => ("the SKU has no line", "`sku`, `index`"),
         ProblemType::UnknownPlace => ("the place does not exist", "`index`"),
@@ -111,9 +113,10 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::Draining => ("the node is shutting down, or an operator has drained it", "`retry_after_ms`"),
         ProblemType::Refilling => ("enough units exist and are being moved to this node", "`sku`, `retry_after_ms`"),
         ProblemType::Stale => ("the node is starting, or cannot confirm that its data is current", "`retry_after_ms`"),
-        ProblemType::Capacity => {
-            ("the cluster or the buyer has reached the maximum number of stored orders, or the disks are nearly full", "`retry_after_ms`")
-        }
+        ProblemType::Capacity => (
+            "a [capacity](capacities.md) of the cluster or of the buyer has no room, or the disks are nearly full",
+            "`rule`, `retry_after_ms`",
+        ),
         ProblemType::OutcomeUnknown => ("the request was forwarded and no answer came in time", "`retry_after_ms`"),
         ProblemType::ForeignOrigin => (
             "a browser sent a change for a page of another site, or to a host that is not a name of the node: see `http.cors_origins` and `http.admin_names`",

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::whole;
+use crate::{CapacityUse, whole};
 
 /// Answer to `GET /v1/cluster/settings`, and to changes of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -23,12 +23,24 @@ pub struct ClusterSettings {
     pub default_hold_ttl_ms: u64,
     /// Longest hold time that a SKU may have.
     pub max_hold_ttl_ms: u64,
+    /// Most bytes of all seating plans together. Absent from an older build.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_plans_bytes: Option<u64>,
+    /// Most bytes of all maps of seats together. Absent from an older build.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_maps_bytes: Option<u64>,
+    /// Most orders whose buyer is erased. Absent from an older build.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_erased_orders: Option<u64>,
     /// The replicated values that never change, by their keys in the configuration file.
     pub fixed: BTreeMap<String, u64>,
     /// Orders that count towards `max_orders` now.
     pub remembered_orders: u64,
     /// SKUs that count towards `max_skus` now.
     pub skus: u64,
+    /// How full each capacity is. Empty from an older build.
+    #[serde(default)]
+    pub capacities: Vec<CapacityUse>,
     /// Log index at which the answer was true.
     pub index: u64,
 }
@@ -62,4 +74,16 @@ pub struct PatchSettings {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u64, minimum = 1)]
     pub max_hold_ttl_ms: Option<u64>,
+    /// Most bytes of all seating plans together. Needs level 11.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    #[schema(value_type = u64, minimum = 1)]
+    pub max_plans_bytes: Option<u64>,
+    /// Most bytes of all maps of seats together. Needs level 11.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    #[schema(value_type = u64, minimum = 1)]
+    pub max_maps_bytes: Option<u64>,
+    /// Most orders whose buyer is erased. Needs level 11.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    #[schema(value_type = u64, minimum = 1)]
+    pub max_erased_orders: Option<u64>,
 }

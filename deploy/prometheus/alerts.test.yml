@@ -145,11 +145,37 @@ tests:
       - eval_time: 16m
         alertname: HoldfastCapacityNear
         exp_alerts:
-          - exp_labels: {severity: ticket}
+          - exp_labels: {severity: ticket, capacity: orders}
             exp_annotations:
-              summary: "The cluster remembers 90% of orders.max_orders. At the limit it refuses new orders."
+              summary: "The capacity `orders` is 90% full."
               manual: "docs/operating/alerts.md#holdfastcapacitynear"
       - {eval_time: 19m, alertname: HoldfastCapacityNear, exp_alerts: []}
+  # The maps are at four fifths. The orders are full from minute 6 to 8, and node 2 is cut off from then on.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_capacity_used{instance="a",capacity="maps"}', values: '80x12'}
+      - {series: 'holdfast_capacity_limit{instance="a",capacity="maps"}', values: '100x12'}
+      - {series: 'holdfast_capacity_used{instance="a",capacity="keys"}', values: '102x12'}
+      - {series: 'holdfast_capacity_limit{instance="a",capacity="keys"}', values: '128x12'}
+      - {series: 'holdfast_capacity_alarm{instance="a",capacity="orders"}', values: '0x5 1x2 0x3'}
+      - {series: 'holdfast_capacity_alarm{instance="b",capacity="orders"}', values: '0x5 1x6'}
+      - {series: 'holdfast_raft_is_leader{instance="a"}', values: '1x12'}
+      - {series: 'holdfast_raft_is_leader{instance="b"}', values: '0x12'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: HoldfastCapacityNear
+        exp_alerts:
+          - exp_labels: {severity: ticket, capacity: maps}
+            exp_annotations: {summary: "The capacity `maps` is 80% full.", manual: "docs/operating/alerts.md#holdfastcapacitynear"}
+      - {eval_time: 5m, alertname: HoldfastCapacityFull, exp_alerts: []}
+      - eval_time: 6m
+        alertname: HoldfastCapacityFull
+        exp_alerts:
+          - exp_labels: {severity: page, capacity: orders}
+            exp_annotations:
+              summary: "Buyers are refused, because the capacity `orders` is full."
+              manual: "docs/operating/alerts.md#holdfastcapacityfull"
+      - {eval_time: 11m, alertname: HoldfastCapacityFull, exp_alerts: []}
   # Two of three voters down, a learner up.
   - interval: 5s
     input_series:

@@ -174,13 +174,23 @@ groups:
           manual: docs/operating/alerts.md#holdfastreclaims
 
       - alert: HoldfastCapacityNear
-        # The limit is a setting, which may change. Release 0.2.0 does not export it, so the default stands in.
-        expr: max(holdfast_remembered_orders) / (min(holdfast_max_orders) or vector(50000000)) > 0.8
+        # Releases before 0.4.0 export only the orders, and 0.2.0 not their limit, so the default stands in.
+        expr: >-
+          max by (capacity) (holdfast_capacity_used / holdfast_capacity_limit) >= 0.8
+          or label_replace(max(holdfast_remembered_orders) / (min(holdfast_max_orders) or vector(50000000)), "capacity", "orders", "", "") >= 0.8
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "The cluster remembers {{ $value | humanizePercentage }} of orders.max_orders. At the limit it refuses new orders."
+          summary: "The capacity `{{ $labels.capacity }}` is {{ $value | humanizePercentage }} full."
           manual: docs/operating/alerts.md#holdfastcapacitynear
+
+      - alert: HoldfastCapacityFull
+        # By the leader, because a node that is behind has old numbers. A full cluster forgets some orders each minute, and fills again.
+        expr: max by (capacity) (max_over_time(holdfast_capacity_alarm[1m]) and on (instance) holdfast_raft_is_leader == 1) == 1
+        labels: { severity: page }
+        annotations:
+          summary: "Buyers are refused, because the capacity `{{ $labels.capacity }}` is full."
+          manual: docs/operating/alerts.md#holdfastcapacityfull
 
       - alert: HoldfastCertificateExpires
         expr: (holdfast_tls_expiry_timestamp_seconds > 0) - time() < 14 * 86400

@@ -57,7 +57,7 @@ impl Level {
     pub const SEATS: Self = Self(10);
 
     /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before an opening, a
-    /// late confirm must fit the presale of its own order.
+    /// late confirm must fit the presale of its own order. Operators change [the room](crate::MoreParams) for plans, maps and erased orders.
     pub const CHANGES: Self = Self(11);
 
     /// The newest level that this build knows.

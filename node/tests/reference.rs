@@ -49,6 +49,11 @@ fn the_page_of_the_command_line_is_the_generated_one() {
 }
 
 #[test]
+fn the_page_of_capacities_is_the_generated_one() {
+    compare("capacities.md", &holdfast_node_http::capacity_reference());
+}
+
+#[test]
 fn the_page_of_limits_is_the_generated_one() {
     compare("limits.md", &bounds::page(&top()));
 }

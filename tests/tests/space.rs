@@ -66,7 +66,7 @@ async fn new_orders_stop_while_a_majority_is_short_of_space_and_all_else_goes_on
     let hand_over = Call::post("/v1/cluster/leader", &json!({ "to": cluster.follower().await? }));
     wait::until("another leader", READY_WITHIN, async || http::call(cluster.admin(1), &hand_over).await.ok()?.expect(200).ok()).await?;
     for id in cluster.ids() {
-        hold(&cluster, id, "new").await?.expect(503)?;
+        ensure!(hold(&cluster, id, "new").await?.expect(503)?["rule"] == "disks");
     }
     ensure!(hold(&cluster, 1, "paid").await?.json()?["id"] == paid["id"], "a retry must find its order");
     for (step, order) in [("confirm", &paid), ("cancel", &paid), ("release", &left)] {

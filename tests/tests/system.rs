@@ -27,6 +27,7 @@ mod bad_input;
 mod bench;
 mod bridge;
 mod buyer_limit;
+mod capacities;
 mod chaos_planted;
 mod cut_off_node;
 mod damage;

@@ -205,10 +205,7 @@ async fn a_capacity_that_is_reached_is_raised_while_it_sells_and_bad_settings_ch
     let shop = Operator(&cluster, "");
     shop.run_all(&["sku create mug --stock 9 --opens-at 2020-01-01T00:00:00Z", "buy mug --buyer ann"]).await?;
     let said = shop.enter("settings set max_orders=1 max_orders_per_buyer=1 max_skus=1").await?;
-    ensure!(
-        said.code == Some(0) && said.stderr.contains("max_orders is reached") && said.stderr.contains("max_skus is reached"),
-        "{said:?}"
-    );
+    ensure!(said.code == Some(0) && said.stderr.contains("`orders` is full") && said.stderr.contains("`skus` is full"), "{said:?}");
     shop.is_refused("sku create cap --stock 1", "max_skus").await?;
     for line in ["max_skus=5 max_hold_ttl=1d", "max_skus=5 max_orders=0", "max_skus=5 default_hold_ttl=8d"] {
         shop.is_refused(&format!("settings set {line}"), "malformed").await?;

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::words::{of_member, of_params, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
 use crate::{
-    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreSettings,
-    ParamsPatch, PatchSku, PlanId, Row, SkuId, SkuOptions, Version, codec,
+    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreParamsPatch,
+    MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SkuId, SkuOptions, Version, codec,
 };
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
@@ -97,6 +97,13 @@ pub enum OperatorCommand {
     Block(Block),
     /// Erase the buyer of orders and places.
     EraseBuyer(BuyerErasure),
+    /// Change parameters, also further ones.
+    SetParamsWith {
+        /// The changes.
+        patch: ParamsPatch,
+        /// The further changes.
+        more: MoreParamsPatch,
+    },
 }
 
 impl OperatorCommand {
@@ -118,7 +125,7 @@ impl OperatorCommand {
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
             Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::YEARS,
             Self::AddPlan(_) | Self::Block(_) => Level::SEATS,
-            Self::EraseBuyer(_) => Level::CHANGES,
+            Self::EraseBuyer(_) | Self::SetParamsWith { .. } => Level::CHANGES,
         }
     }
 
@@ -154,7 +161,8 @@ impl OperatorCommand {
                 let gaps: Vec<String> = gaps.iter().map(|gap| format!("index {} to {}", gap.from.0, gap.through.0)).collect();
                 Deed::new("history accept", "", &gaps.join(", "))
             }
-            Self::SetParams(patch) => Deed::new("settings set", "", &of_params(patch)),
+            Self::SetParams(patch) => Deed::new("settings set", "", &of_params(patch, &MoreParamsPatch::default())),
+            Self::SetParamsWith { patch, more } => Deed::new("settings set", "", &of_params(patch, more)),
             Self::RetireSku { sku, .. } => Deed::new("sku retire", &name(*sku), ""),
             Self::Erase(Erasure { orders, places }) | Self::EraseBuyer(BuyerErasure { erasure: Erasure { orders, places }, .. }) => {
                 Deed::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))

@@ -1,8 +1,8 @@
 //! The details of an act in history. All replicas must write the same words: changing one needs a new level.
 
 use crate::{
-    LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, ParamsPatch, Presale, RecordChange, SettingsPatch, SkuId, SkuOption, SkuOptions,
-    Stamp,
+    LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange, SettingsPatch, SkuId,
+    SkuOption, SkuOptions, Stamp,
 };
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
@@ -23,8 +23,9 @@ pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
 }
 
 /// The parameters that a command names, as the API calls them.
-pub(super) fn of_params(patch: &ParamsPatch) -> String {
+pub(super) fn of_params(patch: &ParamsPatch, more: &MoreParamsPatch) -> String {
     let ParamsPatch { max_orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl } = *patch;
+    let MoreParamsPatch { max_plans_bytes, max_maps_bytes, max_erased_orders } = *more;
     let named = [
         ("max_orders", max_orders),
         ("max_orders_per_buyer", max_orders_per_buyer.map(u64::from)),
@@ -32,6 +33,9 @@ pub(super) fn of_params(patch: &ParamsPatch) -> String {
         ("cancel_window_ms", cancel_window.map(|time| time.0)),
         ("default_hold_ttl_ms", default_hold_ttl.map(|time| time.0)),
         ("max_hold_ttl_ms", max_hold_ttl.map(|time| time.0)),
+        ("max_plans_bytes", max_plans_bytes),
+        ("max_maps_bytes", max_maps_bytes),
+        ("max_erased_orders", max_erased_orders),
     ];
     named.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value?))).collect::<Vec<_>>().join(", ")
 }

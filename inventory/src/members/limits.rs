@@ -13,4 +13,4 @@ pub(super) const MAX_VOTERS: u32 = 7;
 pub(super) const MAX_PRESENT: u32 = 64;
 
 /// Most records, with those of removed members. They fit the small files of a data directory.
-pub(super) const MAX_EVER: u32 = 4_096;
+pub(crate) const MAX_EVER: u32 = 4_096;

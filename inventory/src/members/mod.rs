@@ -29,6 +29,7 @@ mod record;
 mod refusal;
 
 pub use command::*;
+pub(crate) use limits::MAX_EVER;
 pub use limits::{MAX_ADDRESS_BYTES, MAX_MEMBER_WEIGHT};
 pub use record::*;
 pub use refusal::*;

@@ -24,14 +24,14 @@ pub const MAX_MAP_WORDS: usize = 4_096;
 /// Most written bytes of a plan. With its command it fits an entry of the default size.
 pub const MAX_PLAN_BYTES: usize = (1 << 20) - (1 << 10);
 
-/// Most bytes of all plans together: their written bytes, and [`SEAT_BYTES`] for each seat.
-pub const MAX_PLANS_BYTES: usize = 256 << 20;
+/// The first value of [`MoreParams::max_plans_bytes`](crate::MoreParams::max_plans_bytes).
+pub const DEFAULT_PLANS_BYTES: u64 = 256 << 20;
 
 /// What a seat of a plan counts as, beside its written bytes: about the memory of its name and of its place in the index of names.
 pub const SEAT_BYTES: usize = 48;
 
-/// Most bytes of all maps together, at eight for each word of free or blocked bits.
-pub const MAX_MAPS_BYTES: usize = 256 << 20;
+/// The first value of [`MoreParams::max_maps_bytes`](crate::MoreParams::max_maps_bytes).
+pub const DEFAULT_MAPS_BYTES: u64 = 256 << 20;
 
 /// Most seats that one command blocks or unblocks.
 pub const MAX_BLOCK_SEATS: usize = 1_000;

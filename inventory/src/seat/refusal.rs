@@ -81,7 +81,7 @@ pub enum MapRefusal {
     /// The map would exceed [`MAX_MAP_WORDS`], or sell more tickets than `max_stock`.
     #[error("seats times legs are too many: a map has {MAX_MAP_WORDS} words of up to 64 seats, and must not exceed max_stock")]
     TooLarge,
-    /// All maps together would exceed [`MAX_MAPS_BYTES`](super::MAX_MAPS_BYTES).
+    /// All maps together would exceed [`MoreParams::max_maps_bytes`](crate::MoreParams::max_maps_bytes).
     #[error("the cluster has no room for another map of seats; retire or remove SKUs that have one")]
     Full,
     /// The SKU itself has no plan.

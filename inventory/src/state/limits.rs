@@ -18,6 +18,8 @@ pub(super) const MAX_TEXT_CHARS: usize = 200;
 pub(super) const MAX_ADJUSTMENTS: u32 = 1_000_000;
 /// Most partial returns whose key is remembered, 75 bytes each.
 pub(super) const MAX_PARTS: usize = 1_000_000;
+/// A buyer's token makes no partial return while so many are remembered. The rest is kept for shops.
+pub(super) const MAX_PARTS_BY_TOKENS: usize = MAX_PARTS / 2;
 /// Most partial returns that one buyer may make with a token while their keys are remembered.
 pub const MAX_PARTS_OF_BUYER: u32 = 32;
 /// Slots that tell when a forgotten order was last cancelled. With fewer, more concurrent cancels would have to be repeated.

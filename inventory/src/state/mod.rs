@@ -3,8 +3,8 @@
 //! Promises:
 //!
 //! * [`Inventory::apply`] is total and deterministic. Time is the entry's stamp and never goes back. An order's id is its entry and
-//!   position. Every number that decides an outcome is in the replicated [`Params`](crate::Params), or a constant that changes only
-//!   together with a [`Level`].
+//!   position. Every number that decides an outcome is in the replicated [`Params`](crate::Params) and
+//!   [`MoreParams`], or a constant that changes only together with a [`Level`].
 //! * No iteration order of a hash map reaches state, snapshot or digest.
 //! * `stock = pool + Σ slice + held + confirmed` is asserted for each touched SKU after each entry, also in release builds.
 //!
@@ -26,13 +26,14 @@
 //! | `restore` | the first state of a cluster that is made from a backup |
 //! | `hashes`, `hashing`, `sip`, `digest` | keyed hashes; the digest by which replicas are compared |
 //! | `batch_hashes` | the hashes of a batch, which may be computed ahead |
-//! | `read` | read access |
+//! | `read`, `fills` | read access; how full the bounded tables are |
 
 mod apply;
 mod batch_hashes;
 mod commands;
 mod digest;
 mod entry;
+mod fills;
 mod hashes;
 mod hashing;
 mod limits;
@@ -51,6 +52,7 @@ mod write_ahead;
 use std::sync::Arc;
 
 pub use batch_hashes::BatchHashes;
+pub use fills::{Fill, Fills};
 pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};
@@ -61,7 +63,9 @@ pub use tables::erased::ErasedOrders;
 pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 
-use crate::{AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogIndex, MemberRecords, NodeId, Params, Policy, Secret, Stamp};
+use crate::{
+    AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogIndex, MemberRecords, MoreParams, NodeId, Params, Policy, Secret, Stamp,
+};
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
 use maps::Maps;
@@ -137,6 +141,8 @@ pub struct Inventory {
     erased_buyers: Pages<BuyerHash>,
     /// The hash of the presale that a held or expired order has named.
     presales: Pages<Fingerprint>,
+    /// The defaults below [`Level::CHANGES`].
+    more_params: MoreParams,
 }
 
 impl Default for Inventory {
@@ -190,6 +196,7 @@ impl Inventory {
             maps: Maps::new(secret),
             erased_buyers: Pages::new(secret),
             presales: Pages::new(secret),
+            more_params: MoreParams::default(),
         }
     }
 }

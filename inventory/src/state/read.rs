@@ -7,8 +7,8 @@ use super::{Hashes, Inventory, Session, Sku};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::{
-    BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, NodeId, Order, OrderRef, Params,
-    Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
+    BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, MoreParams, NodeId, Order, OrderRef,
+    Params, Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
 };
 
 /// An order as it is now.
@@ -77,6 +77,11 @@ impl Inventory {
     /// The replicated parameters; the defaults before the bootstrap.
     pub fn params(&self) -> &Params {
         &self.founding.params
+    }
+
+    /// The further replicated parameters.
+    pub fn more_params(&self) -> MoreParams {
+        self.more_params
     }
 
     /// The replicated secret; all zero before the bootstrap.

@@ -6,7 +6,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::Params;
+use crate::{MoreParams, Params};
 
 /// A parameter that is out of bounds. It prints as the end of a sentence that begins with its name. Written as it is: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +34,9 @@ enum Param {
     PooledBelowPerNode,
     SlicedAbovePerNode,
     MaxStock,
+    MaxPlansBytes,
+    MaxMapsBytes,
+    MaxErasedOrders,
 }
 
 /// Written as it is: append variants, never fields.
@@ -72,8 +75,16 @@ impl Params {
     }
 }
 
+impl MoreParams {
+    pub(super) fn check(self) -> Result<(), ParamFlaw> {
+        Param::MaxPlansBytes.obeys(self.max_plans_bytes, Bound::Least(1))?;
+        Param::MaxMapsBytes.obeys(self.max_maps_bytes, Bound::Least(1))?;
+        Param::MaxErasedOrders.obeys(self.max_erased_orders, Bound::Least(1))
+    }
+}
+
 impl ParamFlaw {
-    /// The parameter's key in a node's configuration, such as `orders.max_orders`.
+    /// The parameter's key in a node's configuration, such as `orders.max_orders`; its name if no configuration has it.
     pub fn key(&self) -> &'static str {
         self.param.key()
     }
@@ -129,6 +140,9 @@ impl Param {
             Self::PooledBelowPerNode => "stock.pooled_below_per_node",
             Self::SlicedAbovePerNode => "stock.sliced_above_per_node",
             Self::MaxStock => "stock.max_stock",
+            Self::MaxPlansBytes => "max_plans_bytes",
+            Self::MaxMapsBytes => "max_maps_bytes",
+            Self::MaxErasedOrders => "max_erased_orders",
         }
     }
 }

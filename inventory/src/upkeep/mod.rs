@@ -5,6 +5,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `patch` | a change of the parameters |
+//! | `more` | further parameters, and their changes |
 //! | `bounds` | the values that parameters may have |
 //! | `erasure` | the command that erases a buyer |
 //! | `mask` | what history shows of an erased order |
@@ -14,6 +15,7 @@ mod bounds;
 mod erasure;
 mod limits;
 mod mask;
+mod more;
 mod patch;
 
 use serde::{Deserialize, Serialize};
@@ -23,6 +25,7 @@ pub use bounds::*;
 pub use erasure::*;
 pub use limits::*;
 pub use mask::*;
+pub use more::*;
 pub use patch::*;
 
 use crate::{LogIndex, Millis, OrderRef, Stamp};
@@ -59,8 +62,8 @@ pub enum UpkeepRefusal {
         /// The order.
         order: OrderRef,
     },
-    /// More than [`MAX_ERASED_ORDERS`] would be erased.
-    #[error("a cluster can erase at most {MAX_ERASED_ORDERS} orders")]
+    /// More than [`MoreParams::max_erased_orders`] would be erased.
+    #[error("the cluster has no room for more erased orders")]
     TooManyErased,
     /// The command is too long, or names an entry that is still to come.
     #[error("the command is too long, or names an entry that does not exist yet")]
@@ -68,7 +71,7 @@ pub enum UpkeepRefusal {
     /// The rows are no plan. [`Plan::new`](crate::Plan::new) says why.
     #[error("the plan is not valid")]
     BadPlan,
-    /// All plans together would exceed [`MAX_PLANS_BYTES`](crate::MAX_PLANS_BYTES).
+    /// All plans together would exceed [`MoreParams::max_plans_bytes`].
     #[error("the cluster has no room for another plan")]
     PlansFull,
     /// Units of an order were returned after the node had read it.

@@ -1,7 +1,7 @@
 //! A change of the parameters.
 //!
-//! Only these six can change. Nodes keep copies of some others, clients rely on the times of keys, and `max_stock` means "no limit" in a
-//! sale.
+//! Only these six, and the [`MoreParams`](crate::MoreParams), can change.
+//! Nodes keep copies of some others, clients rely on the times of keys, and `max_stock` means "no limit" in a sale.
 
 use serde::{Deserialize, Serialize};
 

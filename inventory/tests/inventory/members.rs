@@ -310,3 +310,19 @@ fn every_planted_bug_of_the_member_records_is_caught() {
     ];
     assert_eq!(not_caught(plant, &tests), []);
 }
+
+#[test]
+fn removed_members_fill_the_records_and_a_restore_empties_them() {
+    let mut world = raised();
+    let (node, refusal) = (4..)
+        .find_map(|node| {
+            let admitted = operate(&mut world, MemberCommand::Admit(admission(NodeId(node))));
+            admitted.and_then(|_| remove(&mut world, node)).err().map(|refusal| (NodeId(node), refusal))
+        })
+        .unwrap();
+    assert!(refusal.to_string().ends_with("restore a backup as a new cluster"), "{refusal}");
+    assert_eq!(world.state.fills().member_records, Fill { used: node.0 - 1, limit: node.0 - 1 });
+    world.state.restore(LogIndex(1 << 20), &[first(1)], None);
+    assert_eq!(world.state.fills().member_records.used, 1);
+    assert!(world.state.member_records().after(&MemberCommand::Admit(admission(node))).is_ok());
+}

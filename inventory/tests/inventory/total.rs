@@ -181,6 +181,10 @@ fn upkeep() -> impl Strategy<Value = OperatorCommand> {
             let contents = erasure.orders.iter().map(|&order| MaskedContent { order, named: Fingerprint(hash), masked: Fingerprint(0) });
             OperatorCommand::EraseBuyer(BuyerErasure { contents: contents.collect(), erasure, buyer: BuyerHash(hash.into()) })
         }),
+        (maybe(), maybe(), maybe()).prop_map(|(max_plans_bytes, max_maps_bytes, max_erased_orders)| OperatorCommand::SetParamsWith {
+            patch: ParamsPatch::default(),
+            more: MoreParamsPatch { max_plans_bytes, max_maps_bytes, max_erased_orders },
+        }),
         number().prop_map(|index| OperatorCommand::NoteBackup { index: LogIndex(index) }),
     ]
 }

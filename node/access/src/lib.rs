@@ -41,7 +41,7 @@ mod token;
 pub use holdfast_api::{AccessMode as Mode, AccessRole as Role};
 pub use key_name::KeyName;
 pub use keyring::{Identity, Keyring};
-pub use policy::PolicyDoc;
+pub use policy::{PolicyDoc, PolicyError};
 pub use refusal::PolicyRefusal;
 pub use refused::Refused;
 pub use root::{Root, RootError};

@@ -72,6 +72,7 @@ pub enum Written<T> {
 
 /// The policy cannot be read or written.
 #[derive(Debug, Error)]
+#[allow(missing_docs, reason = "the message of each variant explains it")]
 pub enum PolicyError {
     #[error("the access policy is not one that this build can read: {0}")]
     Unreadable(serde_json::Error),
@@ -111,6 +112,16 @@ impl PolicyDoc {
     /// Whether callers need a key.
     pub fn mode(&self) -> Mode {
         self.mode.known().unwrap_or(Mode::Keys)
+    }
+
+    /// The keys that count towards their limit. An ended one gives way to a new one.
+    pub fn valid_keys(&self, now_ms: u64) -> usize {
+        self.keys.iter().filter(|key| key.is_valid_at(now_ms)).count()
+    }
+
+    /// The bytes of the ids of the refused buyers.
+    pub fn refused_bytes(&self) -> usize {
+        self.refused_buyers.iter().map(String::len).sum()
     }
 
     /// Whether `root` was the cluster's secret, and was replaced.

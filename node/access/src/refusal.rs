@@ -28,21 +28,21 @@ pub enum PolicyRefusal {
     Exists { name: String, role: Role },
     #[error("No key is called {name}. `holdfast key list` shows all keys.")]
     Unknown { name: String },
-    #[error("The cluster has {MAX_KEYS} keys, which is the most. Revoke some first.")]
+    #[error("The cluster has {MAX_KEYS} keys, which is the most.")]
     TooManyKeys,
     #[error("A replaced key may stay valid for {} days at most.", MAX_GRACE.as_secs() / 86_400)]
     Grace,
     #[error("A buyer's id has 1 to {MAX_BUYER_BYTES} visible ASCII characters.")]
     Buyer,
-    #[error(
-        "At most {MAX_REFUSED_BUYERS} buyers can be refused, whose ids have {MAX_REFUSED_BYTES} bytes together. Accept some again first."
-    )]
+    #[error("At most {MAX_REFUSED_BUYERS} buyers can be refused.")]
     TooManyBuyers,
+    #[error("The ids of the refused buyers may have {MAX_REFUSED_BYTES} bytes together.")]
+    TooManyBuyerBytes,
     #[error("A rate has 1 to {MAX_RATE_ORDERS} orders in 1 to {MAX_RATE_SECONDS} seconds.")]
     Rate { at: &'static str },
     #[error("A puzzle has 1 to {MAX_PUZZLE_BITS} bits.")]
     Puzzle,
-    #[error("At most {MAX_STANDING_SKUS} SKUs may ask for a standing. Switch it off for some first.")]
+    #[error("At most {MAX_STANDING_SKUS} SKUs may ask for a standing.")]
     TooManyStandings,
 }
 
@@ -63,7 +63,7 @@ impl PolicyRefusal {
             Self::Name(_) | Self::Reserved => Some("/name"),
             Self::KeysRequired => Some("/mode"),
             Self::Grace => Some("/grace_ms"),
-            Self::Buyer | Self::TooManyBuyers => Some("/refuse_buyers"),
+            Self::Buyer | Self::TooManyBuyers | Self::TooManyBuyerBytes => Some("/refuse_buyers"),
             Self::Rate { at } => Some(at),
             Self::Puzzle => Some("/puzzle_bits"),
             Self::TooManyStandings => Some("/standing"),

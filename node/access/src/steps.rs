@@ -31,11 +31,11 @@ impl PolicyDoc {
             }
             next.refused_buyers.insert(buyer.clone());
         }
-        let bytes = |policy: &Self| policy.refused_buyers.iter().map(String::len).sum::<usize>();
-        if next.refused_buyers.len() > MAX_REFUSED_BUYERS.max(self.refused_buyers.len())
-            || bytes(&next) > MAX_REFUSED_BYTES.max(bytes(self))
-        {
+        if next.refused_buyers.len() > MAX_REFUSED_BUYERS.max(self.refused_buyers.len()) {
             return Err(PolicyRefusal::TooManyBuyers);
+        }
+        if next.refused_bytes() > MAX_REFUSED_BYTES.max(self.refused_bytes()) {
+            return Err(PolicyRefusal::TooManyBuyerBytes);
         }
         Ok(next)
     }

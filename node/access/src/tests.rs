@@ -249,7 +249,7 @@ fn a_credential_names_its_end() {
 fn long_ids_of_refused_buyers_leave_room_for_keys() {
     let refuse = |count: usize| PatchAccess { refuse_buyers: (0..count).map(|n| format!("{n:0>255}")).collect(), ..PatchAccess::default() };
     assert!(PolicyDoc::default().patch(&refuse(125), None).is_ok());
-    assert_eq!(PolicyDoc::default().patch(&refuse(126), None), Err(PolicyRefusal::TooManyBuyers));
+    assert_eq!(PolicyDoc::default().patch(&refuse(126), None), Err(PolicyRefusal::TooManyBuyerBytes));
 }
 
 #[test]

@@ -28,7 +28,9 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::UnknownPlan, _) => "`holdfast plan add` prints the id of a plan.".to_owned(),
         (ProblemKind::OrderErased, _) => "On the command line, leave out the units.".to_owned(),
         (ProblemKind::Released(ProblemType::UnknownOrder), Some("/any_age")) => "On the command line, add --any-age.".to_owned(),
-        (ProblemKind::Released(ProblemType::Capacity), _) => "`holdfast settings show` has the capacities that can be raised.".to_owned(),
+        (ProblemKind::Released(ProblemType::Capacity), None) => {
+            "`holdfast settings show` has the capacities that can be raised.".to_owned()
+        }
         (ProblemKind::Released(_), Some("/choices")) => "Give --choice once for each.".to_owned(),
         _ => return None,
     })

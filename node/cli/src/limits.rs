@@ -32,6 +32,8 @@ pub const MAX_DIGESTS_COMPARED: usize = 4_096;
 pub const AUDITS_AT_ONCE: u32 = 16;
 /// Reads of availability that `sale list` and `presale list` have under way.
 pub const READS_AT_ONCE: usize = 16;
+/// Requests that `sku open` and `sku close` have under way. They share their rounds through the log.
+pub const SWITCHES_AT_ONCE: usize = 32;
 /// Pause between two redraws of a progress line.
 pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
 /// An export writes its text when it has this many bytes.
@@ -66,9 +68,9 @@ pub const DOCTOR_ROUND_TRIP: Duration = Duration::from_millis(50);
 pub const DOCTOR_ORDER_MEMORY_BYTES: u64 = 170;
 /// Memory that `doctor` plans for the buffers of a node under load.
 pub const DOCTOR_BUFFER_BYTES: u64 = 300_000_000;
-/// Disk space that `doctor` plans for each order: 120 bytes each in history, the Raft log and two snapshots, and 200 in the reserve.
-pub const DOCTOR_ORDER_DISK_BYTES: u64 = 680;
+/// Disk space that `doctor` plans for each order: 550 bytes in history, 120 each in the Raft log and two snapshots, 200 in the reserve.
+pub const DOCTOR_ORDER_DISK_BYTES: u64 = 1_110;
 /// Most SKUs that one finding of `doctor` names.
 pub const DOCTOR_NAMED_SKUS: usize = 5;
-/// Most SKUs that one warning about seats names.
+/// Most SKUs that one warning or error names.
 pub const WARNED_SKUS: usize = 5;

@@ -1,7 +1,7 @@
 //! `holdfast settings`: shows and changes the settings that all nodes share.
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::{ClusterSettings, PatchSettings};
+use holdfast_client::api::{CapacityUse, ClusterSettings, PatchSettings};
 use serde_json::{Map, Value};
 
 use crate::endpoints::Endpoints;
@@ -10,7 +10,19 @@ use crate::output;
 use crate::values::{read_duration, read_millis};
 
 /// The settings that can change, as the API names them.
-const NAMES: [&str; 6] = ["max_orders", "max_orders_per_buyer", "max_skus", "cancel_window_ms", "default_hold_ttl_ms", "max_hold_ttl_ms"];
+const NAMES: [&str; 9] = [
+    "max_orders",
+    "max_orders_per_buyer",
+    "max_skus",
+    "cancel_window_ms",
+    "default_hold_ttl_ms",
+    "max_hold_ttl_ms",
+    "max_plans_bytes",
+    "max_maps_bytes",
+    "max_erased_orders",
+];
+
+const BYTE_UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
 
 /// Show or change the capacities and times of the cluster, while it sells.
 ///
@@ -31,8 +43,8 @@ enum SettingsCommand {
 
 #[derive(Debug, Args)]
 struct SetArgs {
-    /// `max_orders`, `max_orders_per_buyer` or `max_skus` with a number; `cancel_window`, `default_hold_ttl` or `max_hold_ttl` with a time
-    /// such as 7d.
+    /// `max_orders`, `max_orders_per_buyer`, `max_skus` or `max_erased_orders` with a number; `max_plans_bytes` or `max_maps_bytes` with a
+    /// size such as `512MiB`; `cancel_window`, `default_hold_ttl` or `max_hold_ttl` with a time such as 7d.
     #[arg(required = true, value_name = "NAME=VALUE", value_parser = read_change)]
     changes: Vec<(&'static str, u64)>,
     #[command(flatten)]
@@ -54,8 +66,8 @@ pub(crate) async fn run(args: SettingsArgs) -> Result<(), Failure> {
     };
     let settings = settings.map_err(Failure::of_newer_call)?;
     if args.json() { output::json(&settings) } else { show(&settings) }?;
-    for warning in warnings(&settings) {
-        output::warning(&warning);
+    for warning in settings.capacities.iter().filter_map(CapacityUse::sentence) {
+        output::warning(&format!("warning: {warning}"));
     }
     Ok(())
 }
@@ -68,7 +80,9 @@ fn read_change(text: &str) -> Result<(&'static str, u64), String> {
     let Some(name) = NAMES.into_iter().find(|name| *name == bare || short(name) == bare) else {
         return Err(format!("{typed} is not a setting that can change. These are: {}", NAMES.map(short).join(", ")));
     };
-    let value = if name == short(name) {
+    let value = if name.ends_with("_bytes") {
+        read_bytes(value).ok_or_else(|| format!("{value:?} is not a size: write a whole number of bytes, KiB, MiB or GiB"))?
+    } else if name == short(name) {
         value.replace('_', "").parse().map_err(|_| format!("{value:?} is not a whole number"))?
     } else if name == bare {
         read_millis(value)?
@@ -105,9 +119,19 @@ fn show(settings: &ClusterSettings) -> Result<(), Failure> {
     let row = |name: &str, value: u64, note: String| {
         [short(name).to_owned(), if name == short(name) { value.to_string() } else { time(value) }, note]
     };
+    // An older node does not have these.
+    let newer =
+        [settings.max_plans_bytes.map(bytes), settings.max_maps_bytes.map(bytes), settings.max_erased_orders.map(|most| most.to_string())];
+    let newer = NAMES[changeable.len()..].iter().zip(newer).filter_map(|(name, value)| Some([(*name).to_owned(), value?, String::new()]));
     let changeable = NAMES.into_iter().zip(changeable).map(|(name, (value, note))| row(name, value, note));
-    let rows: Vec<_> = changeable.chain(settings.fixed.iter().map(|(name, value)| row(name, *value, "fixed".to_owned()))).collect();
+    let rows: Vec<_> =
+        changeable.chain(newer).chain(settings.fixed.iter().map(|(name, value)| row(name, *value, "fixed".to_owned()))).collect();
     output::table(["SETTING", "VALUE", "NOTE"], &rows)?;
+    if !settings.capacities.is_empty() {
+        let row = |capacity: &CapacityUse| [capacity.name.clone(), capacity.used.to_string(), capacity.limit.to_string()];
+        output::line("")?;
+        output::table(["CAPACITY", "USED", "LIMIT"], &settings.capacities.iter().map(row).collect::<Vec<_>>())?;
+    }
     // An order is remembered for its key too.
     let kept_ms = settings.cancel_window_ms.max(settings.fixed.get("idempotency_ttl_ms").copied().unwrap_or(0)).max(1);
     let a_day = u128::from(settings.max_orders) * 86_400_000 / u128::from(kept_ms);
@@ -121,17 +145,15 @@ fn time(ms: u64) -> String {
     format!("{}{unit}", ms / size)
 }
 
-/// The capacities that are used up.
-fn warnings(settings: &ClusterSettings) -> Vec<String> {
-    let capacities = [
-        ("max_orders", "orders", settings.remembered_orders, settings.max_orders),
-        ("max_skus", "SKUs", settings.skus, settings.max_skus.into()),
-    ];
-    let full = capacities.into_iter().filter(|(_, _, used, most)| used >= most);
-    full.map(|(name, what, ..)| {
-        format!("warning: {name} is reached, so new {what} are refused. To raise it: holdfast settings set {name}=NUMBER")
-    })
-    .collect()
+/// A number of bytes, with or without a binary unit.
+fn read_bytes(text: &str) -> Option<u64> {
+    let (number, size) = BYTE_UNITS.iter().find_map(|(unit, size)| Some((text.strip_suffix(unit)?, *size))).unwrap_or((text, 1));
+    number.trim_end().replace('_', "").parse::<u64>().ok()?.checked_mul(size)
+}
+
+fn bytes(bytes: u64) -> String {
+    let (unit, size) = BYTE_UNITS.into_iter().find(|(_, size)| bytes.is_multiple_of(*size)).unwrap_or(("", 1));
+    format!("{}{unit}", bytes / size)
 }
 
 #[cfg(test)]
@@ -146,6 +168,17 @@ mod tests {
         assert_eq!(read_change("stock.max_skus=2_000_000"), Ok(("max_skus", 2_000_000)));
         for ms in [0, 1, 90_000, 600_000, 2_592_000_000] {
             assert_eq!(read_change(&format!("max_hold_ttl={}", time(ms))), Ok(("max_hold_ttl_ms", ms)));
+        }
+    }
+
+    #[test]
+    fn a_size_is_read_as_it_is_shown() {
+        assert_eq!(read_change("max_maps_bytes=512 MiB"), Ok(("max_maps_bytes", 512 << 20)));
+        for size in [1, 1_000, 3 << 10, 1_536 << 20, 1 << 40] {
+            assert_eq!(read_change(&format!("max_plans_bytes={}", bytes(size))), Ok(("max_plans_bytes", size)));
+        }
+        for bad in ["", "MiB", "1MB", "1.5GiB", "-1", "99999999999GiB"] {
+            assert!(read_change(&format!("max_maps_bytes={bad}")).is_err(), "{bad}");
         }
     }
 

@@ -3,7 +3,7 @@
 use clap::Args;
 use holdfast_api::alarms::in_words;
 use holdfast_client::Client;
-use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
+use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, CapacityUse, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
 use holdfast_node_process::stop;
 use serde::Serialize;
 
@@ -15,13 +15,13 @@ use crate::output::{self, or_dash};
 use crate::screen::Screen;
 use crate::sku;
 
-/// Show members, leader, stock and alarms.
+/// Show members, leader, stock, warnings and alarms.
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     /// Show it again every second, until Ctrl-C. With --json, one line each time.
     #[arg(long)]
     watch: bool,
-    /// Exit with code 1 if there is an alarm.
+    /// Exit with code 1 if there is an alarm. A warning is none.
     #[arg(long, conflicts_with = "watch")]
     check: bool,
     #[command(flatten)]
@@ -41,6 +41,8 @@ struct Status {
     /// Empty if the stock cannot be read now; `alarms` then says why.
     audits: Vec<AuditInfo>,
     alarms: Vec<String>,
+    /// The capacities that are filling up, or are full without stopping a sale.
+    warnings: Vec<String>,
     /// The changes of members that are not complete.
     changes: Vec<MemberChange>,
     /// Who may ask; absent if everybody may.
@@ -95,7 +97,9 @@ async fn read(endpoints: &Endpoints, (client, for_health): &(Client, Client)) ->
     let Look { cluster, audits, alarms, changes, access, health, .. } = look;
     let alarms = alarms.into_iter().map(|alarm| alarm.text).collect();
     let access = access.filter(|access| access.mode != AccessMode::Open);
-    Ok(Status { cluster, audits, alarms, changes, access, health, peer_traffic, unscrubbed })
+    let capacities = health.iter().flat_map(|health| &health.capacities);
+    let warnings = capacities.filter(|capacity| !capacity.alarm).filter_map(CapacityUse::sentence).collect();
+    Ok(Status { cluster, audits, alarms, warnings, changes, access, health, peer_traffic, unscrubbed })
 }
 
 fn access_line(access: &AccessInfo) -> String {
@@ -131,8 +135,9 @@ fn lines(status: &Status) -> Vec<String> {
         blocks.push(output::trimmed_table_lines(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED", "SALE"], &rows));
     }
     let changes = status.changes.iter().filter(|change| !change.blocked).map(|change| change.detail.clone());
+    let warnings = status.warnings.iter().map(|warning| format!("WARNING {warning}"));
     let alarms = status.alarms.iter().map(|alarm| format!("ALARM {alarm}"));
-    blocks.push(changes.chain(alarms).chain(status.alarms.is_empty().then(|| "no alarms".to_owned())).collect());
+    blocks.push(changes.chain(warnings).chain(alarms).chain(status.alarms.is_empty().then(|| "no alarms".to_owned())).collect());
     blocks.join(&String::new())
 }
 

@@ -34,13 +34,15 @@ pub struct Front<P> {
     listener: Listener,
     names: Arc<AdminNames>,
     readers: Arc<Readers>,
+    /// Apart from other reads: a load balancer whose probe waited behind their crowd would take the node's orders away.
+    probes: Arc<Readers>,
     router: Router,
 }
 
 impl<P> Clone for Front<P> {
     fn clone(&self) -> Self {
-        let (names, readers) = (Arc::clone(&self.names), Arc::clone(&self.readers));
-        Self { gate: Arc::clone(&self.gate), listener: self.listener, names, readers, router: self.router.clone() }
+        let (names, readers, probes) = (Arc::clone(&self.names), Arc::clone(&self.readers), Arc::clone(&self.probes));
+        Self { gate: Arc::clone(&self.gate), listener: self.listener, names, readers, probes, router: self.router.clone() }
     }
 }
 
@@ -61,6 +63,7 @@ impl<P: Port> Front<P> {
             listener,
             names: Arc::default(),
             readers: Arc::new(Readers::new()),
+            probes: Arc::new(Readers::new()),
             router: router::of(listener, gate),
         }
     }
@@ -83,11 +86,11 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        // A load balancer whose probe waited behind a crowd would take the node's orders away.
-        if !request.method().is_safe() || [paths::READYZ, paths::LIVEZ].contains(&request.uri().path()) {
+        if !request.method().is_safe() {
             return self.serve(request);
         }
-        let (gate, readers, listener, uri) = (Arc::clone(&self.gate), Arc::clone(&self.readers), self.listener, request.uri().clone());
+        let readers = if [paths::READYZ, paths::LIVEZ].contains(&request.uri().path()) { &self.probes } else { &self.readers };
+        let (gate, readers, listener, uri) = (Arc::clone(&self.gate), Arc::clone(readers), self.listener, request.uri().clone());
         let answer = self.serve(request);
         Box::pin(async move {
             let Ok(answer) = readers.in_turns(answer).await;

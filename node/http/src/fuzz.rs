@@ -208,7 +208,7 @@ pub fn query(bytes: &[u8]) {
     }
 }
 
-/// Like [`order_head`], for the head of a request without a body.
+/// Like [`order_head`], for the head of a step or of a look at the availability.
 fn short_head(bytes: &[u8], under: &[u8]) {
     let Read::Plain(head) = plain_head::read_short(bytes, under) else { return };
     let whole = &bytes[..head.bytes];

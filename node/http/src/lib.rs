@@ -23,12 +23,14 @@
 //! | `gate` | who may make which call |
 //! | `app` | what the handlers share |
 //! | `request`, `spec`, `reply` | reading requests; the row of an endpoint and the documents made from it; answers |
+//! | `capacities` | what fills up over time |
 //! | `port`, `throttle`, `metrics` | the interface to the node; rate limits; what operators observe |
 //! | `digits` | numbers as text |
 
 mod access;
 mod app;
 mod availability;
+mod capacities;
 mod cluster;
 mod cors;
 mod digits;
@@ -59,6 +61,7 @@ mod tests;
 pub mod throttle;
 
 pub use app::HttpLimits;
+pub use capacities::capacity_reference;
 pub use cluster::params_by_name;
 pub use cors::Cors;
 pub use fast::FastOrders;

@@ -82,6 +82,9 @@ pub trait Port: Send + Sync + 'static {
     /// Whether the node is too far behind to take this work now.
     fn sheds(&self, work: Work) -> bool;
 
+    /// Whether new orders are refused because too many disks are nearly full.
+    fn is_out_of_space(&self) -> bool;
+
     /// Whether this node can accept orders now; otherwise the reason.
     fn readiness(&self) -> Result<(), String>;
 
@@ -218,7 +221,7 @@ impl SentFacts {
 pub enum Work {
     /// A new order.
     Order,
-    /// A costly read of a caller without a key.
+    /// A costly read.
     Read,
     /// A list of orders.
     List,

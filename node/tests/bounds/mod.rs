@@ -7,6 +7,7 @@ const HEAD: &str = "# Limits
 
 These limits are fixed. [The configuration keys](config.md) set the others, such as the number of connections or of orders in memory.
 One of them is a [share of a buyer](../buyers.md#what-one-buyer-can-take): `orders.max_orders_per_buyer`.
+What fills up over time is listed under [capacities](capacities.md).
 ";
 
 const TAIL: &str = "

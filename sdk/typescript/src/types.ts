@@ -1060,7 +1060,7 @@ export interface Problem {
   /**
    * The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`. `sale-rule`:
    * the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired. `buyer-limit`: `presale` if the limit is
-   * only that of a presale.
+   * only that of a presale. `capacity`, `line-full`, `malformed`: the capacity that has no room, if that is the reason.
    */
   rule?: string | null;
   /**

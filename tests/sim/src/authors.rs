@@ -66,6 +66,7 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
         OperatorCommand::Member(record) => Command::Member(record),
         OperatorCommand::Line(line) => Command::Line(line),
         inner @ (OperatorCommand::SetParams(_)
+        | OperatorCommand::SetParamsWith { .. }
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::Erase(_)
         | OperatorCommand::EraseBuyer(_)
@@ -159,7 +160,7 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::RemoveSku { .. } => "sku remove",
         OperatorCommand::Member(_) => "member ",
         OperatorCommand::Line(_) => "line ",
-        OperatorCommand::SetParams(_) => "settings set",
+        OperatorCommand::SetParams(_) | OperatorCommand::SetParamsWith { .. } => "settings set",
         OperatorCommand::RetireSku { .. } => "sku retire",
         OperatorCommand::Erase(_) | OperatorCommand::EraseBuyer(_) => "buyer erase",
         OperatorCommand::Block(block) if block.blocked => "sku block",

@@ -32,7 +32,7 @@
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
 //! | `runner`, `regressions` | runs many seeds; seeds that once found a bug |
-//! | `tally`, `trace`, `violation` | reports |
+//! | `tally`, `refusals`, `trace`, `violation` | reports |
 
 mod audit;
 mod authors;
@@ -60,6 +60,7 @@ mod payments;
 mod plan;
 mod planting;
 mod random;
+mod refusals;
 pub mod regressions;
 mod roster;
 pub mod runner;

@@ -1,7 +1,5 @@
 //! Counts what happened in a run. A run without faults proves nothing.
 
-use holdfast_inventory::{Refusal, SeatRefusal};
-
 macro_rules! counted {
     ($(#[$doc:meta])* $name:ident { $($variant:ident = $words:literal,)* }) => {
         $(#[$doc])*
@@ -227,6 +225,9 @@ counted! {
         CancelOverGap = "a cancel refused for a gap in history",
         CancelledAfterRestore = "a cancel that was read before a restore and applied after it",
         SettingsChanged = "the cluster's settings changed",
+        RoomChanged = "the room for plans, maps or erased orders changed",
+        RoomBelowUse = "less room for maps than they take",
+        ErasureWithoutRoom = "an erasure refused for want of room",
         SettingsRefused = "a change of the cluster's settings refused",
         CapacityBelowUse = "the bound on orders lowered below their number",
         GoodsRetired = "goods retired",
@@ -253,45 +254,6 @@ counted! {
         JourneyFull = "too few seats left for a journey",
         SeatsTaken = "seats refused as taken, or as not side by side",
         WrongWish = "a wrong wish for seats refused",
-    }
-}
-
-impl Seen {
-    /// What a refusal counts as. `judged`: apply gave it, not a Desk.
-    pub(super) fn of(refusal: &Refusal, judged: bool) -> Self {
-        match refusal {
-            Refusal::KeyReused => Self::KeyReused,
-            Refusal::TooLate => Self::TooLate,
-            Refusal::Capacity { .. } => Self::Capacity,
-            Refusal::NotOpen { .. } | Refusal::Closed { .. } | Refusal::UnknownSku { .. } => Self::NotOnSale,
-            Refusal::BuyerLimit { .. } => Self::BuyerLimit,
-            Refusal::Refilling { .. } => Self::Refilling,
-            Refusal::InsufficientStock { .. } => Self::Insufficient,
-            Refusal::SoldOut { .. } if judged => Self::SoldOutJudged,
-            Refusal::SoldOut { .. } => Self::SoldOutProven,
-            Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
-            Refusal::OtherPayment => Self::OtherPayment,
-            Refusal::Erased => Self::PartOfErased,
-            Refusal::Seats { why: SeatRefusal::Taken(_) | SeatRefusal::NotTogether { .. }, .. } => Self::SeatsTaken,
-            Refusal::Seats { .. } => Self::WrongWish,
-            Refusal::HoldTooLong { .. } => Self::HoldTooLong,
-            Refusal::OrderChanged => Self::OrderChanged,
-            Refusal::MoreThanLeft { .. } => Self::MoreThanLeft,
-            Refusal::HoldExpired { .. } => Self::HoldExpired,
-            Refusal::InLine { waiting: 0, .. } => Self::KeptForDraw,
-            Refusal::InLine { .. } => Self::InLine,
-            Refusal::NotGoods { .. } => Self::NotGoods,
-            Refusal::NotAChoice { .. } | Refusal::NoChoice { .. } => Self::WrongChoice,
-            Refusal::PresaleFull { .. } => Self::PresaleFull,
-            Refusal::TicketsUsed { .. } => Self::TicketsUsed,
-            Refusal::NoLine { .. }
-            | Refusal::LineFull { .. }
-            | Refusal::TooManyUnits { .. }
-            | Refusal::OtherPlace { .. }
-            | Refusal::UnknownPlace
-            | Refusal::PlaceOver { .. }
-            | Refusal::PlaceServed { .. } => Self::PlaceRefused,
-        }
     }
 }
 

@@ -100,9 +100,20 @@ impl Recorder {
         done.filter_map(|act| name_in(&act.deed)).map(|name| book.history.names.text(name).to_owned()).collect()
     }
 
-    /// The buyers that were erased at `index` or before.
+    /// The buyers whose erasure began its search at `index` or before.
     pub fn erased_by(&self, index: u64) -> Vec<String> {
         self.done_by(index, |deed| if let Deed::Erase { buyer } = deed { Some(*buyer) } else { None })
+    }
+
+    /// The buyers that a state at `index` has certainly erased. The response to an erasure has only the index of its search, so its entry
+    /// is placed by a new order that began after it.
+    pub fn erased_in_state_at(&self, index: u64) -> Vec<String> {
+        let book = self.book();
+        let is_in_state = |call: &&Call| is_new_order(call) && matches!(call.heard, Heard::Order { index: at, .. } if at <= index);
+        let latest_us = book.history.calls().iter().filter(is_in_state).map(|call| call.began_us).max();
+        let before = book.history.acts().iter().filter(|act| act.done_by().is_some() && Some(act.ended_us) < latest_us);
+        let buyers = before.filter_map(|act| if let Deed::Erase { buyer } = act.deed { Some(buyer) } else { None });
+        buyers.map(|name| book.history.names.text(name).to_owned()).collect()
     }
 
     /// Approximate cluster time; `None` before the first answer.

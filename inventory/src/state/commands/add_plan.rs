@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use crate::state::Inventory;
-use crate::{MAX_PLANS_BYTES, Plan, Row, UpkeepDone, UpkeepRefusal};
+use crate::{Plan, Row, UpkeepDone, UpkeepRefusal};
 
 impl Inventory {
     pub(in crate::state) fn add_plan(&mut self, rows: &Arc<[Row]>) -> Result<UpkeepDone, UpkeepRefusal> {
         let plan = Plan::new(Arc::clone(rows)).map_err(|_| UpkeepRefusal::BadPlan)?;
-        if self.plan(plan.id()).is_none() && self.maps.plans_bytes() + plan.bytes() > MAX_PLANS_BYTES {
+        if self.plan(plan.id()).is_none() && self.maps.plans_bytes() + plan.bytes() as u64 > self.more_params.max_plans_bytes {
             return Err(UpkeepRefusal::PlansFull);
         }
         // Carry out.

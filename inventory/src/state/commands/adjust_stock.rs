@@ -6,9 +6,9 @@
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
-use crate::state::limits::{MAX_ADJUSTMENTS, MAX_TEXT_CHARS};
+use crate::state::limits::MAX_TEXT_CHARS;
 use crate::state::tables::records::Adjustment;
-use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, Level, MapRefusal, SkuDone, SkuId, SkuRefusal, Stamp};
+use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, MapRefusal, SkuDone, SkuId, SkuRefusal, Stamp};
 
 /// What an adjustment and a blocking of seats share.
 pub(super) struct Change<'a> {
@@ -48,11 +48,10 @@ impl Inventory {
     /// Judges the key. The outcome is that of the first time if the change is repeated.
     pub(super) fn judge_change_of_stock(&self, cx: &EntryContext, change: &Change<'_>, is_in_bounds: bool) -> Result<SkuDone, SkuRefusal> {
         let sku = self.skus.get(change.sku).ok_or(SkuRefusal::Unknown)?;
-        let most = if self.level >= Level::SHOPS { MAX_ADJUSTMENTS } else { self.params().max_skus };
         match self.adjustments.get(self.adjustment_key(change.key)) {
             Some(same) if same.fingerprint == change.fingerprint => Ok(SkuDone { replayed: true, ..same.done }),
             _ if !is_in_bounds => Err(SkuRefusal::OutOfBounds),
-            _ if self.adjustments.len() as u64 >= u64::from(most) => Err(SkuRefusal::Capacity),
+            _ if self.fill_of_adjustments().is_full() => Err(SkuRefusal::Capacity),
             Some(_) => Err(SkuRefusal::KeyReused),
             None => Ok(SkuDone { sku: sku.id, version: sku.version, replayed: false, index: cx.index }),
         }

@@ -15,8 +15,8 @@ use crate::state::hashing::order_fingerprint;
 use crate::state::tables::pages::Packed;
 use crate::state::{ErasedOrders, Hashes, Inventory};
 use crate::{
-    BuyerErasure, BuyerName, EntryAt, Erasure, Fingerprint, Level, MAX_ERASED_AT_ONCE, MAX_ERASED_ORDERS, MaskedContent, OperatorCommand,
-    Order, OrderOption, OrderOptions, OrderRef, PlaceRef, Seated, Transition, UpkeepDone, UpkeepRefusal,
+    BuyerErasure, BuyerName, EntryAt, Erasure, Fingerprint, Level, MAX_ERASED_AT_ONCE, MaskedContent, OperatorCommand, Order, OrderOption,
+    OrderOptions, OrderRef, PlaceRef, Seated, Transition, UpkeepDone, UpkeepRefusal,
 };
 
 /// What is not erased yet.
@@ -144,7 +144,8 @@ impl Inventory {
         if let Some(order) = keyed.or_else(|| places.iter().find_map(|place| self.order_of_place(*place))) {
             return Err(UpkeepRefusal::BuyerActive { order });
         }
-        if self.erased.len() + orders.len() > MAX_ERASED_ORDERS {
+        // A repeated erasure needs no room, also below a limit that was lowered.
+        if !orders.is_empty() && (self.erased.len() + orders.len()) as u64 > self.more_params.max_erased_orders {
             return Err(UpkeepRefusal::TooManyErased);
         }
         Ok(Plan { orders, places })

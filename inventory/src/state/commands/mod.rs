@@ -28,7 +28,8 @@ pub(super) mod set_sale;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{
-    Act, ActResult, CommandOutcome, EventKind, Level, MemberRefusal, OperatorCommand, PolicyRefusal, SkuId, SkuRefusal, UpkeepRefusal, Who,
+    Act, ActResult, CommandOutcome, EventKind, Level, MemberRefusal, MoreParamsPatch, OperatorCommand, PolicyRefusal, SkuId, SkuRefusal,
+    UpkeepRefusal, Who,
 };
 
 impl Inventory {
@@ -69,7 +70,8 @@ impl Inventory {
             OperatorCommand::SetPolicy(set) => CommandOutcome::Policy(self.set_policy(set)),
             OperatorCommand::Line(command) => CommandOutcome::Sku(self.operate_line(cx, command)),
             OperatorCommand::AcceptGaps(lost) => self.accept_gaps(cx, lost),
-            OperatorCommand::SetParams(patch) => CommandOutcome::Upkeep(self.set_params(patch)),
+            OperatorCommand::SetParams(patch) => CommandOutcome::Upkeep(self.set_params(patch, &MoreParamsPatch::default())),
+            OperatorCommand::SetParamsWith { patch, more } => CommandOutcome::Upkeep(self.set_params(patch, more)),
             OperatorCommand::RetireSku { sku, if_version } => CommandOutcome::Sku(self.retire_sku(cx, *sku, *if_version)),
             OperatorCommand::Erase(erasure) => CommandOutcome::Upkeep(self.erase_and_forget(cx, erasure)),
             OperatorCommand::EraseBuyer(erasure) => CommandOutcome::Upkeep(self.erase_buyer(cx, erasure)),
@@ -112,6 +114,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         OperatorCommand::Member(_) => CommandOutcome::Member(Err(MemberRefusal::Level)),
         OperatorCommand::SetPolicy(_) => CommandOutcome::Policy(Err(PolicyRefusal::Level)),
         OperatorCommand::SetParams(_)
+        | OperatorCommand::SetParamsWith { .. }
         | OperatorCommand::Erase(_)
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::NoteBackup { .. }

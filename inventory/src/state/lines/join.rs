@@ -14,7 +14,7 @@ use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::requests::basket::judge_limit;
 use crate::state::{Hashes, Inventory, Sku};
-use crate::{Join, Level, MAX_PLACES, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
+use crate::{Join, Level, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
 
 /// What a join does with its ticket. A claim gets its picks only when it is carried out.
 enum Plan {
@@ -74,7 +74,7 @@ impl Inventory {
         let has_share = self.level >= Level::SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
         match latest {
             Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => Ok((place.ticket, Plan::Return(claim, !is_same(left)))),
-            _ if line.head.joined >= line.head.terms.max_places || self.lines.places() >= MAX_PLACES.into() => {
+            _ if line.head.joined >= line.head.terms.max_places || self.fill_of_places().is_full() => {
                 Err(Refusal::LineFull { sku: sku.id })
             }
             Some((place, _)) if has_share && line.places.tickets_up_to(place.ticket) >= most => {

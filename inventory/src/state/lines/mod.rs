@@ -96,7 +96,11 @@ impl LineTable {
     }
 
     fn is_full(&self) -> bool {
-        self.len() >= MAX_LINES && self.by_sku.values().filter(|line| !line.head.ended).count() >= MAX_LINES
+        self.len() >= MAX_LINES && self.count_running() >= MAX_LINES
+    }
+
+    pub(super) fn count_running(&self) -> usize {
+        self.by_sku.values().filter(|line| !line.head.ended).count()
     }
 
     fn get(&self, sku: SkuId) -> Option<&WaitingLine> {

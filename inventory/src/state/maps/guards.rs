@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::map::Map;
 use crate::state::{Inventory, Sku};
-use crate::{Journey, MAX_MAP_WORDS, MAX_MAPS_BYTES, MapRefusal, SkuOptions};
+use crate::{Journey, MAX_MAP_WORDS, MapRefusal, SkuOptions};
 
 impl Inventory {
     /// The map and the stock of a new SKU with these options; none without a plan.
@@ -22,7 +22,7 @@ impl Inventory {
             return Err(MapRefusal::TooLarge);
         }
         let map = Map::new(Arc::clone(plan), stops);
-        if self.maps.bits_bytes + map.bytes() > MAX_MAPS_BYTES {
+        if self.maps.bits_bytes() + map.bytes() as u64 > self.more_params.max_maps_bytes {
             return Err(MapRefusal::Full);
         }
         Ok(Some((map, if stops > 0 { most } else { tickets })))

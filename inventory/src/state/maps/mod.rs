@@ -70,8 +70,12 @@ impl Maps {
         (self.plans.len() as u64, self.by_sku.len() as u64)
     }
 
-    pub(super) fn plans_bytes(&self) -> usize {
-        self.plans_bytes
+    pub(super) fn plans_bytes(&self) -> u64 {
+        self.plans_bytes as u64
+    }
+
+    pub(super) fn bits_bytes(&self) -> u64 {
+        self.bits_bytes as u64
     }
 
     pub(super) fn get(&self, sku: SkuId) -> Option<&Map> {

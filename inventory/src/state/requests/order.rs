@@ -127,7 +127,7 @@ impl Inventory {
         if buyer.is_some_and(|buyer| buyer.keys >= self.params().max_orders_per_buyer) {
             return Err(Refusal::Capacity { of_buyer: true });
         }
-        if self.keys.len() as u64 + self.keyless >= self.params().max_orders {
+        if self.fill_of_orders().is_full() {
             return Err(Refusal::Capacity { of_buyer: false });
         }
         Ok(())

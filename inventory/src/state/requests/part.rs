@@ -17,7 +17,7 @@ use std::sync::Arc;
 use super::transition::{Ended, Found, transitioned, wrong_state};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
-use crate::state::limits::{MAX_PARTS, MAX_PARTS_OF_BUYER};
+use crate::state::limits::{MAX_PARTS, MAX_PARTS_BY_TOKENS, MAX_PARTS_OF_BUYER};
 use crate::state::maps::Use;
 use crate::state::maps::steps::{Divided, divide};
 use crate::state::tables::pages::Packed;
@@ -100,7 +100,7 @@ impl Inventory {
 
     /// A key of the buyer's share that no remembered return has.
     fn free_share(&self, hashes: &Hashes, buyer: &str) -> Result<KeyHash, Refusal> {
-        if self.parts.len() >= MAX_PARTS / 2 {
+        if self.parts.len() >= MAX_PARTS_BY_TOKENS {
             return Err(Refusal::Capacity { of_buyer: false });
         }
         let mut keys = (0..MAX_PARTS_OF_BUYER).map(|number| hashes.part_share(buyer, number));

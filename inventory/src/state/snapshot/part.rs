@@ -24,7 +24,7 @@ use crate::state::maps::written::SeatPart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
 use crate::state::tables::slots::Slots;
-use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreSettings, Policy, SkuId, SkuOptions};
+use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreParams, MoreSettings, Policy, SkuId, SkuOptions};
 
 /// First bytes of every snapshot.
 pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
@@ -56,6 +56,7 @@ const SKUS_WITH_OPTIONS: u8 = 19;
 const YEARS: u8 = 20;
 const RETIRED: u8 = 21;
 const SEATS: u8 = 22;
+const MORE_PARAMS: u8 = 23;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -102,6 +103,7 @@ pub(in crate::state) enum Part {
     Seats(SeatPart),
     ErasedBuyers(Packed, Vec<(Packed, BuyerHash)>),
     Presales(Packed, Vec<(Packed, Fingerprint)>),
+    MoreParams(MoreParams),
 }
 
 /// Appends parts, each behind its length.
@@ -134,6 +136,10 @@ impl PartsOnto<'_> {
 
     pub(in crate::state) fn years(&mut self, slots: &Slots, latest: Latest) {
         self.by_serde(YEARS, &(slots, latest));
+    }
+
+    pub(in crate::state) fn more_params(&mut self, more: MoreParams) {
+        self.by_serde(MORE_PARAMS, &more);
     }
 
     pub(in crate::state) fn line(&mut self, part: &LinePart) {
@@ -301,6 +307,7 @@ impl Part {
             GAPS => Self::Gaps(codec::decode(rest)?),
             POLICY => Self::Policy(codec::decode(rest)?),
             YEARS => codec::decode(rest).map(|(slots, latest)| Self::Years(slots, latest))?,
+            MORE_PARAMS => Self::MoreParams(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
             SEATS => Self::Seats(codec::decode(rest)?),
             LINE => Self::Line(codec::decode(rest)?),

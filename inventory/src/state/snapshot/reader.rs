@@ -209,6 +209,10 @@ impl Inventory {
                 (self.slots, self.latest) = (slots, latest);
                 true
             }
+            Part::MoreParams(more) => {
+                let before = std::mem::replace(&mut self.more_params, more);
+                self.level >= Level::CHANGES && before.if_changed().is_none() && more.if_changed().is_some()
+            }
             Part::Head(_) | Part::Years(..) | Part::End(_) | Part::Shards(_) | Part::MemberRecords(_) | Part::Policy(_) | Part::Gaps(_) => {
                 false
             }

@@ -20,6 +20,7 @@ enum Place {
     Policy,
     Gaps,
     Years,
+    MoreParams,
     Skus(usize),
     Keys(usize),
     Buyers(usize),
@@ -87,6 +88,7 @@ impl Inventory {
         places.extend((self.policy.version > 0).then_some(Place::Policy));
         places.extend((!self.gaps.is_empty()).then_some(Place::Gaps));
         places.extend((self.level >= Level::YEARS).then_some(Place::Years));
+        places.extend(self.more_params.if_changed().map(|_| Place::MoreParams));
         places.extend((0..self.skus.chunks()).map(Place::Skus));
         places.extend((0..self.keys.pages()).map(Place::Keys));
         places.extend((0..self.buyers.pages()).map(Place::Buyers));
@@ -121,6 +123,7 @@ impl Inventory {
             Place::Policy => parts.policy(&self.policy),
             Place::Gaps => parts.gaps(&self.gaps),
             Place::Years => parts.years(&self.slots, self.latest),
+            Place::MoreParams => parts.more_params(self.more_params),
             Place::Skus(at) if self.level >= Level::SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
             Place::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),
             Place::Skus(at) => parts.skus(all(self.skus.chunk(at))),

@@ -43,6 +43,9 @@ impl Run {
     pub(super) fn keep_up(&mut self, upkeep: &Upkeep) {
         let command = match *upkeep {
             Upkeep::Set(patch) => OperatorCommand::SetParams(patch),
+            Upkeep::SetWith { max_skus, more } => {
+                OperatorCommand::SetParamsWith { patch: ParamsPatch { max_skus, ..ParamsPatch::default() }, more }
+            }
             Upkeep::Retire { sku, stops } => {
                 let sku = SkuId(u32::from(sku) % self.state.sku_numbers());
                 if stops {
@@ -68,6 +71,7 @@ impl Run {
         assert!(self.state.retired_skus().map(|sku| (sku.id, sku.stock, sku.pool, sku.confirmed)).eq(modelled));
         assert!(self.state.erased().iter().eq(self.model.years.erased.iter().copied()));
         assert_eq!((self.state.params(), self.state.last_backup()), (&self.model.params, self.model.years.backup));
+        assert_eq!(self.state.more_params(), self.model.years.more);
         assert!(self.model.orders.iter().all(|(at, known)| self.history[at] == known.status), "history lacks a change");
     }
 }

@@ -6,6 +6,7 @@ mod lines;
 mod model;
 mod orders;
 mod plans;
+mod room;
 mod steps;
 mod total;
 

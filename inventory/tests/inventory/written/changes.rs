@@ -33,7 +33,23 @@ fn all() -> Vec<Written> {
     (0..4).for_each(|_| run.command(Command::Tick));
     let notice = Command::Batch(Batch { session: SessionId(9), seq: Seq(1), requests: vec![notice] });
     let refusal = encoded("upkeep refusal", vec![("order changed", UpkeepRefusal::OrderChanged)]);
-    [encoded("command", vec![("erase", erase), ("notice", notice)]), refusal, parts, run::digests("", run)].concat()
+    [encoded("command", vec![("erase", erase), ("notice", notice)]), refusal, parts, run::digests("", run), more_params()].concat()
+}
+
+fn more_params() -> Vec<Written> {
+    let mut run = members::run();
+    run.command(Command::RaiseLevel { to: Level::CHANGES });
+    run.digests.clear();
+    let more = MoreParamsPatch { max_plans_bytes: Some(1 << 30), max_maps_bytes: Some(1 << 33), max_erased_orders: Some(7) };
+    let patch = ParamsPatch { max_skus: Some(9), ..ParamsPatch::default() };
+    let set = Command::Operate(Box::new(OperatorCommand::SetParamsWith { patch, more })).by(Some(Who::anyone()));
+    run.command(set.clone());
+    (0..4).for_each(|_| run.command(Command::Tick));
+    let part =
+        run::parts("", &run.state).into_iter().filter(|(name, _)| name.ends_with("of kind 23")).map(|(_, bytes)| ("part".into(), bytes));
+    let none = MoreParamsPatch { max_erased_orders: Some(0), ..more };
+    let refusal = encoded("upkeep refusal", vec![("no room", MoreParams::default().patched(&none).unwrap_err())]);
+    [encoded("command", vec![("set params with", set)]), refusal, part.collect(), run::digests("more params ", run)].concat()
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod any_age;
 mod erasing;
+mod fills;
 mod retiring;
 mod settings;
 

@@ -89,7 +89,7 @@ impl Check {
             Self::Clocks => nodes::clocks(look),
             Self::Sync => nodes::sync(look),
             Self::RoundTrips => nodes::round_trips(look),
-            Self::Cap => room::for_orders(case, room::cap),
+            Self::Cap => room::capacities(case),
             Self::Memory => room::for_orders(case, room::memory),
             Self::Disk => room::for_orders(case, room::disk),
             Self::Level => upkeep::level(look),

@@ -1,4 +1,4 @@
-//! Whether the expected orders fit into the cap, the memory and the disks.
+//! Whether the expected orders fit into the cap, the memory and the disks, and whether a capacity is filling up.
 //!
 //! Unless the operator names a number, each unit that is still for sale counts as one order. Holds that end and are placed again make more.
 
@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
 
-use super::{Case, Finding, Look, named};
+use super::{Case, Finding, Look, Verdict, named};
 use crate::limits::{DOCTOR_BUFFER_BYTES, DOCTOR_ORDER_DISK_BYTES, DOCTOR_ORDER_MEMORY_BYTES};
 
 const OR_FEWER: &str = "If you expect fewer orders, say so with --orders";
@@ -38,8 +38,17 @@ pub(super) fn for_orders(case: &Case, check: fn(&Look, u64) -> Vec<Finding>) -> 
     expected(case).map_or_else(|unchecked| vec![unchecked], |orders| check(&case.look, orders))
 }
 
+/// The cap on orders has one finding at most: that of the expected orders names a number.
+pub(super) fn capacities(case: &Case) -> Vec<Finding> {
+    let mut findings = for_orders(case, cap);
+    let has_orders = findings.iter().any(|finding| finding.verdict == Verdict::Fault);
+    let others = case.look.health.iter().flat_map(|health| &health.capacities).filter(|capacity| !has_orders || capacity.name != "orders");
+    findings.extend(others.filter_map(|capacity| Some(Finding::fault(capacity.warning.as_ref()?, &capacity.way_out))));
+    findings
+}
+
 /// The numbers are replicated, so one node's are enough.
-pub(super) fn cap(look: &Look, orders: u64) -> Vec<Finding> {
+fn cap(look: &Look, orders: u64) -> Vec<Finding> {
     let Some((_, facts)) = look.facts().max_by_key(|(_, facts)| facts.remembered_orders) else { return Finding::unknown(look) };
     let (room, needed) = (facts.max_orders.saturating_sub(facts.remembered_orders), facts.remembered_orders.saturating_add(orders));
     if room >= orders.max(1) {

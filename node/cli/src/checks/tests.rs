@@ -123,6 +123,21 @@ fn a_certificate_is_an_alarm_from_its_end_on() {
 }
 
 #[test]
+fn a_capacity_that_fills_up_is_found_once() {
+    let filling = |case: &mut Case| {
+        let one =
+            |name, warning| json!({ "name": name, "used": 8, "limit": 10, "warning": warning, "alarm": false, "way_out": "raise it" });
+        health(case).capacities = from_value(json!([one("orders", Some("A")), one("skus", None), one("maps", Some("B"))])).unwrap();
+    };
+    assert_eq!(found(Verdict::Fault, filling), ["cap: A raise it", "cap: B raise it"]);
+    let with_expected = found(Verdict::Fault, |case| {
+        filling(case);
+        facts(case).remembered_orders += 1;
+    });
+    assert!(matches!(&with_expected[..], [cap, maps] if cap.contains("leaves room") && maps == "cap: B raise it"), "{with_expected:?}");
+}
+
+#[test]
 fn a_fix_assumes_neither_the_round_of_a_rotation_nor_the_place_of_a_directory() {
     let rotation = found(Verdict::Fault, |case| facts(case).accepts_other_secret = true).concat();
     assert!(rotation.contains("the new secret in `cluster.secret_file`, and only then remove"), "{rotation}");

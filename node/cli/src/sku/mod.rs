@@ -14,6 +14,7 @@ mod remove;
 mod retire;
 mod set;
 mod stock;
+mod switch;
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
@@ -35,6 +36,7 @@ use self::remove::RemoveSkuArgs;
 pub(crate) use self::retire::{RetireArgs, maybe_retired};
 use self::set::SetArgs;
 pub(crate) use self::set::{Change, Rules, patch, patch_by};
+use self::switch::SwitchArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units};
@@ -68,10 +70,10 @@ enum SkuCommand {
     Block(BlockArgs),
     /// Put blocked seats on sale again, all of them or none.
     Unblock(BlockArgs),
-    /// Stop the sale of a SKU, or of everything in a sale, at once. Held orders can still be confirmed.
-    Close(OneSku),
-    /// Resume the sale of a SKU. Its opening hours still apply.
-    Open(OneSku),
+    /// Stop the sale of SKUs, or of everything in a sale, at once. Held orders can still be confirmed.
+    Close(SwitchArgs),
+    /// Resume the sale of SKUs. Their opening hours still apply.
+    Open(SwitchArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
@@ -108,7 +110,8 @@ impl SkuCommand {
             Self::Create(args) => &args.endpoints,
             Self::Import(args) => &args.endpoints,
             Self::List(args) => &args.endpoints,
-            Self::Show(args) | Self::Close(args) | Self::Open(args) => &args.endpoints,
+            Self::Show(args) => &args.endpoints,
+            Self::Close(args) | Self::Open(args) => &args.endpoints,
             Self::Remove(args) => &args.endpoints,
             Self::Retire(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
@@ -132,13 +135,8 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
     let sku = match args.command {
         SkuCommand::Create(args) => client.add_sku(&args.into()).await?,
         SkuCommand::Show(args) => client.sku_info(&args.sku).await?,
-        SkuCommand::Close(args) => client.stop_sku(&args.sku).await?,
-        SkuCommand::Open(args) => {
-            let sku = client.resume_sku(&args.sku).await?;
-            show(&sku, json)?;
-            open::warn(&client, sku).await;
-            return Ok(());
-        }
+        SkuCommand::Close(args) => return args.run(&client, false).await,
+        SkuCommand::Open(args) => return args.run(&client, true).await,
         SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
         SkuCommand::Map(args) => return args.run().await,

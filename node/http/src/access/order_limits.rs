@@ -13,6 +13,7 @@ use http::StatusCode;
 
 use crate::gate::Caller;
 use crate::port::Port;
+use crate::reply::capacity_problems::of_policy;
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 use crate::request::text::normal;
@@ -48,7 +49,7 @@ type Standings = BTreeMap<String, Option<u32>>;
 /// The standings under the names that the state has. A misspelt name is refused, because it would protect nothing.
 async fn of_known_skus<P: Port>(caller: &Caller<P>, standings: Standings) -> Result<Standings, Reply> {
     if standings.values().flatten().count() > MAX_STANDING_SKUS {
-        return Err(Reply::malformed_at("/standing", PolicyRefusal::TooManyStandings.to_string()));
+        return Err(of_policy(&PolicyRefusal::TooManyStandings));
     }
     if !standings.is_empty() {
         caller.port.linearize().await.map_err(of_unavailable)?;

@@ -4,6 +4,7 @@
 //! and nothing is kept or invalidated. The larger the crowd, the more readers share a build.
 
 use std::collections::HashMap;
+use std::hash::Hash;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -26,6 +27,13 @@ pub(crate) enum Question {
     Availability { from: Option<String>, to: Option<String> },
     Board,
     Roll { from: u32 },
+}
+
+impl Question {
+    /// What its readers queue by. Readers who vary the journey or the page each need a build, and must not delay the board.
+    fn subject(&self, sku: SkuId) -> impl Hash + use<> {
+        (sku, std::mem::discriminant(self))
+    }
 }
 
 /// An answer that readers can share.
@@ -106,7 +114,7 @@ impl Builds {
         // If the reader that runs this leaves, the next one takes over.
         let run = async {
             let joinable = Joinable { builds: self, key: &key, build: &build };
-            let turn = self.lane.turn_in_time(key.0).await?;
+            let turn = self.lane.turn_in_time(key.1.subject(key.0)).await?;
             drop(joinable);
             let proven = Stamp(build.proven.load(Ordering::Relaxed));
             turn.run(move || work(proven)).await?

@@ -1,14 +1,15 @@
-//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, and which draws are overdue.
+//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, which draws are overdue, and how full the cluster is.
 
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
-use holdfast_api::{ClusterHealth, LastErasure, MemberHealth, Time};
+use holdfast_api::{CapacityUse, ClusterHealth, LastErasure, MemberHealth, Time};
 use holdfast_inventory::{AcceptedGaps, NodeId};
 use http::StatusCode;
 
 use super::gaps::lost_by_all;
 use crate::app::App;
 use crate::app::gap_to_api;
+use crate::capacities;
 use crate::gate::Caller;
 use crate::port::{Heard, Port};
 use crate::reply::json_answer;
@@ -27,6 +28,8 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.lost = accepted.iter().map(|(gap, _)| gap).chain(lost).map(|gap| gap_to_api(gap, &accepted)).collect();
     health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
     health.alarms = crate::line::alarms::of_draws(app);
+    health.capacities = capacities::read(&app.port);
+    health.alarms.extend(health.capacities.iter().filter(|capacity| capacity.alarm).filter_map(CapacityUse::sentence));
     health.members = heard.into_iter().map(|(node, heard)| member(node, heard, &accepted)).collect();
     for member in &mut health.members {
         member.facts = facts.iter().find(|(node, _)| node.0 == member.id).map(|(_, facts)| facts.clone());

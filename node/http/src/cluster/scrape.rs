@@ -8,6 +8,7 @@ use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use std::collections::BTreeSet;
 
 use crate::app::{App, Lacks};
+use crate::capacities;
 use crate::gate::Caller;
 use crate::limits::SKUS_PER_LOCK;
 use crate::line::board;
@@ -67,6 +68,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,
         params,
+        capacities: capacities::read(&caller.port),
         sku_count,
         erased_orders,
         unscrubbed: vec![("log", age(view.cleanliness.log.due_since)), ("orders", age(view.cleanliness.orders.due_since))],

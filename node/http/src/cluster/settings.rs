@@ -1,11 +1,12 @@
-//! `/v1/cluster/settings`: the replicated parameters, of which operators may change six.
+//! `/v1/cluster/settings`: the replicated parameters, of which operators may change some.
 
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{ClusterSettings, PatchSettings};
-use holdfast_inventory::{Inventory, Millis, OperatorCommand, Params, ParamsPatch};
+use holdfast_inventory::{Inventory, Millis, MoreParamsPatch, OperatorCommand, Params, ParamsPatch};
 use http::StatusCode;
 
+use crate::capacities;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::problem::of_unavailable;
@@ -27,31 +28,41 @@ pub(crate) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Respo
 
 async fn change<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, Reply> {
     let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-    let patch = of_api(&json::parse(&bytes)?);
+    let (patch, more) = of_api(&json::parse(&bytes)?);
     caller.port.linearize().await.map_err(of_unavailable)?;
     caller.seal()?;
-    let now = caller.port.inventory().params().clone();
-    if now.patched(&patch).map_err(|refusal| caller.upkeep_refused(refusal))? != now {
-        caller.upkeep(OperatorCommand::SetParams(patch)).await?;
+    let now = {
+        let inventory = caller.port.inventory();
+        (inventory.params().clone(), inventory.more_params())
+    };
+    let refused = |refusal| caller.upkeep_refused(refusal);
+    let next = (now.0.patched(&patch).map_err(refused)?, now.1.patched(&more).map_err(refused)?);
+    if next != now {
+        // The older command needs a lower level.
+        let is_older = next.1 == now.1;
+        caller.upkeep(if is_older { OperatorCommand::SetParams(patch) } else { OperatorCommand::SetParamsWith { patch, more } }).await?;
     }
     answer(caller)
 }
 
-fn of_api(patch: &PatchSettings) -> ParamsPatch {
-    ParamsPatch {
+fn of_api(patch: &PatchSettings) -> (ParamsPatch, MoreParamsPatch) {
+    let PatchSettings { max_plans_bytes, max_maps_bytes, max_erased_orders, .. } = *patch;
+    let patch = ParamsPatch {
         max_orders: patch.max_orders,
         max_orders_per_buyer: patch.max_orders_per_buyer,
         max_skus: patch.max_skus,
         cancel_window: patch.cancel_window_ms.map(Millis),
         default_hold_ttl: patch.default_hold_ttl_ms.map(Millis),
         max_hold_ttl: patch.max_hold_ttl_ms.map(Millis),
-    }
+    };
+    (patch, MoreParamsPatch { max_plans_bytes, max_maps_bytes, max_erased_orders })
 }
 
 fn answer<P: Port>(caller: &Caller<P>) -> Result<Response, Reply> {
     // Before the bootstrap the state has only defaults.
     caller.seal()?;
-    let settings = to_api(&caller.port.inventory());
+    let mut settings = to_api(&caller.port.inventory());
+    settings.capacities = capacities::read(&caller.port);
     Ok(json_answer(StatusCode::OK, &settings))
 }
 
@@ -60,6 +71,9 @@ fn to_api(inventory: &Inventory) -> ClusterSettings {
     (shown.max_orders, shown.max_orders_per_buyer, shown.max_skus) = (params.max_orders, params.max_orders_per_buyer, params.max_skus);
     shown.cancel_window_ms = params.cancel_window.0;
     (shown.default_hold_ttl_ms, shown.max_hold_ttl_ms) = (params.default_hold_ttl.0, params.max_hold_ttl.0);
+    let more = inventory.more_params();
+    (shown.max_plans_bytes, shown.max_maps_bytes) = (Some(more.max_plans_bytes), Some(more.max_maps_bytes));
+    shown.max_erased_orders = Some(more.max_erased_orders);
     shown.fixed = fixed(params).into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
     (shown.remembered_orders, shown.skus, shown.index) =
         (records.keys + records.keyless_orders, inventory.sku_numbers().into(), inventory.last_index().0);

@@ -3,7 +3,7 @@
 //! The fast path accepts only plain and valid HTTP/1.1 requests:
 //!
 //! * a new order needs a length, one key, and a valid body with known SKUs;
-//! * a step needs a valid order id and no body;
+//! * a step needs a valid order id, and no body unless it is a confirm;
 //! * a look at the availability needs a known SKU that is neither a sale nor a train, and no query.
 //!
 //! The ordinary handlers [`create`], [`transition`] and [`availability`] get everything else, and answer what is wrong with it. So one place
@@ -35,6 +35,7 @@ use crate::orders::order_json::OrderView;
 use crate::orders::transition::{self, Said, Step, Stepped};
 use crate::orders::{CREATE_ORDER, reply};
 use crate::port::Port;
+use crate::readers::Readers;
 use crate::reply::{NO_STORE, Reply};
 use crate::request::deadline::Deadline;
 use crate::spec as calls;
@@ -52,18 +53,20 @@ const AVAILABILITY: &str = "availability";
 /// The fast path of one node.
 pub struct FastOrders<P> {
     gate: Arc<Gate<P>>,
+    /// Its own, so that cheap reads do not wait behind costly ones.
+    readers: Arc<Readers>,
 }
 
 impl<P> FastOrders<P> {
     /// A fast path through `gate`.
     pub fn new(gate: &Arc<Gate<P>>) -> Self {
-        Self { gate: Arc::clone(gate) }
+        Self { gate: Arc::clone(gate), readers: Arc::new(Readers::new()) }
     }
 }
 
 impl<P> Clone for FastOrders<P> {
     fn clone(&self) -> Self {
-        Self { gate: Arc::clone(&self.gate) }
+        Self { gate: Arc::clone(&self.gate), readers: Arc::clone(&self.readers) }
     }
 }
 
@@ -73,7 +76,7 @@ pub struct FastRequest<P>(Caller<P>, Call);
 #[allow(clippy::large_enum_variant, reason = "nearly all are orders, which would each be allocated once more")]
 enum Call {
     Order(Prepared, Option<Box<Limited>>),
-    Step { order: OrderRef, step: Step, deadline: Deadline },
+    Step { order: OrderRef, step: Step, deadline: Deadline, said: Said },
     Availability(SkuId),
 }
 
@@ -107,7 +110,7 @@ impl<P: Port> FastPath for FastOrders<P> {
             let refused = Kind::Refused(caller.finish(reply));
             return FastAnswer(caller, refused);
         }
-        let answer = caller.caught(run(&caller, call)).await.unwrap_or_else(Kind::Refused);
+        let answer = caller.caught(run(&caller, call, &self.readers)).await.unwrap_or_else(Kind::Refused);
         FastAnswer(caller, answer)
     }
 
@@ -156,7 +159,7 @@ impl<P: Port> FastOrders<P> {
             Read::Plain(head) => head,
         };
         let end = head.bytes + head.length;
-        if head.bytes > MAX_PLAIN_HEAD_BYTES || head.length > self.gate.limits().max_body_bytes || end > FAST_PATH_BYTES {
+        if self.is_too_long(head.bytes, head.length) {
             return Parsed::NotFast;
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
@@ -173,11 +176,20 @@ impl<P: Port> FastOrders<P> {
             Read::NotPlain => return Parsed::NotFast,
             Read::Plain(head) => head,
         };
-        let Some(step) = Step::named(head.action).filter(|_| head.bytes <= MAX_PLAIN_HEAD_BYTES) else { return Parsed::NotFast };
-        self.let_in(step.call(), head.authorization, head.bytes, |app| {
-            let deadline = app.deadline(head.apply_before).ok()?;
-            Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline })
+        let end = head.bytes + head.length;
+        let Some(step) = Step::named(head.action).filter(|step| head.length == 0 || *step == Step::Confirm) else { return Parsed::NotFast };
+        if self.is_too_long(head.bytes, head.length) {
+            return Parsed::NotFast;
+        }
+        let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
+        self.let_in(step.call(), head.authorization, end, |app| {
+            let (deadline, said) = (app.deadline(head.apply_before).ok()?, Said::of_confirm(content).ok()?);
+            Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline, said })
         })
+    }
+
+    fn is_too_long(&self, head: usize, body: usize) -> bool {
+        head > MAX_PLAIN_HEAD_BYTES || body > self.gate.limits().max_body_bytes || head + body > FAST_PATH_BYTES
     }
 
     fn read_availability(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
@@ -186,14 +198,14 @@ impl<P: Port> FastOrders<P> {
             Read::NotPlain => return Parsed::NotFast,
             Read::Plain(head) => head,
         };
-        if head.action != AVAILABILITY || head.bytes > MAX_PLAIN_HEAD_BYTES {
+        if head.action != AVAILABILITY || head.length > 0 || head.bytes > MAX_PLAIN_HEAD_BYTES {
             return Parsed::NotFast;
         }
         // A question mark would begin the query. The ordinary handler asks the cluster about unknown SKUs.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
         self.let_in(&READ_AVAILABILITY, head.authorization, head.bytes, |app| {
             let sku = app.names.id(&name, || app.port.inventory())?;
-            // Costlier reads must take turns.
+            // Readers share the answers of costlier reads.
             availability::is_cheap(&app.port.inventory(), sku).then_some(Call::Availability(sku))
         })
     }
@@ -215,11 +227,12 @@ impl<P: Port> FastOrders<P> {
     }
 }
 
-async fn run<P: Port>(caller: &Caller<P>, call: Call) -> Kind {
+async fn run<P: Port>(caller: &Caller<P>, call: Call, readers: &Readers) -> Kind {
     let answer = match call {
         Call::Order(prepared, limited) => place(caller, prepared, limited.as_deref()).await,
-        Call::Step { order, step, deadline } => take(caller, order, step, deadline).await,
-        Call::Availability(sku) => availability::local(caller, sku).await.map(Kind::Availability),
+        Call::Step { order, step, deadline, said } => take(caller, order, step, deadline, &said).await,
+        // The box keeps the future of an order small.
+        Call::Availability(sku) => Box::pin(readers.in_turns(availability::local(caller, sku))).await.map(Kind::Availability),
     };
     answer.unwrap_or_else(|reply| Kind::Refused(caller.finish(reply)))
 }
@@ -233,8 +246,8 @@ async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<
     }
 }
 
-async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline: Deadline) -> Result<Kind, Reply> {
-    let stepped = transition::take(caller, order, deadline, step, &Said::default()).await;
+async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline: Deadline, said: &Said) -> Result<Kind, Reply> {
+    let stepped = transition::take(caller, order, deadline, step, said).await;
     transition::count(caller, stepped.as_ref());
     let id = caller.seal()?.token(order);
     Ok(Kind::Stepped(stepped?, id))

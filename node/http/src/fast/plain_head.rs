@@ -28,11 +28,13 @@ pub(crate) struct PlainHead<'a> {
     pub(crate) authorization: Option<&'a [u8]>,
 }
 
-/// The head of a request without a body: a step of an order, or the availability of a SKU.
+/// The head of a step of an order, or of a look at the availability of a SKU.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ShortHead<'a> {
     /// Length of the head with its empty line, in bytes.
     pub(crate) bytes: usize,
+    /// Length of the body, in bytes. It is JSON, or empty.
+    pub(crate) length: usize,
     /// The order's id or the SKU's name, as the path has it.
     pub(crate) subject: &'a str,
     /// The last segment of the path.
@@ -66,8 +68,7 @@ pub(crate) fn read<'a>(bytes: &'a [u8], request_line: &[u8]) -> Read<PlainHead<'
     })
 }
 
-/// Parses the head of a request without a body. The first line is `under` (method and start of the path), the subject, a slash and the
-/// action.
+/// Parses a head whose first line is `under` (method and start of the path), the subject, a slash and the action.
 pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a>> {
     if !bytes.starts_with(under) {
         return if under.starts_with(bytes) { Read::Incomplete } else { Read::NotPlain };
@@ -82,9 +83,8 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
     let path = std::str::from_utf8(&rest[..end]).ok().and_then(|line| line.strip_suffix(" HTTP/1.1"));
     let Some((subject, action)) = path.and_then(|path| path.split_once('/')) else { return Read::NotPlain };
     read_fields(bytes, |fields, bytes| {
-        let is_empty = fields.length.is_none_or(|length| length == 0);
-        let Fields { apply_before, authorization, .. } = fields;
-        is_empty.then_some(ShortHead { bytes, subject, action, apply_before, authorization })
+        let (length, Fields { json, apply_before, authorization, .. }) = (fields.length.unwrap_or(0), fields);
+        (length == 0 || json.is_some()).then_some(ShortHead { bytes, length, subject, action, apply_before, authorization })
     })
 }
 
@@ -225,8 +225,14 @@ mod tests {
     fn the_plain_head_of_a_step_is_parsed_and_every_prefix_is_incomplete() {
         for fields in ["Host: x\r\nApply-Before: 17\r\n", "Apply-Before: 17\r\nhost: x\r\nContent-Length: 0\r\n"] {
             let bytes = [b"POST /v1/orders/abc/confirm HTTP/1.1\r\n", fields.as_bytes(), b"\r\n"].concat();
-            let expected =
-                ShortHead { bytes: bytes.len(), subject: "abc", action: "confirm", apply_before: Some(b"17"), authorization: None };
+            let expected = ShortHead {
+                bytes: bytes.len(),
+                length: 0,
+                subject: "abc",
+                action: "confirm",
+                apply_before: Some(b"17"),
+                authorization: None,
+            };
             assert_eq!(read_short(&bytes, UNDER), Read::Plain(expected));
             for end in 0..bytes.len() {
                 assert_eq!(read_short(&bytes[..end], UNDER), Read::Incomplete, "{end}");
@@ -235,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_with_a_body_or_an_odd_path_is_not_plain() {
+    fn a_step_with_a_body_of_no_type_or_an_odd_path_is_not_plain() {
         let long = format!("POST /v1/orders/{}/confirm HTTP/1.1\r\nHost: x\r\n\r\n", "a".repeat(MAX_PATH_BYTES));
         for head in [
             "POST /v1/orders/abc/confirm HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n",

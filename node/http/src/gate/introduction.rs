@@ -46,7 +46,7 @@ impl<P: Port> Caller<P> {
         !is_enforced || standing.unwrap_or(0) >= standings::asked(&limits, &self.port.inventory(), sku)
     }
 
-    pub(super) fn identity_or_nobody(&self) -> &Identity {
+    pub(crate) fn identity_or_nobody(&self) -> &Identity {
         match &self.who {
             Who::Known(known) => &known.identity,
             Who::Open | Who::Anyone => &Identity::Nobody,

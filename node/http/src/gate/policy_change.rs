@@ -2,15 +2,17 @@
 
 use holdfast_api::{AccessInfo, Limits, ProblemType};
 use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
-use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, PolicyRefusal, Root};
+use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, PolicyError, PolicyRefusal, Root};
 use holdfast_raft::limits::RESTORE_LEAP_ENTRIES;
 
 use super::Caller;
 use super::caller::Who;
 use super::refusal::Refusal;
+use crate::capacities;
 use crate::limits::MAX_POLICY_TRIES;
 use crate::port::{Port, Unavailable};
 use crate::reply::Reply;
+use crate::reply::capacity_problems::{full, of_policy};
 use crate::reply::problem::of_unavailable;
 use crate::spec::{Guard, Permission};
 
@@ -54,9 +56,9 @@ impl<P: Port> Caller<P> {
                 document.skip_numbers(rand::random());
             }
             let enforced = self.gate.policy.enforced(document.clone());
-            let (next, given) = step(&enforced, self.gate.policy.root.as_ref()).map_err(|refusal| refused(&refusal))?;
+            let (next, given) = step(&enforced, self.gate.policy.root.as_ref()).map_err(|refusal| of_policy(&refusal))?;
             if !self.gate.policy.allows(&next) {
-                return Err(refused(&PolicyRefusal::KeysRequired));
+                return Err(of_policy(&PolicyRefusal::KeysRequired));
             }
             let next = next.at_level(self.port.inventory().level());
             if next == document {
@@ -85,7 +87,10 @@ impl<P: Port> Caller<P> {
 
     /// Replaces the policy if it still has this version, and returns the next version. `None` if it has another one.
     async fn set_policy(&self, if_version: u64, next: &PolicyDoc, deed: &Deed) -> Result<Option<u64>, Reply> {
-        let bytes = next.write().map_err(|error| Reply::new(ProblemType::Capacity, error.to_string()))?;
+        let bytes = next.write().map_err(|error| match error {
+            PolicyError::TooLarge { .. } => full(ProblemType::Capacity, &capacities::POLICY),
+            PolicyError::Unreadable(_) => Reply::internal(),
+        })?;
         let set = SetPolicy { if_version, bytes, deed: deed.clone() };
         let command = set.by(self.author().unwrap_or_else(core::Who::anyone));
         self.reach(command.level().max(next.level())).await?;
@@ -115,9 +120,4 @@ impl<P: Port> Caller<P> {
         (access.would_refuse, access.last_refused) = (self.gate.would_refuse(), self.gate.last_refused());
         access
     }
-}
-
-fn refused(refusal: &PolicyRefusal) -> Reply {
-    let reply = Reply::new(refusal.kind(), refusal.to_string());
-    reply.with(|problem| problem.pointer = refusal.pointer().map(str::to_owned))
 }

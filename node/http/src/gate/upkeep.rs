@@ -1,13 +1,13 @@
 //! Runs the commands that change settings, add plans and erase buyers. The audit log records them in every mode, because no event shows them.
 
 use holdfast_api::{ProblemKind, ProblemType, Time};
-use holdfast_inventory::{
-    Command, CommandOutcome, Inventory, MAX_ERASED_ORDERS, OperatorCommand, OrderRef, Stamp, Status, UpkeepDone, UpkeepRefusal, Who,
-};
+use holdfast_inventory::{Command, CommandOutcome, Inventory, OperatorCommand, OrderRef, Stamp, Status, UpkeepDone, UpkeepRefusal, Who};
 
 use super::Caller;
+use crate::capacities;
 use crate::port::Port;
 use crate::reply::Reply;
+use crate::reply::capacity_problems::full;
 use crate::reply::problem::of_unavailable;
 
 impl<P: Port> Caller<P> {
@@ -51,11 +51,9 @@ impl<P: Port> Caller<P> {
                 };
                 Reply::new(ProblemKind::BuyerActive, detail)
             }
-            UpkeepRefusal::TooManyErased => {
-                Reply::new(ProblemType::Capacity, format!("A cluster can erase {MAX_ERASED_ORDERS} orders, and these would exceed that."))
-            }
+            UpkeepRefusal::TooManyErased => full(ProblemType::Capacity, &capacities::ERASURES),
             UpkeepRefusal::OrderChanged => Reply::new(ProblemType::Stale, "An order of the buyer has just changed. Repeat the request."),
-            UpkeepRefusal::PlansFull => Reply::new(ProblemType::Capacity, "The cluster has no room for another plan. Use one that it has."),
+            UpkeepRefusal::PlansFull => full(ProblemType::Capacity, &capacities::PLANS),
             UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds | UpkeepRefusal::BadPlan => {
                 tracing::error!(%refusal, "the state refused a command that this node had checked");
                 Reply::internal()

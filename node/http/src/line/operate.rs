@@ -11,12 +11,13 @@ use holdfast_node_access::Mode;
 use http::HeaderMap;
 
 use super::board::{self, with_line};
+use crate::capacities;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::params::PathParam;
 use crate::request::{body, json};
-use crate::skus::{if_match, known_sku, run_on_sku};
+use crate::skus::{if_match, known_sku, run_adding};
 
 const _: () = assert!(MAX_PLACES == core::MAX_PLACES && MAX_PLACE_QUANTITY == core::MAX_PLACE_UNITS);
 const _: () = assert!(MAX_BEACON_BYTES == core::MAX_BEACON_BYTES && RECEIPT_BYTES == size_of::<core::Receipt>());
@@ -59,7 +60,7 @@ pub(crate) async fn end<P: Port>(caller: Caller<P>, name: PathParam, headers: He
 
 async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, headers: &HeaderMap, command: LineCommand) -> Result<Response, Reply> {
     if_match::require(caller, name.text()?, headers, None).await?;
-    let done = run_on_sku(caller, name.text()?, Command::Line(command)).await?;
+    let done = run_adding(caller, name.text()?, Command::Line(command), &capacities::LINES).await?;
     Ok(board::answer(&board::read(caller, done.sku)?))
 }
 

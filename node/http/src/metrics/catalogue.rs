@@ -50,7 +50,7 @@ metrics! {
     ACCESS_REFUSALS = "holdfast_access_refusals_total", Counter, "reason",
         "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `signature`, `role`, `other-buyer`, `standing`, or `stale` if the node could not prove that its access policy is current.";
     LIMIT_REFUSALS = "holdfast_limit_refusals_total", Counter, "rule",
-        "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and lists that were shed, `buyer-share` requests beyond a buyer's share of the node.";
+        "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and reads that were shed, `buyer-share` requests beyond a buyer's share of the node.";
     UNREADABLE_FORWARDED = "holdfast_unreadable_forwarded_total", Counter, "",
         "Requests that the limit on addresses counted as those of a trusted proxy, because its entry in `X-Forwarded-For` is no address.";
     DELAY_SECONDS = "holdfast_delay_seconds", Gauge, "",
@@ -135,6 +135,12 @@ metrics! {
         "Idempotency keys that the cluster remembers.";
     REMEMBERED_ORDERS = "holdfast_remembered_orders", Gauge, "",
         "Orders that count towards `orders.max_orders`: each counts while its key is remembered or its cancel window lasts.";
+    CAPACITY_USED = "holdfast_capacity_used", Gauge, "capacity",
+        "What counts towards a capacity, in its own unit.";
+    CAPACITY_LIMIT = "holdfast_capacity_limit", Gauge, "capacity",
+        "The limit of a capacity.";
+    CAPACITY_ALARM = "holdfast_capacity_alarm", Gauge, "capacity",
+        "1 if a capacity is full and buyers are refused for that, else 0.";
     MAX_ORDERS = "holdfast_max_orders", Gauge, "",
         "The cluster's setting `max_orders`.";
     MAX_ORDERS_PER_BUYER = "holdfast_max_orders_per_buyer", Gauge, "",
@@ -146,7 +152,7 @@ metrics! {
     CANCEL_WINDOW = "holdfast_cancel_window_seconds", Gauge, "",
         "The cluster's setting `cancel_window_ms`.";
     ERASED_ORDERS = "holdfast_erased_orders", Gauge, "",
-        "Orders whose buyer was erased. A cluster can have ten million.";
+        "Orders whose buyer was erased.";
     UNSCRUBBED = "holdfast_unscrubbed_seconds", Gauge, "part",
         "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the part `log`, and `holdfast scrub` the part `orders`.";
     LAST_BACKUP = "holdfast_last_backup_timestamp_seconds", Gauge, "",
@@ -192,7 +198,7 @@ metrics! {
     CPU = "process_cpu_seconds_total", Counter, "",
         "Processor time of all threads.";
     SERIAL = "holdfast_serial_seconds_total", Counter, "part",
-        "Processor time of the parts that one thread at a time runs, estimated from samples: `desk`, `consensus`, `log`, `apply`. If one of them grows by nearly a second a second, more cores do not help. `hash` is what other threads do ahead of `apply`; it may use several cores.";
+        "Processor time of the parts that one thread at a time runs, estimated from samples: `desk`, `consensus`, `log`, `apply`, `order_log`. If one of them grows by nearly a second a second, more cores do not help. `hash` is what other threads do ahead of `apply`; it may use several cores.";
 }
 
 /// The metrics reference, in Markdown.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME, HASH_TIME};
-use holdfast_storage::{CpuTime, LOG_TIME};
+use holdfast_storage::{CpuTime, LOG_TIME, ORDER_LOG_TIME};
 use rustix::time::{ClockId, clock_gettime};
 
 /// Single admissions under the Desk's lock. Counted apart, because a sample of these many short calls would miss the few long ones.
@@ -14,13 +14,14 @@ pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();
 pub static DESK_TIME: CpuTime = CpuTime::zero();
 
 /// Each serial part, by its label, and the stage that takes work off apply.
-pub(super) fn serial() -> [(&'static str, Duration); 5] {
+pub(super) fn serial() -> [(&'static str, Duration); 6] {
     let desk = ADMIT_TIME.total() + ADMIT_MANY_TIME.total() + DESK_TIME.total();
     [
         ("desk", desk),
         ("consensus", CONSENSUS_TIME.total()),
         ("log", LOG_TIME.total()),
         ("apply", APPLY_TIME.total()),
+        ("order_log", ORDER_LOG_TIME.total()),
         ("hash", HASH_TIME.total()),
     ]
 }

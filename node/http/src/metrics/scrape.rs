@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
+use holdfast_api::CapacityUse;
 use holdfast_inventory::{LogIndex, Millis, NodeId, Params};
 
 use super::catalogue::{Kind, Metric};
@@ -33,6 +34,8 @@ pub struct Scrape {
     pub remembered_orders: u64,
     /// The cluster's settings.
     pub params: Params,
+    /// See [`c::CAPACITY_USED`].
+    pub capacities: Vec<CapacityUse>,
     /// See [`c::SKUS`].
     pub sku_count: u32,
     /// See [`c::ERASED_ORDERS`].
@@ -181,6 +184,9 @@ impl Scrape {
     }
 
     fn render_upkeep(&self, page: &mut String) {
+        per_capacity(page, &c::CAPACITY_USED, &self.capacities, |capacity| capacity.used);
+        per_capacity(page, &c::CAPACITY_LIMIT, &self.capacities, |capacity| capacity.limit);
+        per_capacity(page, &c::CAPACITY_ALARM, &self.capacities, |capacity| capacity.alarm.into());
         single(page, &c::MAX_ORDERS, self.params.max_orders);
         single(page, &c::MAX_ORDERS_PER_BUYER, self.params.max_orders_per_buyer);
         single(page, &c::SKUS, self.sku_count);
@@ -231,6 +237,13 @@ fn per_sku(page: &mut String, metric: &Metric, skus: &[SkuNumbers], value: impl 
     head(page, metric);
     for (sku, value) in skus.iter().filter_map(|sku| Some((&sku.sku, value(sku)?))) {
         line(page, format_args!("{}{{{}=\"{}\"}} {value}", metric.name, metric.labels, escaped(sku)));
+    }
+}
+
+fn per_capacity(page: &mut String, metric: &Metric, capacities: &[CapacityUse], value: impl Fn(&CapacityUse) -> u64) {
+    head(page, metric);
+    for capacity in capacities {
+        line(page, format_args!("{}{{capacity=\"{}\"}} {}", metric.name, capacity.name, value(capacity)));
     }
 }
 

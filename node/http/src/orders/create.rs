@@ -17,10 +17,11 @@ use super::received::ReceivedOrder;
 use super::terms::Terms;
 use super::{find, given, presale, reply, wishes};
 use crate::app::App;
+use crate::capacities;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::planted::{self, Planted};
 use crate::port::{Answered, Port};
-use crate::reply::{Reply, problem};
+use crate::reply::{Reply, capacity_problems as room, problem};
 use crate::request::deadline::Deadline;
 use crate::request::{body, json, order_body};
 use crate::throttle::Allowance;
@@ -218,7 +219,13 @@ pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
         let opens_at = |sku| app.port.inventory().sku(sku)?.settings.opens_at;
         let seat_name = |sku, seat| app.names.seating(sku, || app.port.inventory()).and_then(|it| it.plan.name(seat)).unwrap_or_default();
         let reply = problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at, seat_name);
-        return presale::named_as_limit(app, refusal, stamp, reply);
+        return match refusal {
+            Refusal::Capacity { of_buyer: false } if app.port.is_out_of_space() => reply.because(room::disks()),
+            Refusal::LineFull { .. } if app.port.inventory().fill_of_places().is_full() => {
+                reply.because(room::full(ProblemType::LineFull, &capacities::PLACES))
+            }
+            _ => presale::named_as_limit(app, refusal, stamp, reply),
+        };
     }
     problem::of_answer(answer).unwrap_or_else(|| {
         tracing::error!(?answer, "the Desk gave an answer that does not fit the request");

@@ -19,11 +19,17 @@ use crate::request::{asked, body, json};
 /// Reads the body of a confirm.
 pub(super) async fn read<P: Port>(app: &App<P>, headers: &HeaderMap, content: Body) -> Result<OrderOptions, Reply> {
     let bytes = body::read(content, app.limits.max_body_bytes).await?;
-    if asked::says_nothing(&bytes) {
+    if !asked::says_nothing(&bytes) {
+        body::require_json(headers)?;
+    }
+    parse(&bytes)
+}
+
+pub(super) fn parse(bytes: &[u8]) -> Result<OrderOptions, Reply> {
+    if asked::says_nothing(bytes) {
         return Ok(OrderOptions::NONE);
     }
-    body::require_json(headers)?;
-    let Some(id) = json::parse::<ConfirmOrder>(&bytes)?.payment else { return Ok(OrderOptions::NONE) };
+    let Some(id) = json::parse::<ConfirmOrder>(bytes)?.payment else { return Ok(OrderOptions::NONE) };
     if !(1..=MAX_PAYMENT_BYTES).contains(&id.len()) || !id.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(Reply::malformed_at("/payment", format!("The payment must have 1 to {MAX_PAYMENT_BYTES} visible ASCII characters.")));
     }

@@ -1,12 +1,13 @@
-//! Reads an order of a batch that has only a key, a buyer, lines and `confirm`, as nearly all have, faster than serde.
+//! Reads an order of a batch that has only a key, a buyer, lines, `confirm`, a reference and metadata, as nearly all have, faster than serde.
 //!
 //! It returns what the general parser returns, or nothing. The general parser then reads what this one does not know, such as escapes and
-//! options, and reports what is wrong.
+//! other options, and reports what is wrong.
 
 use std::borrow::Cow;
 
 use holdfast_api::NewLine;
 
+use super::metadata::MetadataText;
 use super::received::ReceivedOrder;
 use crate::limits::MAX_BODY_TEXT_BYTES;
 
@@ -17,16 +18,18 @@ pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
         return None;
     }
     let mut rest = Rest(std::str::from_utf8(piece).ok()?);
-    let (mut key, mut buyer, mut lines, mut confirm) = (None, None, None, None);
+    let (mut key, mut buyer, mut lines, mut confirm, mut reference, mut metadata) = (None, None, None, None, None, None);
     rest.object(|name, rest| match name {
         "idempotency_key" => once(&mut key, rest.text()?),
         "buyer" => once(&mut buyer, rest.text()?),
         "lines" => once(&mut lines, rest.lines()?),
         "confirm" => once(&mut confirm, rest.flag()?),
+        "reference" => once(&mut reference, rest.text()?.to_owned()),
+        "metadata" => once(&mut metadata, rest.metadata()?),
         _ => None,
     })?;
     let (buyer, lines, confirm) = (buyer?.into(), lines?, confirm.unwrap_or_default());
-    let order = ReceivedOrder { buyer, lines, confirm, hold_ttl_ms: None, reference: None, metadata: None, presale: None };
+    let order = ReceivedOrder { buyer, lines, confirm, hold_ttl_ms: None, reference, metadata, presale: None };
     rest.0.is_empty().then_some((key?.into(), order))
 }
 
@@ -70,6 +73,13 @@ impl<'a> Rest<'a> {
             Some(())
         })?;
         Some(lines)
+    }
+
+    fn metadata(&mut self) -> Option<MetadataText> {
+        let mut values = serde_json::Deserializer::from_str(self.0).into_iter::<MetadataText>();
+        let metadata = values.next()?.ok().filter(|metadata| metadata.0.is_ok())?;
+        self.0 = self.0.get(values.byte_offset()..)?;
+        Some(metadata)
     }
 
     #[inline]
@@ -123,10 +133,11 @@ pub(super) fn assert_agrees(piece: &[u8]) -> bool {
 mod tests {
     use super::*;
 
-    const USUAL: [&str; 2] = [
+    const USUAL: [&str; 3] = [
         r#"{"idempotency_key":"k-1","buyer":"ann","lines":[{"sku":"tee","quantity":1}]}"#,
         "{ \"lines\": [{\"quantity\": 10, \"sku\": \"gr\u{f6}\u{df}er\"},\n\t{\"sku\":\"b\",\"quantity\":4294967295} ], \"confirm\": true, \
          \"buyer\": \"b\", \"idempotency_key\": \"\" }",
+        r#"{"idempotency_key":"k","reference":"W-1","metadata":{"b":[[1.50]],"a":"x"},"buyer":"b","lines":[{"sku":"t","quantity":1}]}"#,
     ];
 
     #[test]
@@ -145,7 +156,7 @@ mod tests {
 
     #[test]
     fn a_field_twice_and_other_fields_are_left_to_the_general_parser() {
-        for (before, added) in [("\"lines\"", r#""buyer":"bob","#), ("\"lines\"", r#""reference":"r","#), ("\"sku\"", r#""quantity":2,"#)] {
+        for (before, added) in [("\"lines\"", r#""buyer":"bob","#), ("\"lines\"", r#""presale":"r","#), ("\"sku\"", r#""quantity":2,"#)] {
             assert!(read(USUAL[0].replace(before, &format!("{added}{before}")).as_bytes()).is_none(), "{added}");
         }
     }

@@ -11,6 +11,7 @@ use axum::response::Response;
 use holdfast_inventory::{
     Answer, Ask, Content, LogIndex, Order, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp, Status, Transition, mask_order,
 };
+use holdfast_node_access::Identity;
 use http::HeaderMap;
 
 use super::find::{self, Found};
@@ -20,7 +21,7 @@ use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
 use crate::port::Port;
-use crate::reply::Reply;
+use crate::reply::{Reply, capacity_problems};
 use crate::request::body;
 use crate::request::deadline::Deadline;
 use crate::request::params::PathParam;
@@ -110,6 +111,13 @@ pub(crate) struct Said {
     pub(super) part: Option<Returned>,
     pub(super) any_age: bool,
     pub(super) options: OrderOptions,
+}
+
+impl Said {
+    /// What a confirm says with this JSON. Any step without a body says nothing.
+    pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
+        Ok(Self { options: payment::parse(body)?, ..Self::default() })
+    }
 }
 
 /// An order after a step.
@@ -255,6 +263,10 @@ async fn settled<P: Port>(
         Answer::Replayed { order } => {
             let Found { order, seats, retired, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
             return Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp });
+        }
+        Answer::Refused { refusal: Refusal::Capacity { of_buyer }, .. } if returned.is_some() => {
+            let by_token = matches!(caller.identity_or_nobody(), Identity::Buyer { .. });
+            return Err(create::refused(caller, &answer).because(capacity_problems::of_return(of_buyer, by_token)));
         }
         Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !said.any_age => {
             // Read again: this node may have been behind when it found the order.

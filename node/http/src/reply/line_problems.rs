@@ -31,10 +31,6 @@ pub(crate) fn in_line(name: &str, waiting: u32) -> Reply {
     about(ProblemType::InLine, name, detail).with(|problem| problem.waiting = Some(waiting))
 }
 
-pub(crate) fn full(name: &str) -> Reply {
-    about(ProblemType::LineFull, name, format!("The line of {name} has no tickets left. Only the operator can make room."))
-}
-
 pub(crate) fn tickets_used(name: &str, most: u32) -> Reply {
     let detail = format!("This buyer has had all the tickets of the line of {name} that one buyer gets: {most}.");
     about(ProblemType::LineFull, name, detail).with(|problem| problem.limit = Some(most.into()))

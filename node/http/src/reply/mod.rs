@@ -3,8 +3,9 @@
 //! | module | holds |
 //! |---|---|
 //! | `problem_reply`, `request_id`, `direct` | a problem as an HTTP answer |
-//! | `problem`, `line_problems`, `sale_problems`, `seat_problems` | the problem for each refusal of the state machine |
+//! | `problem`, `capacity_problems`, `line_problems`, `sale_problems`, `seat_problems` | the problem for each refusal of the state machine |
 
+pub(crate) mod capacity_problems;
 pub(crate) mod direct;
 pub(crate) mod line_problems;
 pub(crate) mod problem;

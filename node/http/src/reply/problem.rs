@@ -6,7 +6,8 @@ use holdfast_inventory::desk::Answer;
 use holdfast_inventory::{LogIndex, Refusal, SaleRefusal, Seat, SkuId, SkuRefusal, Stamp};
 
 use super::Reply;
-use super::{line_problems as line, problem_reply, sale_problems as sale, seat_problems, status_word};
+use super::{capacity_problems as room, line_problems as line, problem_reply, sale_problems as sale, seat_problems, status_word};
+use crate::capacities;
 use crate::port::Unavailable;
 
 /// The problem for a request that was refused at `index`. `name` returns a SKU's name, `opens_at` the start of its sale, and `seat_name`
@@ -29,15 +30,8 @@ pub(crate) fn of_refusal(
             ProblemType::Overloaded,
             "The request expired before it was processed and had no effect. Repeat it with the same key.",
         ),
-        Refusal::Capacity { of_buyer: true } => Reply::new(
-            ProblemType::Capacity,
-            "This buyer has the maximum number of stored orders or partial returns. Repeat later with the same key.",
-        ),
-        Refusal::Capacity { of_buyer: false } => Reply::new(
-            ProblemType::Capacity,
-            "The cluster has the maximum number of stored orders or partial returns, or its disks are nearly full. Tell the operator, \
-             and repeat later with the same key.",
-        ),
+        Refusal::Capacity { of_buyer: true } => room::orders_of_buyer(),
+        Refusal::Capacity { of_buyer: false } => room::full(ProblemType::Capacity, &capacities::ORDERS),
         Refusal::UnknownSku { sku } => about(ProblemType::UnknownSku, sku, &problem_reply::no_such_sku),
         Refusal::NotOpen { sku, opens_at } => {
             about(ProblemType::NotOpen, sku, &|name| format!("The sale of {name} opens at {}. Order again then.", Time(opens_at.0)))
@@ -60,7 +54,7 @@ pub(crate) fn of_refusal(
         Refusal::SoldOut { sku, is_final } => sold_out(about, sku, is_final),
         Refusal::InLine { sku, waiting } => line::in_line(&name(sku), waiting),
         Refusal::NoLine { sku } => line::no_line(&name(sku)),
-        Refusal::LineFull { sku } => line::full(&name(sku)),
+        Refusal::LineFull { sku } => room::tickets_of_line().with(|problem| problem.sku = Some(name(sku))),
         Refusal::TooManyUnits { most, .. } => line::too_many_units(most),
         Refusal::OtherPlace { .. } => line::other_place(),
         Refusal::UnknownPlace => line::unknown_place(),
@@ -181,15 +175,10 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
             Reply::new(ProblemType::SkuExists, format!("The SKU \"{name}\" already exists. Patch it, or choose another name."))
         }
         SkuRefusal::Unknown => Reply::unknown_sku(name),
-        SkuRefusal::OutOfBounds => Reply::malformed_at(
-            "",
-            "A value exceeds a limit of this cluster, the sale would close before it opens, or the cluster has had `max_skus` SKUs. An \
-             operator can raise that setting.",
-        ),
-        SkuRefusal::Capacity => Reply::new(
-            ProblemType::Capacity,
-            "The cluster has the maximum number of stored adjustments of stock. Repeat later with the same key.",
-        ),
+        SkuRefusal::OutOfBounds => {
+            Reply::malformed_at("", "A value exceeds a limit of this cluster, or the sale would close before it opens.")
+        }
+        SkuRefusal::Capacity => room::full(ProblemType::Capacity, &capacities::ADJUSTMENTS),
         SkuRefusal::VersionStale { version } => Reply::new(
             ProblemType::VersionStale,
             format!("The settings have changed and now have version {version}. Read them again and repeat with their ETag."),

@@ -5,7 +5,9 @@ use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{MapRefusal, Seat, SeatRefusal};
 
 use super::Reply;
+use super::capacity_problems::full;
 use super::sale_problems::{about, broken};
+use crate::capacities;
 
 fn pointed(kind: impl Into<ProblemKind>, sku: &str, pointer: &str, detail: String) -> Reply {
     about(kind, sku, detail).with(|problem| problem.pointer = Some(pointer.to_owned()))
@@ -95,11 +97,7 @@ pub(crate) fn of_command(refusal: MapRefusal, sku: &str, name: impl Fn(Seat) -> 
         MapRefusal::TooLarge => {
             malformed("/stops", "The plan has too many seats for so many stops. Split it into several SKUs.".to_owned())
         }
-        MapRefusal::Full => about(
-            ProblemType::Capacity,
-            sku,
-            "The cluster has no room for another map of seats. Retire SKUs whose sale is over.".to_owned(),
-        ),
+        MapRefusal::Full => full(ProblemType::Capacity, &capacities::MAPS).with(|problem| problem.sku = Some(sku.to_owned())),
         MapRefusal::NoPlan => no_plan(sku, "path"),
         MapRefusal::UnknownSeat(seat) => unknown_seat(sku, &name(seat), ""),
         MapRefusal::SameSeat(seat) => same_seat(sku, &name(seat), ""),

@@ -1,17 +1,34 @@
 //! Runs commands on SKUs, and finds SKUs by name.
 
+use holdfast_api::ProblemType;
 use holdfast_inventory::{Command, CommandOutcome, Inventory, LogIndex, SkuDone, SkuId, SkuRefusal, Stamp};
 
 use crate::app::App;
+use crate::capacities::Capacity;
 use crate::gate::Caller;
 use crate::port::Port;
-use crate::reply::{Reply, problem};
+use crate::reply::{Reply, capacity_problems, problem};
 use crate::request::text::normal;
 
 /// Runs a command on the SKU called `name`: raises the cluster's level if it needs that, sends it to the leader and waits until this node has applied it.
 pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Command<'static>) -> Result<SkuDone, Reply> {
     let (index, stamp, done) = send(caller, command).await?;
     done.map_err(|refusal| refused(caller, name, refusal, index, stamp))
+}
+
+/// Like [`run`], for a command that adds to `capacity`. The state refuses a full one as it refuses a wrong value.
+pub(crate) async fn run_adding<P: Port>(
+    caller: &Caller<P>,
+    name: &str,
+    command: Command<'static>,
+    capacity: &Capacity,
+) -> Result<SkuDone, Reply> {
+    let (index, stamp, done) = send(caller, command).await?;
+    done.map_err(|refusal| {
+        let reply = refused(caller, name, refusal, index, stamp);
+        let is_full = refusal == SkuRefusal::OutOfBounds && capacity.is_full(&caller.port);
+        if is_full { reply.because(capacity_problems::full(ProblemType::Malformed, capacity)) } else { reply }
+    })
 }
 
 /// The problem for a command on the SKU called `name` that was refused at `index`.

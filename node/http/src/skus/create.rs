@@ -8,6 +8,7 @@ use holdfast_inventory::{Command, CreateSku, SkuName};
 use http::StatusCode;
 
 use super::{command, in_sale, reply, seating, settings};
+use crate::capacities;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -37,7 +38,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     caller.drop_standing(name.as_str()).await?;
     let sale = more.sale();
     let create = Command::create_sku(CreateSku { name, stock, settings }, more);
-    let done = command::run(caller, &body.sku, create).await.map_err(|reply| in_sale::explain(caller, sale, reply))?;
+    let done =
+        command::run_adding(caller, &body.sku, create, &capacities::SKUS).await.map_err(|reply| in_sale::explain(caller, sale, reply))?;
     reply::current(caller, done.sku, StatusCode::CREATED)
 }
 

@@ -17,7 +17,7 @@ mod sale;
 pub(crate) mod seating;
 mod settings;
 
-pub(crate) use command::{known as known_sku, run as run_on_sku};
+pub(crate) use command::{known as known_sku, run_adding};
 pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word};
 
 use holdfast_api::{

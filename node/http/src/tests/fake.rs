@@ -53,6 +53,8 @@ pub(crate) struct Fake {
     pub(crate) proof_comes: AtomicBool,
     /// Whether a member runs a build that knows no higher level.
     pub(crate) has_older_member: AtomicBool,
+    /// What the node says of the disks. It refuses nothing for that.
+    pub(crate) is_out_of_space: AtomicBool,
     /// Whether a member never answers.
     pub(crate) has_hanging_member: AtomicBool,
     /// The member records of three members. No steward carries their changes out.
@@ -101,6 +103,7 @@ impl Fake {
             is_fresh: AtomicBool::new(true),
             proof_comes: AtomicBool::new(true),
             has_older_member: AtomicBool::new(false),
+            is_out_of_space: AtomicBool::new(false),
             has_hanging_member: AtomicBool::new(false),
             records: Mutex::new(three_members()),
             member_error: Mutex::default(),

@@ -111,8 +111,16 @@ async fn both_ways_say_the_same_of_every_step_and_a_connection_that_takes_steps_
         ids.push(replies.0.body["id"].as_str().unwrap().to_owned());
     }
     let unknown = fast.gate.app().seal().unwrap().token(OrderRef { index: LogIndex(1), position: 9 });
+    let with = |name: &str, body: &str| {
+        step(&ids[0], name, &format!("Content-Type: application/json\r\nContent-Length: {}\r\n", body.len())) + body
+    };
+    let paid = with("confirm", r#"{"payment":"pi_1"}"#);
     let steps = [
         step(&ids[0], "extend", ""),
+        paid.clone(),
+        paid.clone(),
+        paid.replace("pi_1", "pi_2"),
+        with("confirm", "{}"),
         step(&ids[0], "confirm", "Content-Length: 0\r\n"),
         step(&ids[0], "confirm", ""),
         step(&ids[0], "release", ""),
@@ -129,13 +137,17 @@ async fn both_ways_say_the_same_of_every_step_and_a_connection_that_takes_steps_
         assert_eq!(replies.0, replies.1, "{request}");
         statuses.push(replies.0.status[9..12].to_owned());
     }
-    assert_eq!(statuses.join(" "), "200 200 200 409 200 409 200 404 503");
+    assert_eq!(statuses.join(" "), "200 200 200 409 200 200 200 409 200 409 200 404 503");
+    assert!((0..paid.len()).all(|end| matches!(reader.parse(&paid.as_bytes()[..end]), Parsed::Incomplete)));
     // Unusual requests are left to the ordinary handlers.
     for request in [
         step("nonsense", "confirm", ""),
         step(&ids[0], "praise", ""),
         step(&ids[0], "confirm", "Apply-Before: soon\r\n"),
         step(&ids[0], "confirm", "Content-Length: 2\r\n") + "{}",
+        paid.replace("pi_1", "p  1"),
+        paid.replace("payment", "paymint"),
+        with("cancel", r#"{"payment":"pi_1"}"#),
     ] {
         assert!(matches!(reader.parse(request.as_bytes()), Parsed::NotFast), "{request}");
         let mut streams = (TcpStream::connect(fast.address).await.unwrap(), TcpStream::connect(slow.address).await.unwrap());
@@ -191,6 +203,7 @@ async fn both_ways_say_the_same_of_what_is_left_and_a_connection_that_looks_stay
         look("tee/availability/", ""),
         look("tee/audit", ""),
         look("tee/availability", "Content-Length: 2\r\n") + "{}",
+        look("tee/availability", "Content-Type: application/json\r\nContent-Length: 2\r\n") + "{}",
     ] {
         assert!(matches!(reader.parse(request.as_bytes()), Parsed::NotFast), "{request}");
         let mut streams = (TcpStream::connect(fast.address).await.unwrap(), TcpStream::connect(slow.address).await.unwrap());

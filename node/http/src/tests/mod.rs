@@ -8,6 +8,7 @@ mod backup;
 mod bad_input;
 mod batch;
 mod buying;
+mod capacities;
 mod commands;
 mod cors;
 mod crowds;

@@ -9,7 +9,7 @@ use super::sales::{create, fields, rows};
 use super::{Reply, Shop, json, one};
 use crate::port::{Heard, Port, SentFacts};
 
-async fn set(shop: &Shop, patch: &Value) -> Reply {
+pub(super) async fn set(shop: &Shop, patch: &Value) -> Reply {
     shop.admin(json("PATCH", "/v1/cluster/settings", &[], &patch.to_string())).await
 }
 
@@ -54,6 +54,9 @@ async fn a_bad_patch_is_pointed_at_and_changes_nothing_not_even_the_level() {
         (value!({ "max_orders": 5 }), "/max_orders_per_buyer"),
         (value!({ "max_hold_ttl_ms": DAY }), "/max_hold_ttl_ms"),
         (value!({ "default_hold_ttl_ms": 8 * DAY }), "/default_hold_ttl_ms"),
+        (value!({ "max_skus": 5, "max_maps_bytes": 0 }), "/max_maps_bytes"),
+        (value!({ "max_plans_bytes": 5, "max_skus": 0 }), "/max_skus"),
+        (value!({ "max_erased_orders": null }), "/max_erased_orders"),
         (value!({ "max_skus": null }), "/max_skus"),
         (value!({ "max_skus": 1_u64 << 32 }), "/max_skus"),
         (value!({ "idempotency_ttl_ms": DAY }), "/idempotency_ttl_ms"),

@@ -115,7 +115,8 @@ impl Runtime {
         let (now, Some(stamp)) = (self.clock.moment(), self.clock.stamp()) else { return Vec::new() };
         let committed = raft.status().committed;
         let state = read(raft.inventory());
-        if !state.is_bootstrapped() {
+        // A replaced cluster must not expire holds or serve lines: its buyers can confirm nothing, and its successor has the same orders.
+        if !state.is_bootstrapped() || raft.succession().borrow().superseded_by.is_some() {
             return Vec::new();
         }
         let mut actions = locked(&self.policy).wake(now, committed, stamp, &*state);

@@ -136,6 +136,10 @@ impl Port for Serving {
         &self.runtime.meter
     }
 
+    fn is_out_of_space(&self) -> bool {
+        self.runtime.space_view().orders_stopped
+    }
+
     fn sheds(&self, work: Work) -> bool {
         self.runtime.delay.sheds(work, self.request_ttl())
     }

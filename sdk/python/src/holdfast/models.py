@@ -250,7 +250,7 @@ class Problem(Model):
     rule: str | None = None
     """The limit that refused the request: `buyer`, `address`, `key`, `one-at-a-time`, `standing`, `delay` or `buyer-share`.
     `sale-rule`: the rule of sales that the request breaks. `sku-active`: why the SKU cannot be retired. `buyer-limit`: `presale` if
-    the limit is only that of a presale."""
+    the limit is only that of a presale. `capacity`, `line-full`, `malformed`: the capacity that has no room, if that is the reason."""
     server_time: datetime | None = None
     """`not-open`, `closed`: cluster time of the refusal. `overloaded`: cluster time at which the request arrived, if that was after
     its `Apply-Before`."""

@@ -126,8 +126,16 @@ impl Ledger {
         tally: &mut Tally,
     ) -> Checked {
         let has_key = |order: &OrderRef| self.owners.values().any(|owned| owned == order);
+        let before = self.orders.values().filter(|sold| sold.erased_at.is_some()).count();
+        let after = self.orders.iter().filter(|(order, sold)| sold.erased_at.is_some() || erasure.orders.contains(order)).count();
+        let fits = after == before || after as u64 <= self.years.more.max_erased_orders;
         match result {
+            Err(UpkeepRefusal::TooManyErased) => {
+                hold!(HonestRefusal, !fits, "{erasure:?} is refused, and {after} orders fit {:?}", self.years.more);
+                tally.saw(Seen::ErasureWithoutRoom);
+            }
             Ok(done) => {
+                hold!(SettingsHold, fits, "{after} orders are erased with {:?}", self.years.more);
                 hold!(KeysKept, !erasure.orders.iter().any(has_key), "{erasure:?} is done, and an order has its key");
                 let mut new = 0;
                 for order in &erasure.orders {

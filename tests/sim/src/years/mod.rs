@@ -7,6 +7,7 @@
 //! | `order_log` | a node's order log, which lags and has gaps |
 //! | `cancels` | cancels at any age: read, wait, propose; and the checks of their answers |
 //! | `record` | an independent record of settings, cancels and erasures |
+//! | `room` | changes of the room for plans, maps and erased orders, and their checks |
 //! | `retiring`, `erasing` | what operators do, and its checks |
 //! | `restore` | a cluster that is restored while cancels are under way |
 
@@ -17,8 +18,9 @@ mod plan;
 mod record;
 mod restore;
 pub(super) mod retiring;
+mod room;
 
-use holdfast_inventory::{Command, Millis, OperatorCommand, ParamsPatch};
+use holdfast_inventory::{Command, Level, Millis, OperatorCommand, ParamsPatch};
 
 pub(super) use self::cancels::Cancel;
 pub(super) use self::order_log::OrderLog;
@@ -51,7 +53,12 @@ impl World {
                 _ => patch.max_hold_ttl = Some(Millis(self.random.one([1, 1, LONGEST_HOLD, 2 * LONGEST_HOLD, 4 * LONGEST_HOLD]))),
             }
         }
-        self.operate_with(Operation::SetParams, OperatorCommand::SetParams(patch));
+        let command = if self.plan.rules >= Level::CHANGES && self.random.chance(400) {
+            OperatorCommand::SetParamsWith { patch, more: room::draw(&mut self.random) }
+        } else {
+            OperatorCommand::SetParams(patch)
+        };
+        self.operate_with(Operation::SetParams, command);
     }
 
     fn operate_with(&mut self, operation: Operation, command: OperatorCommand) {

@@ -1,10 +1,11 @@
 //! An independent record of the settings and of all cancels. Every entry is compared with it.
 
 use holdfast_inventory::{
-    Applied, Command, CommandOutcome, EventKind, Inventory, Level, LogIndex, Millis, OperatorCommand, OrderRef, Outcome, Params,
-    ParamsPatch, Request, Status, UpkeepDone, UpkeepRefusal,
+    Applied, Command, CommandOutcome, EventKind, Inventory, Level, LogIndex, Millis, MoreParams, MoreParamsPatch, OperatorCommand,
+    OrderRef, Outcome, Params, ParamsPatch, Request, Status, UpkeepDone, UpkeepRefusal,
 };
 
+use super::room;
 use crate::ledger::Ledger;
 use crate::node;
 use crate::payments::judged;
@@ -16,6 +17,8 @@ use crate::violation::{Checked, hold};
 pub(crate) struct Years {
     /// From each entry on that changed them.
     params: Vec<(LogIndex, Params)>,
+    /// The further ones, as they are now.
+    pub(super) more: MoreParams,
     /// Every cancel that returned units.
     pub(super) cancels: Vec<(LogIndex, OrderRef)>,
     /// The entry that raised the cluster to [`Level::YEARS`].
@@ -24,7 +27,7 @@ pub(crate) struct Years {
 
 impl Years {
     pub(crate) fn new(head: &Inventory) -> Self {
-        Self { params: vec![(LogIndex(0), head.params().clone())], cancels: Vec::new(), raised_at: None }
+        Self { params: vec![(LogIndex(0), head.params().clone())], more: MoreParams::default(), cancels: Vec::new(), raised_at: None }
     }
 
     /// The settings after an entry.
@@ -39,7 +42,7 @@ impl Years {
 
     fn note_params(
         &mut self,
-        patch: &ParamsPatch,
+        (patch, more): (&ParamsPatch, MoreParamsPatch),
         result: Result<UpkeepDone, UpkeepRefusal>,
         index: LogIndex,
         tally: &mut Tally,
@@ -54,15 +57,24 @@ impl Years {
             max_hold_ttl: patch.max_hold_ttl.unwrap_or(was.max_hold_ttl),
             ..was.clone()
         };
+        let more = MoreParams {
+            max_plans_bytes: more.max_plans_bytes.unwrap_or(self.more.max_plans_bytes),
+            max_maps_bytes: more.max_maps_bytes.unwrap_or(self.more.max_maps_bytes),
+            max_erased_orders: more.max_erased_orders.unwrap_or(self.more.max_erased_orders),
+        };
         let is_allowed = (1..=now.max_orders).contains(&now.max_orders_per_buyer.into())
             && now.max_skus > 0
+            && ![more.max_plans_bytes, more.max_maps_bytes, more.max_erased_orders].contains(&0)
             && now.default_hold_ttl <= now.max_hold_ttl
             && now.max_hold_ttl >= was.max_hold_ttl;
-        let expected = is_allowed.then_some(now != *was);
+        let expected = is_allowed.then_some(now != *was || more != self.more);
         hold!(SettingsHold, result.ok().map(|done| done.changed) == expected, "{patch:?} comes to {result:?}, after {was:?}");
         tally.saw(if is_allowed { Seen::SettingsChanged } else { Seen::SettingsRefused });
         if is_allowed {
             self.params.push((index, now));
+            if std::mem::replace(&mut self.more, more) != more {
+                tally.saw(Seen::RoomChanged);
+            }
         }
         Ok(())
     }
@@ -82,9 +94,16 @@ impl Ledger {
         if let Some(Command::Operate(command)) = command {
             match (&**command, &applied.outcome) {
                 (OperatorCommand::SetParams(patch), CommandOutcome::Upkeep(result)) => {
-                    self.years.note_params(patch, *result, applied.index, tally)?;
+                    self.years.note_params((patch, MoreParamsPatch::default()), *result, applied.index, tally)?;
                     if self.remembered(head) > head.params().max_orders {
                         tally.saw(Seen::CapacityBelowUse);
+                    }
+                }
+                (OperatorCommand::SetParamsWith { patch, more }, CommandOutcome::Upkeep(result)) => {
+                    self.years.note_params((patch, *more), *result, applied.index, tally)?;
+                    room::decides(head, self.years.more)?;
+                    if head.fills().maps.used > self.years.more.max_maps_bytes {
+                        tally.saw(Seen::RoomBelowUse);
                     }
                 }
                 (OperatorCommand::Erase(erasure), CommandOutcome::Upkeep(result)) => {
@@ -101,6 +120,7 @@ impl Ledger {
         }
         let params = self.years.params_at(applied.index);
         hold!(SettingsHold, head.params() == params, "the state has {:?}, not {params:?}", head.params());
+        hold!(SettingsHold, head.more_params() == self.years.more, "the state has {:?}, not {:?}", head.more_params(), self.years.more);
         let is_retired = |sku| head.sku_or_removed(sku).is_some_and(|sku| sku.retired);
         let notice = applied.events.iter().find(|event| matches!(event.kind, EventKind::Restocked { sku, .. } if is_retired(sku)));
         hold!(RetiredStays, notice.is_none(), "{notice:?} is of a retired SKU");

@@ -33,7 +33,8 @@ impl World {
         let mut index = self.head.last_index().0 + SKIPPED;
         state.restore(LogIndex(index), &[FirstMember { node, disk: DiskId(u128::MAX), weight: 1, votes: true }], None);
         let mut state = node::copy(&state)?;
-        let is_kept = state.erased() == self.head.erased() && state.params() == self.head.params();
+        let is_kept =
+            state.erased() == self.head.erased() && state.params() == self.head.params() && state.more_params() == self.head.more_params();
         hold!(SnapshotIsReplay, is_kept, "a restored cluster has {:?} and {:?}", state.params(), state.erased());
         let selling = state.skus().find(|sku| sku.has_plan() && sku.stopped.is_none());
         hold!(OneOwner, selling.is_none(), "a restored cluster sells the seats of {selling:?}");

@@ -65,6 +65,6 @@ async fn back_up(site: &Site, id: u64, recorder: &Recorder) -> Result<u64> {
         serde_json::from_str(&run_in(dir, program, &["backup", "--json", "--may-lack-orders", "--data", data, "--out", &file]).await?)?;
     let index = told["index"].as_u64().context("a backup without an index")?;
     run_in(dir, program, &["restore", "--check", &file]).await.context("I25")?;
-    traces::ensure_none_in(&dir.join(file), &recorder.erased_by(index))?;
+    traces::ensure_none_in(&dir.join(file), &recorder.erased_in_state_at(index))?;
     Ok(index)
 }

@@ -38,7 +38,7 @@ pub(super) async fn check(turn: &Turn, site: &Site, crowd: &Crowd, taken: &[Take
     for backup in taken {
         let file = backup.file.to_str().context("a path that is not text")?;
         run_in(site.cluster.dir(), &site.cluster.options().program, &["restore", "--check", file]).await.context("I25")?;
-        traces::ensure_none_in(&backup.file, &recorder.erased_by(backup.index))?;
+        traces::ensure_none_in(&backup.file, &recorder.erased_in_state_at(backup.index))?;
         let promised = acknowledged_before(&recorder.book().history, backup.began_us);
         let newest = promised.iter().map(|(_, index)| *index).max().unwrap_or(0);
         ensure!(newest <= backup.index, "I25: index {newest} was acknowledged before {backup:?}");

@@ -7,6 +7,7 @@ impl Model {
         let plain = match command.clone() {
             OperatorCommand::SetPolicy(set) => return CommandOutcome::Policy(self.set_policy(&set)),
             OperatorCommand::SetParams(patch) => return self.at_years(|model| model.set_params(&patch)),
+            OperatorCommand::SetParamsWith { patch, more } => return self.at_years(|model| model.set_params_with(&patch, &more)),
             OperatorCommand::Erase(erasure) => return self.at_years(|model| model.erase(index, &erasure, true)),
             OperatorCommand::EraseBuyer(buyer) => return self.at_years(|model| model.erase(index, &buyer.erasure, false)),
             OperatorCommand::NoteBackup { index: last } => return self.at_years(|model| model.note_backup(index, last)),

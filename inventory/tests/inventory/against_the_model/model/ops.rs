@@ -1,6 +1,6 @@
 //! Random steps for the state and its model.
 
-use holdfast_inventory::{Line, Lines, Millis, Mode, OrderRequest, ParamsPatch, SkuId, Stamp};
+use holdfast_inventory::{Line, Lines, Millis, Mode, MoreParamsPatch, OrderRequest, ParamsPatch, SkuId, Stamp};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -36,6 +36,7 @@ pub(crate) enum Op {
 #[derive(Clone, Debug)]
 pub(crate) enum Upkeep {
     Set(ParamsPatch),
+    SetWith { max_skus: Option<u32>, more: MoreParamsPatch },
     Retire { sku: u8, stops: bool },
     Erase { buyer: u8, oldest: u8 },
     Backup { ahead: i8 },
@@ -81,6 +82,10 @@ fn upkeep() -> impl Strategy<Value = Upkeep> {
         3 => patch.prop_map(|(orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl)| Upkeep::Set(
             ParamsPatch { max_orders: orders.map(u64::from), max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl }
         )),
+        1 => (count(12), count(3), count(3), count(6)).prop_map(|(max_skus, plans, maps, erased)| {
+            let [max_plans_bytes, max_maps_bytes, max_erased_orders] = [plans, maps, erased].map(|most| most.map(u64::from));
+            Upkeep::SetWith { max_skus, more: MoreParamsPatch { max_plans_bytes, max_maps_bytes, max_erased_orders } }
+        }),
         2 => (any::<u8>(), any::<bool>()).prop_map(|(sku, stops)| Upkeep::Retire { sku, stops }),
         3 => (any::<u8>(), 0_u8..5).prop_map(|(buyer, oldest)| Upkeep::Erase { buyer, oldest }),
         1 => (-9_i8..3).prop_map(|ahead| Upkeep::Backup { ahead }),

@@ -17,6 +17,7 @@ pub(crate) struct Years {
     /// Units that stay on a buyer's count, because their order was cancelled without a name.
     pub(super) still_counted: BTreeMap<(Box<str>, SkuId), u64>,
     pub(crate) backup: Option<EntryAt>,
+    pub(crate) more: MoreParams,
 }
 
 impl Model {
@@ -90,10 +91,30 @@ impl Model {
         Ok(UpkeepDone { changed: std::mem::replace(&mut self.params, new.clone()) != new, orders: 0, places: 0 })
     }
 
+    pub(super) fn set_params_with(&mut self, patch: &ParamsPatch, more: &MoreParamsPatch) -> Result<UpkeepDone, UpkeepRefusal> {
+        let (params, was) = (self.params.clone(), self.years.more);
+        let done = self.set_params(patch)?;
+        let new = MoreParams {
+            max_plans_bytes: more.max_plans_bytes.unwrap_or(was.max_plans_bytes),
+            max_maps_bytes: more.max_maps_bytes.unwrap_or(was.max_maps_bytes),
+            max_erased_orders: more.max_erased_orders.unwrap_or(was.max_erased_orders),
+        };
+        if [new.max_plans_bytes, new.max_maps_bytes, new.max_erased_orders].contains(&0) {
+            self.params = params;
+            return Err(was.patched(more).expect_err("no capacity is zero"));
+        }
+        self.years.more = new;
+        Ok(UpkeepDone { changed: done.changed || new != was, ..done })
+    }
+
     pub(super) fn erase(&mut self, index: LogIndex, erasure: &Erasure, forgets: bool) -> Result<UpkeepDone, UpkeepRefusal> {
         assert!(erasure.orders.iter().all(|order| order.index < index));
         if let Some(&order) = erasure.orders.iter().find(|order| self.keys.values().any(|(keyed, _)| keyed == *order)) {
             return Err(UpkeepRefusal::BuyerActive { order });
+        }
+        let erased = self.years.erased.iter().chain(&erasure.orders).collect::<BTreeSet<_>>().len();
+        if erased > self.years.erased.len() && erased as u64 > self.years.more.max_erased_orders {
+            return Err(UpkeepRefusal::TooManyErased);
         }
         let mut orders = 0;
         for at in &erasure.orders {

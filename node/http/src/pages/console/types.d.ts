@@ -27,6 +27,7 @@ export interface Overview {
 
 export interface Health {
   members: { id: number; reason?: string }[];
+  capacities: { warning?: string; alarm: boolean; way_out: string }[];
   lost: { from: number; through: number; accepted_at?: string }[];
 }
 

@@ -101,6 +101,10 @@ impl Port for Arc<Fake> {
         &self.meter
     }
 
+    fn is_out_of_space(&self) -> bool {
+        self.is_out_of_space.load(Ordering::Relaxed)
+    }
+
     fn sheds(&self, work: Work) -> bool {
         self.shed.lock().unwrap().contains(&work)
     }

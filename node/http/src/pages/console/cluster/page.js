@@ -35,6 +35,7 @@ export function clusterView() {
     if (!overview) return;
     const { cluster, alarms, health, held, now_ms } = overview;
     const gaps = health.lost.filter((gap) => gap.accepted_at).map((gap) => ` The history of index ${gap.from} to ${gap.through} is lost.`);
+    const filling = health.capacities.filter((capacity) => capacity.warning && !capacity.alarm);
     patch(
       top,
       heading("Cluster", { below: `The machines that sell, as node ${cluster.node} saw them at ${clock(now_ms)}.${gaps.join("")}` }),
@@ -43,6 +44,12 @@ export function clusterView() {
           "ul",
           { id: "alarms", class: "notice", "data-tone": "bad" },
           alarms.map((alarm) => h("li", {}, alarm)),
+        ),
+      filling.length > 0 &&
+        h(
+          "ul",
+          { id: "warnings", class: "notice", "data-tone": "warn" },
+          filling.map(({ warning, way_out }) => h("li", {}, `${warning}. To make room, ${way_out}`)),
         ),
       figures(
         [number(sample?.accepted), "orders a second", "accepted"],

@@ -1,0 +1,84 @@
+//! How full the tables are that `apply` bounds. The rules read the same numbers, so a warning and a refusal cannot disagree.
+
+use super::Inventory;
+use super::limits::{MAX_ADJUSTMENTS, MAX_PARTS, MAX_PARTS_BY_TOKENS};
+use crate::members::MAX_EVER;
+use crate::{Level, MAX_LINES, MAX_PLACES};
+
+/// How much of a capacity is used. A limit may have been lowered below its use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fill {
+    /// What counts towards the limit.
+    pub used: u64,
+    /// The limit.
+    pub limit: u64,
+}
+
+/// Every table of the state that fills up over time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Fills {
+    /// Remembered orders.
+    pub orders: Fill,
+    /// SKUs, with removed and retired ones.
+    pub skus: Fill,
+    /// Bytes of plans.
+    pub plans: Fill,
+    /// Bytes of maps.
+    pub maps: Fill,
+    /// Lines that have not ended.
+    pub lines: Fill,
+    /// Places of all lines.
+    pub places: Fill,
+    /// Remembered adjustments.
+    pub adjustments: Fill,
+    /// Remembered partial returns.
+    pub parts: Fill,
+    /// The same, against the lower limit for a buyer's token.
+    pub parts_by_tokens: Fill,
+    /// Erased orders.
+    pub erased: Fill,
+    /// Member records, with those of removed members.
+    pub member_records: Fill,
+}
+
+impl Fill {
+    /// Whether nothing more fits.
+    pub fn is_full(self) -> bool {
+        self.used >= self.limit
+    }
+}
+
+impl Inventory {
+    /// How full each table is. Looks at every line.
+    pub fn fills(&self) -> Fills {
+        let (more, parts) = (self.more_params, self.parts.len() as u64);
+        Fills {
+            orders: self.fill_of_orders(),
+            skus: Fill { used: self.skus.numbers().into(), limit: self.params().max_skus.into() },
+            plans: Fill { used: self.maps.plans_bytes(), limit: more.max_plans_bytes },
+            maps: Fill { used: self.maps.bits_bytes(), limit: more.max_maps_bytes },
+            lines: Fill { used: self.lines.count_running() as u64, limit: MAX_LINES as u64 },
+            places: self.fill_of_places(),
+            adjustments: self.fill_of_adjustments(),
+            parts: Fill { used: parts, limit: MAX_PARTS as u64 },
+            parts_by_tokens: Fill { used: parts, limit: MAX_PARTS_BY_TOKENS as u64 },
+            erased: Fill { used: self.erased.len() as u64, limit: more.max_erased_orders },
+            member_records: Fill { used: self.member_records.iter().count() as u64, limit: MAX_EVER.into() },
+        }
+    }
+
+    /// See [`Fills::places`].
+    pub fn fill_of_places(&self) -> Fill {
+        Fill { used: self.lines.places(), limit: MAX_PLACES.into() }
+    }
+
+    #[inline]
+    pub(super) fn fill_of_orders(&self) -> Fill {
+        Fill { used: self.keys.len() as u64 + self.keyless, limit: self.params().max_orders }
+    }
+
+    pub(super) fn fill_of_adjustments(&self) -> Fill {
+        let limit = if self.level >= Level::SHOPS { MAX_ADJUSTMENTS } else { self.params().max_skus };
+        Fill { used: self.adjustments.len() as u64, limit: limit.into() }
+    }
+}

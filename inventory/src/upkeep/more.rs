@@ -1,0 +1,54 @@
+//! The parameters that were constants below [`Level::CHANGES`](crate::Level::CHANGES), and their changes.
+//!
+//! [`Params`](crate::Params) is written as it is, so they have a type of their own. No configuration has them. While they have their
+//! defaults, neither snapshots nor the digest name them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{DEFAULT_ERASED_ORDERS, UpkeepRefusal};
+use crate::{DEFAULT_MAPS_BYTES, DEFAULT_PLANS_BYTES};
+
+/// Further capacities. A lower one refuses what is new, and evicts nothing. Written as it is: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoreParams {
+    /// Most bytes of all plans together: their written bytes, and [`SEAT_BYTES`](crate::SEAT_BYTES) for each seat.
+    pub max_plans_bytes: u64,
+    /// Most bytes of all maps together, at eight for each word of free or blocked bits.
+    pub max_maps_bytes: u64,
+    /// Most erased orders.
+    pub max_erased_orders: u64,
+}
+
+/// Changes of [`MoreParams`]. `None` keeps a value. Written as it is: never add a field.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoreParamsPatch {
+    /// See [`MoreParams::max_plans_bytes`].
+    pub max_plans_bytes: Option<u64>,
+    /// See [`MoreParams::max_maps_bytes`].
+    pub max_maps_bytes: Option<u64>,
+    /// See [`MoreParams::max_erased_orders`].
+    pub max_erased_orders: Option<u64>,
+}
+
+impl Default for MoreParams {
+    fn default() -> Self {
+        Self { max_plans_bytes: DEFAULT_PLANS_BYTES, max_maps_bytes: DEFAULT_MAPS_BYTES, max_erased_orders: DEFAULT_ERASED_ORDERS }
+    }
+}
+
+impl MoreParams {
+    /// The parameters after `patch`, if they are allowed.
+    pub fn patched(self, patch: &MoreParamsPatch) -> Result<Self, UpkeepRefusal> {
+        let more = Self {
+            max_plans_bytes: patch.max_plans_bytes.unwrap_or(self.max_plans_bytes),
+            max_maps_bytes: patch.max_maps_bytes.unwrap_or(self.max_maps_bytes),
+            max_erased_orders: patch.max_erased_orders.unwrap_or(self.max_erased_orders),
+        };
+        more.check().map(|()| more).map_err(UpkeepRefusal::Param)
+    }
+
+    /// None while all have their defaults.
+    pub(crate) fn if_changed(self) -> Option<Self> {
+        (self != Self::default()).then_some(self)
+    }
+}

@@ -1,0 +1,81 @@
+//! `holdfast sku close` and `sku open`, of one SKU or of thousands, as after a restore.
+
+use std::cell::Cell;
+use std::future::ready;
+
+use clap::Args;
+use futures_util::{StreamExt, stream};
+use holdfast_client::api::{ProblemType, SaleState, SkuInfo};
+use holdfast_client::{Client, ClientError};
+
+use super::{list, open, show};
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::limits::{SWITCHES_AT_ONCE, WARNED_SKUS};
+use crate::output::{self, counted, word};
+use crate::progress::Progress;
+
+#[derive(Debug, Args)]
+pub(super) struct SwitchArgs {
+    /// Names of the SKUs. With several, the output is a list.
+    #[arg(required = true, value_name = "SKU")]
+    skus: Vec<String>,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+impl SwitchArgs {
+    pub(super) async fn run(self, client: &Client, opens: bool) -> Result<(), Failure> {
+        let (done, failed) = if let [name] = &self.skus[..] {
+            let sku = switch(client, name, opens).await?;
+            show(&sku, self.endpoints.json)?;
+            (vec![sku], Vec::new())
+        } else {
+            let (done, failed) = self.several(client, opens).await;
+            list::show(&done, self.endpoints.json)?;
+            (done, failed)
+        };
+        let mut shut = done.iter().filter(|sku| opens && sku.state != SaleState::Open);
+        for sku in shut.by_ref().take(WARNED_SKUS) {
+            open::warn(client, sku.clone()).await;
+        }
+        if let more @ 1.. = shut.count() {
+            output::warning(&format!("warning: further SKUs that are not on sale: {more}"));
+        }
+        let mut causes: Vec<String> = Vec::new();
+        let failures = failed.len();
+        for (name, error) in failed.into_iter().take(WARNED_SKUS) {
+            causes.push(format!("{}: {}", word(name), Failure::from(error).detail().trim_end_matches('.')));
+        }
+        causes.extend((failures > WARNED_SKUS).then(|| format!("{} more failed", failures - WARNED_SKUS)));
+        if causes.is_empty() {
+            return Ok(());
+        }
+        let (causes, all) = (causes.join(". "), counted(self.skus.len() as u64, "SKU"));
+        Err(Failure::Failed(format!("{causes}. Done: {} of {all}. Repeating the command does no harm", done.len())))
+    }
+
+    /// An unknown name does not stop the others. Any other failure would hit them too, so none begins after it.
+    async fn several(&self, client: &Client, opens: bool) -> (Vec<SkuInfo>, Vec<(&str, ClientError)>) {
+        let progress = Progress::of_items(if opens { "opening" } else { "closing" }, Some(self.skus.len() as u64));
+        let (mut done, mut failed, is_broken) = (Vec::new(), Vec::new(), Cell::new(false));
+        let names = stream::iter(&self.skus).take_while(|_| ready(!is_broken.get()));
+        let mut answers = names.map(|name| async move { (name, switch(client, name, opens).await) }).buffered(SWITCHES_AT_ONCE);
+        while let Some((name, answer)) = answers.next().await {
+            progress.add(1);
+            match answer {
+                Ok(sku) => done.push(sku),
+                Err(error) => {
+                    let is_unknown = error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::UnknownSku));
+                    is_broken.set(is_broken.get() || !is_unknown);
+                    failed.push((name.as_str(), error));
+                }
+            }
+        }
+        (done, failed)
+    }
+}
+
+async fn switch(client: &Client, name: &str, opens: bool) -> Result<SkuInfo, ClientError> {
+    if opens { client.resume_sku(name).await } else { client.stop_sku(name).await }
+}

@@ -1,0 +1,85 @@
+//! The texts of the refusals for want of room. Each names what is full in `rule`, and a way out.
+
+use holdfast_api::ProblemType;
+use holdfast_inventory::MAX_PARTS_OF_BUYER;
+use holdfast_node_access::PolicyRefusal;
+
+use super::Reply;
+use crate::capacities::{self, Capacity};
+
+/// A capacity of the cluster has no room. Releases have answered that with different types, so the caller names the type.
+pub(crate) fn full(kind: ProblemType, capacity: &Capacity) -> Reply {
+    let Capacity { name, counts, way_out, .. } = capacity;
+    named(
+        kind,
+        name,
+        format!("The capacity `{name}` has no room for more {counts}. To make room, {way_out}. Then repeat the same request."),
+    )
+}
+
+pub(crate) fn disks() -> Reply {
+    let detail = "The disks of the cluster are nearly full. To make room, enlarge those that `holdfast status` names, or remove other files. \
+                  Then repeat the same request.";
+    named(ProblemType::Capacity, "disks", detail.to_owned())
+}
+
+pub(crate) fn orders_of_buyer() -> Reply {
+    let detail = "This buyer has the most orders that one buyer may have at a time. To make room, run `holdfast settings set \
+                  max_orders_per_buyer=NUMBER`, or wait until their keys are forgotten. Then repeat the same request.";
+    named(ProblemType::Capacity, "buyer-orders", detail.to_owned())
+}
+
+/// A partial return finds no room: in the share of its buyer, or in the cluster.
+pub(crate) fn of_return(of_buyer: bool, by_token: bool) -> Reply {
+    if !of_buyer {
+        return full(ProblemType::Capacity, if by_token { &capacities::TOKEN_RETURNS } else { &capacities::RETURNS });
+    }
+    let detail = format!(
+        "This buyer has made {MAX_PARTS_OF_BUYER} partial returns with a token, which is the most while their keys are remembered. Repeat \
+         the request later, or with a shop's key."
+    );
+    named(ProblemType::Capacity, "buyer-returns", detail)
+}
+
+pub(crate) fn tickets_of_line() -> Reply {
+    let detail = "The line has given out all its tickets. To make room, run `holdfast line set SKU --max-places NUMBER`.";
+    named(ProblemType::LineFull, "max-places", detail.to_owned())
+}
+
+/// The problem for a change of the policy that was refused, for any reason.
+pub(crate) fn of_policy(refusal: &PolicyRefusal) -> Reply {
+    let reply = match refusal {
+        PolicyRefusal::TooManyKeys => full(refusal.kind(), &capacities::KEYS),
+        PolicyRefusal::TooManyBuyers => full(refusal.kind(), &capacities::REFUSED_BUYERS),
+        PolicyRefusal::TooManyBuyerBytes => full(refusal.kind(), &capacities::REFUSED_IDS),
+        PolicyRefusal::TooManyStandings => full(refusal.kind(), &capacities::STANDINGS),
+        _ => Reply::new(refusal.kind(), refusal.to_string()),
+    };
+    reply.with(|problem| problem.pointer = refusal.pointer().map(str::to_owned))
+}
+
+fn named(kind: ProblemType, rule: &str, detail: String) -> Reply {
+    Reply::new(kind, detail).with(|problem| problem.rule = Some(rule.to_owned()))
+}
+
+impl Reply {
+    /// The same refusal with the words of `cause`. The state has one refusal for several causes, which only the caller can tell apart.
+    #[must_use]
+    pub(crate) fn because(self, cause: Self) -> Self {
+        self.with(|problem| (problem.detail, problem.rule) = (cause.problem.detail, cause.problem.rule))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The tests of the calls hold every problem to this length, but cannot fill every capacity.
+    #[test]
+    fn every_text_is_short() {
+        let others = [disks(), orders_of_buyer(), of_return(true, true), tickets_of_line()];
+        for reply in capacities::ALL.iter().map(|capacity| full(ProblemType::Capacity, capacity)).chain(others) {
+            assert!(reply.problem.detail.len() < 300 && reply.problem.rule.is_some(), "{reply:?}");
+        }
+    }
+}
