@@ -35,6 +35,29 @@ async fn a_paused_leader_sells_nothing_twice_when_it_goes_on() -> Result<()> {
     cluster.end().await
 }
 
+/// As when the host of all virtual machines freezes. The leader resumes last.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pause_of_all_nodes_causes_no_election() -> Result<()> {
+    const TIMEOUT_MS: u32 = 2_400;
+    let turn = Turn::share().await?;
+    let options = crate::options().set("raft", "election_timeout_max_ms", TIMEOUT_MS).set("stock", "resend_after_ms", TIMEOUT_MS);
+    let mut cluster = Cluster::start(&turn, options.set("stock", "reclaim_after_ms", 4 * TIMEOUT_MS)).await?;
+    let leader = cluster.leader().await?;
+    let admin = cluster.admin(leader);
+    let term = async || http::call(admin, &Call::get("/v1/cluster")).await?.expect(200)?["term"].as_u64().context("no term");
+    let before = term().await?;
+
+    cluster.ids().into_iter().try_for_each(|id| cluster.pause(id))?;
+    tokio::time::sleep(Duration::from_millis(TIMEOUT_MS.into())).await;
+    cluster.ids().into_iter().filter(|id| *id != leader).try_for_each(|id| cluster.resume(id))?;
+    tokio::time::sleep(Duration::from_millis(TIMEOUT_MS.into()) / 8).await;
+    cluster.resume(leader)?;
+
+    operator::open_sale(admin, "sneaker", 1_000, 3).await?;
+    ensure!(term().await? == before, "the followers took their own pause for the death of the leader");
+    cluster.end().await
+}
+
 async fn started(turn: &Turn) -> Result<Cluster> {
     let cluster = Cluster::start(turn, crate::options()).await?;
     operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;

@@ -34,14 +34,17 @@ use crate::{Timing, chance, limits};
 pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, contacts: Arc<Contacts>, links: Links, timing: Timing) {
     let (mut timer, began) = (Timer::new(timing), Instant::now());
     let draw_jitter = || Duration::from_millis(chance::rng().random_range(0..=timing.election_max_ms.saturating_sub(timing.lease_ms())));
-    let mut jitter = draw_jitter();
+    let (mut jitter, mut planned) = (draw_jitter(), began);
     while let Some(seen) = look(&consensus, began).await {
+        let now = Instant::now();
+        timer.note_look(seen, planned, now);
         let members = Arc::clone(&consensus.metrics().borrow_watched().membership_config);
-        let handicap = if links.reach_a_majority(members.membership(), Instant::now()) { Duration::ZERO } else { timing.lasting() };
+        let handicap = if links.reach_a_majority(members.membership(), now) { Duration::ZERO } else { timing.lasting() };
         let due = timer.due(seen, syncs.election(), jitter) + handicap;
-        if Instant::now() < due {
-            // A contact with a leader may end a long wait early.
-            sleep_until(due.min(Instant::now() + timing.lease() + jitter)).await;
+        if now < due {
+            // Short steps show a pause of this node, and a contact with a leader may end a long wait early.
+            planned = due.min(now + Duration::from_millis(timing.heartbeat_ms));
+            sleep_until(planned).await;
             continue;
         }
         let refused = contacts.next_refusal();
@@ -53,7 +56,7 @@ pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, contacts: Arc<Co
             let pause = chance::rng().random_range(limits::PRE_VOTE_PAUSE_MS..=2 * limits::PRE_VOTE_PAUSE_MS);
             sleep(Duration::from_millis(pause)).await;
         }
-        jitter = draw_jitter();
+        (jitter, planned) = (draw_jitter(), Instant::now());
     }
 }
 

@@ -31,6 +31,9 @@ pub(super) struct Timer {
     term: Option<u64>,
     /// Terms that have begun since the last steady leader.
     unsteady_terms: u32,
+    looked: Option<Instant>,
+    /// By how much this node's own looks were late since the last contact.
+    paused: Duration,
 }
 
 /// How long an election may take after this node's last step in it.
@@ -40,7 +43,16 @@ pub(super) fn patience(timing: Timing, election: Election) -> Duration {
 
 impl Timer {
     pub(super) fn new(timing: Timing) -> Self {
-        Self { timing, term: None, unsteady_terms: 0 }
+        Self { timing, term: None, unsteady_terms: 0, looked: None, paused: Duration::ZERO }
+    }
+
+    /// Notes a look that was `planned` and happened `now`. Its delay does not count as the leader's silence: a paused or starved node has not
+    /// listened, and after a pause of all nodes each would take a sound leader for dead.
+    pub(super) fn note_look(&mut self, seen: Seen, planned: Instant, now: Instant) {
+        if self.looked.replace(now).is_some_and(|before| before < seen.contact) {
+            self.paused = Duration::ZERO;
+        }
+        self.paused += now.saturating_duration_since(planned.max(seen.contact));
     }
 
     /// When to start an election if nothing else happens. `jitter` keeps nodes from starting together.
@@ -48,7 +60,7 @@ impl Timer {
         if self.term.replace(seen.term).is_some_and(|before| before != seen.term) {
             self.unsteady_terms += 1;
         }
-        let silent = if seen.is_sole_candidate { seen.contact } else { seen.contact + self.timing.lease() + jitter };
+        let silent = if seen.is_sole_candidate { seen.contact } else { seen.contact + self.paused + self.timing.lease() + jitter };
         let Some(election) = election else { return silent };
         if seen.has_leader && seen.contact >= election.at + Duration::from_millis(limits::STEADY_MS) {
             self.unsteady_terms = 0;
@@ -103,6 +115,22 @@ mod tests {
         assert_eq!(rig.due(9, false, 2_000, Some((2_000, 0))), 2_000 + 4_000 + JITTER, "it was not steady");
         rig.due(9, true, 3_000, Some((2_000, 0)));
         assert_eq!(rig.due(10, false, 5_000, Some((5_000, 0))), 5_000 + 250 + JITTER);
+    }
+
+    #[test]
+    fn a_pause_of_this_node_is_not_the_silence_of_the_leader() {
+        let mut rig = Rig::new();
+        let mut due_after_look = |contact, planned, now| {
+            let at = |ms| rig.1 + Duration::from_millis(ms);
+            let seen = Seen { term: 1, has_leader: true, contact: at(contact), is_sole_candidate: false };
+            rig.0.note_look(seen, at(planned), at(now));
+            rig.due(1, true, contact, None) - JITTER
+        };
+        assert_eq!(due_after_look(10, 50, 50), 10 + 250);
+        assert_eq!(due_after_look(10, 100, 5_100), 10 + 5_000 + 250);
+        assert_eq!(due_after_look(10, 5_150, 5_180), 10 + 5_030 + 250, "delays add up");
+        assert_eq!(due_after_look(5_200, 5_230, 5_230), 5_200 + 250, "a contact ends them");
+        assert_eq!(due_after_look(5_400, 5_280, 5_420), 5_400 + 20 + 250, "only the delay after a contact counts");
     }
 
     #[test]
