@@ -188,6 +188,9 @@ pub const PRE_VOTE_PAUSE_MS: u64 = 50;
 /// Longest time that a node gives an election before it starts the next one.
 pub const ELECTION_WAIT_MS: u64 = 4_000;
 
+/// For this long after a leader has missed heartbeats and come back, its followers wait twice as long for it.
+pub const FALTER_MEMORY_MS: u64 = 30_000;
+
 /// After a leader has led for this long, earlier failed elections no longer lengthen the next one.
 pub const STEADY_MS: u64 = 1_000;
 

@@ -31,9 +31,12 @@ pub(super) struct Timer {
     term: Option<u64>,
     /// Terms that have begun since the last steady leader.
     unsteady_terms: u32,
-    looked: Option<Instant>,
+    /// The last look, and its time.
+    looked: Option<(Seen, Instant)>,
     /// By how much this node's own looks were late since the last contact.
     paused: Duration,
+    /// The term of a leader that came back after missing heartbeats, and when it last did.
+    faltered: Option<(u64, Instant)>,
 }
 
 /// How long an election may take after this node's last step in it.
@@ -43,16 +46,27 @@ pub(super) fn patience(timing: Timing, election: Election) -> Duration {
 
 impl Timer {
     pub(super) fn new(timing: Timing) -> Self {
-        Self { timing, term: None, unsteady_terms: 0, looked: None, paused: Duration::ZERO }
+        Self { timing, term: None, unsteady_terms: 0, looked: None, paused: Duration::ZERO, faltered: None }
     }
 
     /// Notes a look that was `planned` and happened `now`. Its delay does not count as the leader's silence: a paused or starved node has not
     /// listened, and after a pause of all nodes each would take a sound leader for dead.
     pub(super) fn note_look(&mut self, seen: Seen, planned: Instant, now: Instant) {
-        if self.looked.replace(now).is_some_and(|before| before < seen.contact) {
+        if let Some((before, at)) = self.looked.replace((seen, now)).filter(|(_, at)| *at < seen.contact) {
             self.paused = Duration::ZERO;
+            if before.has_leader && at >= before.contact + self.timing.lease() * 2 / 5 {
+                self.faltered = Some((before.term, now));
+            }
         }
         self.paused += now.saturating_duration_since(planned.max(seen.contact));
+    }
+
+    /// The silence after which the leader is taken for dead. One that has just faltered is overloaded or far away, and gets twice as long:
+    /// its successor would fare no better.
+    fn silence(&self, seen: Seen) -> Duration {
+        let memory = Duration::from_millis(limits::FALTER_MEMORY_MS);
+        let has_faltered = self.faltered.is_some_and(|(term, at)| term == seen.term && seen.contact < at + memory);
+        self.paused + self.timing.lease() * if has_faltered { 2 } else { 1 }
     }
 
     /// When to start an election if nothing else happens. `jitter` keeps nodes from starting together.
@@ -60,7 +74,7 @@ impl Timer {
         if self.term.replace(seen.term).is_some_and(|before| before != seen.term) {
             self.unsteady_terms += 1;
         }
-        let silent = if seen.is_sole_candidate { seen.contact } else { seen.contact + self.paused + self.timing.lease() + jitter };
+        let silent = if seen.is_sole_candidate { seen.contact } else { seen.contact + self.silence(seen) + jitter };
         let Some(election) = election else { return silent };
         if seen.has_leader && seen.contact >= election.at + Duration::from_millis(limits::STEADY_MS) {
             self.unsteady_terms = 0;
@@ -97,6 +111,13 @@ mod tests {
             let election = election.map(|(at, sync)| Election { at: self.1 + ms(at), sync: ms(sync) });
             (self.0.due(seen, election, ms(JITTER)) - self.1).as_millis().try_into().unwrap()
         }
+
+        /// Without the jitter.
+        fn due_after_look(&mut self, term: u64, contact: u64, planned: u64, now: u64) -> u64 {
+            let [heard, planned, now] = [contact, planned, now].map(|ms| self.1 + Duration::from_millis(ms));
+            self.0.note_look(Seen { term, has_leader: true, contact: heard, is_sole_candidate: false }, planned, now);
+            self.due(term, true, contact, None) - JITTER
+        }
     }
 
     #[test]
@@ -120,17 +141,21 @@ mod tests {
     #[test]
     fn a_pause_of_this_node_is_not_the_silence_of_the_leader() {
         let mut rig = Rig::new();
-        let mut due_after_look = |contact, planned, now| {
-            let at = |ms| rig.1 + Duration::from_millis(ms);
-            let seen = Seen { term: 1, has_leader: true, contact: at(contact), is_sole_candidate: false };
-            rig.0.note_look(seen, at(planned), at(now));
-            rig.due(1, true, contact, None) - JITTER
-        };
-        assert_eq!(due_after_look(10, 50, 50), 10 + 250);
-        assert_eq!(due_after_look(10, 100, 5_100), 10 + 5_000 + 250);
-        assert_eq!(due_after_look(10, 5_150, 5_180), 10 + 5_030 + 250, "delays add up");
-        assert_eq!(due_after_look(5_200, 5_230, 5_230), 5_200 + 250, "a contact ends them");
-        assert_eq!(due_after_look(5_400, 5_280, 5_420), 5_400 + 20 + 250, "only the delay after a contact counts");
+        assert_eq!(rig.due_after_look(1, 10, 50, 50), 10 + 250);
+        assert_eq!(rig.due_after_look(1, 10, 100, 5_100), 10 + 5_000 + 250);
+        assert_eq!(rig.due_after_look(1, 10, 5_150, 5_180), 10 + 5_030 + 250, "delays add up");
+        assert_eq!(rig.due_after_look(2, 5_200, 5_230, 5_230), 5_200 + 250, "a contact ends them");
+        assert_eq!(rig.due_after_look(2, 5_400, 5_280, 5_420), 5_400 + 20 + 250, "only the delay after a contact counts");
+    }
+
+    #[test]
+    fn a_leader_that_faltered_gets_twice_as_long_for_a_while_and_its_successor_does_not() {
+        let mut rig = Rig::new();
+        let mut silence = |term, contact, now| rig.due_after_look(term, contact, now, now) - contact;
+        assert_eq!([silence(1, 10, 109), silence(1, 110, 210)], [250, 250]);
+        assert_eq!(silence(1, 220, 250), 500, "it came back after 100 ms");
+        assert_eq!([silence(1, 30_249, 30_249), silence(1, 30_250, 30_350)], [500, 250]);
+        assert_eq!([silence(1, 30_400, 30_900), silence(2, 31_000, 31_000)], [500, 250]);
     }
 
     #[test]
