@@ -89,7 +89,7 @@ async fn an_order_sent_a_thousand_times_by_its_buyer_and_by_the_shop_is_one_orde
 async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all_restarted() -> Result<()> {
     let options = crate::options().set("raft", "snapshot_every_entries", 50).set("raft", "log_keep_entries", 10);
     let mut cluster = Cluster::shared(options).await?;
-    operator::create_sku(cluster.admin(1), "ticket", 10_000).await?;
+    operator::open_sale(cluster.admin(1), "ticket", 10_000, 3).await?;
     let wanted = Wanted { buyer: "ann".into(), key: "one-key".into(), sku: "ticket".into(), quantity: 1 };
     let order = http::call(cluster.api(1), &wanted.call()).await?.expect(201)?["id"].as_str().context("no id")?.to_owned();
 

@@ -14,7 +14,7 @@ const STOCK: u64 = 10_000;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_retry_after_a_cut_answer_hears_the_order_at_every_node() -> Result<()> {
     let cluster = Cluster::shared(crate::options()).await?;
-    operator::create_sku(cluster.admin(1), "ticket", STOCK).await?;
+    operator::open_sale(cluster.admin(1), "ticket", STOCK, 3).await?;
     for id in cluster.ids() {
         let wanted = wanted(&format!("cut-{id}"));
         // The node answers, but the connection breaks in the middle of the answer.
@@ -41,6 +41,8 @@ fn wanted(key: &str) -> Wanted {
 
 /// The order of this buyer, who did not get the answer.
 async fn the_one_order_of(cluster: &Cluster, wanted: &Wanted) -> Result<String> {
+    // A list is local. After a linearizable read the node has all that another one has acknowledged.
+    operator::Audit::of(cluster.admin(1), &wanted.sku).await?;
     let listed = ledger::read(cluster.admin(1), &wanted.sku).await?;
     let mut own = listed.into_iter().filter(|entry| entry.buyer == wanted.buyer);
     let order = own.next().context("the answer was lost before the order was accepted")?;
@@ -66,7 +68,7 @@ mod crash {
         let mut options = crate::options();
         options.can_abort = true;
         let mut cluster = Cluster::shared(options).await?;
-        operator::create_sku(cluster.admin(1), "ticket", STOCK).await?;
+        operator::open_sale(cluster.admin(1), "ticket", STOCK, 3).await?;
         for id in cluster.ids() {
             let lost = lost(&mut cluster, id).await?;
             let first = http::definite(cluster.apis_up()[0], &lost.call(), STOPPED_WITHIN).await?;

@@ -29,7 +29,7 @@ fn sound() -> Case {
     (facts.access, facts.certificate_ends_at, facts.last_backup_at) = (AccessMode::Keys, Some(Time(NOW + 31 * DAY)), Some(Time(NOW - DAY)));
     (facts.tls_only, facts.has_cluster_secret, facts.peers_encrypted, facts.newest_level) = (true, true, true, Level::NEWEST.0);
     (facts.sync_us, facts.round_trips) = (Some(50_000), vec![RoundTrip::new(2, 50_000), RoundTrip::new(3, 300)]);
-    (facts.memory_free_bytes, facts.disk_free_bytes, facts.disk_reserve_bytes) = (Some(470_000_000), 780_000_000, 100_000_000);
+    (facts.memory_free_bytes, facts.disk_free_bytes, facts.disk_reserve_bytes) = (Some(470_000_000), 1_210_000_000, 100_000_000);
     (facts.remembered_orders, facts.max_orders) = (5, 1_000_005);
     let members = [1, 2, 3].map(|id| json!({ "id": id, "answered": true, "ready": true, "facts": facts }));
     let health = json!({ "node": 1, "members": members, "lost": [], "last_erasure": { "index": 1, "at": Time(NOW) } });
