@@ -53,6 +53,8 @@ async fn lost_history_is_logged_set_aside_and_an_alarm_until_it_is_accepted() ->
 
     operator::create_sku(cluster.admin(1), "new", 9).await?;
     Sale::begin(cluster.apis(), SalePlan::new("new", 3).named("later")).finish().await?.ensure_exactly(3, "")?;
+    // A list is local, so node 1 first catches up by a linearizable read.
+    operator::Audit::of(cluster.admin(1), "new").await?;
     ensure!(ledger::read(cluster.admin(1), "new").await?.len() == 3, "the gap blocks a SKU that lies outside it");
 
     says(&cluster, "history accept", 0, &["is lost; accepted at"]).await?;
