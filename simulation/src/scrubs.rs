@@ -40,7 +40,7 @@ async fn scrub(shop: &Shopkeeper, members: &[u64], may_cut: &mut bool) -> Result
     }
     for node in members {
         let files_with = |name: String| shop.cluster.members[node].disk.files_with(name.as_bytes());
-        let files: Vec<_> = shop.actor.recorder.erased_by(u64::MAX).into_iter().flat_map(files_with).collect();
+        let files: Vec<_> = shop.actor.recorder.erased().into_iter().flat_map(files_with).collect();
         ensure!(files.is_empty(), "node {node} says that it is clean, and an erased text is in {files:?}");
         ensure!(!files_with(guest_name(0)).is_empty(), "node {node} has lost the guest who is not erased");
     }

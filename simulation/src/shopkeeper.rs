@@ -218,7 +218,7 @@ impl Shopkeeper {
             let body = self.actor.insist(&Request::get("/v1/events?from=1").admin().at(node)).await?.body;
             body.contains(THE_END).then_some(body).with_context(|| format!("the feed of node {node} does not end"))
         };
-        let (recorder, mut feed, erased) = (&self.actor.recorder, Feed::default(), self.actor.recorder.erased_by(u64::MAX));
+        let (recorder, mut feed, erased) = (&self.actor.recorder, Feed::default(), self.actor.recorder.erased());
         for text in self.actor.eventually(read).await?.lines().filter_map(|line| line.strip_prefix("data:")) {
             feed.push(&serde_json::from_str(text)?, text.as_bytes(), recorder, &erased)?;
             if text.contains(THE_END) {

@@ -25,7 +25,7 @@ pub(super) async fn close(crowd: &Crowd, whole: &BTreeSet<u64>) -> Result<(Vec<(
     let mut closing = closing::close(crowd, &ids, &ids).await?;
     checks::replicas_agree(&crowd.nodes.admins()).await?;
     for Node { id, admin, .. } in crowd.nodes.all() {
-        let feed = read_feed(admin, recorder, u64::MAX).await?;
+        let feed = read_feed(admin, recorder, &crowd.recorder.erased()).await?;
         let mut counters = counters(id, admin, recorder, &shop::wares(crowd), whole.contains(&id)).await?;
         counters.accepted += recorder.accepted_before_skip(id);
         // The node may also have counted orders that the oracle does not know. Those of lines are placed by no node.
@@ -38,11 +38,11 @@ pub(super) async fn close(crowd: &Crowd, whole: &BTreeSet<u64>) -> Result<(Vec<(
     Ok((feeds, closing))
 }
 
-/// The change feed of a node. It must not name a buyer who was erased by `index`.
-pub(super) async fn read_feed(admin: SocketAddr, recorder: &Recorder, index: u64) -> Result<Feed> {
-    let (mut read, erased, mut wrong) = (Feed::default(), recorder.erased_by(index), None);
+/// The change feed of a node. It must not name one of the `erased` buyers.
+pub(super) async fn read_feed(admin: SocketAddr, recorder: &Recorder, erased: &[String]) -> Result<Feed> {
+    let (mut read, mut wrong) = (Feed::default(), None);
     let reading =
-        feed::read_with_text(admin, THE_END, |event, text| wrong = wrong.take().or(read.push(event, text, recorder, &erased).err()));
+        feed::read_with_text(admin, THE_END, |event, text| wrong = wrong.take().or(read.push(event, text, recorder, erased).err()));
     tokio::time::timeout(LEDGER_WITHIN, reading).await.with_context(|| format!("the change feed of {admin} does not end"))??;
     wrong.map_or(Ok(read), Err)
 }

@@ -100,9 +100,9 @@ impl Recorder {
         done.filter_map(|act| name_in(&act.deed)).map(|name| book.history.names.text(name).to_owned()).collect()
     }
 
-    /// The buyers whose erasure began its search at `index` or before.
-    pub fn erased_by(&self, index: u64) -> Vec<String> {
-        self.done_by(index, |deed| if let Deed::Erase { buyer } = deed { Some(*buyer) } else { None })
+    /// The buyers who have been erased so far.
+    pub fn erased(&self) -> Vec<String> {
+        self.done_by(u64::MAX, |deed| if let Deed::Erase { buyer } = deed { Some(*buyer) } else { None })
     }
 
     /// The buyers that a state at `index` has certainly erased. The response to an erasure has only the index of its search, so its entry

@@ -92,7 +92,7 @@ pub fn needs_fair_links(kind: FaultKind) -> bool {
 
 /// Whether a fault can be caused yet. A scrub needs an erasure.
 pub fn is_ready(kind: FaultKind, around: &Surroundings) -> bool {
-    kind != FaultKind::F40 || !around.crowd.recorder.erased_by(u64::MAX).is_empty()
+    kind != FaultKind::F40 || !around.crowd.recorder.erased().is_empty()
 }
 
 /// Whether a fault has so many variants that it comes more often than others.

@@ -26,7 +26,7 @@ const ORDERS: &str = "orders";
 const SEARCH_EVERY: Duration = Duration::from_secs(1);
 
 pub(super) async fn scrub(site: &mut Site, recorder: &Recorder, random: &mut StdRng) -> Result<Made> {
-    let (erased, id) = (recorder.erased_by(u64::MAX), site.any(random));
+    let (erased, id) = (recorder.erased(), site.any(random));
     let data = site.cluster.data(id);
     let cleaned = log_is_clean(site, id, &erased).await?;
     site.kill(id).await?;

@@ -143,7 +143,7 @@ impl Routines {
 
     /// No node exports a text of an erased guest.
     async fn check_exports(&self) -> Result<()> {
-        let erased = self.crowd.recorder.erased_by(u64::MAX);
+        let erased = self.crowd.recorder.erased();
         for node in self.crowd.nodes.all().into_iter().filter(|_| !erased.is_empty()) {
             let export = self.command.run(&[node], &["order", "export", "--sku", past::GALA]).await?;
             ensure!(export.code == Some(0) && export.stdout.contains(past::GUEST), "the export lacks the other guests: {export:?}");

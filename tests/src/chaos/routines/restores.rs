@@ -102,10 +102,11 @@ async fn restore(
     for (what, listener, call) in [("an order", cluster.api(3), order), ("an adjustment", cluster.admin(1), end)] {
         wait::until(what, READY_WITHIN, async || http::call(listener, &call).await.ok().filter(|answer| answer.status < 300)).await?;
     }
-    let Feed { ledger: new, aside: new_events, seats, .. } = closing::read_feed(cluster.admin(3), recorder, index).await?;
+    let Feed { ledger: new, aside: new_events, seats, .. } =
+        closing::read_feed(cluster.admin(3), recorder, &recorder.erased_in_state_at(index)).await?;
     let entries = same_until(old, &new, index)?;
     // A later erasure has taken names from the old feed, and with them the ids of their places.
-    let erased = recorder.erased_by(u64::MAX);
+    let erased = recorder.erased();
     let nameless = |event: &Event| {
         let mut event = json!(event);
         if event["sku"] == POSTER {

@@ -120,7 +120,7 @@ impl Guests {
 
     /// No answer of this node has a text of an erased guest.
     pub(crate) async fn search(&self, actor: &Actor, node: u64) -> Result<()> {
-        let (kept, erased) = (&self.handled[0].name, actor.recorder.erased_by(u64::MAX));
+        let (kept, erased) = (&self.handled[0].name, actor.recorder.erased());
         let get = |path: String| Request::get(path).admin().at(node);
         let places = |sku| get(format!("/v1/skus/{sku}/line/places?limit=1000"));
         let mut searches = vec![(Request::new("POST", paths::BACKUP).admin().at(node).within(SLOW_ATTEMPT_WITHIN), true)];
