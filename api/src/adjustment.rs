@@ -1,13 +1,14 @@
-//! Adding and removing stock, and blocking seats. The answer is the [`SkuInfo`](crate::SkuInfo).
+//! Adding, removing and setting stock, and blocking seats. The answer is the [`SkuInfo`](crate::SkuInfo).
 
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::{KnownFormat, ObjectBuilder, Schema, SchemaFormat, Type};
 
 use crate::limits::{MAX_BLOCK_SEATS, MAX_STOCK};
+use crate::order::is_false;
 use crate::{names, whole};
 
-/// Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `block` and `unblock`. The call requires an `Idempotency-Key`.
+/// Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `stock`, `block` and `unblock`. The call requires an `Idempotency-Key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = AdjustStock)]
@@ -17,6 +18,15 @@ pub struct NewAdjustment {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(schema_with = delta)]
     pub delta: Option<i64>,
+    /// The new stock, which includes the units of held and confirmed orders. Not for a SKU with a plan.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    pub stock: Option<u64>,
+    /// With `stock`: refuse the call unless this is the stock now. Selling never changes a stock.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    pub if_stock: Option<u64>,
+    /// With `stock`: if orders have more units than that, remove all free units and close the SKU, instead of refusing.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub close_if_short: bool,
     /// The full names of seats to take off sale, all or none. Each must be free on all legs.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "seats")]
     #[schema(value_type = Option<Vec<String>>, min_items = 1, max_items = 1000)]
@@ -35,6 +45,11 @@ pub struct NewAdjustment {
 }
 
 impl NewAdjustment {
+    /// Sets the stock to this number. Add `if_stock` unless nobody else changes it.
+    pub fn set(stock: u64, reason: impl Into<String>) -> Self {
+        Self { stock: Some(stock), reason: reason.into(), ..Self::default() }
+    }
+
     /// Takes these seats off sale.
     pub fn block(seats: Vec<String>, reason: impl Into<String>) -> Self {
         Self { block: seats, reason: reason.into(), ..Self::default() }

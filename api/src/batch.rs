@@ -65,6 +65,13 @@ pub struct NewKeyedOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<Cow<'a, str>>,
+    /// A batch refuses this field and the next. Without them it would take such an order for a plain one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore, value_type = Option<String>)]
+    pub(crate) replaces: Option<Cow<'a, str>>,
+    #[serde(default, skip_serializing_if = "is_false")]
+    #[schema(ignore)]
+    pub(crate) house: bool,
 }
 
 /// Answer to a batch. The status is 200 even if every order was refused.
@@ -115,6 +122,8 @@ mod tests {
             reference: None,
             metadata: None,
             presale: None,
+            replaces: None,
+            house: false,
         };
         let bytes = serde_json::to_string(&order).unwrap().len() + ",".len();
         assert!(bytes <= limits::MAX_BATCH_ORDER_BYTES && bytes * 10 > limits::MAX_BATCH_ORDER_BYTES * 9, "{bytes}");

@@ -74,7 +74,7 @@ pub enum FeedChange {
         /// The order after the event.
         order: OrderInfo,
     },
-    /// A held order was released: its units are available again.
+    /// A held order was released: its units are available again, unless the order in `replaced_by` has them.
     #[non_exhaustive]
     OrderReleased {
         /// The order after the event.
@@ -86,7 +86,7 @@ pub enum FeedChange {
         /// The order after the event.
         order: OrderInfo,
     },
-    /// A confirmed order was cancelled: its units are available again.
+    /// A confirmed order was cancelled. With `replaced_by` it was changed: do not refund it, because the next order has the buyer's goods.
     #[non_exhaustive]
     OrderCancelled {
         /// The order after the event.
@@ -105,7 +105,8 @@ pub enum FeedChange {
     StockAdjusted {
         /// The SKU's name.
         sku: String,
-        /// Units added; negative if units were removed. 0 for the seats of a train, whose stock has no limit.
+        /// Units added; negative if units were removed. 0 for the seats of a train, whose stock has no limit, and if a
+        /// shortfall has closed a SKU without free units.
         delta: i64,
         /// Stock after the adjustment.
         stock: u64,

@@ -51,6 +51,12 @@ pub struct UnknownOrder {
     /// The id of the payment that confirmed the order, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
+    /// The id of the order that this one has replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
+    /// The id of the order that has replaced this one, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<String>,
     /// Whether the buyer was erased. Then `buyer` is empty.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
@@ -120,8 +126,10 @@ impl GapList {
 }
 
 impl From<OrderInfo> for UnknownOrder {
-    fn from(OrderInfo { id, buyer, lines, created_at, reference, metadata, payment, erased, .. }: OrderInfo) -> Self {
-        Self { id, buyer, lines, created_at, reference, metadata, payment, erased }
+    fn from(
+        OrderInfo { id, buyer, lines, created_at, reference, metadata, payment, replaces, replaced_by, erased, .. }: OrderInfo,
+    ) -> Self {
+        Self { id, buyer, lines, created_at, reference, metadata, payment, replaces, replaced_by, erased }
     }
 }
 

@@ -49,18 +49,44 @@ pub struct NewOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<Cow<'a, str>>,
+    /// The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed order
+    /// needs `confirm`, and a held one must not have it. Not for a buyer's token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub replaces: Option<Cow<'a, str>>,
+    /// With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub any_age: bool,
+    /// With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
+    /// With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub house: bool,
 }
 
 impl<'a> NewOrder<'a> {
     /// An order that holds these units.
     pub fn new(buyer: impl Into<Cow<'a, str>>, lines: Vec<NewLine<'a>>) -> Self {
-        Self { buyer: buyer.into(), lines, confirm: false, hold_ttl_ms: None, reference: None, metadata: None, presale: None }
+        Self {
+            buyer: buyer.into(),
+            lines,
+            confirm: false,
+            hold_ttl_ms: None,
+            reference: None,
+            metadata: None,
+            presale: None,
+            replaces: None,
+            any_age: false,
+            restock: None,
+            house: false,
+        }
     }
 
-    /// The same order for a batch.
+    /// The same order for a batch. A batch refuses one with `replaces` or `house`.
     pub fn keyed(self, key: impl Into<Cow<'a, str>>) -> NewKeyedOrder<'a> {
-        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale } = self;
-        NewKeyedOrder { idempotency_key: key.into(), buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale }
+        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age: _, restock: _ } = self;
+        NewKeyedOrder { idempotency_key: key.into(), buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house }
     }
 }
 
@@ -106,6 +132,9 @@ pub struct CancelOrder<'a> {
     /// Also cancel an order that was confirmed before the cluster's `cancel_window_ms`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_age: bool,
+    /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restock: Option<bool>,
 }
 
 impl<'a> ReleaseOrder<'a> {
@@ -118,13 +147,13 @@ impl<'a> ReleaseOrder<'a> {
 impl<'a> CancelOrder<'a> {
     /// A cancel of these units, or of all, however old the order is.
     pub fn any_age(lines: Option<Vec<ReturnLine<'a>>>) -> Self {
-        Self { lines, any_age: true }
+        Self { lines, any_age: true, restock: None }
     }
 }
 
 impl<'a> From<ReleaseOrder<'a>> for CancelOrder<'a> {
     fn from(units: ReleaseOrder<'a>) -> Self {
-        Self { lines: units.lines, any_age: false }
+        Self { lines: units.lines, any_age: false, restock: None }
     }
 }
 
@@ -166,6 +195,12 @@ pub struct OrderInfo {
     /// The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
+    /// The id of the order that this one has replaced. The payment stays with that one. Answers to steps do not repeat it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
+    /// The id of the order that has replaced this one, which is released or cancelled since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<String>,
     /// Whether the buyer was erased. The order then has no reference, metadata or payment.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
@@ -190,6 +225,8 @@ impl OrderInfo {
             reference,
             metadata,
             payment,
+            replaces: None,
+            replaced_by: None,
             erased: false,
             retired: Vec::new(),
         }
@@ -274,6 +311,8 @@ mod tests {
             reference: None,
             metadata: None,
             payment: None,
+            replaces: None,
+            replaced_by: None,
             erased: false,
             retired: Vec::new(),
         };

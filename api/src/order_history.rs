@@ -33,6 +33,12 @@ pub struct HistoryEvent {
     /// The payment that the order got by this event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
+    /// Of the first event: the id of the order that this one has replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
+    /// Of the last event: the id of the order that has replaced this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<String>,
     /// The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
@@ -44,6 +50,6 @@ pub struct HistoryEvent {
 impl HistoryEvent {
     /// An event without its optional fields.
     pub fn new(kind: String, at: Time, index: u64, lines: Vec<LineInfo>) -> Self {
-        Self { kind, at, index, lines, payment: None, by: None, by_line: false }
+        Self { kind, at, index, lines, payment: None, replaces: None, replaced_by: None, by: None, by_line: false }
     }
 }

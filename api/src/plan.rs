@@ -1,7 +1,7 @@
 //! Seating plans: rows of named seats. A plan never changes, and its id is a hash of its content.
 
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
 /// Body of `POST /v1/plans`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -50,6 +50,17 @@ pub struct Plan {
     pub id: String,
     /// The rows, best first.
     pub rows: Vec<PlanRow>,
+}
+
+/// Query of `DELETE /v1/plans/{id}`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct RemovePlanQuery {
+    /// Also remove a plan that a retired or removed SKU had. Its orders and events lack their `seats` until the plan is added again.
+    #[serde(default)]
+    pub forget_names: bool,
 }
 
 /// The seats that a SKU sells.

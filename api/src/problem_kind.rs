@@ -37,6 +37,14 @@ pub enum ProblemKind {
     UnknownPlan,
     /// The request is about seats, and the SKU has none.
     NoPlan,
+    /// Another order has replaced this one.
+    OrderReplaced,
+    /// The units cannot be kept off sale.
+    NoWriteOff,
+    /// The stock is not the one in `if_stock`.
+    StockStale,
+    /// A SKU has the plan, or had it.
+    PlanInUse,
 }
 
 impl ProblemKind {
@@ -45,7 +53,8 @@ impl ProblemKind {
         let later =
             [Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule, Self::SkuActive, Self::BuyerActive, Self::OrderErased];
         let of_seats = [Self::SeatTaken, Self::NotTogether, Self::UnknownSeat, Self::UnknownStop, Self::UnknownPlan, Self::NoPlan];
-        ProblemType::ALL.into_iter().map(Self::Released).chain(later).chain(of_seats)
+        let of_changes = [Self::OrderReplaced, Self::NoWriteOff, Self::StockStale, Self::PlanInUse];
+        ProblemType::ALL.into_iter().map(Self::Released).chain(later).chain(of_seats).chain(of_changes)
     }
 
     /// The type with this URN; `None` if this build does not know it.
@@ -107,6 +116,10 @@ impl ProblemKind {
             Self::UnknownStop => Facts { status: 422, ..conflict("urn:holdfast:problem:unknown-stop", "No such stop") },
             Self::UnknownPlan => Facts { status: 404, ..conflict("urn:holdfast:problem:unknown-plan", "No such plan") },
             Self::NoPlan => conflict("urn:holdfast:problem:no-plan", "The SKU has no seating plan"),
+            Self::OrderReplaced => conflict("urn:holdfast:problem:order-replaced", "The order was replaced"),
+            Self::NoWriteOff => conflict("urn:holdfast:problem:no-write-off", "The units cannot be kept off sale"),
+            Self::StockStale => Facts { status: 412, ..conflict("urn:holdfast:problem:stock-stale", "The stock has changed") },
+            Self::PlanInUse => conflict("urn:holdfast:problem:plan-in-use", "The plan is in use"),
         }
     }
 }

@@ -22,10 +22,13 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
         ProblemKind::BuyerActive => {
             ("the buyer to erase has an order that is held, or whose idempotency key is still remembered", "`index`")
         }
-        ProblemKind::OrderErased => ("the request returns a part of an order whose buyer was erased: cancel it whole", "`index`"),
-        ProblemKind::SeatTaken => {
-            ("a seat to order or to block is held, sold or blocked; or a seat to unblock is not blocked", "`sku`, `pointer`, `index`")
+        ProblemKind::OrderErased => {
+            ("the request replaces an order whose buyer was erased, or returns a part of it: cancel it whole", "`index`")
         }
+        ProblemKind::SeatTaken => (
+            "a seat to order or to block is held, sold or blocked; or a seat to unblock or a house seat is not blocked",
+            "`sku`, `pointer`, `index`",
+        ),
         ProblemKind::NotTogether => {
             ("enough seats are free, but at most `available` side by side; `apart` accepts that", "`sku`, `available`, `index`")
         }
@@ -33,6 +36,16 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
         ProblemKind::UnknownStop => ("the SKU's route has no such stop; a hall has none", "`sku`, `pointer`"),
         ProblemKind::UnknownPlan => ("no plan has this id", ""),
         ProblemKind::NoPlan => ("the request is about seats or a journey, and the SKU has no plan", "`sku`, `pointer`"),
+        ProblemKind::OrderReplaced => ("the order to cancel or replace was replaced: go on with its `replaced_by`", "`index`"),
+        ProblemKind::NoWriteOff => (
+            "`\"restock\":false` is about a train or goods without a limit, or the replacement gives nothing up",
+            "`sku`, `pointer`, `index`",
+        ),
+        ProblemKind::StockStale => ("the stock is not the one in `if_stock`: read it again", "`sku`, `index`"),
+        ProblemKind::PlanInUse => (
+            "a `live` SKU has the plan to remove; or an old one had it, and the request does not agree to forget the `names`",
+            "`rule`, `sku`, `index`",
+        ),
     }
 }
 
@@ -46,10 +59,10 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ),
         ProblemType::NotOpen => ("the sale starts later", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::Closed => ("the sale is over, or an operator stopped it", "`sku`, `opens_at`, `server_time`, `index`"),
-        ProblemType::HoldExpired => ("the hold expired before the order was confirmed or extended", "`refund_required`, `index`"),
+        ProblemType::HoldExpired => ("the hold expired before the order was confirmed, extended or replaced", "`refund_required`, `index`"),
         ProblemType::OrderState => (
-            "the order's status does not allow the step, or another payment has confirmed it",
-            "`order_status`, `index`; of a confirm `refund_required`",
+            "the order's status does not allow the step, or another payment has confirmed it; with `rule`: a line's `offer` is to be replaced",
+            "`order_status`, `rule`, `index`; of a confirm `refund_required`",
         ),
         ProblemType::MoreThanLeft => ("the request returns more units of a SKU than the order has left", "`sku`, `limit`, `index`"),
         ProblemType::SkuExists => ("another SKU has this name", "`sku`, `index`"),
@@ -77,7 +90,7 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::IdempotencyKeyRequired => ("the call requires an `Idempotency-Key`", "`pointer`"),
         ProblemType::UnknownSku => ("the SKU does not exist", "`sku`, `index`"),
         ProblemType::UnknownOrder => (
-            "the order does not exist, or it is too old to cancel without `any_age`",
+            "the order does not exist, or it is too old to cancel or replace without `any_age`",
             "`index`; of a confirm `refund_required`; of an old order `limit`, `pointer`",
         ),
         ProblemType::UnknownMember => ("no member ever had this id", ""),

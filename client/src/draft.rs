@@ -62,6 +62,10 @@ pub struct OrderDraft {
     pub(crate) reference: Option<String>,
     pub(crate) metadata: Option<Metadata>,
     pub(crate) presale: Option<String>,
+    replaces: Option<String>,
+    any_age: bool,
+    restock: Option<bool>,
+    house: bool,
     pub(crate) fate: Fate,
 }
 
@@ -77,6 +81,10 @@ impl OrderDraft {
             reference: None,
             metadata: None,
             presale: None,
+            replaces: None,
+            any_age: false,
+            restock: None,
+            house: false,
             fate: Fate::Settled,
         }
     }
@@ -132,6 +140,35 @@ impl OrderDraft {
         self
     }
 
+    /// Ends the order `id` in the same step: the buyer has that order or this one, never both and never neither. The draft is the whole
+    /// new order. It must be [`confirmed`](Self::confirmed) exactly if the old one is. Not for a buyer's token, and not in a batch.
+    #[must_use]
+    pub fn replacing(mut self, id: impl Into<String>) -> Self {
+        self.replaces = Some(id.into());
+        self
+    }
+
+    /// Lets it [replace](Self::replacing) an order that is older than the cluster's cancel window.
+    #[must_use]
+    pub fn any_age(mut self) -> Self {
+        self.any_age = true;
+        self
+    }
+
+    /// Keeps off sale what the confirmed order that it [replaces](Self::replacing) has, and this one lacks.
+    #[must_use]
+    pub fn without_restock(mut self) -> Self {
+        self.restock = Some(false);
+        self
+    }
+
+    /// Sells blocked seats. The order must be [`confirmed`](Self::confirmed), and name all its seats. Not in a batch.
+    #[must_use]
+    pub fn house(mut self) -> Self {
+        self.house = true;
+        self
+    }
+
     /// Uses this key instead: one that you stored before a restart, for example.
     ///
     /// A draft that is rebuilt with a stored key does not know its earlier attempts. For
@@ -160,6 +197,8 @@ impl OrderDraft {
         order.reference = self.reference.as_deref().map(Into::into);
         order.metadata.clone_from(&self.metadata);
         order.presale = self.presale.as_deref().map(Into::into);
+        order.replaces = self.replaces.as_deref().map(Into::into);
+        (order.any_age, order.restock, order.house) = (self.any_age, self.restock, self.house);
         order
     }
 

@@ -98,7 +98,13 @@ impl Client {
     ) -> Result<OrderInfo, ClientError> {
         let mut body = CancelOrder::any_age(Some(lines));
         body.any_age = any_age;
-        self.answer(&keyed_step(paths::CANCEL, id, key).with_body(&body)?).await
+        self.cancel_order(id, Some(key), &body).await
+    }
+
+    /// Cancels a confirmed order, or some of its units, with any option of the call. `lines` need a `key`. See [`Client::confirm`].
+    pub async fn cancel_order(&self, id: &str, key: Option<&IdempotencyKey>, body: &CancelOrder<'_>) -> Result<OrderInfo, ClientError> {
+        let call = key.map_or_else(|| step(paths::CANCEL, id), |key| keyed_step(paths::CANCEL, id, key));
+        self.answer(&call.with_body(body)?).await
     }
 
     /// Extends a hold, once. See [`Client::confirm`].

@@ -3,12 +3,14 @@
 //! [`OrderDraft::with_line`]: crate::OrderDraft::with_line
 
 use holdfast_api::{
-    AvailabilityInfo, Consistency, JourneyQuery, MapQuery, NewAdjustment, NewPlan, Plan, PlanSummary, SeatMap, SkuInfo, headers, paths,
+    AvailabilityInfo, Consistency, JourneyQuery, MapQuery, NewAdjustment, NewPlan, Plan, PlanSummary, RemovePlanQuery, SeatMap, SkuInfo,
+    headers, paths,
 };
+use http::Method;
 
 use crate::call::Call;
 use crate::endpoints::Listener;
-use crate::fate::Effect;
+use crate::fate::{Effect, Fate};
 use crate::orders::with_query;
 use crate::{Client, ClientError, IdempotencyKey};
 
@@ -42,6 +44,15 @@ impl Client {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::PLAN, id))).await
     }
 
+    /// Removes a plan that no live SKU has. If an attempt got no answer, a later `unknown-plan` may refer to that very attempt, and this call
+    /// returns [`ClientError::Unknown`].
+    pub async fn remove_plan(&self, id: &str, query: &RemovePlanQuery) -> Result<(), ClientError> {
+        let target = with_query(&paths::fill(paths::PLAN, id), &[("forget_names", query.forget_names.then(|| "true".to_owned()))]);
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, target);
+        call.request.method = Method::DELETE;
+        self.reply(&call, &mut Fate::default()).await.map(drop)
+    }
+
     /// The seats of a SKU that are free for a whole journey, by their numbers in its [`plan`](Self::plan).
     pub async fn seat_map(&self, sku: &str, query: &MapQuery) -> Result<SeatMap, ClientError> {
         let values = [
@@ -59,7 +70,7 @@ impl Client {
         self.answer(&Call::read(Listener::Api, with_query(&paths::fill(paths::AVAILABILITY, sku), &values))).await
     }
 
-    /// Like [`adjust_sku`](Self::adjust_sku), and also blocks or unblocks seats: all of them or none, at most once per `key`.
+    /// Like [`adjust_sku`](Self::adjust_sku), and also sets a stock to a number, or blocks or unblocks seats: at most once per `key`.
     pub async fn adjust(&self, sku: &str, key: &IdempotencyKey, adjustment: &NewAdjustment) -> Result<SkuInfo, ClientError> {
         self.answer(&adjustment_call(sku, key).with_body(adjustment)?).await
     }

@@ -306,6 +306,25 @@ pub struct AdjustStock {
     pub key: Box<str>,
 }
 
+/// Set a stock to a number. Units are removed from the pool and from all slices.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetStock {
+    /// The SKU.
+    pub sku: SkuId,
+    /// The new stock.
+    pub stock: u64,
+    /// The stock that the caller has seen, if it matters.
+    pub if_stock: Option<u64>,
+    /// If orders have more units than `stock`: remove all free units and stop the sale, instead of refusing.
+    pub close_if_short: bool,
+    /// The reason; 1–200 characters.
+    pub reason: Box<str>,
+    /// The operator's own reference; at most 200 characters.
+    pub reference: Option<Box<str>>,
+    /// Idempotency key, among those of adjustments.
+    pub key: Box<str>,
+}
+
 /// Give a node the right to propose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenSession {

@@ -58,6 +58,9 @@ impl Level {
 
     /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before an opening, a
     /// late confirm must fit the presale of its own order. Operators change [the room](crate::MoreParams) for plans, maps and erased orders.
+    ///
+    /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. A party
+    /// that sits apart sits as close together as it can. Operators [set a stock](crate::SetStock) to a number, and remove plans.
     pub const CHANGES: Self = Self(11);
 
     /// The newest level that this build knows.

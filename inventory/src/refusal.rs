@@ -176,10 +176,21 @@ pub enum Refusal {
         /// The reason.
         why: SeatRefusal,
     },
+    /// Another order has replaced this one, and has its goods.
+    Replaced,
+    /// A line has offered the order to replace, and it is not confirmed yet.
+    Offered,
+    /// The units of a train, and of goods without a limit, cannot be kept off sale.
+    NoWriteOff {
+        /// The SKU of the line.
+        sku: SkuId,
+    },
+    /// A replacement is to keep off sale what it gives up, and gives up nothing.
+    NothingGivenUp,
 }
 
 impl Refusal {
-    /// Rank in the order of precedence. Of several reasons the lowest is given.
+    /// Rank in the order of precedence. Of several reasons the lowest is given, but a replacement judges its old order before its lines.
     pub fn precedence(&self) -> u8 {
         match self {
             Refusal::KeyReused | Refusal::OtherPlace { .. } => 0,
@@ -202,10 +213,16 @@ impl Refusal {
             Refusal::PresaleFull { .. } | Refusal::HoldTooLong { .. } => 11,
             Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
             Refusal::OrderChanged => 13,
-            Refusal::OrderState { .. } | Refusal::PlaceServed { .. } | Refusal::PlaceOver { .. } | Refusal::OtherPayment => 14,
+            Refusal::OrderState { .. }
+            | Refusal::PlaceServed { .. }
+            | Refusal::PlaceOver { .. }
+            | Refusal::OtherPayment
+            | Refusal::Replaced
+            | Refusal::Offered => 14,
             Refusal::HoldExpired { .. } => 15,
             Refusal::Erased => 16,
             Refusal::MoreThanLeft { .. } => 17,
+            Refusal::NoWriteOff { .. } | Refusal::NothingGivenUp => 18,
             Refusal::Seats { why, .. } => why.precedence(),
         }
     }
@@ -308,4 +325,10 @@ pub enum SkuRefusal {
     /// The command would break a rule of maps.
     #[error(transparent)]
     Map(#[from] MapRefusal),
+    /// The stock is not the one that the caller has seen.
+    #[error("the stock has changed since it was read: it is {stock} now")]
+    StockStale {
+        /// The current stock.
+        stock: u64,
+    },
 }

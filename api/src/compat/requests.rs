@@ -107,13 +107,24 @@ impl JoinLine {
 
 impl<'a> From<CreateOrder<'a>> for NewOrder<'a> {
     fn from(CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata }: CreateOrder<'a>) -> Self {
-        Self { buyer, lines: each(lines), confirm, hold_ttl_ms, reference, metadata, presale: None }
+        Self { confirm, hold_ttl_ms, reference, metadata, ..Self::new(buyer, each(lines)) }
     }
 }
 
 impl<'a> From<KeyedOrder<'a>> for NewKeyedOrder<'a> {
     fn from(KeyedOrder { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata }: KeyedOrder<'a>) -> Self {
-        Self { idempotency_key, buyer, lines: each(lines), confirm, hold_ttl_ms, reference, metadata, presale: None }
+        Self {
+            idempotency_key,
+            buyer,
+            lines: each(lines),
+            confirm,
+            hold_ttl_ms,
+            reference,
+            metadata,
+            presale: None,
+            replaces: None,
+            house: false,
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use super::words::{of_member, of_params, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
 use crate::{
     AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreParamsPatch,
-    MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SkuId, SkuOptions, Version, codec,
+    MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Version, codec,
 };
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
@@ -104,6 +104,15 @@ pub enum OperatorCommand {
         /// The further changes.
         more: MoreParamsPatch,
     },
+    /// Set a stock to a number.
+    SetStock(SetStock),
+    /// Remove a plan that no live SKU has.
+    RemovePlan {
+        /// The plan.
+        plan: PlanId,
+        /// Also if a removed or retired SKU had it. History then lacks the names of these seats.
+        forget_names: bool,
+    },
 }
 
 impl OperatorCommand {
@@ -125,7 +134,7 @@ impl OperatorCommand {
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
             Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::YEARS,
             Self::AddPlan(_) | Self::Block(_) => Level::SEATS,
-            Self::EraseBuyer(_) | Self::SetParamsWith { .. } => Level::CHANGES,
+            Self::EraseBuyer(_) | Self::SetParamsWith { .. } | Self::SetStock(_) | Self::RemovePlan { .. } => Level::CHANGES,
         }
     }
 
@@ -171,6 +180,13 @@ impl OperatorCommand {
             Self::AddPlan(rows) => {
                 let seats: usize = rows.iter().map(|row| row.seats.len()).sum();
                 Deed::new("plan add", &PlanId::of(&codec::encode(rows)).to_string(), &format!("seats={seats}"))
+            }
+            Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {
+                let closing = if *close_if_short { ", close_if_short=true" } else { "" };
+                Deed::new("sku set", &name(*sku), &format!("stock={stock}{closing}, {reason}"))
+            }
+            Self::RemovePlan { plan, forget_names } => {
+                Deed::new("plan remove", &plan.to_string(), if *forget_names { "forget_names=true" } else { "" })
             }
             Self::Block(Block { sku, seats, blocked, reason, .. }) => {
                 Deed::new(if *blocked { "sku block" } else { "sku unblock" }, &name(*sku), &format!("seats={}, {reason}", seats.len()))

@@ -3,6 +3,7 @@
 //! An early refusal ("sold out", "closed", "over the limit", "unknown SKU") skips the log, so it needs a fresh proof: see `proofs.rs`.
 //! Without one, apply decides. The proof is renewed before it ends, so refusals of a sold-out sale never wait.
 
+use crate::desk::changes::Change;
 use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
 use crate::desk::sales::certain_refusal;
@@ -22,9 +23,10 @@ impl<W> Desk<W> {
             self.effects.push(Effect::Answer(waiter, Answer::KeyInProgress));
             return;
         }
-        let mut pending = Pending::new(now, time, self.config.request_ttl, ask, waiter);
+        let change = Change::of(&ask.request, records);
+        let mut pending = Pending::new(now, time, self.config.request_ttl, ask, change, waiter);
         pending.in_sale = self.in_sale(time, &pending, records);
-        if self.is_out_of_space && (pending.is_order() || matches!(pending.ask.request.bare(), Request::Join(_))) {
+        if self.is_out_of_space && matches!(pending.ask.request.bare(), Request::Order(_) | Request::Join(_)) {
             // Needs no proof: it says nothing about the state, and apply does not know of disks.
             self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
             return;

@@ -12,7 +12,7 @@ use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, DeskConfig, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{LogIndex, MAX_SCAN_WORDS, Moment, NodeId, OrderRef, Seq, Status};
+use crate::{LogIndex, MAX_CHANGES, MAX_SCAN_WORDS, Moment, NodeId, OrderRef, Seq, Status};
 
 impl<W> Desk<W> {
     /// The leader changed. A batch in flight is proposed to the new one at once: the old one may have lost it.
@@ -107,11 +107,12 @@ impl<W> Desk<W> {
     /// How many of the forming requests fit one entry. One always fits: names, keys, lines and maps are bounded.
     pub(super) fn cut(&self) -> usize {
         let mut room = self.config.max_entry_bytes.saturating_sub(ENTRY_HEADER_BYTES);
-        let mut scanned = 0;
+        let (mut scanned, mut changes) = (0, 0);
         let fitting = self.forming.iter().take(self.config.max_batch_requests).take_while(|pending| {
             let bytes = flight::most_bytes(&pending.ask.request);
             scanned += pending.scan_words();
-            let fits = bytes <= room && scanned <= MAX_SCAN_WORDS;
+            changes += usize::from(pending.change.is_some() && !planted::is(Planted::EventsUnbounded));
+            let fits = bytes <= room && scanned <= MAX_SCAN_WORDS && changes <= MAX_CHANGES;
             room = room.saturating_sub(bytes);
             fits
         });

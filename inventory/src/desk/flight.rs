@@ -76,7 +76,7 @@ mod tests {
 
     fn pending(request: Request<'static>) -> Pending<()> {
         let ask = Ask { request, key: None, fingerprint: None, buyer: None };
-        Pending::new(Moment(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), ask, ())
+        Pending::new(Moment(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), ask, None, ())
     }
 
     fn lines(count: u32) -> Lines {

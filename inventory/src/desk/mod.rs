@@ -21,6 +21,7 @@
 //! | `place` | where a request goes: batch, queue of a SKU, lobby, or refused |
 //! | `sales` | orders in a sale or a presale |
 //! | `seats` | orders for seats |
+//! | `changes` | replacements, house seats, and cancels that keep units off sale |
 //! | `batch`, `gather` | when a batch is sent, and when it is proposed again; what it waits for |
 //! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their answers, in pieces |
 //! | `session` | opening and losing the session; snapshots |
@@ -34,6 +35,7 @@
 mod admit;
 mod ask;
 mod batch;
+mod changes;
 mod config;
 mod demand;
 mod flight;

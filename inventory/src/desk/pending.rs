@@ -1,5 +1,6 @@
 //! A request between admission and answer.
 
+use crate::desk::changes::Change;
 use crate::desk::sales::InSale;
 use crate::desk::{Ask, ClusterTime};
 use crate::{Line, Millis, Moment, OrderRequest, Request, SkuId};
@@ -15,24 +16,35 @@ pub(super) struct Pending<W> {
     pub(super) waits_since: Option<Moment>,
     /// Whether it waits for a proof of freshness rather than for units.
     pub(super) waits_for_proof: bool,
-    /// Whether it takes units: an order does, a late confirm once apply refused it for lack of units in the slice.
+    /// Whether it takes units: an order does, a late confirm or a change once apply refused it for lack of units in the slice.
     pub(super) draws: bool,
     /// Of an order in a sale or a presale, or for seats.
     pub(super) in_sale: Option<Box<InSale>>,
+    /// Of a replacement, an order for house seats, or a cancel that keeps units off sale.
+    pub(super) change: Option<Box<Change>>,
 }
 
 impl<W> Pending<W> {
-    pub(super) fn new(now: Moment, time: ClusterTime, ttl: Millis, ask: Ask, waiter: W) -> Self {
+    pub(super) fn new(now: Moment, time: ClusterTime, ttl: Millis, ask: Ask, change: Option<Box<Change>>, waiter: W) -> Self {
         let left = ask.request.apply_before().map_or(ttl, |stamp| (stamp - time.now).min(ttl));
-        let draws = order_of(&ask.request).is_some();
-        Self { ask, waiter: Some(waiter), deadline: now.after(left), waits_since: None, waits_for_proof: false, draws, in_sale: None }
+        let draws = order_of(&ask.request).is_some() && change.is_none();
+        Self {
+            ask,
+            waiter: Some(waiter),
+            deadline: now.after(left),
+            waits_since: None,
+            waits_for_proof: false,
+            draws,
+            in_sale: None,
+            change,
+        }
     }
 
     /// A return that the Desk makes itself.
     pub(super) fn give_back(sku: SkuId, units: u64) -> Self {
         let ask = Ask { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
         let deadline = Moment(u64::MAX);
-        Self { ask, waiter: None, deadline, waits_since: None, waits_for_proof: false, draws: false, in_sale: None }
+        Self { ask, waiter: None, deadline, waits_since: None, waits_for_proof: false, draws: false, in_sale: None, change: None }
     }
 
     /// The lines whose units it takes from slice or pool, the implied ones last.
@@ -40,7 +52,7 @@ impl<W> Pending<W> {
     pub(super) fn lines(&self) -> impl Iterator<Item = &Line> {
         let written: &[Line] = match self.ask.request.bare() {
             _ if !self.draws => &[],
-            Request::Order(order) => &order.lines,
+            Request::Order(order) => self.change.as_ref().map_or(&order.lines, |change| &change.added),
             Request::Confirm(step) => step.content.as_ref().map_or(&[], |content| &content.lines),
             _ => &[],
         };
@@ -50,16 +62,16 @@ impl<W> Pending<W> {
     /// The words of the maps from which it takes seats.
     #[inline]
     pub(super) fn scan_words(&self) -> usize {
-        self.in_sale.as_ref().map_or(0, |in_sale| in_sale.scan_words)
+        self.in_sale.as_ref().map(|in_sale| in_sale.scan_words).or_else(|| Some(self.change.as_ref()?.scan_words)).unwrap_or(0)
     }
 
     pub(super) fn units_of(&self, sku: SkuId) -> u64 {
         self.lines().filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum()
     }
 
-    /// The order that it asks for.
+    /// The order that it asks for, unless that is a change.
     pub(super) fn order(&self) -> Option<&OrderRequest<'static>> {
-        order_of(&self.ask.request)
+        order_of(&self.ask.request).filter(|_| self.change.is_none())
     }
 
     pub(super) fn is_order(&self) -> bool {
@@ -68,7 +80,7 @@ impl<W> Pending<W> {
 
     /// Whether it can wait for units: an order, or a late confirm that carries its order's content.
     pub(super) fn may_draw(&self) -> bool {
-        self.is_order() || matches!(self.ask.request.bare(), Request::Confirm(step) if step.content.is_some())
+        order_of(&self.ask.request).is_some() || matches!(self.ask.request.bare(), Request::Confirm(step) if step.content.is_some())
     }
 
     /// Calls `claim` with each SKU and the units that are provisional until this request is settled.

@@ -7,7 +7,7 @@ use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
 use crate::desk::{ClusterTime, Desk, Records};
 use crate::planted::{self, Planted};
-use crate::{Line, Lines, Moment, Refusal, SkuId, Stamp, sale};
+use crate::{APART_SEATS, Line, Lines, Moment, Refusal, Request, SkuId, Stamp, sale};
 
 /// What a Desk notes of such an order when it arrives.
 pub(super) struct InSale {
@@ -31,8 +31,13 @@ impl<W> Desk<W> {
             view.sale
         });
         let implied = &all[written.len()..];
-        (is_of_sale || !implied.is_empty())
-            .then(|| Box::new(InSale { implied: implied.into(), scan_words: scan_words(&all, records), between: time.interval() }))
+        (is_of_sale || !implied.is_empty()).then(|| {
+            Box::new(InSale {
+                implied: implied.into(),
+                scan_words: scan_words(&all, &pending.ask.request, records),
+                between: time.interval(),
+            })
+        })
     }
 
     /// Corrects the mirror's judgement of such an order.
@@ -83,7 +88,7 @@ impl<W> Pending<W> {
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
         let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
         let all = records.state().with_implied(&order.lines);
-        let (implied, scan_words) = (Lines::from_slice(&all[order.lines.len()..]), scan_words(&all, records));
+        let (implied, scan_words) = (Lines::from_slice(&all[order.lines.len()..]), scan_words(&all, &self.ask.request, records));
         match &mut self.in_sale {
             Some(in_sale) => (in_sale.implied, in_sale.scan_words) = (implied, scan_words),
             None if implied.is_empty() && scan_words == 0 => {}
@@ -99,8 +104,11 @@ pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -
     records.state().certain_refusal(&pending.order()?.lines, presale, pending.ask.buyer, between(pending, records)?)
 }
 
-fn scan_words(all: &[Line], records: &impl Records) -> usize {
-    all.iter().map(|line| records.state().words_of_map(line.sku)).sum()
+/// At least the words that `apply` counts for the search of a request with these written and implied lines.
+pub(super) fn scan_words(all: &[Line], request: &Request<'_>, records: &impl Records) -> usize {
+    let words: usize = all.iter().map(|line| records.state().words_of_map(line.sku)).sum();
+    let apart = request.options().wishes().iter().filter(|wish| wish.apart && words > 0).count();
+    words + apart * APART_SEATS
 }
 
 /// The state's clock may have passed the interval while the order waited.

@@ -6,11 +6,13 @@
 //! The fields of [`Level::SHOPS`] have older written forms. A list that has only those is still written in them, so that it needs no higher
 //! level. They are converted when they are read, and the code behind sees only lists.
 
+mod change;
 mod order;
 mod sku;
 
 use serde::{Deserialize, Serialize};
 
+pub use change::*;
 pub use order::*;
 pub use sku::*;
 

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
 use crate::{
-    Choices, Fingerprint, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, Request, Seated, Seats, SkuId, Status, Who, Wish,
-    is_presale_name,
+    Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request, Seated, Seats,
+    SkuId, Status, Who, Wish, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -56,6 +56,16 @@ pub enum OrderOption {
     SeatsBack(Seats),
     /// Replaces [`Payment`](Self::Payment) in the confirm of an erased order, so that no log gets the id again.
     PaymentHash(Fingerprint),
+    /// The order that ends in the step that accepts this one. The request also needs [`Former`](Self::Former), unless it is a retry.
+    Replaces(OrderRef),
+    /// What a node has read of the order that is [replaced](Self::Replaces). It may differ in a retry, so no fingerprint covers it.
+    Former(Arc<Former>),
+    /// The order that has replaced this one. Only in the annotation of its last event.
+    ReplacedBy(OrderRef),
+    /// An order that is confirmed at once takes the blocked seats that it names.
+    House,
+    /// What a cancel or the replacement of a confirmed order gives up stays off sale.
+    WriteOff,
 }
 
 /// The options of a request or an event.
@@ -87,6 +97,11 @@ impl Optional for OrderOption {
             Self::Seats(_) => 9,
             Self::SeatsBack(_) => 10,
             Self::PaymentHash(_) => 11,
+            Self::Replaces(_) => 12,
+            Self::Former(_) => 13,
+            Self::ReplacedBy(_) => 14,
+            Self::House => 15,
+            Self::WriteOff => 16,
         }
     }
 
@@ -97,7 +112,9 @@ impl Optional for OrderOption {
             Self::Presale(_) | Self::Choices(_) => Level::SALES,
             Self::Forgotten { .. } => Level::YEARS,
             Self::SeatWish(_) | Self::Seats(_) | Self::SeatsBack(_) => Level::SEATS,
-            Self::PaymentHash(_) => Level::CHANGES,
+            Self::PaymentHash(_) | Self::Replaces(_) | Self::Former(_) | Self::ReplacedBy(_) | Self::House | Self::WriteOff => {
+                Level::CHANGES
+            }
         }
     }
 
@@ -112,7 +129,17 @@ impl Optional for OrderOption {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
             Self::SeatWish(wishes) => !wishes.is_empty(),
-            Self::HoldTtl(_) | Self::By(_) | Self::Forgotten { .. } | Self::Seats(_) | Self::SeatsBack(_) | Self::PaymentHash(_) => true,
+            Self::HoldTtl(_)
+            | Self::By(_)
+            | Self::Forgotten { .. }
+            | Self::Seats(_)
+            | Self::SeatsBack(_)
+            | Self::PaymentHash(_)
+            | Self::Replaces(_)
+            | Self::Former(_)
+            | Self::ReplacedBy(_)
+            | Self::House
+            | Self::WriteOff => true,
         }
     }
 }
@@ -121,7 +148,7 @@ impl OrderOption {
     /// Whether history keeps it with the order. The state does not: a kilobyte for each of ten million orders would not fit in memory.
     pub fn is_kept(&self) -> bool {
         match self {
-            Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) | Self::Seats(_) => true,
+            Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) | Self::Seats(_) | Self::Replaces(_) | Self::ReplacedBy(_) => true,
             Self::HoldTtl(_)
             | Self::By(_)
             | Self::Presale(_)
@@ -129,14 +156,23 @@ impl OrderOption {
             | Self::Forgotten { .. }
             | Self::SeatWish(_)
             | Self::SeatsBack(_)
-            | Self::PaymentHash(_) => false,
+            | Self::PaymentHash(_)
+            | Self::Former(_)
+            | Self::House
+            | Self::WriteOff => false,
         }
     }
 
     fn fits(&self, request: &Request<'_>) -> bool {
         match self {
             Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
-            Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) => matches!(request, Request::Order(_)),
+            Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) | Self::Replaces(_) | Self::Former(_) => {
+                matches!(request, Request::Order(_))
+            }
+            Self::House => matches!(request, Request::Order(order) if order.confirm),
+            Self::WriteOff => {
+                matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
+            }
             Self::Choices(_) => matches!(request, Request::Join(_)),
             Self::Payment(_) | Self::PaymentHash(_) => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
@@ -150,7 +186,7 @@ impl OrderOption {
                     | Request::ReleasePart(_)
                     | Request::CancelPart(_)
             ),
-            Self::SeatsBack(_) => false,
+            Self::SeatsBack(_) | Self::ReplacedBy(_) => false,
             Self::By(_) => true,
         }
     }

@@ -163,12 +163,36 @@ pub enum Planted {
     EraseForgetsPayment,
     /// The cancel of an erased order leaves its buyer's counts as they are.
     ErasedStaysCounted,
+    /// A stock is set although it is not the one that the caller has seen.
+    IgnoreIfStock,
+    /// A SKU goes on selling although its orders have more units than the warehouse.
+    ShortfallStaysOpen,
+    /// A refused replacement leaves the seats of the old order free.
+    SeatsStayFree,
+    /// The fingerprint of a replacement covers what the node has read of the old order.
+    HashReadAt,
+    /// A replacement starts the time of its hold anew.
+    RenewHold,
+    /// An exchange takes units that the line could have given to a waiting buyer.
+    SwapPastLine,
+    /// A replaced order counts as cancelled, so its cancel succeeds and the shop refunds it.
+    RefundReplaced,
+    /// An entry judges any number of changes.
+    EventsUnbounded,
+    /// A seat that stays off sale lowers the stock of its goods, and not that of the sale with the plan.
+    BlockOnGoods,
+    /// A repeated cancel writes its units off again.
+    WriteOffTwice,
+    /// A party that sits apart gets the first free seats.
+    ApartFirstFree,
+    /// The state keeps nothing of a removed plan.
+    ForgetPlanId,
 }
 
 #[cfg(feature = "planted-bugs")]
 impl Planted {
     /// All of them. The simulated protocol finds each.
-    pub const ALL: [Planted; 80] = [
+    pub const ALL: [Planted; 92] = [
         Planted::AcknowledgeBeforeCommit,
         Planted::SkipSessionCheck,
         Planted::ExpireByWallClock,
@@ -249,5 +273,17 @@ impl Planted {
         Planted::LateConfirmInAnyPresale,
         Planted::EraseForgetsPayment,
         Planted::ErasedStaysCounted,
+        Planted::IgnoreIfStock,
+        Planted::ShortfallStaysOpen,
+        Planted::SeatsStayFree,
+        Planted::HashReadAt,
+        Planted::RenewHold,
+        Planted::SwapPastLine,
+        Planted::RefundReplaced,
+        Planted::EventsUnbounded,
+        Planted::BlockOnGoods,
+        Planted::WriteOffTwice,
+        Planted::ApartFirstFree,
+        Planted::ForgetPlanId,
     ];
 }

@@ -36,5 +36,8 @@ pub const DEFAULT_MAPS_BYTES: u64 = 256 << 20;
 /// Most seats that one command blocks or unblocks.
 pub const MAX_BLOCK_SEATS: usize = 1_000;
 
+/// Among so many free seats a party that sits apart gets the closest ones. Its search counts as so many more words.
+pub const APART_SEATS: usize = 1_024;
+
 /// Most words that one entry scans for seats. A party counts as its whole map.
 pub const MAX_SCAN_WORDS: usize = 1 << 19;

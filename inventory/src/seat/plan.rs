@@ -112,6 +112,16 @@ impl Plan {
         }
     }
 
+    /// What is left of a removed plan: its id, and no seat.
+    pub(crate) fn removed(id: PlanId) -> Self {
+        Self { id, rows: Arc::new([]), written_bytes: 0, firsts: vec![0], words: Vec::new(), names: Vec::new() }
+    }
+
+    /// Whether it stands for a plan that was removed. It knows no seat then.
+    pub fn is_removed(&self) -> bool {
+        self.rows.is_empty()
+    }
+
     /// The hash of its rows.
     pub fn id(&self) -> PlanId {
         self.id

@@ -41,6 +41,15 @@ pub enum SeatRefusal {
     /// A return names a seat that this line of the order does not have.
     #[error("the order does not have that seat")]
     NotOwn(Seat),
+    /// An order for house seats leaves the choice of some seats to the map.
+    #[error("an order for house seats must name all its seats")]
+    NotNamed,
+    /// An order for house seats names one that is neither blocked nor in the order that it replaces.
+    #[error("a chosen seat is not blocked")]
+    NotBlocked(Seat),
+    /// An order for house seats has a journey. A seat is blocked on all legs, so the other legs would go on sale.
+    #[error("a train has no house seats")]
+    HouseOnTrain,
 }
 
 impl SeatRefusal {
@@ -53,8 +62,10 @@ impl SeatRefusal {
             | Self::SameSeat(_)
             | Self::Count
             | Self::PartyTooLarge
-            | Self::PartyDiffers => 3,
-            Self::Taken(_) | Self::NotTogether { .. } => 11,
+            | Self::PartyDiffers
+            | Self::NotNamed
+            | Self::HouseOnTrain => 3,
+            Self::Taken(_) | Self::NotTogether { .. } | Self::NotBlocked(_) => 11,
             Self::NotOwn(_) => 17,
         }
     }

@@ -24,7 +24,7 @@ pub struct Wish {
     /// One chosen seat for each unit. Empty: the best available, or in a return the line's last ones.
     #[serde(deserialize_with = "crate::cautious::list")]
     pub seats: SeatList,
-    /// Whether the party takes the first free seats if none are side by side.
+    /// Whether the party takes the closest free seats if none are side by side.
     pub apart: bool,
 }
 

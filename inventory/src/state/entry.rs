@@ -3,7 +3,7 @@
 use super::write_ahead::write_ahead;
 use super::{BatchHashes, Sku};
 use crate::planted::{self, Planted};
-use crate::{Event, EventKind, LogIndex, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
+use crate::{Event, EventKind, LogIndex, MAX_CHANGES, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
 
 /// Collects events and touched SKUs while an entry is applied.
 pub(super) struct EntryContext {
@@ -15,6 +15,8 @@ pub(super) struct EntryContext {
     pub(super) touched: Vec<Touched>,
     /// Words of maps that it has scanned.
     pub(super) scanned: usize,
+    /// Requests that it has judged as [changes](OrderOptions::is_change).
+    pub(super) changes: usize,
     /// The hashes of its batch, if they were computed ahead.
     pub(super) hashed: Option<BatchHashes>,
 }
@@ -28,7 +30,7 @@ pub(super) struct Touched {
 
 impl EntryContext {
     pub(super) fn new(index: LogIndex, clock: Stamp) -> Self {
-        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, hashed: None }
+        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, changes: 0, hashed: None }
     }
 
     /// Marks a SKU as touched, before it changes.
@@ -39,6 +41,12 @@ impl EntryContext {
             self.touched.push(Touched { sku: sku.id, available_before: Some(sku.available()) });
         }
         sku
+    }
+
+    /// Counts a change. False above the bound, which no Desk exceeds.
+    pub(super) fn has_room_for_change(&mut self) -> bool {
+        self.changes += 1;
+        self.changes <= MAX_CHANGES || planted::is(Planted::EventsUnbounded)
     }
 
     /// Position of the next event.

@@ -1,6 +1,7 @@
 //! Hashes of requests. They need only the cluster's secret, so a node can hash a request without locking the state.
 
 use super::hashing::{Domain, Keyed};
+use crate::planted::{self, Planted};
 use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, Secret, codec};
 
 /// Hashes under a cluster's secret, which never changes after the bootstrap.
@@ -40,6 +41,7 @@ impl Hashes {
                 OrderOption::Metadata(text) => hash.u64(3).bytes(text.as_bytes()),
                 // A retry is the same order, whoever sends it and with whichever token.
                 OrderOption::By(_) | OrderOption::Presale(_) => &mut hash,
+                OrderOption::Former(_) if !planted::is(Planted::HashReadAt) => &mut hash,
                 later => hash.u64(0).bytes(&codec::encode(later)),
             };
         }
@@ -71,7 +73,7 @@ impl Hashes {
         self.part_fingerprint_with(order, cancels, lines, &OrderOptions::NONE)
     }
 
-    /// Fingerprint of a partial return that may name seats. No other option counts.
+    /// Fingerprint of a partial return that may name seats, or keep its units off sale. No other option counts.
     pub fn part_fingerprint_with(&self, order: OrderRef, cancels: bool, lines: &[Line], options: &OrderOptions) -> Fingerprint {
         let mut sorted = Lines::from(lines);
         sorted.sort_unstable();
@@ -79,6 +81,9 @@ impl Hashes {
         hash.u64(order.index.0).u64(order.position.into()).u64(cancels.into()).lines(&sorted);
         for wish in options.wishes() {
             hash.bytes(&codec::encode(wish));
+        }
+        if options.writes_off() {
+            hash.bytes(&[]);
         }
         Fingerprint(hash.narrow())
     }

@@ -48,6 +48,7 @@ pub(super) enum Domain {
     Slot = 18,
     Block = 19,
     Presale = 20,
+    SetStock = 21,
 }
 
 /// A keyed hash.

@@ -221,6 +221,11 @@ impl Inventory {
         self.payment_of(order).is_some()
     }
 
+    /// Whether the state remembers that another order has replaced this one. Only the order log says which.
+    pub fn is_replaced(&self, order: OrderRef) -> bool {
+        Packed::try_new(order).and_then(|at| self.orders.get(at)).is_some_and(|record| record.replaced)
+    }
+
     /// Whether `id` is the payment of the order. None if the state remembers no payment of it.
     pub fn is_paid_by(&self, order: OrderRef, id: &str) -> Option<bool> {
         self.payment_of(order).map(|kept| kept == Hashes::new(*self.secret()).payment(id))

@@ -59,7 +59,11 @@ fn needs_mask(order: &Order, erased: &ErasedOrders) -> bool {
 
 fn is_personal(option: &OrderOption) -> bool {
     match option {
-        OrderOption::Reference(_) | OrderOption::Metadata(_) | OrderOption::Payment(_) | OrderOption::PaymentHash(_) => true,
+        OrderOption::Reference(_)
+        | OrderOption::Metadata(_)
+        | OrderOption::Payment(_)
+        | OrderOption::PaymentHash(_)
+        | OrderOption::Former(_) => true,
         OrderOption::HoldTtl(_)
         | OrderOption::By(_)
         | OrderOption::Presale(_)
@@ -67,6 +71,10 @@ fn is_personal(option: &OrderOption) -> bool {
         | OrderOption::SeatWish(_)
         | OrderOption::Seats(_)
         | OrderOption::SeatsBack(_)
+        | OrderOption::Replaces(_)
+        | OrderOption::ReplacedBy(_)
+        | OrderOption::House
+        | OrderOption::WriteOff
         | OrderOption::Forgotten { read_at: _, status: _ } => false,
     }
 }

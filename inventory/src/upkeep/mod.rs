@@ -28,7 +28,7 @@ pub use mask::*;
 pub use more::*;
 pub use patch::*;
 
-use crate::{LogIndex, Millis, OrderRef, Stamp};
+use crate::{LogIndex, Millis, OrderRef, SkuId, Stamp};
 
 /// Outcome of a command of upkeep that was not refused. Written as it is: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,6 +77,21 @@ pub enum UpkeepRefusal {
     /// Units of an order were returned after the node had read it.
     #[error("an order of the buyer has changed meanwhile")]
     OrderChanged,
+    /// The plan to remove is not there.
+    #[error("there is no such plan")]
+    UnknownPlan,
+    /// A SKU that is neither removed nor retired has the plan to remove.
+    #[error("a SKU has the plan")]
+    PlanInUse {
+        /// The first such SKU.
+        sku: SkuId,
+    },
+    /// A removed or retired SKU had the plan, so history needs it to name seats.
+    #[error("the plan has the names of the seats of old orders")]
+    PlanHasNames {
+        /// The first such SKU.
+        sku: SkuId,
+    },
 }
 
 /// An index and a stamp. Written as it is: never add a field.

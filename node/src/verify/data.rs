@@ -130,7 +130,13 @@ fn result(replay: &Replay) -> String {
         History::Whole(ledger) => {
             let seats = (ledger.tickets > 0).then(|| format!("; they have {}, and none twice", counted(ledger.tickets, "seat")));
             let orders = counted(ledger.orders.values().sum(), "order");
-            format!("sound: {units}, by the state and by {orders} in the order log{}", seats.unwrap_or_default())
+            let replaced =
+                (ledger.replaced > 0).then(|| format!("; {} of them were replaced, and each names its successor", ledger.replaced));
+            format!(
+                "sound: {units}, by the state and by {orders} in the order log{}{}",
+                seats.unwrap_or_default(),
+                replaced.unwrap_or_default()
+            )
         }
         History::Missing { from, through, is_accepted: true } => {
             without_orders(format!("the order log has gaps between index {from} and {through}, whose loss an operator has accepted"))

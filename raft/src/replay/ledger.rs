@@ -9,6 +9,7 @@ use std::io;
 use holdfast_inventory::{Board, EventKind, Inventory, Line, LogIndex, MAX_PATH, Order, Sku, SkuId, Status};
 use holdfast_storage::OrderLog;
 
+use super::links::Links;
 use super::owners::Owners;
 use crate::limits::REPLAY_BYTES;
 
@@ -24,6 +25,8 @@ pub struct Ledger {
     pub skus: BTreeMap<SkuId, SkuLedger>,
     /// Seats in held and confirmed orders, without those of retired SKUs.
     pub tickets: u64,
+    /// Orders that another one has replaced.
+    pub replaced: u64,
 }
 
 /// The sums of one SKU.
@@ -53,13 +56,16 @@ impl Ledger {
     pub(crate) fn read(orders: &OrderLog, inventory: &Inventory) -> Result<Self, String> {
         let text = |error: io::Error| error.to_string();
         let (mut ledger, mut from, mut changes) = (Self::default(), (LogIndex(0), 0_u16), orders.changes());
-        let (mut owners, mut annotated) = (Owners::default(), None);
+        let (mut owners, mut links, mut annotated) = (Owners::default(), Links::default(), None);
         loop {
             let events = orders.events(from, REPLAY_BYTES).map_err(text)?;
-            let Some((index, _, last)) = events.last() else { return Ok(Self { tickets: owners.compare(inventory)?, ..ledger }) };
+            let Some((index, _, last)) = events.last() else {
+                return Ok(Self { tickets: owners.compare(inventory)?, replaced: links.count()?, ..ledger });
+            };
             from = last.position.checked_add(1).map_or((LogIndex(index.0 + 1), 0), |position| (*index, position));
             for (index, _, event) in events {
                 owners.follow(inventory, &event.kind).map_err(|fault| format!("at index {index}, {fault}"))?;
+                links.follow(&event.kind).map_err(|fault| format!("at index {index}, {fault}"))?;
                 let follows_annotation = annotated.take();
                 match event.kind {
                     EventKind::Accepted { order, status } => {
@@ -223,7 +229,7 @@ pub(super) mod tests {
             stock: Some(11),
             ..SkuLedger::default()
         };
-        assert_eq!(ledger, Ledger { orders: counts, skus: [(SkuId(0), tee)].into(), tickets: 0 });
+        assert_eq!(ledger, Ledger { orders: counts, skus: [(SkuId(0), tee)].into(), tickets: 0, replaced: 0 });
     }
 
     #[test]

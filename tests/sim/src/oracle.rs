@@ -170,7 +170,11 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::NoChoice { .. }
         | Refusal::PresaleFull { .. }
         | Refusal::Seats { .. }
-        | Refusal::Erased => unreachable!("the oracle judges no run with lines, sales, seats or erasures"),
+        | Refusal::Replaced
+        | Refusal::Offered
+        | Refusal::NoWriteOff { .. }
+        | Refusal::NothingGivenUp
+        | Refusal::Erased => unreachable!("the oracle judges no run with lines, sales, seats, erasures or changes"),
     };
     let sku = about.map(|sku| sku_name(sku, names));
     let available = if let Refusal::InsufficientStock { available, .. } = refusal { Some(available) } else { None };

@@ -17,7 +17,12 @@ impl Seen {
             Refusal::InsufficientStock { .. } => Self::Insufficient,
             Refusal::SoldOut { .. } if judged => Self::SoldOutJudged,
             Refusal::SoldOut { .. } => Self::SoldOutProven,
-            Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
+            Refusal::UnknownOrder
+            | Refusal::OrderState { .. }
+            | Refusal::Replaced
+            | Refusal::Offered
+            | Refusal::NoWriteOff { .. }
+            | Refusal::NothingGivenUp => Self::WrongState,
             Refusal::OtherPayment => Self::OtherPayment,
             Refusal::Erased => Self::PartOfErased,
             Refusal::Seats { why: SeatRefusal::Taken(_) | SeatRefusal::NotTogether { .. }, .. } => Self::SeatsTaken,

@@ -171,7 +171,11 @@ impl Court<'_> {
                 self.is_fresh(attempt, sku, index)
             }
             // Only apply gives these, and the record of the lines saw at the entry whether they were true.
-            Refusal::NoLine { .. }
+            Refusal::Replaced
+            | Refusal::Offered
+            | Refusal::NoWriteOff { .. }
+            | Refusal::NothingGivenUp
+            | Refusal::NoLine { .. }
             | Refusal::LineFull { .. }
             | Refusal::TooManyUnits { .. }
             | Refusal::OtherPlace { .. }

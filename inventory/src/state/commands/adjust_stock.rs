@@ -59,16 +59,21 @@ impl Inventory {
 
     /// Changes pool and stock by a judged `delta`, remembers the key, and records the event.
     pub(super) fn change_stock(&mut self, cx: &mut EntryContext, change: &Change<'_>, delta: i64, done: SkuDone) {
-        let stock = self.touch(cx, change.sku, |sku| {
+        let (key, record) = (self.adjustment_key(change.key), Adjustment { fingerprint: change.fingerprint, done, made: cx.clock });
+        self.adjustments.insert(key, record);
+        self.adjustment_deadlines.push(record.kept_until(self.params().idempotency_ttl), key);
+        self.move_stock(cx, change.sku, delta, change.reason, change.reference);
+    }
+
+    /// Changes pool and stock by a judged `delta`, and records the event.
+    pub(in crate::state) fn move_stock(&mut self, cx: &mut EntryContext, id: SkuId, delta: i64, reason: &str, reference: Option<&str>) {
+        let stock = self.touch(cx, id, |sku| {
             sku.pool = sku.pool.saturating_add_signed(delta);
             sku.stock = sku.stock.saturating_add_signed(delta);
             sku.stock
         });
-        let (key, record) = (self.adjustment_key(change.key), Adjustment { fingerprint: change.fingerprint, done, made: cx.clock });
-        self.adjustments.insert(key, record);
-        self.adjustment_deadlines.push(record.kept_until(self.params().idempotency_ttl), key);
-        let (reason, reference) = (change.reason.into(), change.reference.map(Into::into));
-        cx.record(EventKind::Adjusted { sku: change.sku, delta, stock: stock.unwrap_or(0), reason, reference });
+        let (reason, reference) = (reason.into(), reference.map(Into::into));
+        cx.record(EventKind::Adjusted { sku: id, delta, stock: stock.unwrap_or(0), reason, reference });
     }
 
     fn adjustment_key(&self, key: &str) -> KeyHash {

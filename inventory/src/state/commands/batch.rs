@@ -86,6 +86,8 @@ impl Inventory {
         match bare {
             // No node proposes it. The level's records would be missing in snapshots.
             _ if request.since() > self.level => Outcome::Refused(Refusal::UnknownOrder),
+            _ if options.is_change() && !cx.has_room_for_change() => Outcome::Refused(Refusal::Capacity { of_buyer: false }),
+            Request::Order(ask) if options.is_change() => self.replace(cx, proposer, ask, (options, options.fit(bare)), hashes),
             Request::Order(ask) => self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes),
             Request::OrderWith(_) | Request::With(_) => unreachable!("options do not nest"),
             _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),

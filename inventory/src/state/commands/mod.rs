@@ -17,6 +17,7 @@ pub(super) mod note_backup;
 pub(super) mod open_session;
 pub(super) mod patch_sku;
 pub(super) mod raise_level;
+pub(super) mod remove_plan;
 pub(super) mod remove_sku;
 pub(super) mod retire_sku;
 pub(super) mod set_members;
@@ -24,6 +25,7 @@ pub(super) mod set_mode;
 pub(super) mod set_params;
 pub(super) mod set_policy;
 pub(super) mod set_sale;
+pub(super) mod set_stock;
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -78,6 +80,8 @@ impl Inventory {
             OperatorCommand::NoteBackup { index } => CommandOutcome::Upkeep(self.note_backup(cx, *index)),
             OperatorCommand::AddPlan(rows) => CommandOutcome::Upkeep(self.add_plan(rows)),
             OperatorCommand::Block(block) => CommandOutcome::Sku(self.block(cx, block)),
+            OperatorCommand::SetStock(set) => CommandOutcome::Sku(self.set_stock(cx, set)),
+            OperatorCommand::RemovePlan { plan, forget_names } => CommandOutcome::Upkeep(self.remove_plan(*plan, *forget_names)),
         }
     }
 
@@ -85,6 +89,7 @@ impl Inventory {
     fn is_so(&self, command: &OperatorCommand) -> bool {
         match command {
             OperatorCommand::SetSale { sku, open } => self.skus.get(*sku).is_some_and(|sku| sku.stopped.is_none() == *open),
+            OperatorCommand::SetStock(set) => self.has_stock(set),
             OperatorCommand::RaiseLevel { to } => *to <= self.level,
             OperatorCommand::SetPolicy(set) => self.has_policy(set),
             OperatorCommand::AcceptGaps(lost) => self.gaps.iter().map(|(gap, _)| gap).eq(lost.iter().copied()),
@@ -108,6 +113,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::SetSale { .. }
         | OperatorCommand::Line(_)
         | OperatorCommand::Block(_)
+        | OperatorCommand::SetStock(_)
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(of_sku)),
         OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => CommandOutcome::Done,
@@ -118,6 +124,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Erase(_)
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::NoteBackup { .. }
+        | OperatorCommand::RemovePlan { .. }
         | OperatorCommand::AddPlan(_) => CommandOutcome::Upkeep(Err(UpkeepRefusal::Level)),
     }
 }

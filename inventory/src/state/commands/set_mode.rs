@@ -8,23 +8,25 @@ use crate::{CommandOutcome, Mode, SessionId, SkuId};
 impl Inventory {
     pub(in crate::state) fn set_mode(&mut self, cx: &mut EntryContext, skus: &[SkuId], mode: Mode) -> CommandOutcome {
         for &id in skus {
-            let Some(sku) = self.skus.get(id).filter(|sku| sku.mode != mode && (mode == Mode::Pooled || !sku.stays_pooled())) else {
-                continue;
-            };
-            let sliced: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
-            // Carry out.
-            self.touch(cx, id, |sku| {
-                sku.mode = mode;
+            if self.skus.get(id).is_some_and(|sku| sku.mode != mode && (mode == Mode::Pooled || !sku.stays_pooled())) {
+                self.touch(cx, id, |sku| sku.mode = mode);
                 if mode == Mode::Pooled {
-                    sku.pool_all();
-                }
-            });
-            if mode == Mode::Pooled {
-                for session in sliced {
-                    self.sessions.note_slice(session, id, false);
+                    self.pool_slices(cx, id);
                 }
             }
         }
         CommandOutcome::Done
+    }
+
+    /// Moves all slices of a SKU back to its pool.
+    pub(super) fn pool_slices(&mut self, cx: &mut EntryContext, id: SkuId) {
+        let sliced = self.touch(cx, id, |sku| {
+            let sessions: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
+            sku.pool_all();
+            sessions
+        });
+        for session in sliced.unwrap_or_default() {
+            self.sessions.note_slice(session, id, false);
+        }
     }
 }

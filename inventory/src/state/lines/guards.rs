@@ -12,6 +12,13 @@ impl Inventory {
         is_pending && self.level >= Level::SAFEGUARDS && !planted::is(Planted::SellBeforeTheDraw)
     }
 
+    /// Whether the SKU's line has a claim to units that are free: a draw is to come, or it could serve somebody, now or later.
+    ///
+    /// `work_at` alone misses a draw that waits for its number, and the line's `due` what this entry has freed.
+    pub(in crate::state) fn has_claim(&self, sku: SkuId) -> bool {
+        self.is_kept_for_draw(sku) || self.work_at(sku, self.clock).is_some()
+    }
+
     pub(in crate::state) fn has_running_line(&self, sku: SkuId) -> bool {
         self.lines.running(sku).is_some()
     }

@@ -48,7 +48,7 @@ impl Inventory {
         self.lines.set_due(sku, due);
     }
 
-    fn work_at(&self, sku: SkuId, clock: Stamp) -> Option<Stamp> {
+    pub(super) fn work_at(&self, sku: SkuId, clock: Stamp) -> Option<Stamp> {
         self.lines.get(sku)?.work_at(sku, clock, |goods| self.reach(goods))
     }
 

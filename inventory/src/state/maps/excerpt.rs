@@ -23,7 +23,12 @@ impl Inventory {
             level: self.level,
             skus: self.skus.clone(),
             sales: self.sales.clone(),
-            maps: Maps { plans: Arc::clone(&self.maps.plans), by_sku: Arc::new(by_sku), ..empty.maps },
+            maps: Maps {
+                plans: Arc::clone(&self.maps.plans),
+                removed: Arc::clone(&self.maps.removed),
+                by_sku: Arc::new(by_sku),
+                ..empty.maps
+            },
             ..empty
         }
     }

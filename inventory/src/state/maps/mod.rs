@@ -15,12 +15,14 @@
 //! | `map` | the bits of one map |
 //! | `search` | best available; how much room a journey has |
 //! | `party` | the seats of a new order |
+//! | `house` | blocked seats that an order takes, or a return leaves |
 //! | `steps` | seats in the later life of an order |
 //! | `guards` | what maps demand of operators' commands |
 //! | `read`, `excerpt`, `written` | read access, also without a lock; maps in snapshots |
 
 mod excerpt;
 mod guards;
+mod house;
 mod map;
 mod party;
 mod read;
@@ -44,25 +46,36 @@ use crate::{Plan, PlanId, Seats, Secret, SkuId};
 #[derive(Clone)]
 pub(super) struct Maps {
     plans: Arc<BTreeMap<PlanId, Arc<Plan>>>,
+    /// What is left of the removed plans that a removed or retired SKU had. Its orders may still be cancelled. Empty below
+    /// [`Level::CHANGES`](crate::Level::CHANGES).
+    removed: Arc<BTreeMap<PlanId, Arc<Plan>>>,
     /// Of the SKUs with a plan that are neither removed nor retired.
     by_sku: Arc<BTreeMap<SkuId, Arc<Map>>>,
     /// The seats of each hold that has any. The state keeps only a fingerprint of those of other orders.
     pub(super) holds: Pages<Seats>,
     plans_bytes: usize,
     bits_bytes: usize,
-    /// Sum of the ids of the plans.
+    /// Sum of the ids of the plans, less those of the `removed` ones.
     plans_sum: u128,
 }
 
 impl Maps {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { plans: Arc::default(), by_sku: Arc::default(), holds: Pages::new(secret), plans_bytes: 0, bits_bytes: 0, plans_sum: 0 }
+        Self {
+            plans: Arc::default(),
+            removed: Arc::default(),
+            by_sku: Arc::default(),
+            holds: Pages::new(secret),
+            plans_bytes: 0,
+            bits_bytes: 0,
+            plans_sum: 0,
+        }
     }
 
-    /// Whether the cluster has no plan. Then no order has ever had seats.
+    /// Whether the cluster has no plan, not even a removed one. Then no order has ever had seats.
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
-        self.plans.is_empty()
+        self.plans.is_empty() && self.removed.is_empty()
     }
 
     /// The numbers of plans and of maps.
@@ -90,11 +103,37 @@ impl Maps {
     pub(super) fn add_plan(&mut self, plan: Plan) -> bool {
         let is_new = !self.plans.contains_key(&plan.id());
         if is_new {
+            if self.removed.contains_key(&plan.id()) {
+                Arc::make_mut(&mut self.removed).remove(&plan.id());
+                self.plans_sum = self.plans_sum.wrapping_add(u128::from_le_bytes(plan.id().0));
+            }
             self.plans_bytes += plan.bytes();
             self.plans_sum = self.plans_sum.wrapping_add(u128::from_le_bytes(plan.id().0));
             Arc::make_mut(&mut self.plans).insert(plan.id(), Arc::new(plan));
         }
         is_new
+    }
+
+    /// Removes a plan that no map has.
+    pub(super) fn remove_plan(&mut self, id: PlanId) {
+        if let Some(plan) = Arc::make_mut(&mut self.plans).remove(&id) {
+            self.plans_bytes -= plan.bytes();
+            self.plans_sum = self.plans_sum.wrapping_sub(u128::from_le_bytes(id.0));
+        }
+    }
+
+    /// Keeps the id of a removed plan. False if the id is known already.
+    pub(super) fn note_removed(&mut self, id: PlanId) -> bool {
+        let is_new = self.plan_or_removed(id).is_none();
+        if is_new {
+            self.plans_sum = self.plans_sum.wrapping_sub(u128::from_le_bytes(id.0));
+            Arc::make_mut(&mut self.removed).insert(id, Arc::new(Plan::removed(id)));
+        }
+        is_new
+    }
+
+    fn plan_or_removed(&self, id: PlanId) -> Option<&Arc<Plan>> {
+        self.plans.get(&id).or_else(|| self.removed.get(&id))
     }
 
     pub(super) fn insert(&mut self, sku: SkuId, map: Map) {

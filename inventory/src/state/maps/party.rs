@@ -13,7 +13,7 @@ use crate::planted::{self, Planted};
 use crate::seat::repeated;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Journey, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatRefusal, Seated, Seats, SkuId, Wish};
+use crate::{APART_SEATS, Journey, Level, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatRefusal, Seated, Seats, SkuId, Wish};
 
 /// What an order asks of one map.
 pub(crate) struct SeatParty {
@@ -22,7 +22,7 @@ pub(crate) struct SeatParty {
     units: u32,
     apart: bool,
     /// Ascending. Empty: the best available.
-    chosen: SeatList,
+    pub(super) chosen: SeatList,
 }
 
 type Parties = SmallVec<[SeatParty; 1]>;
@@ -37,7 +37,8 @@ impl Inventory {
     ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
         let parties =
             self.parties(lines, wishes).map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| self.stricter(*first, [wrong])))?;
-        let words: usize = parties.iter().map(|party| self.words_of_map(party.map)).sum();
+        let words: usize =
+            parties.iter().map(|party| self.words_of_map(party.map) + APART_SEATS * usize::from(self.sits_close(party))).sum();
         let is_affordable = *scanned + words <= MAX_SCAN_WORDS;
         match (by_lines, parties.first()) {
             (by_lines, None) => Ok((by_lines?, None)),
@@ -128,12 +129,18 @@ impl Inventory {
         Some(Refusal::Seats { sku, why })
     }
 
+    /// Whether a party that sits apart gets the closest seats. Below the level it gets the first ones.
+    fn sits_close(&self, party: &SeatParty) -> bool {
+        party.apart && self.level >= Level::CHANGES
+    }
+
     /// The seats that a party gets, ascending.
     fn pick(&self, party: &SeatParty) -> Result<SeatList, Refusal> {
         let SeatParty { map: sku, journey, units, apart, ref chosen } = *party;
         let seats = self.maps.get(sku).and_then(|map| {
             if chosen.is_empty() {
-                map.best(journey, units).or_else(|| apart.then(|| map.first_free(journey, units)).flatten())
+                let among = if self.sits_close(party) && !planted::is(Planted::ApartFirstFree) { APART_SEATS } else { units as usize };
+                map.best(journey, units).or_else(|| apart.then(|| map.closest(journey, units, among)).flatten())
             } else {
                 map.other_than(Use::Free, chosen, journey).is_none().then(|| chosen.clone())
             }

@@ -7,7 +7,7 @@ use crate::state::Inventory;
 use crate::{Journey, Plan, PlanId, SeatMap, Seating, SkuId, SkuOption, SkuView};
 
 impl Inventory {
-    /// A plan by its id. Plans are never removed: history needs them to name seats.
+    /// A plan by its id.
     pub fn plan(&self, id: PlanId) -> Option<&Arc<Plan>> {
         self.maps.plans.get(&id)
     }
@@ -18,12 +18,12 @@ impl Inventory {
     }
 
     /// The plan and the stops of a SKU, or of a sale above it. Also of a removed or retired one. Goods may have moved since an order got
-    /// its seats, so history must ask for [`Seated::map`](crate::Seated::map).
+    /// its seats, so history must ask for [`Seated::map`](crate::Seated::map). The plan may [be removed](Plan::is_removed).
     pub fn seating(&self, sku: SkuId) -> Option<Seating> {
         let sku = self.with_plan(sku)?;
         let options = &sku.settings.options;
         let stops = options.iter().find_map(|option| if let SkuOption::Stops(stops) = option { Some(Arc::clone(stops)) } else { None });
-        Some(Seating { map: sku.id, plan: Arc::clone(self.plan(options.plan()?)?), stops: stops.unwrap_or_default() })
+        Some(Seating { map: sku.id, plan: Arc::clone(self.maps.plan_or_removed(options.plan()?)?), stops: stops.unwrap_or_default() })
     }
 
     /// The map on a SKU's path, for one journey. None if there is no such map or journey.

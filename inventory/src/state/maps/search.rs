@@ -6,6 +6,8 @@
 //! 3. The earliest row. In a hall the run nearest to its middle, the first of two. In a train the first run: the middle would split
 //!    several times as many parties there.
 //!
+//! If no run fits, a party that sits apart gets the free seats with the smallest span of numbers, then in the fewest pieces, then the earliest.
+//!
 //! These rules decide outcomes: change one only together with a level.
 
 use super::map::Map;
@@ -62,11 +64,22 @@ impl Map {
         best.map(|(_, at, starts)| (at, starts))
     }
 
-    /// The first free seats, wherever they are.
-    pub(super) fn first_free(&self, journey: Journey, count: u32) -> Option<SeatList> {
-        let words = self.plan.words().iter().enumerate();
-        let free = words.flat_map(|(at, word)| ones(self.open(at, journey)).map(|bit| Seat(word.first + bit)));
-        Some(free.take(count as usize).collect::<SeatList>()).filter(|seats| seats.len() == count as usize)
+    /// The closest `count` seats `among` so many first free ones.
+    pub(super) fn closest(&self, journey: Journey, count: u32, among: usize) -> Option<SeatList> {
+        let mut pieces = 0;
+        let free = self.plan.words().iter().enumerate().flat_map(|(at, word)| {
+            let open = self.open(at, journey);
+            let continued = pairs(open, word.joined) << 1;
+            ones(open).map(move |bit| (Seat(word.first + bit), continued >> bit & 1 == 0))
+        });
+        // Each seat with the number of its piece.
+        let numbered = free.take(among).map(|(seat, begins_piece)| {
+            pieces += u32::from(begins_piece);
+            (seat, pieces)
+        });
+        let (free, last) = (numbered.collect::<Vec<_>>(), (count as usize).checked_sub(1)?);
+        let best = free.windows(last + 1).min_by_key(|window| (window[last].0.0 - window[0].0.0, window[last].1 - window[0].1))?;
+        Some(best.iter().map(|(seat, _)| *seat).collect())
     }
 
     /// Scans a train. A hall has its counts.

@@ -18,6 +18,7 @@ pub(in crate::state) enum SeatPart {
     Plan(Arc<[Row]>),
     Map { sku: SkuId, free: Vec<u64>, blocked: Vec<u64> },
     Holds { first: u64, seats: Vec<(u64, Seats)> },
+    RemovedPlan(PlanId),
 }
 
 /// A part that is still to be written.
@@ -29,12 +30,14 @@ pub(in crate::state) enum SeatPlace {
 
 impl Maps {
     pub(in crate::state) fn places(&self) -> impl Iterator<Item = SeatPlace> {
-        let (plans, maps) = (self.plans.keys().copied().map(SeatPlace::Plan), self.by_sku.keys().copied().map(SeatPlace::Map));
+        let (plans, maps) =
+            (self.plans.keys().chain(self.removed.keys()).copied().map(SeatPlace::Plan), self.by_sku.keys().copied().map(SeatPlace::Map));
         plans.chain(maps).chain(self.holds.page_keys().map(SeatPlace::Holds))
     }
 
     pub(in crate::state) fn part(&self, place: &SeatPlace) -> Option<SeatPart> {
         Some(match *place {
+            SeatPlace::Plan(id) if self.removed.contains_key(&id) => SeatPart::RemovedPlan(id),
             SeatPlace::Plan(id) => SeatPart::Plan(Arc::clone(self.plans.get(&id)?.rows())),
             SeatPlace::Map(sku) => self.get(sku).map(|map| SeatPart::Map { sku, free: map.free.clone(), blocked: map.blocked.clone() })?,
             SeatPlace::Holds(first) => {
@@ -56,6 +59,7 @@ impl Inventory {
         match part {
             _ if self.level < Level::SEATS => false,
             SeatPart::Plan(rows) => Plan::new(rows).is_ok_and(|plan| self.maps.add_plan(plan)),
+            SeatPart::RemovedPlan(id) => self.level >= Level::CHANGES && self.maps.note_removed(id),
             SeatPart::Map { sku, free, blocked } => {
                 let is_new = self.maps.get(sku).is_none() && free.len() <= MAX_MAP_WORDS;
                 let options = self.skus.get(sku).map(|sku| &sku.settings.options).filter(|options| is_new && options.is_well_formed());
@@ -96,7 +100,7 @@ impl Inventory {
     fn is_sound_with_plan(&self, sku: &Sku) -> bool {
         let has_stock = |map: &Map| map.is_train || sku.stock == u64::from(map.plan.seat_count() - self.blocked_seats(sku.id));
         let is_alone = || sku.sale().is_none_or(|sale| self.with_plan(sale).is_none());
-        sku.settings.options.plan().and_then(|id| self.plan(id)).is_some()
+        sku.settings.options.plan().and_then(|id| self.maps.plan_or_removed(id)).is_some()
             && (sku.removed || self.maps.get(sku.id).is_some_and(has_stock) && self.maps.adds_up(sku) && is_alone())
     }
 }

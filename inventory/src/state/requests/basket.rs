@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 
+use super::exchange::Credit;
 use crate::planted::{self, Planted};
 use crate::state::sales::presales;
 use crate::state::tables::records::Buyer;
@@ -18,6 +19,8 @@ pub(in crate::state) struct Basket<'a> {
     /// The session whose slices count beside the pool. None: all slices count.
     pub(in crate::state) session: Option<SessionId>,
     pub(in crate::state) buyer: Option<&'a Buyer>,
+    /// What a replacement or an order for house seats brings with it.
+    pub(in crate::state) credit: Option<&'a Credit>,
 }
 
 /// Which rules of time count.
@@ -55,7 +58,7 @@ impl Inventory {
         (earliest, latest): (Stamp, Stamp),
     ) -> Option<Refusal> {
         let buyer = buyer.and_then(|buyer| self.buyers.get(buyer));
-        let judged = |hours| self.judge_lines(Basket { hours, session: None, buyer }, lines).err();
+        let judged = |hours| self.judge_lines(Basket { hours, session: None, buyer, credit: None }, lines).err();
         let first = judged(Hours::At(earliest, presale))?;
         let mut presales = lines.iter().filter_map(|line| presales::named(self.skus.get(self.top(line.sku))?, presale));
         let begins_between = presales.any(|presale| earliest < presale.opens_at && presale.opens_at <= latest);
@@ -63,18 +66,30 @@ impl Inventory {
     }
 
     #[inline]
-    fn judge_line(&self, Basket { hours, session, buyer }: Basket<'_>, line: Line, is_written: bool) -> Result<(), Refusal> {
+    fn judge_line(&self, basket: Basket<'_>, line: Line, is_written: bool) -> Result<(), Refusal> {
+        let Basket { hours, session, buyer, credit } = basket;
         let Some(sku) = self.skus.get(line.sku) else { return Err(Refusal::UnknownSku { sku: line.sku }) };
         if is_written && sku.is_sale() {
             return Err(Refusal::NotGoods { sku: sku.id });
         }
         let presale = match hours {
+            Hours::At(clock, name) if let Some(credit) = credit => {
+                return self.judge_changed_line(basket, credit, (clock, name), sku, line.units);
+            }
             Hours::At(clock, name) => judge_hours(sku, clock, name)?,
             Hours::Late(presale) => self.judge_late_presale(sku, presale, buyer, line.units).map(|()| None)?,
             Hours::Any => None,
         };
         judge_limit(sku, buyer, line.units)?;
         presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, line.units))?;
+        self.judge_waiting(sku)?;
+        judge_units(sku, session, u64::from(line.units))?;
+        presale.map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, line.units))
+    }
+
+    /// Whether new units of a SKU may be sold although it has a line.
+    #[inline]
+    pub(super) fn judge_waiting(&self, sku: &Sku) -> Result<(), Refusal> {
         // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
         if let Some(waiting) = sku.waiting
             && (waiting > 0 || self.is_kept_for_draw(sku.id))
@@ -83,8 +98,7 @@ impl Inventory {
         {
             return Err(Refusal::InLine { sku: sku.id, waiting });
         }
-        judge_units(sku, session, u64::from(line.units))?;
-        presale.map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, line.units))
+        Ok(())
     }
 
     /// Whether both refusals are of one kind and on one path, and `one` leaves the buyer less.
@@ -105,7 +119,7 @@ impl Inventory {
 
 /// Whether the SKU sells at `clock`; with the presale, if only that lets the order in.
 #[inline]
-fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
+pub(super) fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
     match sku.view(None).sale_state(clock) {
         SaleState::Open => Ok(None),
         SaleState::Closed => Err(Refusal::Closed { sku: sku.id }),
@@ -133,7 +147,7 @@ pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32
 
 /// Whether the session's slice and the pool have enough units.
 #[inline]
-fn judge_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
+pub(super) fn judge_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
     let sliced = session.map_or(sku.sliced(), |session| sku.slice(session));
     if sku.pool.saturating_add(sliced) >= units || planted::is(Planted::SellWhatIsNotThere) {
         return Ok(());

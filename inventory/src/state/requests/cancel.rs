@@ -3,6 +3,8 @@
 //!
 //! The state does not keep the content of a confirmed order, so the command carries it, and the remembered fingerprint must match. Without
 //! a matching content the order counts as unknown.
+//!
+//! The cancel of a replaced order is refused. "Cancelled already" would let the shop refund a buyer who has the goods.
 
 use super::transition::{Ended, Found, shared, transitioned, wrong_state};
 use crate::planted::{self, Planted};
@@ -22,6 +24,8 @@ impl Inventory {
         };
         match found.record.phase {
             Phase::Confirmed => self.cancel_confirmed(cx, step, &found, options),
+            Phase::Cancelled if found.record.replaced => Outcome::Refused(Refusal::Replaced),
+            Phase::Cancelled if planted::is(Planted::WriteOffTwice) && options.writes_off() => self.write_off_again(cx, step, options),
             Phase::Cancelled if planted::is(Planted::CancelTwice) => self.cancel_confirmed(cx, step, &found, options),
             Phase::Cancelled => transitioned(step.order, Status::Cancelled, false),
             Phase::Held | Phase::Released | Phase::Expired => Outcome::Refused(wrong_state(&found)),
@@ -33,16 +37,27 @@ impl Inventory {
         let Some(order) = self.checked_content(&found.record, step, seats).filter(|_| !too_old).map(Ended::from) else {
             return Outcome::Refused(Refusal::UnknownOrder);
         };
-        if let Err(refusal) = self.judge_cancel(order.lines, seats) {
-            return Outcome::Refused(refusal);
-        }
+        let off = if options.writes_off() { order.lines } else { &[] };
+        let off = match self.judge_cancel(order.lines, seats).and_then(|()| self.judge_write_off(off, seats)) {
+            Ok(off) => off,
+            Err(refusal) => return Outcome::Refused(refusal),
+        };
         // Carry out.
         self.return_confirmed(cx, found.at, order, seats);
         self.record_return(cx, options.author(), Phase::Confirmed, step.order, order.lines);
+        self.write_off(cx, step.order, off);
         transitioned(step.order, Status::Cancelled, true)
     }
 
-    fn judge_cancel(&self, lines: &[Line], seats: &[Seated]) -> Result<(), Refusal> {
+    /// A planted bug.
+    fn write_off_again(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+        let is_free = |line: &&Line| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
+        let free: Vec<Line> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
+        self.write_off(cx, step.order, self.judge_write_off(&free, &[]).unwrap_or_default());
+        transitioned(step.order, Status::Cancelled, false)
+    }
+
+    pub(super) fn judge_cancel(&self, lines: &[Line], seats: &[Seated]) -> Result<(), Refusal> {
         self.judge_confirmed(lines)?;
         if self.could_have(lines, seats) { self.judge_use(seats, Use::Confirmed) } else { Err(Refusal::OrderChanged) }
     }

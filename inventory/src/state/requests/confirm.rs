@@ -129,9 +129,11 @@ impl Inventory {
         }
         let buyer = self.buyers.get(self.buyer_hash(order.buyer));
         let hours = Hours::Late(self.presales.get(found.at).copied());
-        self.judge_lines(Basket { hours, session: Some(proposer.session), buyer }, order.lines).map_err(|refusal| match refusal {
-            Refusal::Refilling { .. } => refusal,
-            _ => EXPIRED,
+        self.judge_lines(Basket { hours, session: Some(proposer.session), buyer, credit: None }, order.lines).map_err(|refusal| {
+            match refusal {
+                Refusal::Refilling { .. } => refusal,
+                _ => EXPIRED,
+            }
         })
     }
 }

@@ -88,7 +88,7 @@ impl Inventory {
         let content = hashing::content_fingerprint(self.secret(), content, seats);
         Ok(Found {
             at,
-            record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false },
+            record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false, replaced: false },
             held: None,
             seats: None,
         })

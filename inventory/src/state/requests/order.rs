@@ -21,20 +21,22 @@ use crate::state::write_ahead::write_ahead;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Line, Lines, Millis, Order, OrderOptions, OrderRef, OrderRequest,
-    Outcome, PlaceRef, Refusal, Seats, SessionId, SkuId, Status,
+    Outcome, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
 };
 
 /// The records of an accepted order.
-struct Plan<'a> {
+pub(super) struct Plan<'a> {
     /// The written lines and the implied ones.
-    all: Cow<'a, [Line]>,
-    key: KeyHash,
-    fingerprint: Fingerprint,
-    buyer: BuyerHash,
-    previous: Option<OrderRef>,
+    pub(super) all: Cow<'a, [Line]>,
+    pub(super) key: KeyHash,
+    pub(super) fingerprint: Fingerprint,
+    pub(super) buyer: BuyerHash,
+    pub(super) previous: Option<OrderRef>,
     /// How long it is held. None: confirmed at once.
-    hold: Option<Millis>,
-    seats: Option<Seats>,
+    pub(super) hold: Option<Millis>,
+    /// Whether that hold counts as extended.
+    pub(super) extended: bool,
+    pub(super) seats: Option<Seats>,
 }
 
 /// A number that no SKU has, for the refusal of a malformed request.
@@ -52,17 +54,31 @@ impl Inventory {
     ) -> Outcome {
         match self.judge_order(cx, proposer, ask, (options, do_fit), hashes) {
             Ok(plan) => {
-                let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, &plan);
-                if !options.is_empty() {
-                    cx.annotate(order, options);
-                    if let Some(name) = options.presale().filter(|_| plan.hold.is_some() && self.level >= Level::CHANGES) {
-                        self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
-                    }
-                }
+                let (order, status) = self.accept(cx, proposer, ask, options, &plan);
                 Outcome::Accepted { order, status }
             }
             Err(outcome) => outcome,
         }
+    }
+
+    /// Carries out a judged order, with its options.
+    #[inline]
+    pub(super) fn accept(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        ask: &OrderRequest<'_>,
+        options: &OrderOptions,
+        plan: &Plan<'_>,
+    ) -> (OrderRef, Status) {
+        let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, plan);
+        if !options.is_empty() {
+            cx.annotate(order, options);
+            if let Some(name) = options.presale().filter(|_| plan.hold.is_some() && self.level >= Level::CHANGES) {
+                self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
+            }
+        }
+        (order, status)
     }
 
     /// Makes the order of a place whose turn has come. The line has judged it.
@@ -81,7 +97,16 @@ impl Inventory {
         while planted::is(Planted::ServeEachChoice) && self.keys.get(key).is_some() {
             key.0 = key.0.wrapping_add(1);
         }
-        let plan = Plan { all: self.with_implied(&lines), key, fingerprint, buyer, previous, hold, seats: self.seats_for_place(cx, units) };
+        let plan = Plan {
+            all: self.with_implied(&lines),
+            key,
+            fingerprint,
+            buyer,
+            previous,
+            hold,
+            extended: false,
+            seats: self.seats_for_place(cx, units),
+        };
         // No session has this number, so all units come from the pool.
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0
     }
@@ -95,20 +120,8 @@ impl Inventory {
         hashes: AskHashes,
     ) -> Result<Plan<'a>, Outcome> {
         let (clock, AskHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
-        if let Some(known) = self.keys.get(key) {
-            let same = known.fingerprint == fingerprint;
-            return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
-        }
-        if clock >= ask.apply_before && !planted::is(Planted::ApplyTooLate) {
-            return Err(Outcome::Refused(Refusal::TooLate));
-        }
-        let buyer = self.buyers.get(hash);
-        self.judge_capacity(buyer).map_err(Outcome::Refused)?;
-        self.judge_shape(&ask.lines).map_err(Outcome::Refused)?;
-        if !do_fit {
-            return Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU }));
-        }
-        let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer };
+        let buyer = self.judge_request(clock, ask, do_fit, hashes)?;
+        let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
         let by_lines = self.judge_lines(basket, &ask.lines);
         let (all, seats) = if self.maps.is_empty() && options.wishes().is_empty() {
             (by_lines.map_err(Outcome::Refused)?, None)
@@ -120,7 +133,29 @@ impl Inventory {
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
         };
-        Ok(Plan { all, key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold, seats })
+        Ok(Plan { all, key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold, extended: false, seats })
+    }
+
+    /// Judges all that comes before the lines. Returns the buyer's record.
+    #[inline]
+    pub(super) fn judge_request(
+        &self,
+        clock: Stamp,
+        ask: &OrderRequest<'_>,
+        do_fit: bool,
+        hashes: AskHashes,
+    ) -> Result<Option<&Buyer>, Outcome> {
+        if let Some(known) = self.keys.get(hashes.key) {
+            let same = known.fingerprint == hashes.fingerprint;
+            return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
+        }
+        if clock >= ask.apply_before && !planted::is(Planted::ApplyTooLate) {
+            return Err(Outcome::Refused(Refusal::TooLate));
+        }
+        let buyer = self.buyers.get(hashes.buyer);
+        self.judge_capacity(buyer).map_err(Outcome::Refused)?;
+        self.judge_shape(&ask.lines).map_err(Outcome::Refused)?;
+        if do_fit { Ok(buyer) } else { Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU })) }
     }
 
     pub(in crate::state) fn judge_capacity(&self, buyer: Option<&Buyer>) -> Result<(), Refusal> {
@@ -149,7 +184,7 @@ impl Inventory {
     }
 
     /// The hold time that an order asks for, if every SKU allows it. None if that is zero: it is confirmed at once.
-    fn judge_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
+    pub(super) fn judge_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
         let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
         match skus.map(|sku| (sku.settings.longest_hold(), sku.id)).min_by_key(|(most, _)| *most) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
@@ -212,9 +247,9 @@ impl Inventory {
         let at = packed(order.at);
         let phase = if plan.hold.is_some() { Phase::Held } else { Phase::Confirmed };
         let content = hashing::order_fingerprint(self.secret(), order, plan.seats.as_deref().unwrap_or_default());
-        let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true };
+        let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false };
         let status = if let Some(ttl) = plan.hold {
-            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: false };
+            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: plan.extended };
             // The allocator usually puts the next orders behind this one.
             write_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();

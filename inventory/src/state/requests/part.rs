@@ -15,6 +15,7 @@
 use std::sync::Arc;
 
 use super::transition::{Ended, Found, transitioned, wrong_state};
+use super::write_off::WriteOff;
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_PARTS, MAX_PARTS_BY_TOKENS, MAX_PARTS_OF_BUYER};
@@ -40,6 +41,7 @@ struct Plan<'a> {
     content: &'a Content<'a>,
     left: Lines,
     seats: Divided,
+    off: WriteOff,
 }
 
 impl Inventory {
@@ -51,7 +53,7 @@ impl Inventory {
         phase: Phase,
         options: &OrderOptions,
     ) -> Outcome {
-        let plan = match self.judge_part(cx, part, phase, options) {
+        let mut plan = match self.judge_part(cx, part, phase, options) {
             Ok(plan) => plan,
             Err(outcome) => return outcome,
         };
@@ -60,6 +62,7 @@ impl Inventory {
             self.parts.add(key, PartEntry { order: plan.found.at, fingerprint: plan.fingerprint });
             self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
         }
+        let off = std::mem::take(&mut plan.off);
         let status = match phase {
             _ if !plan.left.is_empty() => self.reduce(cx, part, plan, options.seats()),
             Phase::Held => {
@@ -72,6 +75,7 @@ impl Inventory {
             }
         };
         self.record_return(cx, options.author(), phase, part.step.order, &part.lines);
+        self.write_off(cx, part.step.order, off);
         transitioned(part.step.order, status, true)
     }
 
@@ -93,9 +97,10 @@ impl Inventory {
         }
         let (found, left) = self.judge_rest(cx, part, content, phase, options).map_err(Outcome::Refused)?;
         let seats = self.judge_seats_back(part, &content.lines, phase, options).map_err(Outcome::Refused)?;
+        let off = self.judge_write_off(if options.writes_off() { &part.lines } else { &[] }, &seats.back).map_err(Outcome::Refused)?;
         let share =
             (*options.author() == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
-        Ok(Plan { key, share, fingerprint, found, content, left, seats })
+        Ok(Plan { key, share, fingerprint, found, content, left, seats, off })
     }
 
     /// A key of the buyer's share that no remembered return has.
@@ -125,7 +130,7 @@ impl Inventory {
         self.judge_shape(&part.lines)?;
         let found = self.find_for_return(cx, &part.step, options)?;
         if found.record.phase != phase {
-            return Err(wrong_state(&found));
+            return Err(if found.record.replaced { Refusal::Replaced } else { wrong_state(&found) });
         }
         if phase == Phase::Confirmed && self.is_too_old(cx, &found, options) {
             return Err(Refusal::UnknownOrder);

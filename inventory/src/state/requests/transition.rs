@@ -186,9 +186,13 @@ impl Inventory {
     /// Records who has returned these units of an order in the phase `from`: for a line, and an operator in the log of acts. All replicas
     /// must write the same words: changing one needs a new level.
     pub(in crate::state) fn record_return(&mut self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
+        self.record_act(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
+    }
+
+    /// Like [`record_return`](Self::record_return), with the name of the act.
+    pub(super) fn record_act(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
         self.note_return_of_offer(order, lines, by);
         let Author::Operator(who) = by else { return };
-        let what = if from == Phase::Held { "order release" } else { "order cancel" };
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
         let deed = Deed::new(what, &seal(self.secret(), self.epoch, order), &units.join(", "));
         cx.record(EventKind::Acted(Box::new(Act { who: who.clone(), deed, result: ActResult::Done })));

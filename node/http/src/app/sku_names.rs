@@ -5,9 +5,9 @@
 //! was created by mistake is never among them, and an order for a name that was cached too long is refused once, with a request to repeat it.
 
 use std::collections::HashMap;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, Weak};
 
-use holdfast_inventory::{Inventory, Line, Seated, Seating, SkuId};
+use holdfast_inventory::{Inventory, Line, Plan, Seated, Seating, SkuId, Stops};
 
 use crate::limits::MAX_KNOWN_NAMES;
 use crate::request::text::normal;
@@ -33,7 +33,15 @@ struct Entry {
     /// Whether `by_name` has it too.
     is_sold: bool,
     /// Only of a SKU that has a plan itself, because that never changes. Goods can move from one sale to another.
-    seating: Option<Seating>,
+    ///
+    /// The cache keeps no plan alive. The entry is read again when the state has removed the plan, or got it back.
+    seating: Option<(Weak<Plan>, Stops)>,
+}
+
+impl Entry {
+    fn is_current(&self) -> bool {
+        self.seating.as_ref().is_none_or(|(plan, _)| plan.strong_count() > 0)
+    }
 }
 
 impl SkuNames {
@@ -53,7 +61,7 @@ impl SkuNames {
 
     /// The plan and the stops of a SKU or of the sale above it, from the cache or from `inventory`.
     pub(crate) fn seating<'a>(&self, sku: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Option<Seating> {
-        let cached = self.read().seating(sku).cloned();
+        let cached = self.read().seating(sku);
         cached.or_else(|| inventory().seating(sku))
     }
 
@@ -92,7 +100,7 @@ impl SkuNames {
         // The lines come last, so that their entries replace those of maps with the same number.
         let wanted = || seats.iter().map(|seated| (seated.map, false)).chain(lines.iter().map(|line| (line.sku, is_sold)));
         let names = self.read();
-        if wanted().all(|(sku, is_sold)| names.0.by_id.get(&sku).is_some_and(|entry| entry.is_sold || !is_sold)) {
+        if wanted().all(|(sku, is_sold)| names.0.by_id.get(&sku).is_some_and(|entry| (entry.is_sold || !is_sold) && entry.is_current())) {
             return names;
         }
         drop(names);
@@ -101,7 +109,7 @@ impl SkuNames {
             // History also names removed SKUs.
             let entry = |(sku, is_sold): (SkuId, bool)| {
                 let name = inventory.sku_or_removed(sku)?.name.as_str().into();
-                let seating = inventory.seating(sku).filter(|seating| seating.map == sku);
+                let seating = inventory.seating(sku).filter(|seating| seating.map == sku).map(|it| (Arc::downgrade(&it.plan), it.stops));
                 Some((sku, Entry { name, is_sold: is_sold && inventory.sku(sku).is_some(), seating }))
             };
             wanted().filter_map(entry).collect()
@@ -149,7 +157,8 @@ impl Names<'_> {
     }
 
     /// The plan and the stops of a SKU that has them itself.
-    pub(crate) fn seating(&self, map: SkuId) -> Option<&Seating> {
-        self.0.by_id.get(&map)?.seating.as_ref()
+    pub(crate) fn seating(&self, map: SkuId) -> Option<Seating> {
+        let (plan, stops) = self.0.by_id.get(&map)?.seating.as_ref()?;
+        Some(Seating { map, plan: plan.upgrade()?, stops: Arc::clone(stops) })
     }
 }

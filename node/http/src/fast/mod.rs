@@ -266,7 +266,7 @@ fn write_accepted<P: Port>(app: &App<P>, accepted: &Accepted, id: &str, last: bo
 }
 
 fn write_stepped<P: Port>(app: &App<P>, stepped: &Stepped, id: &str, last: bool, out: &mut Vec<u8>) {
-    let view = reply::view_stepped(id, stepped);
+    let view = reply::view_stepped(app, id, stepped);
     let names = view.names(app);
     write_order(&view, &names, stepped.stamp, last, out, |out| out.extend_from_slice(b"HTTP/1.1 200 OK"));
 }

@@ -190,7 +190,7 @@ fn stored<P: Port>(app: &App<P>, order: OrderRef, place: Place, lacks: &Lacks) -
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), place)) {
         let inventory = app.port.inventory();
         let is_whole = |Content { order, options, .. }: &Content| {
-            inventory.is_current(order, options.seats()) == Some(true) && !orders::awaits_payment(&inventory, order.at, options, lacks)
+            inventory.is_current(order, options.seats()) == Some(true) && !orders::awaits_options(&inventory, order.at, options, lacks)
         };
         return Ok(stored.filter(is_whole));
     }

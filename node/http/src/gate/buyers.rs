@@ -28,6 +28,11 @@ impl<P: Port> Caller<P> {
         if has_hold_ttl { self.breach(Refusal::ShopsOnly("An order with a hold time of its own")) } else { Ok(()) }
     }
 
+    /// Checks that the caller may replace an order or sell house seats. Both move money or goods that only the shop knows of.
+    pub(crate) fn may_change(&self) -> Result<(), Reply> {
+        if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("An order with replaces or house")) }
+    }
+
     /// Checks that the caller may name a presale in an order. A buyer could name any.
     pub(crate) fn may_name_presale(&self) -> Result<(), Reply> {
         if self.token_of().is_none() || planted::is(Planted::PresaleFromBody) {

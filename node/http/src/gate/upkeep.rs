@@ -1,4 +1,4 @@
-//! Runs the commands that change settings, add plans and erase buyers. The audit log records them in every mode, because no event shows them.
+//! Runs the commands that change settings, add and remove plans, and erase buyers. The audit log records them in every mode, because no event shows them.
 
 use holdfast_api::{ProblemKind, ProblemType, Time};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, OperatorCommand, OrderRef, Stamp, Status, UpkeepDone, UpkeepRefusal, Who};
@@ -6,9 +6,9 @@ use holdfast_inventory::{Command, CommandOutcome, Inventory, OperatorCommand, Or
 use super::Caller;
 use crate::capacities;
 use crate::port::Port;
-use crate::reply::Reply;
 use crate::reply::capacity_problems::full;
 use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, seat_problems};
 
 impl<P: Port> Caller<P> {
     /// The command with its author, who is `anyone` without a key.
@@ -54,6 +54,9 @@ impl<P: Port> Caller<P> {
             UpkeepRefusal::TooManyErased => full(ProblemType::Capacity, &capacities::ERASURES),
             UpkeepRefusal::OrderChanged => Reply::new(ProblemType::Stale, "An order of the buyer has just changed. Repeat the request."),
             UpkeepRefusal::PlansFull => full(ProblemType::Capacity, &capacities::PLANS),
+            UpkeepRefusal::UnknownPlan => seat_problems::unknown_plan(),
+            UpkeepRefusal::PlanInUse { sku } => seat_problems::plan_in_use(&self.names.of(sku, || self.port.inventory()), true),
+            UpkeepRefusal::PlanHasNames { sku } => seat_problems::plan_in_use(&self.names.of(sku, || self.port.inventory()), false),
             UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds | UpkeepRefusal::BadPlan => {
                 tracing::error!(%refusal, "the state refused a command that this node had checked");
                 Reply::internal()

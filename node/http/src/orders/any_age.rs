@@ -35,7 +35,7 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result
 /// The refusal of a cancel without the field, if the order is confirmed and too old for that.
 pub(super) fn needed(refusal: Reply, window: Millis) -> Reply {
     let detail = format!(
-        "This order is confirmed, but its cancel window has ended. The window is now {window}. Send \"any_age\":true to cancel it."
+        "This order is confirmed, but its cancel window has ended. The window is now {window}. Send \"any_age\":true to cancel or replace it."
     );
     refusal.with(|problem| (problem.detail, problem.limit, problem.pointer) = (detail.into(), Some(window.0), Some("/any_age".to_owned())))
 }

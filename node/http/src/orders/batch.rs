@@ -187,6 +187,7 @@ impl Page {
                 let (id, buyer) = (seal.token(order), draft.buyer());
                 let view = OrderView {
                     retired: &[],
+                    seal: Some(seal),
                     id: &id,
                     status,
                     buyer,
@@ -209,7 +210,7 @@ impl Page {
             Err(reply) => self.problem(app, reply),
             Ok(id) => {
                 app.metrics.orders.add("replayed", 1);
-                self.order(app, &reply::view_whole(&id, found, found.order.at.index), found.stamp);
+                self.order(app, &reply::view_whole(app, &id, found, found.order.at.index), found.stamp);
             }
         }
     }

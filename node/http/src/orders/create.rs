@@ -15,7 +15,7 @@ use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{find, given, presale, reply, wishes};
+use super::{find, given, presale, replace, reply, wishes};
 use crate::app::App;
 use crate::capacities;
 use crate::gate::{Admitted, Caller, Limited};
@@ -99,6 +99,7 @@ pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline
     let find = |name: &str| app.names.ordered(name, || app.port.inventory());
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
     let mut terms = Terms::of("", &order)?;
+    replace::read(app, &order, &mut terms.options)?;
     terms.entitlement.settle(app, app.presale_of_token(lines.iter().map(|line| line.sku)), &mut terms.options);
     let (purchase, ask) = Purchase::read(app, (key, &order.buyer), (&order.lines, &lines), terms, deadline.apply_before)?;
     Ok(Prepared { ask, content: Content { buyer: order.buyer.into_owned(), lines, purchase, deadline } })
@@ -139,12 +140,18 @@ pub(crate) async fn place<P: Port>(
 ) -> Result<Placed, Reply> {
     let terms = &content.purchase.terms;
     caller.may_place(&content.buyer, terms.confirm, terms.hold_ttl().is_some())?;
+    let is_change = terms.options.is_change();
+    if is_change {
+        caller.may_change()?;
+    }
     if terms.entitlement.is_from_body() {
         caller.may_name_presale()?;
     }
     caller.reach(ask.request.level()).await?;
     let admitted = content.purchase.admit(caller, limited, content.deadline, &ask, &content.lines)?;
     let (Answered { answer, given }, pass) = match admitted {
+        // Boxed, because every waiting order would have the memory for it.
+        Admitted::ToDesk(pass) if is_change => (Box::pin(replace::submit(caller, ask, terms.any_age)).await?, pass),
         Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
         Admitted::Answered(answer) => ((*answer).into(), None),
     };
@@ -171,7 +178,7 @@ impl Accepted {
     }
 
     /// The order as the answer shows it.
-    pub(crate) fn view<'a, P: Port>(&'a self, app: &App<P>, id: &'a str) -> OrderView<'a> {
+    pub(crate) fn view<'a, P: Port>(&'a self, app: &'a App<P>, id: &'a str) -> OrderView<'a> {
         let Content { buyer, lines, purchase, .. } = &self.content;
         let options = &purchase.terms.options;
         OrderView {
@@ -185,6 +192,7 @@ impl Accepted {
             index: self.index,
             options,
             retired: &[],
+            seal: app.seal().ok(),
         }
     }
 

@@ -116,7 +116,7 @@ pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     let mut found = if found.history.is_some() { found } else { in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)? };
     for _ in 0..MAX_LOG_READS {
         let lacks = Lacks::of(caller);
-        if !awaits_payment(&caller.port.inventory(), order, found.options(), &lacks) {
+        if !awaits_options(&caller.port.inventory(), order, found.options(), &lacks) {
             return Ok(found);
         }
         let applied = caller.port.inventory().last_index();
@@ -126,10 +126,11 @@ pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     Err(behind())
 }
 
-/// Whether the order log does not have the payment yet that the state knows of. One that may be in an accepted gap is not awaited.
-pub(crate) fn awaits_payment(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &Lacks) -> bool {
+/// Whether the order log does not have the payment or the successor yet that the state knows of. One that may be in an accepted gap is not awaited.
+pub(crate) fn awaits_options(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &Lacks) -> bool {
     let (place, end) = needed(order, None);
-    stored.payment().is_none() && inventory.has_payment(order) && !inventory.erased().contains(order) && lacks.lost_in(place, end).is_none()
+    let lacks_payment = stored.payment().is_none() && inventory.has_payment(order) && !inventory.erased().contains(order);
+    (lacks_payment || stored.replaced_by().is_none() && inventory.is_replaced(order)) && lacks.lost_in(place, end).is_none()
 }
 
 /// Reads the order log, and again if that was still behind a return that the state has applied. The state is asked afterwards, so that

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{HistoryEvent, OrderHistory, Time};
-use holdfast_inventory::{BY_THE_LINE, LogIndex};
+use holdfast_inventory::{BY_THE_LINE, LogIndex, OrderRef};
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
@@ -55,6 +55,8 @@ fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {
     let lines = lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
     let mut shown = HistoryEvent::new(format!("order-{word}"), Time(event.stamp.0), event.place.0.0, lines);
     shown.payment = event.options.payment().map(str::to_owned);
+    let link = |order: Option<OrderRef>| Some(app.seal().ok()?.token(order?));
+    (shown.replaces, shown.replaced_by) = (link(event.options.replaces()), link(event.options.replaced_by()));
     shown.by = event.act.as_ref().filter(|act| *act.deed.on == *id).map(|act| act.who.to_string());
     shown
 }

@@ -246,7 +246,7 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (
             current.unknown.push(Row { order: stored.order, options: stored.options, status: stored.status.status, index: current.index });
             continue;
         }
-        current.is_old |= is_old || find::awaits_payment(&inventory, stored.order.at, &stored.options, lacks);
+        current.is_old |= is_old || find::awaits_options(&inventory, stored.order.at, &stored.options, lacks);
         let status = known.unwrap_or(stored.status.status);
         if known.is_none() && inventory.last_cancel_in_slot(stored.order.at) > logged {
             current.doubtful.push(current.orders.len());
@@ -296,13 +296,17 @@ fn answer<P: Port>(app: &App<P>, asked: &OrderQuery, page: &CurrentPage, listed:
         let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
         let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
         let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
-        OrderView { options: shorter.as_ref().unwrap_or(options), retired, ..reply::view(&id, order, options.seats(), *status, *index) }
-            .write(&mut body, &names);
+        OrderView {
+            options: shorter.as_ref().unwrap_or(options),
+            retired,
+            ..reply::view(app, &id, order, options.seats(), *status, *index)
+        }
+        .write(&mut body, &names);
     }
     for (place, Row { order, options, status, index }) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
         let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
-        OrderView { options, ..reply::view(&id, order, options.seats(), *status, *index) }.write_unknown(&mut body, &names);
+        OrderView { options, ..reply::view(app, &id, order, options.seats(), *status, *index) }.write_unknown(&mut body, &names);
     }
     body.put_u8(b']');
     if !page.gaps.is_empty() {

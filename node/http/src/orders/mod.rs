@@ -24,12 +24,13 @@ mod presale;
 mod purchase;
 mod read;
 mod received;
+mod replace;
 pub(crate) mod reply;
 mod terms;
 pub(crate) mod transition;
 mod wishes;
 
-pub(crate) use find::{awaits_payment, behind, blocking, find as find_order, is_lost};
+pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_lost};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
@@ -43,15 +44,19 @@ use crate::spec::response_headers::{DELIVERY, KEEP_ALIVE, LINK, LOCATION, RATE_L
 use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 
 endpoints! {
-    /// Creates an order that holds units or buys them, at most once per key.
+    /// Creates an order that holds units or buys them, at most once per key. It may replace another order.
     CREATE_ORDER = "createOrder" POST ORDERS => create::create {
         listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
         status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
             P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale, P::OlderMember,
+            P::UnknownOrder, P::OrderState, P::HoldExpired,
         ],
-        newer_problems: &[K::NotGoods, K::PresaleFull, K::SeatTaken, K::NotTogether, K::UnknownSeat, K::UnknownStop, K::NoPlan],
+        newer_problems: &[
+            K::NotGoods, K::PresaleFull, K::SeatTaken, K::NotTogether, K::UnknownSeat, K::UnknownStop, K::NoPlan, K::OrderReplaced, K::OrderErased,
+            K::NoWriteOff,
+        ],
         counter: Some(|metrics| &metrics.orders),
     }
     /// Creates many orders. Each is accepted or refused by itself.
@@ -85,11 +90,12 @@ endpoints! {
         answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, newer_problems: &[K::UnknownSeat, K::NoPlan],
         counter: Some(|metrics| &metrics.transitions),
     }
-    /// Cancels a confirmed order, or some of its units: they go back to stock.
+    /// Cancels a confirmed order, or some of its units: they go back to stock, unless `restock` is `false`.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
         listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore],
         body: Body::Optional(Schema::of::<CancelOrder<'_>>()), answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS,
-        newer_problems: &[K::OrderErased, K::UnknownSeat, K::NoPlan], counter: Some(|metrics| &metrics.transitions),
+        newer_problems: &[K::OrderErased, K::UnknownSeat, K::NoPlan, K::OrderReplaced, K::NoWriteOff],
+        counter: Some(|metrics| &metrics.transitions),
     }
     /// Extends the hold of an order, once.
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {

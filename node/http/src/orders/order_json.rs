@@ -3,10 +3,10 @@
 
 use bytes::BufMut;
 use holdfast_api::{LineInfo, OrderInfo, Time, UnknownOrder};
-use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, Seated, Seating, SkuId, Stamp, Status};
+use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
 
-use crate::app::App;
 use crate::app::sku_names::Names;
+use crate::app::{App, Seal};
 use crate::digits::put_number;
 use crate::port::Port;
 use crate::reply::status_word;
@@ -29,6 +29,8 @@ pub(crate) struct OrderView<'a> {
     pub(crate) options: &'a OrderOptions,
     /// The retired SKUs of its lines.
     pub(crate) retired: &'a [SkuId],
+    /// Makes the ids of the orders that it is linked to. A node that has an order has a seal.
+    pub(crate) seal: Option<&'a Seal>,
 }
 
 impl OrderView<'_> {
@@ -55,7 +57,7 @@ impl OrderView<'_> {
             out.put_slice(b"\",\"quantity\":");
             put_number(out, line.units.into());
             if let Some((seated, seating)) = seats_of(*line, self.seats, names) {
-                put_seats(out, seated, seating);
+                put_seats(out, seated, &seating);
             }
             out.put_u8(b'}');
         }
@@ -69,7 +71,7 @@ impl OrderView<'_> {
         put_number(out, self.node.0);
         out.put_slice(b",\"index\":");
         put_number(out, self.index.0);
-        put_options(out, self.options);
+        put_options(out, self.options, self.seal);
         if self.buyer.is_empty() {
             out.put_slice(b",\"erased\":true");
         }
@@ -87,7 +89,7 @@ impl OrderView<'_> {
         // Serializing the contract's structs into memory does not fail.
         let object = serde_json::to_vec(&UnknownOrder::from(Self { options: &NO_OPTIONS, ..*self }.to_api(names))).unwrap_or_default();
         out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
-        put_options(out, self.options);
+        put_options(out, self.options, self.seal);
         out.put_u8(b'}');
     }
 
@@ -100,6 +102,8 @@ impl OrderView<'_> {
         }
         order.reference = self.options.reference().map(str::to_owned);
         order.payment = self.options.payment().map(str::to_owned);
+        let id = |order: Option<OrderRef>| Some(self.seal?.token(order?));
+        (order.replaces, order.replaced_by) = (id(self.options.replaces()), id(self.options.replaced_by()));
         order.erased = self.buyer.is_empty();
         order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
         order
@@ -119,27 +123,29 @@ pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) 
     lines.iter().map(to_api).collect()
 }
 
-fn seats_of<'a>(line: Line, seats: &'a [Seated], names: &'a Names<'_>) -> Option<(&'a Seated, &'a Seating)> {
+fn seats_of<'a>(line: Line, seats: &'a [Seated], names: &Names<'_>) -> Option<(&'a Seated, Seating)> {
     let seated = seats.iter().find(|seated| seated.sku == line.sku)?;
     Some((seated, names.seating(seated.map)?))
 }
 
 fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
-    out.put_slice(b",\"seats\":[");
     let rows = seating.plan.rows();
     for (place, (row, seat)) in seated.seats.iter().filter_map(|seat| seating.plan.row_of(*seat)).enumerate() {
-        out.put_slice(if place == 0 { b"\"" } else { b",\"" });
+        out.put_slice(if place == 0 { b",\"seats\":[\"" } else { b",\"" });
         put_escaped(out, &rows[row].name);
         put_text(out, b"-", &rows[row].seats[seat]);
     }
-    out.put_u8(b']');
+    if !seating.plan.is_removed() {
+        out.put_u8(b']');
+    }
     if let Some((from, to)) = seating.ends(seated.journey) {
         put_text(out, b",\"from\":\"", from);
         put_text(out, b",\"to\":\"", to);
     }
 }
 
-fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
+fn put_options(out: &mut impl BufMut, options: &OrderOptions, seal: Option<&Seal>) {
+    let id = |order: &OrderRef| seal.map(|seal| seal.token(*order)).unwrap_or_default();
     for option in options.iter() {
         match option {
             OrderOption::Reference(text) => put_text(out, b",\"reference\":\"", text),
@@ -148,6 +154,8 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
                 out.put_slice(b",\"metadata\":");
                 out.put_slice(json.as_bytes());
             }
+            OrderOption::Replaces(order) => put_text(out, b",\"replaces\":\"", &id(order)),
+            OrderOption::ReplacedBy(order) => put_text(out, b",\"replaced_by\":\"", &id(order)),
             OrderOption::HoldTtl(_)
             | OrderOption::By(_)
             | OrderOption::Presale(_)
@@ -156,7 +164,10 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions) {
             | OrderOption::SeatWish(_)
             | OrderOption::Seats(_)
             | OrderOption::SeatsBack(_)
-            | OrderOption::PaymentHash(_) => {}
+            | OrderOption::PaymentHash(_)
+            | OrderOption::Former(_)
+            | OrderOption::House
+            | OrderOption::WriteOff => {}
         }
     }
 }
@@ -220,7 +231,7 @@ mod tests {
             options.extend(payment.map(|id| OrderOption::Payment(id.into())));
             let retired: Vec<SkuId> = lines.iter().map(|line| line.sku).filter(|sku| sku.0 < 2).collect();
             let view = OrderView {
-                options: &options, retired: &retired, seats: &[],
+                options: &options, retired: &retired, seats: &[], seal: None,
                 id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
             };
             let mut out = Vec::new();

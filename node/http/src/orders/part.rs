@@ -5,7 +5,7 @@
 
 use axum::body::Body;
 use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
-use holdfast_inventory::{Line, Lines, Order, Part, Request, Seated, Transition, Wish};
+use holdfast_inventory::{Line, Lines, Order, OrderOption, Part, Request, Seated, Transition, Wish};
 use http::HeaderMap;
 
 use super::ask::ANONYMOUS;
@@ -41,7 +41,8 @@ pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap,
     body::require_json(headers)?;
     let said: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
     let part = said.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
-    Ok(Said { part, any_age: said.any_age, ..Said::default() })
+    let options = (said.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
+    Ok(Said { part, any_age: said.any_age, options })
 }
 
 impl Returned {
@@ -101,6 +102,9 @@ impl Back {
         let given = found.accepted_seats().iter().find(|given| app.names.of(given.sku, || app.port.inventory()) == name);
         let seating = given.and_then(|given| app.names.seating(given.map, || app.port.inventory()));
         let (given, seating) = given.zip(seating).ok_or_else(|| seat_problems::no_plan(&name, at))?;
+        if seating.plan.is_removed() {
+            return Err(seat_problems::plan_removed(&name, seating.plan.id(), at));
+        }
         let seats = self.named.add(at, &line.seats, &name, &seating)?;
         if let Some(place) = seats.iter().position(|seat| !given.seats.contains(seat)) {
             return Err(seat_problems::not_own(&name, &line.seats[place], &format!("{at}/{place}")).at(found.index, found.stamp));

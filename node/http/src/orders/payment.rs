@@ -43,11 +43,8 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
         (Some(ProblemType::OrderState), Some(OrderStatus::Released)) => {
             (true, "The order was released. Refund the buyer if you took a payment.")
         }
-        (Some(ProblemType::OrderState), Some(OrderStatus::Cancelled)) => match has_confirmed(caller, order, payment).await {
-            // A late notice of the payment must not refund it a second time.
-            Ok(Some(true)) => (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel."),
-            Ok(None) => (false, "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded."),
-            Ok(Some(false)) => (true, "The order was cancelled. Refund the buyer if you took a payment and have not refunded it."),
+        (Some(ProblemType::OrderState), Some(OrderStatus::Cancelled)) => match paid(caller, order, payment).await {
+            Ok(paid) => of_cancelled(paid, payment.is_some()),
             Err(error) => return error,
         },
         _ => return refusal,
@@ -55,17 +52,47 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
     refusal.with(|problem| (problem.refund_required, problem.detail) = (Some(is_required), detail.into()))
 }
 
-/// Whether the payment confirmed the order. None if that was erased.
-async fn has_confirmed<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>) -> Result<Option<bool>, Reply> {
-    let Some(payment) = payment else { return Ok(Some(false)) };
+/// What is known of the payment of a cancelled order.
+#[derive(Clone, Copy)]
+struct Paid {
+    /// Whether the notice names the order's payment. None if the order has none.
+    has_same_id: Option<bool>,
+    /// Whether its payment was erased, if it had one.
+    is_erased: bool,
+    is_replaced: bool,
+}
+
+fn of_cancelled(paid: Paid, names_payment: bool) -> (bool, &'static str) {
+    match paid {
+        Paid { is_replaced: true, has_same_id: Some(false), .. } if names_payment => {
+            (true, "Another payment confirmed the order, which was replaced since. Refund this one.")
+        }
+        // The buyer has the goods of the new order.
+        Paid { is_replaced: true, is_erased: false, .. } => {
+            (false, "The order was confirmed, and replaced since. Its payment counts for the new order.")
+        }
+        // A late notice of the payment must not refund it a second time.
+        Paid { has_same_id: Some(true), .. } => {
+            (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel.")
+        }
+        Paid { is_erased: true, is_replaced, .. } if names_payment || is_replaced => {
+            (false, "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded.")
+        }
+        _ => (true, "The order was cancelled. Refund the buyer if you took a payment and have not refunded it."),
+    }
+}
+
+async fn paid<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>) -> Result<Paid, Reply> {
     // The state has it also if its page is lost.
     let remembered = {
         let inventory = caller.port.inventory();
-        inventory.order(order).map(|_| inventory.is_paid_by(order, payment) == Some(true))
+        let has_same_id = inventory.is_paid_by(order, payment.unwrap_or_default());
+        inventory.order(order).map(|_| Paid { has_same_id, is_erased: false, is_replaced: inventory.is_replaced(order) })
     };
-    if remembered.is_some() {
-        return Ok(remembered);
+    if let Some(paid) = remembered {
+        return Ok(paid);
     }
     let found = find_whole(caller, order).await?;
-    Ok((!found.order.is_erased()).then(|| found.options().payment() == Some(payment)))
+    let has_same_id = found.options().payment().map(|kept| payment == Some(kept));
+    Ok(Paid { has_same_id, is_erased: found.order.is_erased(), is_replaced: found.options().replaced_by().is_some() })
 }

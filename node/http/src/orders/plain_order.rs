@@ -29,7 +29,7 @@ pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
         _ => None,
     })?;
     let (buyer, lines, confirm) = (buyer?.into(), lines?, confirm.unwrap_or_default());
-    let order = ReceivedOrder { buyer, lines, confirm, hold_ttl_ms: None, reference, metadata, presale: None };
+    let order = ReceivedOrder { buyer, lines, confirm, reference, metadata, ..ReceivedOrder::default() };
     rest.0.is_empty().then_some((key?.into(), order))
 }
 

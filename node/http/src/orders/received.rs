@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::metadata::MetadataText;
 
 /// The body of `POST /v1/orders`.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ReceivedOrder<'a> {
     #[serde(borrow)]
@@ -24,6 +24,12 @@ pub(super) struct ReceivedOrder<'a> {
     pub(super) reference: Option<String>,
     pub(super) metadata: Option<MetadataText>,
     pub(super) presale: Option<String>,
+    pub(super) replaces: Option<String>,
+    #[serde(default)]
+    pub(super) any_age: bool,
+    pub(super) restock: Option<bool>,
+    #[serde(default)]
+    pub(super) house: bool,
 }
 
 /// One order of a batch. It repeats the fields, because serde builds a tree for a flattened struct.
@@ -43,12 +49,31 @@ pub(super) struct ReceivedKeyed<'a> {
     reference: Option<String>,
     metadata: Option<MetadataText>,
     presale: Option<String>,
+    /// Read only to be refused with the reason, like the next one.
+    replaces: Option<String>,
+    #[serde(default)]
+    house: bool,
 }
 
 impl<'a> ReceivedKeyed<'a> {
     /// The key, and the order without it.
     pub(super) fn split(self) -> (Cow<'a, str>, ReceivedOrder<'a>) {
-        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale } = self;
-        (idempotency_key, ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale })
+        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house } = self;
+        (
+            idempotency_key,
+            ReceivedOrder {
+                buyer,
+                lines,
+                confirm,
+                hold_ttl_ms,
+                reference,
+                metadata,
+                presale,
+                replaces,
+                house,
+                any_age: false,
+                restock: None,
+            },
+        )
     }
 }

@@ -21,7 +21,7 @@ const TRUE: HeaderValue = HeaderValue::from_static("true");
 /// 200 with the order and its options.
 pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
     let id = app.seal()?.token(found.order.at);
-    let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(&id, found, found.index)));
+    let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(app, &id, found, found.index)));
     response.headers_mut().insert(STAMP, HeaderValue::from(found.stamp.0));
     Ok(response)
 }
@@ -29,7 +29,7 @@ pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Re
 /// 200 with the order after a step.
 pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Response, Reply> {
     let id = app.seal()?.token(stepped.order.at);
-    let mut response = json_bytes(StatusCode::OK, json(app, &view_stepped(&id, stepped)));
+    let mut response = json_bytes(StatusCode::OK, json(app, &view_stepped(app, &id, stepped)));
     response.headers_mut().insert(STAMP, HeaderValue::from(stepped.stamp.0));
     Ok(if stepped.replayed { marked_replayed(response) } else { response })
 }
@@ -37,7 +37,7 @@ pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Respon
 /// 201 for a replay: the order with its current status, and the index at which it was accepted.
 pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
     let id = app.seal()?.token(found.order.at);
-    let body = json(app, &view_whole(&id, found, found.order.at.index));
+    let body = json(app, &view_whole(app, &id, found, found.order.at.index));
     Ok(marked_replayed(created(&id, body, found.stamp)))
 }
 
@@ -67,7 +67,14 @@ pub(crate) fn json<P: Port>(app: &App<P>, order: &OrderView<'_>) -> BytesMut {
 }
 
 /// An order and its status as an answer shows them.
-pub(crate) fn view<'a>(id: &'a str, order: &'a Order, seats: &'a [Seated], status: Status, index: LogIndex) -> OrderView<'a> {
+pub(crate) fn view<'a, P: Port>(
+    app: &'a App<P>,
+    id: &'a str,
+    order: &'a Order,
+    seats: &'a [Seated],
+    status: Status,
+    index: LogIndex,
+) -> OrderView<'a> {
     OrderView {
         id,
         status,
@@ -79,18 +86,19 @@ pub(crate) fn view<'a>(id: &'a str, order: &'a Order, seats: &'a [Seated], statu
         index,
         options: &NO_OPTIONS,
         retired: &[],
+        seal: app.seal().ok(),
     }
 }
 
 /// An order with its options, as an answer shows them.
-pub(crate) fn view_whole<'a>(id: &'a str, found: &'a Found, index: LogIndex) -> OrderView<'a> {
-    OrderView { options: found.options(), retired: &found.retired, ..view(id, &found.order, &found.seats, found.status, index) }
+pub(crate) fn view_whole<'a, P: Port>(app: &'a App<P>, id: &'a str, found: &'a Found, index: LogIndex) -> OrderView<'a> {
+    OrderView { options: found.options(), retired: &found.retired, ..view(app, id, &found.order, &found.seats, found.status, index) }
 }
 
 /// An order after a step, as an answer shows it.
-pub(crate) fn view_stepped<'a>(id: &'a str, stepped: &'a Stepped) -> OrderView<'a> {
+pub(crate) fn view_stepped<'a, P: Port>(app: &'a App<P>, id: &'a str, stepped: &'a Stepped) -> OrderView<'a> {
     let Stepped { order, seats, retired, options, status, index, .. } = stepped;
-    OrderView { options, retired, ..view(id, order, seats, *status, *index) }
+    OrderView { options, retired, ..view(app, id, order, seats, *status, *index) }
 }
 
 /// The SKUs of these lines that were retired or removed.
@@ -107,7 +115,7 @@ pub(crate) fn to_api<P: Port>(
     index: LogIndex,
 ) -> Result<holdfast_api::OrderInfo, Reply> {
     let id = app.seal()?.token(order.at);
-    let view = OrderView { options, retired, ..view(&id, order, options.seats(), status, index) };
+    let view = OrderView { options, retired, ..view(app, &id, order, options.seats(), status, index) };
     Ok(view.to_api(&view.names(app)))
 }
 

@@ -16,6 +16,8 @@ pub(super) struct Terms {
     /// Empty for a plain order, as nearly all are.
     pub(super) options: OrderOptions,
     pub(super) entitlement: Entitlement,
+    /// Whether it may replace an order of any age.
+    pub(super) any_age: bool,
 }
 
 impl Terms {
@@ -38,7 +40,7 @@ impl Terms {
             options.set(OrderOption::Metadata(text.into()));
         }
         let entitlement = Entitlement::of_body(at, order.presale.as_deref(), &mut options)?;
-        Ok(Self { confirm: order.confirm, options, entitlement })
+        Ok(Self { confirm: order.confirm, options, entitlement, any_age: order.any_age })
     }
 
     /// The Desk's request for `order` on these terms.

@@ -9,14 +9,15 @@ use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_inventory::{
-    Answer, Ask, Content, LogIndex, Order, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp, Status, Transition, mask_order,
+    Answer, Ask, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp, Status,
+    Transition, mask_order,
 };
 use holdfast_node_access::Identity;
 use http::HeaderMap;
 
 use super::find::{self, Found};
 use super::part::{self, Back, Returned, rest};
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, reply, wishes};
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, replace, reply, wishes};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -240,7 +241,14 @@ async fn settled<P: Port>(
     if said.any_age {
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
-    let options = said.options.only(|_| !found.order.is_erased());
+    let mut options = said.options.only(|_| !found.order.is_erased());
+    if matches!(step, Step::Release | Step::Cancel) && may_be_replaced(caller, &found, &answer) {
+        let whole = Box::pin(find::find_whole(caller, found.order.at)).await?;
+        if let Some(replaced) = replace::of_replaced(caller, &whole).filter(|_| step == Step::Cancel || returned.is_some()) {
+            return Err(replaced);
+        }
+        options.extend(whole.options().replaced_by().map(OrderOption::ReplacedBy));
+    }
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
             let (order, seats) = match returned.filter(|_| done.status.is_live()) {
@@ -277,7 +285,7 @@ async fn settled<P: Port>(
                 Ok(()) if options.payment().zip(kept).is_some_and(|(named, kept)| named != kept) => Refusal::OtherPayment,
                 Ok(()) => {
                     // The state takes no payment any more, so the answer repeats only one that the order has.
-                    let options = options.only(|_| kept.is_some());
+                    let options = options.only(|option| kept.is_some() || !matches!(option, OrderOption::Payment(_)));
                     let Found { order, seats, retired, .. } = found;
                     return Ok(Stepped { order, seats, retired, status, changed: false, replayed: false, options, index, stamp });
                 }
@@ -294,6 +302,19 @@ async fn settled<P: Port>(
     };
     let named = returned.map(|back| back.named).unwrap_or_default();
     Err(deadline.explain(wishes::explain(&named, &answer, create::refused(caller, &answer))))
+}
+
+/// Whether a return has found its order ended, perhaps by a replacement. Only the order log knows that of a forgotten order.
+fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> bool {
+    let has_ended = match answer {
+        Answer::Transitioned { step, .. } => !step.changed,
+        Answer::Refused { refusal, .. } => matches!(refusal, Refusal::Replaced | Refusal::UnknownOrder | Refusal::OrderState { .. }),
+        _ => false,
+    };
+    has_ended && {
+        let inventory = app.port.inventory();
+        inventory.is_replaced(found.order.at) || inventory.level() >= Level::CHANGES && inventory.order(found.order.at).is_none()
+    }
 }
 
 /// Sent even if the state still has it: the state may drop it before the request is applied.

@@ -61,6 +61,9 @@ impl Reader {
             let field = (!line.seats.is_empty()).then_some("seats").or(line.apart.then_some("apart")).or(ends.first_field());
             return field.map_or(Ok(()), |field| Err(seat_problems::no_plan(&line.sku, &format!("{at}/{field}"))));
         };
+        if seating.plan.is_removed() {
+            return Err(Reply::unknown_sku(&line.sku));
+        }
         let journey = ends.journey(at, &line.sku, &seating)?;
         let seats = self.named.add(&format!("{at}/seats"), &line.seats, &line.sku, &seating)?;
         self.join(at, line, Share { map: seating.map, asks: (journey, line.apart, !seats.is_empty()), seats: line.quantity as usize })?;
@@ -95,7 +98,11 @@ impl Reader {
 
 /// Lets the problem for `answer` point at the seat that it is about.
 pub(super) fn explain(named: &NamedSeats, answer: &Answer, reply: Reply) -> Reply {
-    let Answer::Refused { refusal: Refusal::Seats { sku, why: SeatRefusal::Taken(seat) | SeatRefusal::NotOwn(seat) }, .. } = *answer else {
+    let Answer::Refused {
+        refusal: Refusal::Seats { sku, why: SeatRefusal::Taken(seat) | SeatRefusal::NotOwn(seat) | SeatRefusal::NotBlocked(seat) },
+        ..
+    } = *answer
+    else {
         return reply;
     };
     let Some(pointer) = named.pointer(sku, seat) else { return reply };

@@ -6,6 +6,7 @@
 //! | `problem`, `capacity_problems`, `line_problems`, `sale_problems`, `seat_problems` | the problem for each refusal of the state machine |
 
 pub(crate) mod capacity_problems;
+mod change_problems;
 pub(crate) mod direct;
 pub(crate) mod line_problems;
 pub(crate) mod problem;

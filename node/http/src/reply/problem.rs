@@ -6,7 +6,9 @@ use holdfast_inventory::desk::Answer;
 use holdfast_inventory::{LogIndex, Refusal, SaleRefusal, Seat, SkuId, SkuRefusal, Stamp};
 
 use super::Reply;
-use super::{capacity_problems as room, line_problems as line, problem_reply, sale_problems as sale, seat_problems, status_word};
+use super::{
+    capacity_problems as room, change_problems, line_problems as line, problem_reply, sale_problems as sale, seat_problems, status_word,
+};
 use crate::capacities;
 use crate::port::Unavailable;
 
@@ -86,6 +88,7 @@ pub(crate) fn of_refusal(
             "The buyer of this order was erased, so it can only be cancelled whole, and may need \"any_age\":true. If you repeat a \
                  request from before the erasure, that one may have succeeded: read the order.",
         ),
+        Refusal::Replaced | Refusal::Offered | Refusal::NoWriteOff { .. } | Refusal::NothingGivenUp => change_problems::of(refusal, &name),
         Refusal::OrderChanged => Reply::new(ProblemType::Stale, "Units of the order were returned at the same time. Repeat the request."),
         Refusal::MoreThanLeft { sku, left } => {
             about(ProblemType::MoreThanLeft, sku, &|name| format!("The order has {left} of {name} left. Return no more than that."))
@@ -184,6 +187,10 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
             format!("The settings have changed and now have version {version}. Read them again and repeat with their ETag."),
         )
         .with(|problem| problem.version = Some(version.0)),
+        SkuRefusal::StockStale { stock } => Reply::new(
+            ProblemKind::StockStale,
+            format!("The stock of {name} is {stock} now. Read the SKU, and work out the new stock again."),
+        ),
         SkuRefusal::KeyReused => key_reused(),
         SkuRefusal::NoLine => line::no_line(name),
         SkuRefusal::LineFixed => line::fixed(),

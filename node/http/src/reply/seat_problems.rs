@@ -2,7 +2,7 @@
 
 use holdfast_api::limits::MAX_PARTY_SEATS;
 use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{MapRefusal, Seat, SeatRefusal};
+use holdfast_inventory::{MapRefusal, PlanId, Seat, SeatRefusal};
 
 use super::Reply;
 use super::capacity_problems::full;
@@ -23,6 +23,20 @@ pub(crate) fn no_plan(sku: &str, pointer: &str) -> Reply {
 
 pub(crate) fn plan_of_sale(sku: &str, sale: &str, pointer: &str) -> Reply {
     pointed(ProblemKind::NoPlan, sku, pointer, format!("The seats of {sku} belong to the sale {sale}. Block and unblock them there."))
+}
+
+pub(crate) fn plan_removed(sku: &str, plan: PlanId, pointer: &str) -> Reply {
+    let detail = format!("The plan {plan} of {sku} was removed, so its seats have no names. Return a quantity, or add the plan again.");
+    pointed(ProblemKind::NoPlan, sku, pointer, detail)
+}
+
+pub(crate) fn plan_in_use(sku: &str, is_live: bool) -> Reply {
+    let (rule, detail) = if is_live {
+        ("live", format!("{sku} has this plan. Retire or remove the SKU first."))
+    } else {
+        ("names", format!("{sku} had this plan, and without it its orders lose the names of their seats. Save it, and send forget_names."))
+    };
+    about(ProblemKind::PlanInUse, sku, detail).with(|problem| problem.rule = Some(rule.to_owned()))
 }
 
 pub(crate) fn unknown_seat(sku: &str, seat: &str, pointer: &str) -> Reply {
@@ -81,6 +95,18 @@ pub(crate) fn of_order(refusal: SeatRefusal, sku: &str, name: impl Fn(Seat) -> S
         SeatRefusal::PartyTooLarge => party_too_large(sku, "/lines"),
         SeatRefusal::PartyDiffers => party_differs(sku, "/lines"),
         SeatRefusal::NotOwn(seat) => not_own(sku, &name(seat), "/lines"),
+        SeatRefusal::NotNamed => pointed(ProblemType::Malformed, sku, "/lines", "An order with house must name all its seats.".to_owned()),
+        SeatRefusal::NotBlocked(seat) => about(
+            ProblemKind::SeatTaken,
+            sku,
+            format!("The seat {} is not blocked. An order with house takes only blocked seats.", name(seat)),
+        ),
+        SeatRefusal::HouseOnTrain => pointed(
+            ProblemType::Malformed,
+            sku,
+            "/house",
+            format!("{sku} is a train, which has no house seats. Unblock the seat, and order it."),
+        ),
     }
 }
 
@@ -90,7 +116,7 @@ pub(crate) fn of_command(refusal: MapRefusal, sku: &str, name: impl Fn(Seat) -> 
     let taken = |detail| about(ProblemKind::SeatTaken, sku, detail);
     match refusal {
         MapRefusal::UnknownPlan => unknown_plan(),
-        MapRefusal::Fixed => malformed("", format!("The plan and the stops of {sku} cannot change. Give only new seats to a new SKU.")),
+        MapRefusal::Fixed => malformed("", format!("The plan and the stops of {sku} cannot change. Add new rows as a new category.")),
         MapRefusal::StockWithPlan => malformed("/delta", format!("The stock of {sku} is its seats. Block or unblock seats instead.")),
         MapRefusal::StopsWithoutPlan => malformed("/stops", "Stops need a plan. Add the plan of the train's seats.".to_owned()),
         MapRefusal::TwoMaps => broken("two-plans", sku, format!("{sku} and a sale above it would both have a plan. Only one of them can.")),

@@ -11,6 +11,7 @@ use http::StatusCode;
 use crate::gate::Caller;
 use crate::limits::MAX_PLAN_ENTRIES;
 use crate::port::Port;
+use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 use crate::request::text::normalized;
 use crate::request::{body, json};
@@ -25,8 +26,12 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummar
     let (_, bytes) = body::receive(request, caller.limits.max_plan_bytes()).await?;
     // Milliseconds of parsing would delay the other requests of a worker.
     let plan = holdfast_raft::blocking(move || parse(&bytes)).await.map_err(|_| Reply::internal())??;
-    let is_known = caller.port.inventory().plan(plan.id()).is_some();
-    if !is_known {
+    let is_known = || caller.port.inventory().plan(plan.id()).is_some();
+    if is_known() {
+        // It may just have been removed.
+        caller.port.linearize().await.map_err(of_unavailable)?;
+    }
+    if !is_known() {
         let add = OperatorCommand::AddPlan(Arc::clone(plan.rows()));
         check_fits_entry(caller, &add)?;
         caller.upkeep(add).await?;

@@ -3,12 +3,13 @@
 mod add_plan;
 mod map;
 mod read_plan;
+mod remove_plan;
 
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) use add_plan::parse as parse_plan;
 
 use holdfast_api::limits::{MAX_BLOCK_SEATS, MAX_PARTY_SEATS, MAX_ROW_SEATS, MAX_STOPS};
-use holdfast_api::{MapQuery, NewPlan, Plan, PlanSummary, ProblemKind as K, ProblemType as P, SeatMap};
+use holdfast_api::{MapQuery, NewPlan, Plan, PlanSummary, ProblemKind as K, ProblemType as P, RemovePlanQuery, SeatMap};
 use holdfast_inventory as core;
 
 use crate::gate::endpoints;
@@ -27,6 +28,10 @@ endpoints! {
     /// Reads a seating plan. Caches may keep it for ever.
     READ_PLAN = "readPlan" GET PLAN => read_plan::read {
         listener: Both, may: Permission::Anyone, answer: json::<Plan>(), problems: &[P::Overloaded], newer_problems: &[K::UnknownPlan],
+    }
+    /// Removes a plan that no live SKU has.
+    REMOVE_PLAN = "removePlan" DELETE PLAN => remove_plan::remove {
+        query: query::<RemovePlanQuery>(), status: 204, problems: &[P::Stale, P::OlderMember], newer_problems: &[K::UnknownPlan, K::PlanInUse],
     }
     /// Reads which seats are free for a journey. Caches may keep it for a second while any is.
     READ_MAP = "readMap" GET MAP => map::read {

@@ -1,4 +1,4 @@
-//! `POST /v1/skus/{sku}/adjustments`: adds or removes stock, or blocks or unblocks seats, once per key.
+//! `POST /v1/skus/{sku}/adjustments`: adds, removes or sets stock, or blocks or unblocks seats, once per key.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -9,7 +9,7 @@ use holdfast_inventory::{AdjustStock, Command, SkuId};
 use http::{HeaderValue, StatusCode};
 
 use super::settings::check_text;
-use super::{block, command, if_match, reply};
+use super::{block, command, if_match, reply, set_stock};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -33,6 +33,8 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let done = if let Some(delta) = body.delta {
         let adjust = AdjustStock { sku, delta, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };
         command::run(caller, name, Command::AdjustStock(adjust)).await.map_err(|refusal| explain(caller, sku, refusal))?
+    } else if let Some(stock) = body.stock {
+        set_stock::run(caller, (name, sku), stock, body, &key).await?
     } else {
         block::run(caller, name, sku, body, &key).await?
     };
@@ -48,20 +50,29 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
 fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
     let inventory = caller.port.inventory();
     let is_out_of_bounds = refusal.kind == ProblemType::Malformed;
-    let Some(view) = inventory.view(sku, None).filter(|view| is_out_of_bounds && !view.has_plan && reply::is_unlimited(view, &inventory))
-    else {
+    if !inventory.view(sku, None).is_some_and(|view| is_out_of_bounds && !view.has_plan && reply::is_unlimited(&view, &inventory)) {
         return refusal;
-    };
-    let detail = format!(
-        "The SKU has no limit. To give it one, run `holdfast sku set --stock`, or adjust by the wanted stock minus {}.",
-        view.stock
-    );
+    }
+    let detail = "The SKU has no limit. To give it one, send stock instead of delta, or run `holdfast sku set --stock`.";
     refusal.with(|problem| (problem.pointer, problem.detail) = (Some("/delta".to_owned()), detail.into()))
 }
 
 fn check(body: &NewAdjustment) -> Result<(), Reply> {
-    if [body.delta.is_some(), !body.block.is_empty(), !body.unblock.is_empty()].into_iter().filter(|is_there| *is_there).count() != 1 {
-        return Err(Reply::malformed_at("", "An adjustment must have exactly one of delta, block and unblock."));
+    if [body.delta.is_some(), body.stock.is_some(), !body.block.is_empty(), !body.unblock.is_empty()]
+        .into_iter()
+        .filter(|is_there| *is_there)
+        .count()
+        != 1
+    {
+        return Err(Reply::malformed_at("", "An adjustment must have exactly one of delta, stock, block and unblock."));
+    }
+    if let Some(field) =
+        body.if_stock.map(|_| "if_stock").or(body.close_if_short.then_some("close_if_short")).filter(|_| body.stock.is_none())
+    {
+        return Err(Reply::malformed_at(format!("/{field}"), format!("{field} needs stock. Send the new stock, or leave {field} out.")));
+    }
+    if body.stock.is_some_and(|stock| stock > MAX_STOCK) {
+        return Err(Reply::malformed_at("/stock", format!("The stock must be a whole number of units from 0 to {MAX_STOCK}.")));
     }
     if body.delta.is_some_and(|delta| delta == 0 || delta.unsigned_abs() > MAX_STOCK) {
         let detail = format!("The delta must be a whole number of units from -{MAX_STOCK} to {MAX_STOCK}, and not 0.");

@@ -15,6 +15,7 @@ pub(crate) mod reply;
 mod retire;
 mod sale;
 pub(crate) mod seating;
+mod set_stock;
 mod settings;
 
 pub(crate) use command::{known as known_sku, run_adding};
@@ -65,14 +66,14 @@ endpoints! {
         body: Body::Optional(Schema::of::<RetireSku>()), answer: json::<Retirement>(),
         problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SkuActive],
     }
-    /// Adds or removes stock, or blocks or unblocks seats, once per key.
+    /// Adds, removes or sets stock, or blocks or unblocks seats, once per key.
     ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {
         may: Permission::Manage,
         headers: &[Header::Key, Header::IfMatchOptional], body: takes::<NewAdjustment>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity, P::OlderMember,
         ],
-        newer_problems: &[K::SeatTaken, K::UnknownSeat, K::NoPlan],
+        newer_problems: &[K::SeatTaken, K::UnknownSeat, K::NoPlan, K::StockStale],
     }
     /// Stops the sale of a SKU immediately.
     CLOSE_SKU = "closeSku" POST CLOSE => sale::close {

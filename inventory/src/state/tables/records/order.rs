@@ -26,9 +26,13 @@ pub(in crate::state) struct OrderRecord {
     pub(in crate::state) phase: Phase,
     /// Whether its key is still remembered.
     pub(in crate::state) keyed: bool,
+    /// Whether another order has replaced it. Only the order log says which.
+    pub(in crate::state) replaced: bool,
 }
 
 const MINUTE_MS: u64 = 60_000;
+/// The bit of `replaced` among the flags.
+const REPLACED: u8 = 1 << 4;
 
 impl OrderRecord {
     /// Keeps the key until `stamp`, rounded up to a whole minute.
@@ -72,16 +76,16 @@ pub(in crate::state) fn key_kept_until(params: &Params, phase: Phase, created: S
     }
 }
 
-/// Phase and `keyed` in a byte, for snapshot and hash.
-fn flags(phase: Phase, keyed: bool) -> u8 {
-    (phase as u8) << 1 | u8::from(keyed)
+/// Phase, `keyed` and `replaced` in a byte, for snapshot and hash.
+fn flags(phase: Phase, keyed: bool, replaced: bool) -> u8 {
+    (u8::from(replaced) * REPLACED) | (phase as u8) << 1 | u8::from(keyed)
 }
 
 impl StateHash for OrderRecord {
     #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { since, content, key_until_minute, phase, keyed } = *self;
-        hash.u64(since.0).u64(content).u64(u64::from(key_until_minute) << 32 | u64::from(flags(phase, keyed)));
+        let Self { since, content, key_until_minute, phase, keyed, replaced } = *self;
+        hash.u64(since.0).u64(content).u64(u64::from(key_until_minute) << 32 | u64::from(flags(phase, keyed, replaced)));
     }
 }
 
@@ -90,11 +94,11 @@ impl SnapshotBytes for OrderRecord {
 
     #[inline]
     fn write(&self, onto: &mut Onto<'_>) {
-        let Self { since, content, key_until_minute, phase, keyed } = *self;
+        let Self { since, content, key_until_minute, phase, keyed, replaced } = *self;
         onto.chunk(since.0.to_le_bytes());
         onto.chunk(content.to_le_bytes());
         onto.chunk(key_until_minute.to_le_bytes());
-        onto.chunk([flags(phase, keyed)]);
+        onto.chunk([flags(phase, keyed, replaced)]);
     }
 
     #[inline]
@@ -102,7 +106,7 @@ impl SnapshotBytes for OrderRecord {
         let (since, content) = (Stamp(u64::from_le_bytes(rest.chunk()?)), u64::from_le_bytes(rest.chunk()?));
         let key_until_minute = u32::from_le_bytes(rest.chunk()?);
         let [flags] = rest.chunk()?;
-        let phase = match flags >> 1 {
+        let phase = match (flags & !REPLACED) >> 1 {
             0 => Phase::Held,
             1 => Phase::Confirmed,
             2 => Phase::Released,
@@ -110,7 +114,7 @@ impl SnapshotBytes for OrderRecord {
             4 => Phase::Cancelled,
             _ => return None,
         };
-        Some(Self { since, content, key_until_minute, phase, keyed: flags & 1 == 1 })
+        Some(Self { since, content, key_until_minute, phase, keyed: flags & 1 == 1, replaced: flags & REPLACED != 0 })
     }
 }
 
@@ -125,9 +129,9 @@ mod tests {
 
     fn order() -> impl Strategy<Value = (Packed, OrderRecord)> {
         let phase = prop::sample::select(vec![Phase::Held, Phase::Confirmed, Phase::Released, Phase::Expired, Phase::Cancelled]);
-        let record = (number(), number(), any::<u32>(), phase, any::<bool>());
-        (packed(), record).prop_map(|(order, (since, content, key_until_minute, phase, keyed))| {
-            (order, OrderRecord { since: Stamp(since), content, key_until_minute, phase, keyed })
+        let record = (number(), number(), any::<u32>(), phase, any::<(bool, bool)>());
+        (packed(), record).prop_map(|(order, (since, content, key_until_minute, phase, (keyed, replaced)))| {
+            (order, OrderRecord { since: Stamp(since), content, key_until_minute, phase, keyed, replaced })
         })
     }
 

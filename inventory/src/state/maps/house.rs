@@ -1,0 +1,60 @@
+//! House seats: blocked seats that an order takes without their ever being on sale.
+
+use super::map::Use;
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::{EventKind, Line, Refusal, SeatList, SeatRefusal, Seated, Wish};
+
+/// The reason of the adjustment that unblocks them. All replicas must write the same words: changing one needs a new level.
+const REASON: &str = "house seats sold";
+
+impl Inventory {
+    /// The blocked seats among those that an order names, by map. All others must be its `own`: those of the order that it replaces.
+    pub(in crate::state) fn judge_house(&self, lines: &[Line], wishes: &[Wish], own: &[Seated]) -> Result<Vec<Seated>, Refusal> {
+        if let Some(unknown) = lines.iter().find(|line| self.skus.get(line.sku).is_none()) {
+            return Err(Refusal::UnknownSku { sku: unknown.sku });
+        }
+        let parties = self.parties(lines, wishes)?;
+        if let Some(line) = lines.first().filter(|_| parties.is_empty()) {
+            return Err(Refusal::Seats { sku: line.sku, why: SeatRefusal::NoPlan });
+        }
+        let mut house = Vec::new();
+        for party in parties {
+            let (sku, journey) = (party.map, party.journey);
+            let refused = |why| Refusal::Seats { sku, why };
+            let map = self.maps.get(sku).filter(|map| !map.is_train).ok_or(refused(SeatRefusal::HouseOnTrain))?;
+            if party.chosen.is_empty() {
+                return Err(refused(SeatRefusal::NotNamed));
+            }
+            let is_own = |seat: &_| own.iter().any(|seated| seated.map == sku && seated.seats.contains(seat));
+            let seats: SeatList = party.chosen.into_iter().filter(|seat| !is_own(seat)).collect();
+            if let Some(seat) = map.other_than(Use::Blocked, &seats, journey) {
+                return Err(refused(SeatRefusal::NotBlocked(seat)));
+            }
+            house.extend((!seats.is_empty()).then_some(Seated { sku, map: sku, journey, seats }));
+        }
+        Ok(house)
+    }
+
+    /// Puts judged house seats on sale. The caller takes them in the same step.
+    pub(in crate::state) fn unblock_house(&mut self, cx: &mut EntryContext, house: &[Seated]) {
+        self.set_blocked(cx, house, false, REASON, None);
+    }
+
+    /// Blocks or unblocks judged seats of halls, with the events of an adjustment for each item.
+    pub(in crate::state) fn set_blocked(
+        &mut self,
+        cx: &mut EntryContext,
+        seats: &[Seated],
+        blocked: bool,
+        reason: &str,
+        reference: Option<&str>,
+    ) {
+        let (from, to, sign) = if blocked { (Use::Free, Use::Blocked, -1) } else { (Use::Blocked, Use::Free, 1) };
+        self.flip_seats(seats, from, to);
+        for Seated { map, seats, .. } in seats {
+            self.move_stock(cx, *map, sign * (seats.len() as u64).cast_signed(), reason, reference);
+            cx.record(EventKind::Blocked { sku: *map, seats: seats.to_vec(), blocked });
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! Judges the lines of an order that brings units with it: those of the order that it replaces, and house seats.
+//!
+//! An *exchange* adds no units to a top sale, or to a SKU outside sales. It passes the closing time, and waiting buyers whom the line could
+//! not serve anyway. What adds units is judged like a new order. An order over several of these is judged for each by itself.
+//!
+//! Limits and ceilings refuse only a count that grows.
+
+use super::basket::{Basket, judge_hours, judge_limit, judge_units};
+use crate::planted::{self, Planted};
+use crate::state::sales::presales;
+use crate::state::{Inventory, Sku};
+use crate::{Line, Refusal, Seated, SkuId, Stamp};
+
+/// What an order brings with it. All lists have the implied lines too.
+pub(in crate::state) struct Credit {
+    old: Vec<Line>,
+    is_same_buyer: bool,
+    /// The house seats, as units of the SKUs that have the plans. Only their stock grows by them.
+    house: Vec<Line>,
+    /// The top SKUs to which it adds nothing.
+    exchanged: Vec<SkuId>,
+}
+
+impl Inventory {
+    pub(super) fn credit(&self, new: &[Line], old: &[Line], house: &[Seated], is_same_buyer: bool) -> Credit {
+        let old = self.with_implied(old).into_owned();
+        let house: Vec<Line> = house.iter().map(|seated| Line { sku: seated.map, units: units_of_seats(seated) }).collect();
+        let house_under = |top| house.iter().filter(|line| self.top(line.sku) == top).map(|line| line.units).sum::<u32>();
+        let all = self.with_implied(new);
+        let tops = all.iter().filter(|line| self.top(line.sku) == line.sku);
+        let exchanged =
+            tops.filter(|top| top.units <= units_of(&old, top.sku).saturating_add(house_under(top.sku))).map(|top| top.sku).collect();
+        Credit { old, is_same_buyer, house, exchanged }
+    }
+
+    /// Judges a written or an implied line at `clock`, in the presale of this `name`. Nothing has been freed yet.
+    pub(super) fn judge_changed_line(
+        &self,
+        Basket { session, buyer, .. }: Basket<'_>,
+        credit: &Credit,
+        (clock, name): (Stamp, Option<&str>),
+        sku: &Sku,
+        units: u32,
+    ) -> Result<(), Refusal> {
+        let is_exchange = credit.exchanged.contains(&self.top(sku.id));
+        let presale = match judge_hours(sku, clock, name) {
+            Err(Refusal::Closed { .. }) if is_exchange && sku.stopped.is_none() => None,
+            presale => presale?,
+        };
+        let old = units_of(&credit.old, sku.id);
+        let own = if credit.is_same_buyer { old } else { 0 };
+        if units > own {
+            // The state may have forgotten the buyer's count since.
+            let more = units - own.min(buyer.map_or(0, |buyer| buyer.units(sku.id)));
+            judge_limit(sku, buyer, more)?;
+            presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, more))?;
+        }
+        if !is_exchange {
+            self.judge_waiting(sku)?;
+        } else if let Some(waiting) = sku.waiting.filter(|_| self.has_claim(sku.id) && !planted::is(Planted::SwapPastLine)) {
+            return Err(Refusal::InLine { sku: sku.id, waiting });
+        }
+        let added = units.saturating_sub(old);
+        judge_units(sku, session, added.saturating_sub(units_of(&credit.house, sku.id)).into())?;
+        presale.filter(|_| added > 0).map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, added))
+    }
+}
+
+/// The units of a SKU in these lines.
+pub(super) fn units_of(lines: &[Line], sku: SkuId) -> u32 {
+    lines.iter().filter(|line| line.sku == sku).fold(0, |sum, line| sum.saturating_add(line.units))
+}
+
+fn units_of_seats(seated: &Seated) -> u32 {
+    u32::try_from(seated.seats.len()).unwrap_or(u32::MAX)
+}

@@ -1,0 +1,178 @@
+//! An `Order` that replaces another, takes house seats, or both. The buyer has the old order or the new one, never both and never neither:
+//! everything is judged before anything moves.
+//!
+//! 1. The key. A retry gets its order, although the old one has ended by then.
+//! 2. The old order, as by a release or a cancel. A hold and a confirmed order never replace each other, so an edit that loses to a payment
+//!    fails.
+//! 3. The lines (`exchange.rs`) and their seats, with the old units and the house seats counted as free.
+//!
+//! The new order has a new id. Otherwise an open checkout would pay for a cart that has grown.
+
+use std::borrow::Cow;
+
+use super::basket::{Basket, Hours};
+use super::exchange::units_of;
+use super::order::Plan;
+use super::transition::{Ended, Found, wrong_state};
+use super::write_off::WriteOff;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::batch_hashes::AskHashes;
+use crate::state::commands::batch::Proposer;
+use crate::state::entry::EntryContext;
+use crate::state::maps::Use;
+use crate::state::tables::records::Phase;
+use crate::{
+    BY_THE_LINE, EventKind, Former, Line, Millis, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated, Seats,
+    Transition,
+};
+
+/// The judged order that is replaced.
+struct Old<'a> {
+    found: Found,
+    former: &'a Former,
+}
+
+/// The planned changes.
+struct Change<'a> {
+    old: Option<Old<'a>>,
+    house: Vec<Seated>,
+    new: Plan<'a>,
+    write_off: WriteOff,
+}
+
+impl Inventory {
+    /// `do_fit` says whether an order may have the options.
+    pub(in crate::state) fn replace(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        ask: &OrderRequest<'_>,
+        (options, do_fit): (&OrderOptions, bool),
+        hashes: AskHashes,
+    ) -> Outcome {
+        if let Some((order, former)) = options.replaces().zip(options.former()) {
+            self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: ask.apply_before });
+        }
+        let do_fit = do_fit && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
+        if let Err(outcome) = self.judge_request(cx.clock, ask, do_fit, hashes) {
+            return outcome;
+        }
+        let Change { old, house, new, write_off } = match self.judge_replacement(cx, proposer, ask, options, hashes) {
+            Ok(change) => change,
+            Err(refusal) => return Outcome::Refused(refusal),
+        };
+
+        // Carry out.
+        let link = old.as_ref().map(|old| self.end_replaced(cx, old, options));
+        self.unblock_house(cx, &house);
+        let (order, status) = self.accept(cx, proposer, ask, options, &new);
+        if let Some(EventKind::Annotated { options, .. }) = link.and_then(|at| cx.events.get_mut(at)).map(|event| &mut event.kind) {
+            options.set(OrderOption::ReplacedBy(order));
+        }
+        if let Some(old) = old {
+            self.write_off(cx, old.found.at.order(), write_off);
+        }
+        Outcome::Accepted { order, status }
+    }
+
+    fn judge_replacement<'a>(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        ask: &'a OrderRequest<'_>,
+        options: &'a OrderOptions,
+        AskHashes { key, buyer: hash, fingerprint }: AskHashes,
+    ) -> Result<Change<'a>, Refusal> {
+        let old = options.replaces().map(|order| self.judge_old(cx, order, ask, options)).transpose()?;
+        let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));
+        let house = if options.is_house() { self.judge_house(&ask.lines, options.wishes(), old_seats)? } else { Vec::new() };
+        let credit = self.credit(&ask.lines, old_lines, &house, old.as_ref().is_some_and(|old| *old.former.buyer == *ask.buyer));
+        let buyer = self.buyers.get(hash);
+        let previous = buyer.map(|buyer| buyer.latest.order());
+        let basket =
+            Basket { hours: Hours::At(cx.clock, options.presale()), session: Some(proposer.session), buyer, credit: Some(&credit) };
+        let by_lines = self.judge_lines(basket, &ask.lines);
+        let running = old.as_ref().and_then(|old| old.found.held.as_ref());
+        let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
+        let (all, seats) = self.judge_seats_with(cx, freed, ask, options, by_lines)?;
+        let hold = running.map(|held| self.judge_rest_of_hold(&ask.lines, old_lines, options, held.until - cx.clock)).transpose()?;
+        let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
+        let mut write_off = WriteOff::default();
+        if options.writes_off() {
+            write_off = self.judge_given_up((old_lines, old_seats), (&ask.lines, seats.as_deref().unwrap_or_default()))?;
+        }
+        Ok(Change { old, house, new: Plan { all, key, fingerprint, buyer: hash, previous, hold, extended, seats }, write_off })
+    }
+
+    fn judge_old<'a>(
+        &mut self,
+        cx: &mut EntryContext,
+        order: OrderRef,
+        ask: &OrderRequest<'_>,
+        options: &'a OrderOptions,
+    ) -> Result<Old<'a>, Refusal> {
+        let former = options.former().ok_or(Refusal::UnknownOrder)?;
+        let (content, of_step) = former.as_step();
+        let found = self.find_for_return(cx, &Transition { order, content: Some(content), apply_before: ask.apply_before }, &of_step)?;
+        let confirms = ask.confirm || options.hold_ttl() == Some(Millis(0));
+        match (found.record.phase, &found.held) {
+            _ if found.record.replaced => return Err(Refusal::Replaced),
+            (Phase::Expired, _) => return Err(Refusal::HoldExpired { refund_required: false }),
+            (Phase::Held, Some(held)) if held.order.node == BY_THE_LINE => return Err(Refusal::Offered),
+            (Phase::Held, Some(held)) if !confirms && *held.order.buyer != *former.buyer => return Err(Refusal::OrderChanged),
+            (Phase::Held, Some(_)) if !confirms => {}
+            (Phase::Confirmed, _) if confirms && self.erased.contains(order) => return Err(Refusal::Erased),
+            (Phase::Confirmed, _) if confirms && self.is_too_old(cx, &found, &of_step) => return Err(Refusal::UnknownOrder),
+            (Phase::Confirmed, _) if confirms => self.judge_cancel(&former.lines, &former.seats)?,
+            _ => return Err(wrong_state(&found)),
+        }
+        Ok(Old { found, former })
+    }
+
+    /// Judges the seats of an order as if the `freed` ones were free. They have their use again afterwards.
+    fn judge_seats_with<'a>(
+        &mut self,
+        cx: &mut EntryContext,
+        freed: [(&[Seated], Use); 2],
+        ask: &OrderRequest<'_>,
+        options: &OrderOptions,
+        by_lines: Result<Cow<'a, [Line]>, Refusal>,
+    ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
+        for (seats, used) in freed {
+            self.flip_seats(seats, used, Use::Free);
+        }
+        let judged = self.judge_seats(&mut cx.scanned, (&ask.lines, options.wishes()), by_lines);
+        for (seats, used) in freed.into_iter().filter(|_| judged.is_ok() || !planted::is(Planted::SeatsStayFree)) {
+            self.flip_seats(seats, Use::Free, used);
+        }
+        judged
+    }
+
+    /// How long the new hold lasts. It ends no later than the old one, which has `left`: a cart must not renew itself.
+    fn judge_rest_of_hold(&self, new: &[Line], old: &[Line], options: &OrderOptions, left: Millis) -> Result<Millis, Refusal> {
+        let added: Vec<Line> = new.iter().copied().filter(|line| units_of(old, line.sku) == 0 || planted::is(Planted::RenewHold)).collect();
+        let own = options.hold_ttl().map_or_else(|| Ok(self.shortest_hold(&added)), |ttl| self.judge_hold(new, ttl))?;
+        Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))
+    }
+
+    /// Releases or cancels the old order. Returns the position of its annotation, which gets the new order's id when that is known.
+    fn end_replaced(&mut self, cx: &mut EntryContext, Old { found, former }: &Old<'_>, options: &OrderOptions) -> usize {
+        let order = found.at.order();
+        if found.held.is_some() {
+            self.end_hold(cx, found.at, Phase::Released);
+        } else {
+            self.return_confirmed(
+                cx,
+                found.at,
+                Ended { buyer: &former.buyer, lines: &former.lines, created: former.created },
+                &former.seats,
+            );
+        }
+        self.orders.update(found.at, |record| record.replaced = !planted::is(Planted::RefundReplaced));
+        cx.annotate(order, &OrderOption::ReplacedBy(order).into());
+        let link = cx.events.len().saturating_sub(1);
+        self.record_act(cx, options.author(), "order replace", order, &former.lines);
+        link
+    }
+}

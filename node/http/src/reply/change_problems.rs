@@ -1,0 +1,27 @@
+//! The texts of the problems that only replacements and returns without a restock have.
+
+use holdfast_api::{OrderStatus, ProblemKind, ProblemType};
+use holdfast_inventory::{Refusal, SkuId};
+
+use super::Reply;
+
+/// `name` returns a SKU's name.
+pub(super) fn of(refusal: Refusal, name: impl Fn(SkuId) -> String) -> Reply {
+    let no_write_off =
+        |detail: String| Reply::new(ProblemKind::NoWriteOff, detail).with(|problem| problem.pointer = Some("/restock".into()));
+    match refusal {
+        Refusal::Offered => Reply::new(ProblemType::OrderState, "A line has offered this order. Confirm it first, and then replace it.")
+            .with(|problem| (problem.order_status, problem.rule) = (Some(OrderStatus::Held), Some("offer".into()))),
+        Refusal::NoWriteOff { sku } => {
+            let name = name(sku);
+            no_write_off(format!("{name} is a train or has no limit, so its units cannot stay off sale. Leave out restock."))
+                .with(|problem| problem.sku = Some(name))
+        }
+        Refusal::NothingGivenUp => no_write_off(
+            "The new order has all that the old one has, so nothing would stay off sale. To swap a damaged unit for the same goods, \
+             adjust the stock by -1."
+                .into(),
+        ),
+        _ => Reply::new(ProblemKind::OrderReplaced, "Another order has replaced this one. Read it, and go on with its replaced_by."),
+    }
+}
