@@ -65,13 +65,19 @@ pub struct NewKeyedOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<Cow<'a, str>>,
-    /// A batch refuses this field and the next. Without them it would take such an order for a plain one.
+    /// A batch refuses this field and the next three. Without them it would take such an order for a plain one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(ignore, value_type = Option<String>)]
     pub(crate) replaces: Option<Cow<'a, str>>,
     #[serde(default, skip_serializing_if = "is_false")]
     #[schema(ignore)]
     pub(crate) house: bool,
+    #[serde(default, skip_serializing_if = "is_false")]
+    #[schema(ignore)]
+    pub(crate) any_age: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub(crate) restock: Option<bool>,
 }
 
 /// Answer to a batch. The status is 200 even if every order was refused.
@@ -124,6 +130,8 @@ mod tests {
             presale: None,
             replaces: None,
             house: false,
+            any_age: false,
+            restock: None,
         };
         let bytes = serde_json::to_string(&order).unwrap().len() + ",".len();
         assert!(bytes <= limits::MAX_BATCH_ORDER_BYTES && bytes * 10 > limits::MAX_BATCH_ORDER_BYTES * 9, "{bytes}");

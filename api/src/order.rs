@@ -83,10 +83,23 @@ impl<'a> NewOrder<'a> {
         }
     }
 
-    /// The same order for a batch. A batch refuses one with `replaces` or `house`.
+    /// The same order for a batch. A batch refuses one with `replaces`, `any_age`, `restock` or `house`.
     pub fn keyed(self, key: impl Into<Cow<'a, str>>) -> NewKeyedOrder<'a> {
-        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age: _, restock: _ } = self;
-        NewKeyedOrder { idempotency_key: key.into(), buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house }
+        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock } = self;
+        NewKeyedOrder {
+            idempotency_key: key.into(),
+            buyer,
+            lines,
+            confirm,
+            hold_ttl_ms,
+            reference,
+            metadata,
+            presale,
+            replaces,
+            house,
+            any_age,
+            restock,
+        }
     }
 }
 

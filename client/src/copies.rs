@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use holdfast_api::{Problem, ProblemType, headers};
+use holdfast_api::{OrderStatus, Problem, ProblemType, headers};
 
 use crate::fate::{Effect, Fate};
 use crate::limits::{FOREIGN_REQUEST_MS, RECHECK_PAUSE};
@@ -13,7 +13,8 @@ use crate::transport::Reply;
 use crate::verdict::{AnswerContext, Verdict, judge};
 
 /// Conflicts that a copy meets too, because orders and places never return to an earlier state.
-const LASTING: [&str; 6] = ["hold-expired", "order-state", "more-than-left", "order-erased", "place-state", "older-member"];
+const LASTING: [&str; 7] =
+    ["hold-expired", "order-state", "order-replaced", "more-than-left", "order-erased", "place-state", "older-member"];
 
 /// The refusal that a call is rechecking, if any.
 #[derive(Debug, Default)]
@@ -67,7 +68,14 @@ fn copy_may_succeed(problem: &Problem, effect: Effect) -> bool {
     match (effect, problem.status) {
         (Effect::None, _) => false,
         (_, 429 | 500..) | (Effect::Unbounded, 404 | 409 | 412) => true,
-        (Effect::Bounded, 409) => !problem.urn.rsplit(':').next().is_some_and(|name| LASTING.contains(&name)),
+        (Effect::Bounded, 409) => !is_lasting(problem),
         _ => false,
     }
+}
+
+/// A held or expired order can still be paid. Then a copy could cancel or replace it.
+fn is_lasting(problem: &Problem) -> bool {
+    let name = problem.urn.rsplit(':').next().unwrap_or_default();
+    let may_be_paid = problem.order_status == Some(OrderStatus::Held) || name == "hold-expired" && problem.refund_required != Some(true);
+    LASTING.contains(&name) && !may_be_paid
 }

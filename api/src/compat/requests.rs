@@ -124,6 +124,8 @@ impl<'a> From<KeyedOrder<'a>> for NewKeyedOrder<'a> {
             presale: None,
             replaces: None,
             house: false,
+            any_age: false,
+            restock: None,
         }
     }
 }

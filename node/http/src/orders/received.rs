@@ -49,16 +49,20 @@ pub(super) struct ReceivedKeyed<'a> {
     reference: Option<String>,
     metadata: Option<MetadataText>,
     presale: Option<String>,
-    /// Read only to be refused with the reason, like the next one.
+    /// Read only to be refused with the reason, like the next three.
     replaces: Option<String>,
     #[serde(default)]
     house: bool,
+    #[serde(default)]
+    any_age: bool,
+    restock: Option<bool>,
 }
 
 impl<'a> ReceivedKeyed<'a> {
     /// The key, and the order without it.
     pub(super) fn split(self) -> (Cow<'a, str>, ReceivedOrder<'a>) {
-        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house } = self;
+        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock } =
+            self;
         (
             idempotency_key,
             ReceivedOrder {
