@@ -31,7 +31,7 @@ OPERATIONS = [
     *("readPlace", "leaveLine", "lowerPlace", "listPlaces", "removePlace"),
     *("createSku", "readSku", "listSkus", "patchSku", "removeSku", "adjustStock", "closeSku", "openSku"),
     *("retireSku", "eraseBuyer"),
-    *("addPlan", "readPlan", "readMap"),
+    *("addPlan", "readPlan", "removePlan", "readMap"),
 ]
 
 BLOCKING = {

@@ -67,6 +67,8 @@ def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict
     for size, pairs in ((42, 0), (43, 1)):
         site.run("sku", "create", f"shoe-{size}", "--sale", "shoe", "--stock", pairs)
     site.run("line", "set", "shoe")
+    for coat in ("coat-s", "coat-m"):
+        site.run("sku", "create", coat, "--stock", 10)
     plan = site.run("plan", "add", TOP / "examples/plans/train.csv")
     site.run("sku", "create", "g1", "--plan", plan, "--stops", "Beijing,Jinan,Nanjing,Shanghai")
     for language in ("js", "python"):

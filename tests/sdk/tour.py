@@ -12,7 +12,7 @@ from holdfast import Holdfast, RefusedError, UnavailableError, blocked_seats, fr
 
 API, ADMIN, KEY = (os.environ[f"HOLDFAST_{name}"] for name in ("API", "ADMIN", "KEY"))
 SKU = "py / größe 5%?"
-SALE, SMALL, LARGE = "py-drop", "py-s", "py-l"
+SALE, SMALL, LARGE, HALL = "py-drop", "py-s", "py-l", "py-hall"
 operator, shop = Holdfast(API, admin=ADMIN, key=os.environ["OPERATOR_KEY"]), Holdfast(API, admin=ADMIN, key=KEY)
 orders, lines, places = shop.orders, shop.lines, shop.places
 raises = TestCase().assertRaises
@@ -84,10 +84,14 @@ def draw() -> None:
     operator.skus.remove(SKU)
 
 
-def refusal(call: Callable[[], object]) -> str | None:
+def error_of(call: Callable[[], object]) -> RefusedError:
     with raises(RefusedError) as caught:
         call()
-    return caught.exception.code
+    return caught.exception
+
+
+def refusal(call: Callable[[], object]) -> str | None:
+    return error_of(call).code
 
 
 def pair(size: str) -> list[params.CreateLine]:
@@ -146,6 +150,48 @@ def seats() -> None:
     assert refusal(lambda: orders.create(buyer="py-late", lines=[{"sku": train, "quantity": 1, "seats": ["py-B"]}])) == "seat-taken"
 
 
+def seat(name: str) -> list[params.CreateLine]:
+    return [{"sku": HALL, "quantity": 1, "seats": [f"{HALL}-{name}"]}]
+
+
+def changes() -> None:
+    plan = operator.plans.add(rows=[{"name": HALL, "seats": ["A", "B", "C"]}]).id
+    operator.skus.create(sku=HALL, plan=plan)
+    operator.skus.adjust(HALL, block=[f"{HALL}-C"], reason="press")
+    cart = orders.create(buyer="py-first", lines=seat("A"))
+    moved = orders.create(buyer="py-second", lines=seat("B"), replaces=cart.id)
+    assert (moved.replaces, orders.release(cart.id).replaced_by) == (cart.id, moved.id)
+    assert error_of(lambda: orders.confirm(cart.id, payment="p-3")).refund_required
+    orders.confirm(moved.id, payment="p-4")
+    (batched,) = orders.create_many([{"buyer": "py-many", "lines": seat("A"), "replaces": moved.id, "confirm": True}])
+    assert isinstance(batched, RefusedError) and batched.code == "malformed"
+    upgrade: params.CreateOrder = {"buyer": "py-critic", "lines": seat("C"), "replaces": moved.id, "confirm": True, "house": True}
+    upgrade |= {"any_age": True, "restock": False}
+    upgraded, again = (orders.create(**upgrade, idempotency_key="upgrade") for _ in range(2))
+    assert (again.id, again.replaces, again.replayed) == (upgraded.id, moved.id, True)
+    errors = error_of(lambda: orders.cancel(moved.id)), error_of(lambda: orders.confirm(moved.id, payment="p-4"))
+    assert [(error.code, error.refund_required) for error in errors] == [("order-replaced", False), ("order-state", False)]
+    events = operator.orders.history(moved.id).events
+    assert (events[0].replaces, events[-1].replaced_by) == (cart.id, upgraded.id)
+    orders.cancel(upgraded.id, restock=False)
+    assert free_seats(shop.plans.get(plan), shop.skus.map(HALL, consistency="linearizable")) == [f"{HALL}-A"]
+    assert refusal(lambda: operator.plans.remove(plan, forget_names=True)) == "plan-in-use"
+    operator.skus.remove(HALL)
+    assert refusal(lambda: operator.plans.remove(plan)) == "plan-in-use"
+    operator.plans.remove(plan, forget_names=True)
+    assert orders.get(upgraded.id).lines == [models.Line(sku=HALL, quantity=1)]
+
+
+def counted_stock() -> None:
+    mug = operator.skus.create(sku="py-mug", stock=5).sku
+    assert operator.skus.adjust(mug, stock=7, if_stock=5, reason="count").stock == 7
+    assert refusal(lambda: operator.skus.adjust(mug, stock=8, if_stock=5, reason="count")) == "stock-stale"
+    mugs = orders.create(buyer="py-mugs", lines=[{"sku": mug, "quantity": 3}], confirm=True)
+    orders.cancel_units(mugs.id, [{"sku": mug, "quantity": 1}], restock=False)
+    short = operator.skus.adjust(mug, stock=1, if_stock=6, close_if_short=True, reason="count")
+    assert (short.stock, short.state) == (2, "closed")
+
+
 if __name__ == "__main__":
     stock()
     life_of_orders()
@@ -153,6 +199,8 @@ if __name__ == "__main__":
     draw()
     line_with_choices(presale())
     seats()
+    changes()
+    counted_stock()
     event = verify_webhook(**json.loads(os.environ["WEBHOOK"])).event
     assert event.type == "order-held" and event.order.buyer == "bob"
     print("done")

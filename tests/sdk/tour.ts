@@ -119,6 +119,40 @@ const [plan, map] = [await plans.get(added.id), await skus.map(train, { from: "B
 assert.deepEqual([freeSeats(plan, map), blockedSeats(plan, map)], [["ts-A"], ["ts-C"]]);
 await assert.rejects(orders.create({ buyer: "ts-late", lines: [{ sku: train, quantity: 1, seats: ["ts-B"] }] }), { code: "seat-taken" });
 
+const hall = await operator.plans.add({ rows: [{ name: "ts-hall", seats: ["A", "B", "C"] }] });
+await operator.skus.create({ sku: "ts-hall", plan: hall.id });
+await operator.skus.adjust("ts-hall", { block: ["ts-hall-C"], reason: "press" });
+const seat = (buyer: string, name: string) => ({ buyer, lines: [{ sku: "ts-hall", quantity: 1, seats: [`ts-hall-${name}`] }] });
+const cart = await orders.create(seat("ts-first", "A"));
+const moved = await orders.create({ ...seat("ts-second", "B"), replaces: cart.id });
+assert.deepEqual([moved.replaces, (await orders.release(cart.id)).replaced_by], [cart.id, moved.id]);
+await assert.rejects(orders.confirm(cart.id, { payment: "p-3" }), { refundRequired: true });
+await orders.confirm(moved.id, { payment: "p-4" });
+const upgrade = { ...seat("ts-critic", "C"), replaces: moved.id, confirm: true, house: true, any_age: true, restock: false };
+assert.equal(Reflect.get((await orders.createMany([{ ...upgrade, buyer: "ts-many" }]))[0] ?? {}, "code"), "malformed");
+const upgraded = await orders.create(upgrade, { idempotencyKey: "upgrade" });
+assert.deepEqual(await orders.create(upgrade, { idempotencyKey: "upgrade" }), { ...upgraded, replayed: true });
+await assert.rejects(orders.cancel(moved.id), { code: "order-replaced", refundRequired: false });
+await assert.rejects(orders.confirm(moved.id, { payment: "p-4" }), { code: "order-state", refundRequired: false });
+const { events } = await operator.orders.history(moved.id);
+assert.deepEqual([events[0]?.replaces, events.at(-1)?.replaced_by], [cart.id, upgraded.id]);
+await orders.cancel(upgraded.id, { restock: false });
+assert.deepEqual(freeSeats(await plans.get(hall.id), await skus.map("ts-hall", { consistency: "linearizable" })), ["ts-hall-A"]);
+await assert.rejects(operator.plans.remove(hall.id, { forget_names: true }), { code: "plan-in-use" });
+await operator.skus.remove("ts-hall");
+await assert.rejects(operator.plans.remove(hall.id), { code: "plan-in-use" });
+await operator.plans.remove(hall.id, { forget_names: true });
+assert.deepEqual((await orders.get(upgraded.id)).lines, [{ sku: "ts-hall", quantity: 1 }]);
+
+await operator.skus.create({ sku: "ts-mug", stock: 5 });
+const count = { stock: 7, if_stock: 5, reason: "count" };
+assert.equal((await operator.skus.adjust("ts-mug", count)).stock, 7);
+await assert.rejects(operator.skus.adjust("ts-mug", { ...count, stock: 8 }), { code: "stock-stale" });
+const mugs = await orders.create({ buyer: "ts-mugs", lines: [{ sku: "ts-mug", quantity: 3 }], confirm: true });
+await orders.cancelUnits(mugs.id, [{ sku: "ts-mug", quantity: 1 }], { restock: false });
+const short = await operator.skus.adjust("ts-mug", { stock: 1, if_stock: 6, close_if_short: true, reason: "count" });
+assert.deepEqual([short.stock, short.state], [2, "closed"]);
+
 const { body, headers, secret } = JSON.parse(WEBHOOK);
 const { event } = await verifyWebhook(body, headers, secret);
 assert.equal(event.type === "order-held" && event.order.buyer, "bob");

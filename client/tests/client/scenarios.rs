@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use holdfast_client::api::{
-    Consistency, Credential, EraseBuyer, EventQuery, JoinLine, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlan, OrderQuery,
-    PlaceStatus, RetireSku, ReturnLine, SeatBits,
+    CancelOrder, Consistency, Credential, EraseBuyer, EventQuery, JoinLine, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlan,
+    OrderQuery, PlaceStatus, RemovePlanQuery, RetireSku, ReturnLine, SeatBits,
 };
 use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey, OrderDraft};
 use serde::{Deserialize, Serialize};
@@ -66,7 +66,7 @@ async fn run(scenario: Value, answers: Value) {
 /// `drafts` keeps the draft of each key from call to call.
 async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, OrderDraft>) -> Result<Value, ClientError> {
     let key = |key: &Value| IdempotencyKey::new(text(key)).unwrap();
-    let mut take = |name: &Value| drafts.remove(text(name)).unwrap_or_else(|| OrderDraft::new("ann").line("tee", 1).under(key(name)));
+    let mut take = |name: &Value| drafts.remove(text(name)).unwrap_or_else(|| new_draft(&call["with"]).under(key(name)));
     let (id, sku) = (call["id"].as_str().unwrap_or_default(), call["sku"].as_str().unwrap_or_default());
     Ok(match text(&call["call"]) {
         "place" => {
@@ -88,6 +88,18 @@ async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, Ord
         "cancel_units" => json!(client.cancel_units(id, &key(&call["key"]), &[("tee", 1)]).await?),
         "cancel_any_age" => json!(client.cancel_any_age(id).await?),
         "cancel_units_any_age" => json!(client.cancel_units_any_age(id, &key(&call["key"]), &[("tee", 1)]).await?),
+        "write_off" => json!(client.cancel_order(id, None, &write_off(None, false)).await?),
+        "write_off_units" => {
+            let body = write_off(Some(vec![ReturnLine::new("tee", 1)]), true);
+            json!(client.cancel_order(id, Some(&key(&call["key"])), &body).await?)
+        }
+        "get" => json!(client.order_info(id).await?),
+        "adjust" => json!(client.adjust(sku, &key(&call["key"]), &NewAdjustment::deserialize(&call["adjustment"]).unwrap()).await?),
+        "remove_plan" => {
+            let mut query = RemovePlanQuery::default();
+            query.forget_names = call["forget_names"] == true;
+            client.remove_plan(id, &query).await.map(|()| Value::Null)?
+        }
         "retire" => json!(client.retire_sku(sku, &RetireSku::default()).await?),
         "erase" => json!(client.erase_buyer(&EraseBuyer::new(text(&call["buyer"]))).await?),
         "create_sku" => json!(client.create_sku(&serde_json::from_value(json!({ "sku": sku, "stock": 1 })).unwrap()).await?),
@@ -128,6 +140,25 @@ async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, Ord
         }
         other => panic!("there is no call {other}"),
     })
+}
+
+/// The usual order, with these further fields.
+fn new_draft(fields: &Value) -> OrderDraft {
+    let plain = OrderDraft::new("ann").line("tee", 1);
+    fields.as_object().into_iter().flatten().fold(plain, |draft, (name, value)| match (name.as_str(), value.as_bool()) {
+        ("replaces", _) => draft.replacing(text(value)),
+        ("confirm", Some(true)) => draft.confirmed(),
+        ("any_age", Some(true)) => draft.any_age(),
+        ("restock", Some(false)) => draft.without_restock(),
+        ("house", Some(true)) => draft.house(),
+        _ => panic!("there is no field {name} with {value}"),
+    })
+}
+
+fn write_off(lines: Option<Vec<ReturnLine<'_>>>, any_age: bool) -> CancelOrder<'_> {
+    let mut body = CancelOrder::any_age(lines);
+    (body.any_age, body.restock) = (any_age, Some(false));
+    body
 }
 
 /// A draft owns its lines.

@@ -37,7 +37,7 @@ class Exchange(BaseHTTPRequestHandler):
         with suppress(ConnectionError):
             self.act(step)
 
-    do_POST = do_PATCH = do_GET
+    do_POST = do_PATCH = do_DELETE = do_GET
 
     def act(self, step: "Step") -> None:
         if callable(step):

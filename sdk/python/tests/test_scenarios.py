@@ -25,8 +25,8 @@ from scripted import FILE, NOW_MS, ORDER, Nodes, Seen
 Client = Holdfast | AsyncHoldfast
 
 CALLS: dict[str, Callable[[Client, Any], Any]] = {
-    "place": lambda client, call: client.orders.create(**ORDER, idempotency_key=call["key"]),
-    "place_many": lambda client, call: client.orders.create_many({**ORDER, "idempotency_key": key} for key in call["keys"]),
+    "place": lambda client, call: client.orders.create(**order(call), idempotency_key=call["key"]),
+    "place_many": lambda client, call: client.orders.create_many(order(call) | {"idempotency_key": key} for key in call["keys"]),
     "confirm": lambda client, call: client.orders.confirm(call["id"], payment=call["payment"]),
     "release": lambda client, call: client.orders.release(call["id"]),
     "cancel": lambda client, call: client.orders.cancel(call["id"]),
@@ -36,6 +36,13 @@ CALLS: dict[str, Callable[[Client, Any], Any]] = {
     "cancel_units_any_age": lambda client, call: client.orders.cancel_units(
         call["id"], ORDER["lines"], idempotency_key=call["key"], any_age=True
     ),
+    "write_off": lambda client, call: client.orders.cancel(call["id"], restock=False),
+    "write_off_units": lambda client, call: client.orders.cancel_units(
+        call["id"], ORDER["lines"], idempotency_key=call["key"], any_age=True, restock=False
+    ),
+    "get": lambda client, call: client.orders.get(call["id"]),
+    "adjust": lambda client, call: client.skus.adjust(call["sku"], **call["adjustment"], idempotency_key=call["key"]),
+    "remove_plan": lambda client, call: client.plans.remove(call["id"], forget_names=call.get("forget_names")),
     "retire": lambda client, call: client.skus.retire(call["sku"]),
     "erase": lambda client, call: client.erase_buyer(buyer=call["buyer"]),
     "create_sku": lambda client, call: client.skus.create(sku=call["sku"], stock=1),
@@ -101,6 +108,10 @@ def in_python(name: str) -> str:
 
 def spelled(fields: dict[str, Any]) -> Any:
     return {in_python(name): value for name, value in fields.items()}
+
+
+def order(call: Any) -> Any:
+    return ORDER | call.get("with", {})
 
 
 def journey(call: Any) -> Any:

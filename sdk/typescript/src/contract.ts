@@ -40,6 +40,7 @@ export interface Shapes {
   eraseBuyer: { query: undefined; body: types.EraseBuyer; answer: types.Erasure };
   addPlan: { query: undefined; body: types.NewPlan; answer: types.PlanSummary };
   readPlan: { query: undefined; body: undefined; answer: types.Plan };
+  removePlan: { query: types.RemovePlanQuery; body: undefined; answer: undefined };
   readMap: { query: types.ReadMapQuery; body: undefined; answer: types.SeatMap };
 }
 
@@ -189,6 +190,10 @@ export const OPERATIONS = {
     method: "GET", path: "/v1/plans/{id}", admin: false, bounded: false,
     fields: ["id", "rows"],
   },
+  removePlan: {
+    method: "DELETE", path: "/v1/plans/{id}", admin: true, bounded: false,
+    fields: null,
+  },
   readMap: {
     method: "GET", path: "/v1/skus/{sku}/map", admin: false, bounded: false,
     fields: ["sku", "plan", "seats", "available", "index", "as_of_ms", "free"],
@@ -263,4 +268,8 @@ export const PROBLEMS = {
   "unknown-stop": { retry: false, harmless: true },
   "unknown-plan": { retry: false, harmless: true },
   "no-plan": { retry: false, harmless: true },
+  "order-replaced": { retry: false, harmless: true },
+  "no-write-off": { retry: false, harmless: true },
+  "stock-stale": { retry: false, harmless: true },
+  "plan-in-use": { retry: false, harmless: true },
 } as const;

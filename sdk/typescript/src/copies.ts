@@ -5,7 +5,7 @@ import type { Reply } from "./transport.js";
 import type { Problem } from "./types.js";
 
 /** Conflicts that a copy meets too, because orders and places never return to an earlier state. */
-const LASTING = ["hold-expired", "order-state", "more-than-left", "order-erased", "place-state", "older-member"];
+const LASTING = ["hold-expired", "order-state", "more-than-left", "order-erased", "order-replaced", "place-state", "older-member"];
 
 /** A proxy drops one of a node's two hop-by-hop headers. Nodes before 0.4.0 mark no response. */
 export function wasDeliveredOnce({ response: { headers } }: Reply): boolean {
@@ -19,5 +19,11 @@ export function mayHideCopy(problem: Problem, reply: Reply, untilMs: number): bo
   const status = problem.status ?? 0;
   if (untilMs === 0 || wasDeliveredOnce(reply)) return false;
   if (status === 429 || status >= 500) return true;
-  return untilMs === Infinity ? [404, 409, 412].includes(status) : status === 409 && !LASTING.includes(codeOf(problem) ?? "");
+  return untilMs === Infinity ? [404, 409, 412].includes(status) : status === 409 && !isLasting(problem);
+}
+
+/** A held or expired order can still be paid. Then a copy could cancel or replace it. */
+function isLasting(problem: Problem): boolean {
+  const code = codeOf(problem) ?? "";
+  return LASTING.includes(code) && problem.order_status !== "held" && (code !== "hold-expired" || problem.refund_required === true);
 }

@@ -8,7 +8,7 @@ import { type CallOptions, type KeyedOptions, only, visible } from "./options.js
 import { walk } from "./pages.js";
 import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
 import { isObject } from "./transport.js";
-import type { ConfirmOrder, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList, ReturnLine } from "./types.js";
+import type { CancelOrder, ConfirmOrder, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList, ReturnLine } from "./types.js";
 
 /** An accepted order. It is durable on a majority of nodes. */
 export interface PlacedOrder extends Order {
@@ -16,6 +16,7 @@ export interface PlacedOrder extends Order {
   replayed: boolean;
 }
 
+/** A node refuses one with `replaces`, `any_age`, `restock` or `house`. Pass that to `create`. */
 export interface BatchOrder extends CreateOrder {
   /** Default: a random one. */
   idempotency_key?: string;
@@ -24,6 +25,8 @@ export interface BatchOrder extends CreateOrder {
 export interface CancelOptions extends CallOptions {
   /** Also cancel an order that is older than the cluster's cancel window, which is refused with `unknown-order` otherwise. */
   anyAge?: boolean;
+  /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. */
+  restock?: boolean;
 }
 
 /** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
@@ -34,10 +37,14 @@ export class Orders {
     this.#caller = caller;
   }
 
-  /** Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`. */
+  /**
+   * Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`.
+   * With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
+   */
   async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
     const [idempotencyKey, rest] = keyed(options);
     const identity = orderIdentity(visible("buyer", order?.buyer), idempotencyKey);
+    checkReplaces(order);
     const { body, response } = await this.#caller.reply({ ...prepare("createOrder", { body: order, idempotencyKey }, rest), identity });
     return { ...(body as Order), replayed: response.headers.get("idempotency-replayed") === "true" };
   }
@@ -46,6 +53,7 @@ export class Orders {
   async createMany(orders: readonly BatchOrder[], options: CallOptions = {}): Promise<(Order | HoldfastError)[]> {
     if (!Array.isArray(orders) || orders.length > MAX_BATCH_ORDERS)
       throw new UsageError(`Pass a list of up to ${MAX_BATCH_ORDERS} orders.`);
+    orders.forEach(checkReplaces);
     const withKeys = orders.map((order) => ({ ...order, idempotency_key: keyOrRandom(order.idempotency_key) }));
     return orders.length === 0 ? [] : placeAll(this.#caller, withKeys, options);
   }
@@ -82,15 +90,15 @@ export class Orders {
     return this.#caller.call("extendOrder", { id }, options);
   }
 
-  /** Gives up a held order. Its units go back on sale. */
+  /** Gives up a held order. Its units go back on sale, unless the answer has `replaced_by`: that order goes on. */
   release(id: string, options?: CallOptions): Promise<Order> {
     return this.#caller.call("releaseOrder", { id }, options);
   }
 
-  /** Cancels a confirmed order. Its units go back on sale. */
+  /** Cancels a confirmed order. Its units go back on sale. After the refusal `order-replaced` the buyer has other goods: do not refund. */
   async cancel(id: string, options: CancelOptions = {}): Promise<Order> {
-    const { anyAge, signal } = only(options, "anyAge", "signal");
-    return this.#caller.call("cancelOrder", { id, body: ageOf(anyAge) }, { signal });
+    const { anyAge, restock, signal } = only(options, "anyAge", "restock", "signal");
+    return this.#caller.call("cancelOrder", { id, body: termsOf(anyAge, restock) }, { signal });
   }
 
   /** Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest. */
@@ -100,22 +108,28 @@ export class Orders {
 
   /** Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest. */
   async cancelUnits(id: string, lines: ReturnLine[], options: KeyedOptions & CancelOptions = {}): Promise<Order> {
-    const { anyAge, ...rest } = only(options, "anyAge", "idempotencyKey", "signal");
-    return this.#returnUnits("cancelOrder", id, lines, rest, anyAge);
+    const { anyAge, restock, ...rest } = only(options, "anyAge", "restock", "idempotencyKey", "signal");
+    return this.#returnUnits("cancelOrder", id, lines, rest, termsOf(anyAge, restock));
   }
 
-  async #returnUnits(name: Returning, id: string, lines: ReturnLine[], options: KeyedOptions, anyAge?: boolean): Promise<Order> {
+  async #returnUnits(name: Returning, id: string, lines: ReturnLine[], options: KeyedOptions, terms?: CancelOrder): Promise<Order> {
     // Without lines the node would return the whole order.
     if (!Array.isArray(lines) || lines.length === 0) throw new UsageError("Name at least one line to return.");
     const [idempotencyKey, rest] = keyed(options);
-    return this.#caller.call(name, { id, body: { lines, ...ageOf(anyAge) }, idempotencyKey }, rest);
+    return this.#caller.call(name, { id, body: { lines, ...terms }, idempotencyKey }, rest);
   }
 }
 
 type Returning = "releaseOrder" | "cancelOrder";
 
-/** Older nodes refuse the field, so it is sent only if it is true. */
-function ageOf(anyAge: boolean | undefined): { any_age: true } | undefined {
-  if (anyAge !== undefined && typeof anyAge !== "boolean") throw new UsageError("anyAge must be true or false.");
-  return anyAge ? { any_age: true } : undefined;
+/** An id that is undefined by mistake would give the buyer both orders. */
+function checkReplaces(order: CreateOrder): void {
+  if (isObject(order) && "replaces" in order) visible("replaces", order.replaces);
+}
+
+/** Older nodes refuse these fields, so a default is not sent. */
+function termsOf(anyAge = false, restock = true): CancelOrder | undefined {
+  if (typeof anyAge !== "boolean") throw new UsageError("anyAge must be true or false.");
+  if (typeof restock !== "boolean") throw new UsageError("restock must be true or false.");
+  return anyAge || !restock ? { ...(anyAge && { any_age: true }), ...(!restock && { restock }) } : undefined;
 }

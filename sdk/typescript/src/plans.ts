@@ -4,7 +4,7 @@ import type { Caller } from "./caller.js";
 import { fromBase64 } from "./crypto.js";
 import { ProtocolError, UsageError } from "./errors.js";
 import type { CallOptions } from "./options.js";
-import type { NewPlan, Plan, PlanSummary, SeatMap } from "./types.js";
+import type { NewPlan, Plan, PlanSummary, RemovePlanQuery, SeatMap } from "./types.js";
 
 /** A plan never changes, so keep what you have read. */
 export class Plans {
@@ -22,6 +22,11 @@ export class Plans {
   /** The rows of a plan, best first. For everybody. */
   get(id: string, options?: CallOptions): Promise<Plan> {
     return this.#caller.call("readPlan", { id }, options);
+  }
+
+  /** Removes a plan that no live SKU has. If an old SKU had it, this needs `forget_names`. On the admin listener. */
+  async remove(id: string, query: RemovePlanQuery = {}, options?: CallOptions): Promise<void> {
+    await this.#caller.call("removePlan", { id, query }, options);
   }
 }
 

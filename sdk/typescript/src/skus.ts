@@ -4,6 +4,7 @@ import type { Caller } from "./caller.js";
 import { type CallOptions, type KeyedOptions, whole } from "./options.js";
 import { walk } from "./pages.js";
 import { keyed } from "./request.js";
+import { isObject } from "./transport.js";
 import type {
   AdjustStock,
   Availability,
@@ -66,8 +67,13 @@ export class Skus {
     return this.#caller.call("patchSku", { id: sku, body, headers }, options);
   }
 
-  /** Adds or removes stock with `delta`, or takes seats off sale and back with `block` and `unblock`, at most once for a key. */
+  /**
+   * Adds or removes stock with `delta`, sets it with `stock`, or takes seats off sale and back with `block` and `unblock`, at most once
+   * for a key. If the stock is not `if_stock`, the refusal is `stock-stale`.
+   */
   async adjust(sku: string, body: AdjustStock, options: KeyedOptions = {}): Promise<Sku> {
+    // A condition that is undefined by mistake would overwrite another job's change.
+    if (isObject(body) && "if_stock" in body) whole("if_stock", body.if_stock ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
     const [idempotencyKey, rest] = keyed(options);
     return this.#caller.call("adjustStock", { id: sku, body, idempotencyKey }, rest);
   }

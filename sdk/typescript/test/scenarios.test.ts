@@ -28,12 +28,13 @@ describe("the scenarios of all clients", { concurrency: 8 }, () => {
 
 async function perform(holdfast: Holdfast, given: Call): Promise<unknown> {
   const { call, key, keys, id, sku, buyer, payment, from, count, line, rows, seats, journey } = given;
+  const order = { ...ORDER, ...given.with };
   const ids: string[] = [];
   switch (call) {
     case "place":
-      return holdfast.orders.create(ORDER, { idempotencyKey: key });
+      return holdfast.orders.create(order, { idempotencyKey: key });
     case "place_many":
-      return (await holdfast.orders.createMany(keys.map((each) => ({ ...ORDER, idempotency_key: each })))).map(outcome);
+      return (await holdfast.orders.createMany(keys.map((each) => ({ ...order, idempotency_key: each })))).map(outcome);
     case "confirm":
       return holdfast.orders.confirm(id, { payment });
     case "release":
@@ -46,6 +47,16 @@ async function perform(holdfast: Holdfast, given: Call): Promise<unknown> {
       return holdfast.orders.cancel(id, { anyAge: true });
     case "cancel_units_any_age":
       return holdfast.orders.cancelUnits(id, ORDER.lines, { idempotencyKey: key, anyAge: true });
+    case "write_off":
+      return holdfast.orders.cancel(id, { restock: false });
+    case "write_off_units":
+      return holdfast.orders.cancelUnits(id, ORDER.lines, { idempotencyKey: key, anyAge: true, restock: false });
+    case "get":
+      return holdfast.orders.get(id);
+    case "adjust":
+      return holdfast.skus.adjust(sku, given.adjustment, { idempotencyKey: key });
+    case "remove_plan":
+      return holdfast.plans.remove(id, { forget_names: given.forget_names });
     case "retire":
       return holdfast.skus.retire(sku);
     case "erase":

@@ -6,7 +6,7 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
-import type { CreateLine, PlanRow } from "../src/index.js";
+import type { AdjustStock, CreateLine, CreateOrder, PlanRow } from "../src/index.js";
 
 export interface Answer {
   status: number;
@@ -29,6 +29,9 @@ export interface Call {
   rows: PlanRow[];
   seats: string[];
   journey: [from: string, to: string];
+  with?: Partial<CreateOrder>;
+  adjustment: AdjustStock;
+  forget_names?: boolean;
   at_least_ms?: number;
   expect: unknown;
 }

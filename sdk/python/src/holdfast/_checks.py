@@ -12,7 +12,7 @@ def within(name: str, value: float, least: float, most: float = MAX_SETTING) -> 
     raise UsageError(f"{name} must be a number from {least} to {most}.")
 
 
-def whole(name: str, value: int, least: int, most: int) -> int:
+def whole(name: str, value: object, least: int, most: int) -> int:
     if type(value) is int and least <= value <= most:
         return value
     raise UsageError(f"{name} must be a whole number from {least} to {most}.")

@@ -40,6 +40,7 @@ RETIRE_SKU = Operation("POST", "/v1/skus/{sku}/retire", models.Retirement, is_ad
 ERASE_BUYER = Operation("POST", "/v1/erasures", models.Erasure, is_admin=True, is_bounded=False)
 ADD_PLAN = Operation("POST", "/v1/plans", models.PlanSummary, is_admin=True, is_bounded=False)
 READ_PLAN = Operation("GET", "/v1/plans/{id}", models.Plan, is_admin=False, is_bounded=False)
+REMOVE_PLAN = Operation("DELETE", "/v1/plans/{id}", Model, is_admin=True, is_bounded=False)
 READ_MAP = Operation("GET", "/v1/skus/{sku}/map", models.SeatMap, is_admin=False, is_bounded=False)
 
 # Whether a retry may help, and whether the request certainly had no effect.
@@ -110,6 +111,10 @@ PROBLEMS = {
     "unknown-stop": (False, True),
     "unknown-plan": (False, True),
     "no-plan": (False, True),
+    "order-replaced": (False, True),
+    "no-write-off": (False, True),
+    "stock-stale": (False, True),
+    "plan-in-use": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

@@ -7,7 +7,7 @@ from ._reply import Reply
 from .models import Problem
 
 # Conflicts that a copy meets too, because orders and places never return to an earlier state.
-LASTING = {"hold-expired", "order-state", "more-than-left", "order-erased", "place-state", "older-member"}
+LASTING = {"hold-expired", "order-state", "more-than-left", "order-erased", "order-replaced", "place-state", "older-member"}
 
 
 def was_delivered_once(reply: Reply) -> bool:
@@ -27,4 +27,10 @@ def may_hide_copy(problem: Problem, reply: Reply) -> bool:
         return False
     if status == 429 or status >= 500:
         return True
-    return status in (404, 409, 412) if reply.until_ms == math.inf else status == 409 and code_of(problem) not in LASTING
+    return status in (404, 409, 412) if reply.until_ms == math.inf else status == 409 and not _is_lasting(problem)
+
+
+def _is_lasting(problem: Problem) -> bool:
+    """A held or expired order can still be paid. Then a copy could cancel or replace it."""
+    code = code_of(problem)
+    return code in LASTING and problem.order_status != "held" and (code != "hold-expired" or problem.refund_required is True)

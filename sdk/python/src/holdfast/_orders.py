@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NotRequired
 
+from ._checks import visible
 from ._errors import UsageError
 from .models import Order
 from .params import CreateOrder
@@ -18,7 +19,7 @@ class PlacedOrder(Order):
 
 
 class BatchOrder(CreateOrder):
-    """One order of a batch."""
+    """One order of a batch. A node refuses one with `replaces`, `any_age`, `restock` or `house`. Pass that to `create`."""
 
     idempotency_key: NotRequired[str]
     """Default: a random one."""
@@ -26,6 +27,9 @@ class BatchOrder(CreateOrder):
 
 def as_sent(order: Mapping[str, object]) -> dict[str, object]:
     """With `from` for the `from_` of its lines. Other names stay, such as those in its metadata."""
+    # An id that is None by mistake would give the buyer both orders.
+    if "replaces" in order:
+        visible("replaces", order["replaces"])
     lines = order.get("lines")
     return {**order, "lines": [_line(line) for line in lines]} if isinstance(lines, list | tuple) else dict(order)
 

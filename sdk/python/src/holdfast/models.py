@@ -192,6 +192,10 @@ class Order(Model):
     """The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it."""
     reference: str | None = None
     """The shop's own number of the order. Answers to steps do not repeat it."""
+    replaced_by: str | None = None
+    """The id of the order that has replaced this one, which is released or cancelled since."""
+    replaces: str | None = None
+    """The id of the order that this one has replaced. The payment stays with that one. Answers to steps do not repeat it."""
     retired: list[str] = field(default_factory=list)
     """The SKUs of its lines that were retired or removed, so that their names may belong to other SKUs."""
 
@@ -365,7 +369,8 @@ class EventOrderAmended(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class EventOrderCancelled(Model):
-    """A confirmed order was cancelled: its units are available again."""
+    """A confirmed order was cancelled. With `replaced_by` it was changed: do not refund it, because the next order has the buyer's
+    goods."""
 
     order: Order
     """The order after the event."""
@@ -457,7 +462,7 @@ class EventOrderReduced(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class EventOrderReleased(Model):
-    """A held order was released: its units are available again."""
+    """A held order was released: its units are available again, unless the order in `replaced_by` has them."""
 
     order: Order
     """The order after the event."""
@@ -522,7 +527,8 @@ class EventStockAdjusted(Model):
     sku: str
     """The SKU's name."""
     delta: int
-    """Units added; negative if units were removed. 0 for the seats of a train, whose stock has no limit."""
+    """Units added; negative if units were removed. 0 for the seats of a train, whose stock has no limit, and if a shortfall has closed
+    a SKU without free units."""
     stock: int
     """Stock after the adjustment."""
     reason: str
@@ -811,6 +817,10 @@ class HistoryEvent(Model):
     """Whether a line made the order, when the buyer's turn came."""
     payment: str | None = None
     """The payment that the order got by this event."""
+    replaced_by: str | None = None
+    """Of the last event: the id of the order that has replaced this one."""
+    replaces: str | None = None
+    """Of the first event: the id of the order that this one has replaced."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -843,6 +853,10 @@ class UnknownOrder(Model):
     """The id of the payment that confirmed the order, if that is known."""
     reference: str | None = None
     """The shop's own number of the order."""
+    replaced_by: str | None = None
+    """The id of the order that has replaced this one, if that is known."""
+    replaces: str | None = None
+    """The id of the order that this one has replaced."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1149,5 +1163,9 @@ ProblemType: TypeAlias = Literal[
     "unknown-stop",
     "unknown-plan",
     "no-plan",
+    "order-replaced",
+    "no-write-off",
+    "stock-stale",
+    "plan-in-use",
 ]
 """The problem types that this release knows."""

@@ -6,17 +6,23 @@ from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
 class AdjustStock(TypedDict):
-    """Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `block` and `unblock`. The call requires an
+    """Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `stock`, `block` and `unblock`. The call requires an
     `Idempotency-Key`."""
 
     reason: str
     """Why the stock changes: 1–200 characters, and not only blanks."""
     block: NotRequired[Sequence[str]]
     """The full names of seats to take off sale, all or none. Each must be free on all legs."""
+    close_if_short: NotRequired[bool]
+    """With `stock`: if orders have more units than that, remove all free units and close the SKU, instead of refusing."""
     delta: NotRequired[int]
     """Units to add; negative to remove units. Never 0."""
+    if_stock: NotRequired[int | None]
+    """With `stock`: refuse the call unless this is the stock now. Selling never changes a stock."""
     reference: NotRequired[str | None]
     """The operator's own reference, such as a delivery note: at most 200 characters."""
+    stock: NotRequired[int | None]
+    """The new stock, which includes the units of held and confirmed orders. Not for a SKU with a plan."""
     unblock: NotRequired[Sequence[str]]
     """The full names of blocked seats to put on sale again, all or none."""
 
@@ -39,6 +45,8 @@ class CancelOrder(TypedDict):
     """Also cancel an order that was confirmed before the cluster's `cancel_window_ms`."""
     lines: NotRequired[Sequence[ReturnLine]]
     """The units to return; the order goes on with the rest. Default: all of them."""
+    restock: NotRequired[bool | None]
+    """`false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`."""
 
 
 class ConfirmOrder(TypedDict):
@@ -73,11 +81,15 @@ class CreateOrder(TypedDict):
     """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
     lines: Sequence[CreateLine]
     """1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units."""
+    any_age: NotRequired[bool]
+    """With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`."""
     confirm: NotRequired[bool]
     """Confirm the order immediately instead of holding the units."""
     hold_ttl_ms: NotRequired[int | None]
     """How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
     immediately. Not together with `confirm`. Default: the settings of its SKUs."""
+    house: NotRequired[bool]
+    """With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
     presale: NotRequired[str | None]
@@ -85,6 +97,11 @@ class CreateOrder(TypedDict):
     claim `presale` instead."""
     reference: NotRequired[str | None]
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
+    replaces: NotRequired[str | None]
+    """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
+    order needs `confirm`, and a held one must not have it. Not for a buyer's token."""
+    restock: NotRequired[bool | None]
+    """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`."""
 
 
 class KeyedOrder(TypedDict):
@@ -370,6 +387,13 @@ class RemovePlaceQuery(TypedDict):
 
     buyer: str
     """The buyer whose latest place is removed."""
+
+
+class RemovePlanQuery(TypedDict):
+    """Query of `DELETE /v1/plans/{id}`."""
+
+    forget_names: NotRequired[bool]
+    """Also remove a plan that a retired or removed SKU had. Its orders and events lack their `seats` until the plan is added again."""
 
 
 class RetireSku(TypedDict):

@@ -24,7 +24,10 @@ class AsyncOrders:
         self._caller = caller
 
     async def create(self, *, idempotency_key: str | None = None, **order: Unpack[params.CreateOrder]) -> PlacedOrder:
-        """Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`."""
+        """Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`.
+
+        With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
+        """
         key = key_or_random(idempotency_key)
         request = _contract.CREATE_ORDER.request(body=as_sent(order), key=key)
         request.identity = order_identity(visible("buyer", order.get("buyer")), key)
@@ -68,22 +71,31 @@ class AsyncOrders:
         return await self._caller.call(_contract.EXTEND_ORDER.request(order_id))
 
     async def release(self, order_id: str) -> models.Order:
-        """Gives up a held order. Its units go back on sale."""
+        """Gives up a held order. Its units go back on sale, unless the answer has `replaced_by`: that order goes on."""
         return await self._caller.call(_contract.RELEASE_ORDER.request(order_id))
 
-    async def cancel(self, order_id: str, *, any_age: bool = False) -> models.Order:
-        """Cancels a confirmed order. Its units go back on sale. One that is older than the cluster's cancel window needs `any_age`."""
-        return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_age(any_age) or None))
+    async def cancel(self, order_id: str, *, any_age: bool = False, restock: bool = True) -> models.Order:
+        """Cancels a confirmed order. One that is older than the cluster's cancel window needs `any_age`.
+
+        Its units go back on sale, unless `restock` is False. After the refusal `order-replaced` the buyer has other goods: do not refund.
+        """
+        return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_terms(any_age, restock) or None))
 
     async def release_units(self, order_id: str, lines: Sequence[params.ReturnLine], *, idempotency_key: str | None = None) -> models.Order:
         """Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest."""
         return await self._caller.call(_contract.RELEASE_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
 
     async def cancel_units(
-        self, order_id: str, lines: Sequence[params.ReturnLine], *, idempotency_key: str | None = None, any_age: bool = False
+        self,
+        order_id: str,
+        lines: Sequence[params.ReturnLine],
+        *,
+        idempotency_key: str | None = None,
+        any_age: bool = False,
+        restock: bool = True,
     ) -> models.Order:
         """Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest."""
-        body = {**_units(lines), **_age(any_age)}
+        body = {**_units(lines), **_terms(any_age, restock)}
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=body, key=key_or_random(idempotency_key)))
 
 
@@ -93,11 +105,13 @@ def _listing(query: Mapping[str, object]) -> Request[models.OrderList]:
     return request
 
 
-def _age(any_age: object) -> dict[str, bool]:
-    # Older nodes refuse the field, so it is sent only if it is true.
+def _terms(any_age: object, restock: object) -> dict[str, bool]:
+    # Older nodes refuse these fields, so a default is not sent.
     if not isinstance(any_age, bool):
         raise UsageError("any_age must be True or False.")
-    return {"any_age": True} if any_age else {}
+    if not isinstance(restock, bool):
+        raise UsageError("restock must be True or False.")
+    return ({"any_age": True} if any_age else {}) | ({} if restock else {"restock": False})
 
 
 def _units(lines: Sequence[params.ReturnLine]) -> params.ReturnUnits:

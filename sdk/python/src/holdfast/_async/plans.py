@@ -22,3 +22,7 @@ class AsyncPlans:
     async def get(self, plan_id: str) -> models.Plan:
         """The rows of a plan, best first. For everybody."""
         return await self._caller.call(_contract.READ_PLAN.request(plan_id))
+
+    async def remove(self, plan_id: str, **query: Unpack[params.RemovePlanQuery]) -> None:
+        """Removes a plan that no live SKU has. If an old SKU had it, this needs `forget_names`. It needs the admin listener."""
+        await self._caller.call(_contract.REMOVE_PLAN.request(plan_id, query=query))

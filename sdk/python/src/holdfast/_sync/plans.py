@@ -24,3 +24,7 @@ class Plans:
     def get(self, plan_id: str) -> models.Plan:
         """The rows of a plan, best first. For everybody."""
         return self._caller.call(_contract.READ_PLAN.request(plan_id))
+
+    def remove(self, plan_id: str, **query: Unpack[params.RemovePlanQuery]) -> None:
+        """Removes a plan that no live SKU has. If an old SKU had it, this needs `forget_names`. It needs the admin listener."""
+        self._caller.call(_contract.REMOVE_PLAN.request(plan_id, query=query))

@@ -54,7 +54,13 @@ class Skus:
         return self._caller.call(request)
 
     def adjust(self, sku: str, *, idempotency_key: str | None = None, **body: Unpack[params.AdjustStock]) -> models.Sku:
-        """Adds or removes stock with `delta`, or takes seats off sale and back with `block` and `unblock`, at most once for a key."""
+        """Adds or removes stock with `delta`, sets it with `stock`, or takes seats off sale and back with `block` and `unblock`.
+
+        It happens at most once for a key. If the stock is not `if_stock`, the refusal is `stock-stale`.
+        """
+        # A condition that is None by mistake would overwrite another job's change.
+        if "if_stock" in body:
+            whole("if_stock", body["if_stock"], 0, 2**64 - 1)
         return self._caller.call(_contract.ADJUST_STOCK.request(sku, body=body, key=key_or_random(idempotency_key)))
 
     def close(self, sku: str) -> models.Sku:
