@@ -65,19 +65,7 @@ impl<'a> ReceivedKeyed<'a> {
             self;
         (
             idempotency_key,
-            ReceivedOrder {
-                buyer,
-                lines,
-                confirm,
-                hold_ttl_ms,
-                reference,
-                metadata,
-                presale,
-                replaces,
-                house,
-                any_age: false,
-                restock: None,
-            },
+            ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock },
         )
     }
 }
