@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The example shop, started by its one command, in Chromium: two tabs, repeated and late payment notices, markup in names."""
+"""The example shop, started by its one command, in Chromium: two tabs, repeated and late payment notices, other sizes, markup in names."""
 
 import os
 import re
@@ -41,6 +41,11 @@ def other_tab(stage: Stage, page: Page) -> Page:
 def hold(page: Page, size: int) -> None:
     page.get_by_role("radio", name=f"EU {size}").check()
     press(button(page, "Hold and pay"))
+
+
+def change_size(page: Page, size: int) -> None:
+    page.get_by_role("radio", name=f"EU {size}").check()
+    press(button(page, "Change size"))
 
 
 def at_checkout(page: Page) -> tuple[str, str]:
@@ -94,6 +99,8 @@ def the_cluster_asks_for_keys_and_the_shop_for_a_signature(stage: Stage) -> None
     other = sign_in(stage, "Nia").request
     for path, form in (("give-back", {"order": order_id}), ("pay", {"order": order_id}), ("hold", {"size": "demo", "cart": "1"})):
         assert "/?note=" in other.post(f"{stage.front}/{path}", form=dict(form)).url, path
+    for sender, size, note in ((other, "aero-40", "unknown-order"), (page.request, "demo", "no-size")):
+        assert sender.post(f"{stage.front}/change", form={"order": order_id, "size": size}).url.endswith(f"/?note={note}")
     assert (order(stage, order_id)["status"], units(stage, "demo")) == ("held", (0, 0))
     back(page)
     press(button(page, "Give it back"))
@@ -175,6 +182,59 @@ def a_late_notice_is_refunded_for_good_if_none_is_left(stage: Stage) -> None:
     assert (order(stage, order_id)["status"], units(stage, "aero-46")) == ("expired", (0, 0))
 
 
+def a_held_pair_changes_size_and_the_old_checkout_is_refunded(stage: Stage) -> None:
+    checkout = sign_in(stage, "Gus")
+    hold(checkout, 44)
+    old_id, _ = at_checkout(checkout)
+    deadline = order(stage, old_id)["expires_at"]
+    page, *stale = (other_tab(stage, checkout) for _ in range(4))
+    change_size(page, 45)
+    shows(page, "EU 45 is held for you")
+    expect(page.get_by_role("radio", name="EU 45 yours")).to_be_disabled()
+    press(button(stale[0], "Pay"))
+    press(button(stale[1], "Give it back"))
+    change_size(stale[2], 40)
+    for tab in stale:
+        expect(tab.get_by_role("status")).to_contain_text("already changed the size")
+        shows(tab, "EU 45 is held for you")
+    notify(checkout, "Pay", 1, "€180 refunded")
+    back(checkout)
+    expect(checkout.get_by_role("status")).to_contain_text("We refunded it")
+    stage.look(checkout, "example-changed-held")
+    press(button(page, "Pay"))
+    new_id, payment = at_checkout(page)
+    assert [order(stage, new_id)[field] for field in ("status", "replaces", "expires_at")] == ["held", old_id, deadline]
+    notify(page, "Pay", 1, "€180 paid")
+    assert (order(stage, new_id)["payment"], units(stage, "aero-44")) == (payment, (0, 0))
+
+
+def a_paid_pair_changes_size_and_keeps_its_payment(stage: Stage) -> None:
+    checkout = sign_in(stage, "Hal")
+    hold(checkout, 44)
+    old_id, payment = at_checkout(checkout)
+    second, unpaid = other_tab(stage, checkout), other_tab(stage, checkout)
+    press(button(second, "Pay"))
+    at_checkout(second)
+    notify(checkout, "Pay", 1, "€180 paid")
+    page, late = other_tab(stage, checkout), other_tab(stage, checkout)
+    stage.run("buy", "aero-46", "--buyer", "faster")
+    change_size(late, 46)
+    expect(late.get_by_role("status")).to_contain_text("that size is gone")
+    shows(late, "Your pair in EU 44 is paid")
+    # The same form twice, and once from a page that is older than the payment.
+    for tab in (unpaid, page):
+        change_size(tab, 39)
+        shows(tab, "Your pair in EU 39 is paid")
+        expect(tab.get_by_role("status")).to_have_count(0)
+    stage.look(page, "example-changed-paid")
+    notify(checkout, "Send the notice again", 2, "€180 paid")
+    notify(second, "Pay", 1, "€180 refunded")
+    old = order(stage, old_id)
+    new = order(stage, old["replaced_by"])
+    assert (old["status"], old["payment"], new["status"], new["replaces"]) == ("cancelled", payment, "confirmed", old_id)
+    assert units(stage, "aero-44") == (0, 0)
+
+
 def markup_stays_text(stage: Stage) -> None:
     change(stage, "aero", "--title", f"</title>{MARKUP}")
     change(stage, "aero-40", "--title", f"EU 40{MARKUP}")
@@ -222,6 +282,8 @@ def main() -> None:
             of_payments_in_two_tabs_one_is_refunded,
             a_late_notice_buys_a_pair_that_is_left,
             a_late_notice_is_refunded_for_good_if_none_is_left,
+            a_held_pair_changes_size_and_the_old_checkout_is_refunded,
+            a_paid_pair_changes_size_and_keeps_its_payment,
             markup_stays_text,
             a_form_without_an_answer_can_be_sent_again,
         )

@@ -8,10 +8,12 @@ const NOTES = new Map([
   ["sold-out", "Somebody was faster: that size is gone."],
   ["buyer-limit", "It is one pair a person, and you have one."],
   ["hold-expired", "That pair is no longer held for you."],
+  ["order-replaced", "You had already changed the size of that order, so we did nothing."],
+  ["order-state", "That order was paid or ended meanwhile, so we did nothing."],
   ["no-size", "Choose one of the sizes."],
   ["no-name", "Enter a name of up to 40 characters."],
   ["paid-twice", "You paid twice. We kept one payment and refunded the other."],
-  ["too-late", "A payment came after its hold had ended, and could not buy the pair. We refunded it."],
+  ["too-late", "A payment came after its order had ended or changed size, so it bought nothing. We refunded it."],
 ]);
 
 type View = { sale: Availability; price: string; user?: User; order?: Order; refunds: string[]; note: string };
@@ -24,7 +26,7 @@ export function front({ sale, price, user, order, refunds, note }: View): Respon
     <main class="product"><img src="/shoe.svg" alt="An orange sneaker with a white sole" width="640" height="480"><div>
       <h1>${sale.title ?? sale.sku}</h1><p class="price">${price} <span>One pair a person</span></p>
       ${notes.map((text) => html`<p class="note" role="status">${text}</p>`)}
-      ${order ? ordered(order, sale) : user ? sizes(sale) : SIGN_IN}</div></main>`);
+      ${order ? [ordered(order, sale), otherSizes(order, sale)] : user ? sizes(sale) : SIGN_IN}</div></main>`);
 }
 
 const SIGN_IN = html`<form method="post" action="/sign-in"><h2>Sign in to buy</h2>
@@ -34,13 +36,27 @@ const SIGN_IN = html`<form method="post" action="/sign-in"><h2>Sign in to buy</h
 function sizes(sale: Availability) {
   if (sale.state !== "open") return html`<h2>${sale.state === "not_open" ? "The drop has not started" : "The drop is closed"}</h2>`;
   if (sale.sold_out) return html`<h2>${sale.final ? "Sold out" : "All pairs are taken, but unpaid ones may come back"}</h2>`;
-  const choices = sale.skus?.map(({ sku, title, available, state, final }) => html`<label class="size">
-    <input type="radio" name="size" value="${sku}" required ${(available === 0 || state !== "open") && "disabled"}><b>${title ?? sku}</b>
-    <span>${state !== "open" ? "not on sale" : available ? `${available} left` : final ? "sold out" : "on hold"}</span></label>`);
   return html`<form method="post" action="/hold">${hidden("cart", crypto.randomUUID())}
-    <fieldset><legend>Your size</legend><div class="sizes">${choices}</div></fieldset><button>Hold and pay</button>
+    ${choices("Your size", sale)}<button>Hold and pay</button>
     <p class="small">We hold your pair for ${span(sale.skus?.[0]?.hold_ttl_ms ?? 0)}.
     If you pay later and it is gone, we refund you.</p></form>`;
+}
+
+function otherSizes({ id, lines, status }: Order, sale: Availability) {
+  const terms = status === "held" ? "The hold keeps its time. We refund a checkout of the old size." : "There is nothing more to pay.";
+  return html`<form method="post" action="/change">${hidden("order", id)}
+    ${choices("Need another size?", sale, lines[0]?.sku)}<button class="plain">Change size</button>
+    <p class="small">You keep your pair unless you get the new one. ${terms}</p></form>`;
+}
+
+function choices(legend: string, sale: Availability, own?: string) {
+  const labels = sale.skus?.map(({ sku, title, available, state, final }) => {
+    const left = state !== "open" ? "not on sale" : available ? `${available} left` : final ? "sold out" : "on hold";
+    const isOff = sku === own || available === 0 || state !== "open";
+    return html`<label class="size ${sku === own && "own"}"><input type="radio" name="size" value="${sku}" required ${isOff && "disabled"}>
+      <b>${title ?? sku}</b> <span>${sku === own ? "yours" : left}</span></label>`;
+  });
+  return html`<fieldset><legend>${legend}</legend><div class="sizes">${labels}</div></fieldset>`;
 }
 
 function span(ms: number): string {

@@ -1,4 +1,4 @@
-// The shop: holds a pair, sends the buyer to the checkout, and confirms or refunds each payment. It stores nothing itself.
+// The shop: holds a pair, changes its size, sends the buyer to the checkout, and confirms or refunds each payment. It stores nothing.
 
 import { Holdfast, HoldfastError, type Order, RefusedError, signBuyerToken } from "holdfast-sdk";
 import { front, tryAgain } from "./pages.js";
@@ -22,24 +22,41 @@ async function show(call: Call): Promise<Response> {
   return front({ sale, price: PRICE, user, order: has ? has.orders[0] : undefined, refunds, note: call.field("note") });
 }
 
+/** The shop's key could order any SKU. */
+async function chosenSize(call: Call) {
+  return (await holdfast.skus.availability(SALE)).skus?.find(({ sku }) => sku === call.field("size"));
+}
+
 async function hold(call: Call, user: User): Promise<Response> {
-  // The shop's key could order any SKU.
-  const size = (await holdfast.skus.availability(SALE)).skus?.find(({ sku }) => sku === call.field("size"));
+  const size = await chosenSize(call);
   if (!size) return redirect("/?note=no-size");
   // The form has a random cart id, so a double click or a retry finds the same order.
   const idempotencyKey = `${call.field("cart")}/${size.sku}`;
   return toCheckout(await holdfast.orders.create({ buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }] }, { idempotencyKey }), user);
 }
 
+/** She ends with the old size or the new one. All sizes cost the same, so a paid pair stays paid: the old order keeps the payment. */
+async function changeSize(old: Order, user: User, call: Call): Promise<Response> {
+  const size = await chosenSize(call);
+  if (!size) return redirect("/?note=no-size");
+  // A repeated form finds the paid order cancelled, and must make the same request. Holdfast refuses any other ended order.
+  const confirm = old.status === "confirmed" || old.status === "cancelled";
+  const order = { buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }], replaces: old.id, confirm };
+  await holdfast.orders.create(order, { idempotencyKey: `${old.id}/${size.sku}` });
+  return redirect("/");
+}
+
 async function toCheckout(order: Order, user: User): Promise<Response> {
+  if (order.replaced_by) return redirect("/?note=order-replaced");
   if (order.status !== "held") return redirect(order.status === "confirmed" ? "/" : "/?note=hold-expired");
   // Without an end of its own, the checkout would take payments for a day.
   return redirect(checkout.createSession({ reference: order.id, customer: user, price: PRICE, minutes: 30 }));
 }
 
 async function giveBack(order: Order): Promise<Response> {
-  await holdfast.orders.release(order.id);
-  return redirect("/");
+  // If another tab has changed the size, she still holds that pair.
+  const { replaced_by } = await holdfast.orders.release(order.id);
+  return redirect(replaced_by ? "/?note=order-replaced" : "/");
 }
 
 /** A notice may come unpaid, twice, late, or for an order that another tab has paid. Holdfast decides whether the payment counts. */
@@ -50,6 +67,8 @@ async function takeNotice(call: Call): Promise<Response> {
   try {
     await holdfast.orders.confirm(notice.reference, { payment: notice.payment });
   } catch (error) {
+    // This payment has bought a pair, which was changed or cancelled since.
+    if (error instanceof RefusedError && error.problem.refund_required === false) return new Response("Done.");
     // Any other error says nothing about the payment. It becomes a 500, and the notice comes again.
     if (!(error instanceof RefusedError && error.refundRequired)) throw error;
     checkout.refund(notice.payment, error.problem.order_status === "confirmed" ? "paid-twice" : "too-late");
@@ -72,10 +91,10 @@ function asBuyer(step: (call: Call, user: User) => Promise<Response>) {
 }
 
 /** The shop's key reads every order, so the shop must check whose it is. */
-function withOwnOrder(step: (order: Order, user: User) => Promise<Response>) {
+function withOwnOrder(step: (order: Order, user: User, call: Call) => Promise<Response>) {
   return asBuyer(async (call, user) => {
     const order = await holdfast.orders.get(call.field("order"));
-    return order.buyer === user.id ? step(order, user) : redirect("/?note=unknown-order");
+    return order.buyer === user.id ? step(order, user, call) : redirect("/?note=unknown-order");
   });
 }
 
@@ -85,6 +104,7 @@ await serve(PORT, {
   "POST /sign-out": signOut,
   "POST /hold": asBuyer(hold),
   "POST /pay": withOwnOrder(toCheckout),
+  "POST /change": withOwnOrder(changeSize),
   "POST /give-back": withOwnOrder(giveBack),
   "POST /notice": takeNotice,
 });
