@@ -1,4 +1,4 @@
-"""Installs both packages outside the checkout, from a clone of its last commit and with the manual's commands."""
+"""Installs both packages outside the checkout, from a clone of its last commit or of a release, and with the manual's commands."""
 
 import os
 import shlex
@@ -15,11 +15,17 @@ PROGRAMS = ("tour.py", "tour.ts", "worker.py", "worker.ts", "burst.py", "burst.t
 class Installed:
     """A project with both packages, and with the programs of this folder that use them."""
 
-    def __init__(self, folder: Path, by_url: bool = False) -> None:
+    def __init__(self, folder: Path, by_url: bool = False, commit: str = "", programs: tuple[str, ...] = PROGRAMS) -> None:
         self.dir = folder
         self.python = folder / "venv/bin/python"
         clone = folder / "clone"
         run("git", "clone", "--quiet", TOP, clone)
+        if commit:
+            run("git", "switch", "--quiet", "--detach", commit, cwd=clone)
+            # In 0.3.0 these are links out of the package's folder, which the newest flit refuses.
+            for licence in clone.glob("LICENSE-*"):
+                (clone / "sdk/python" / licence.name).unlink()
+                shutil.copy(licence, clone / "sdk/python")
         run(sys.executable, "-m", "venv", folder / "venv")
         (folder / "package.json").write_text('{"type": "module"}')
         with_npm, from_clone, from_url = blocks("docs/sdk.md", "Install")
@@ -27,7 +33,7 @@ class Installed:
         self.shell(commands.replace("URL", clone.as_uri()).replace("CLONE", shlex.quote(str(clone))))
         shutil.rmtree(clone)
 
-        for program in PROGRAMS:
+        for program in programs:
             shutil.copy(HERE / program, folder)
         # The programs are checked against the types that the package ships.
         types = Path(shutil.which("tsc") or "").parents[1] / "@types"

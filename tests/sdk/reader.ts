@@ -1,0 +1,38 @@
+// Prints what a released TypeScript SDK makes of the orders of released.py, whose ids are its arguments.
+
+import { Holdfast, type Order, RefusedError } from "holdfast-sdk";
+
+const holdfast = new Holdfast({ api: process.env.HOLDFAST_API, admin: process.env.HOLDFAST_ADMIN });
+const ids = process.argv.slice(2);
+const [cart = "", paid = "", upgraded = ""] = ids;
+const state = ({ status, lines }: Order) => [status, ...(lines[0]?.seats ?? [])];
+const [feed, orders, list, histories]: [ById, ById, ById, ById] = [{}, {}, {}, {}];
+type ById = Record<string, string[]>;
+
+for await (const event of holdfast.events({ from: 0 })) {
+  if (event.type === "stock-adjusted" && event.sku === "demo") break;
+  if ("order" in event && event.order instanceof Object) feed[event.order.id] = [...(feed[event.order.id] ?? []), event.type];
+}
+for await (const order of holdfast.orders.list({ buyer: "ann", limit: 1 })) list[order.id] = state(order);
+for (const id of ids) {
+  orders[id] = state(await holdfast.orders.get(id));
+  histories[id] = (await holdfast.orders.history(id)).events.map(({ type }) => type);
+}
+
+function refusal(error: unknown): unknown {
+  if (error instanceof RefusedError) return [error.code, error.refundRequired];
+  throw error;
+}
+
+// The release has no types for these fields, and passes them on.
+const same = { buyer: "ann", lines: [{ sku: "hall", quantity: 1, seats: ["1-C"] }], confirm: true };
+const [again, writeOff] = [{ ...same, replaces: paid }, { ...same, replaces: upgraded, restock: false }];
+const stale = { stock: 9, if_stock: 8, reason: "count" };
+const refusals = [
+  await holdfast.orders.cancel(paid).catch(refusal),
+  await holdfast.orders.create(again).catch(refusal),
+  await holdfast.orders.confirm(paid, { payment: "pay-1" }).catch(refusal),
+  await holdfast.orders.create(writeOff).catch(refusal),
+  await holdfast.skus.adjust("demo", stale).catch(refusal),
+];
+console.log(JSON.stringify({ feed, orders, list, histories, release: (await holdfast.orders.release(cart)).status, refusals }));
