@@ -269,7 +269,10 @@ async fn settled<P: Port>(
             });
         }
         Answer::Replayed { order } => {
-            let Found { order, seats, retired, status, index, stamp, .. } = Box::pin(find::find(caller, order)).await?;
+            // A partial return has read the order whole before, so this needs no more of the order log.
+            let whole = Box::pin(find::find_whole(caller, order)).await?;
+            options.extend(whole.options().replaced_by().map(OrderOption::ReplacedBy));
+            let Found { order, seats, retired, status, index, stamp, .. } = whole;
             return Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp });
         }
         Answer::Refused { refusal: Refusal::Capacity { of_buyer }, .. } if returned.is_some() => {

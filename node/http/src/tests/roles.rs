@@ -16,6 +16,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("readAvailability", "nbsvmko"),
     ("addPlan", "mo"),
     ("readPlan", "nbsvmko"),
+    ("removePlan", "o"),
     ("readMap", "nbsvmko"),
     ("createOrder", "bso"),
     ("createOrders", "so"),

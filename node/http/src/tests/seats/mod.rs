@@ -1,5 +1,6 @@
 //! Seats, in a hall and a train that share one small plan.
 
+mod changing;
 pub(super) mod ordering;
 mod plans;
 mod returning;

@@ -1,0 +1,75 @@
+//! Moving to other seats, house seats, seats that stay off sale, and plans that are removed.
+
+use serde_json::{Value, json as value};
+
+use super::{add_plan, adjust, best, chosen, plan, taken, venue, with};
+use crate::tests::any_age::cancel;
+use crate::tests::sales::fields;
+use crate::tests::{Reply, Shop, json};
+
+async fn sell(shop: &Shop, key: &str, line: Value, mut more: Value) -> Reply {
+    (more["buyer"], more["lines"], more["confirm"]) = ("ann".into(), value!([line]), true.into());
+    shop.buy(key, &more.to_string()).await
+}
+
+#[tokio::test]
+async fn a_party_moves_onto_its_own_seats_and_keeps_them_if_it_is_refused() {
+    let shop = venue().await;
+    let old = sell(&shop, "a", chosen("hall", &["A-1", "A-2"]), value!({})).await.body["id"].clone();
+    sell(&shop, "b", chosen("hall", &["A-4"]), value!({})).await;
+    let refused = sell(&shop, "c", chosen("hall", &["A-2", "A-4"]), value!({ "replaces": old })).await;
+    assert_eq!((refused.problem(), &refused.body["pointer"]), ("seat-taken", &value!("/lines/0/seats/1")));
+    assert_eq!(taken(&shop, "hall").await, ["A-1", "A-2", "A-4"]);
+    let moved = sell(&shop, "c", chosen("hall", &["A-2", "A-3"]), value!({ "replaces": old })).await;
+    assert_eq!(moved.body["lines"], value!([chosen("hall", &["A-2", "A-3"])]));
+    assert_eq!(taken(&shop, "hall").await, ["A-2", "A-3", "A-4"]);
+}
+
+#[tokio::test]
+async fn a_house_seat_is_never_on_sale_before_or_after_its_order() {
+    let shop = venue().await;
+    adjust(&shop, "floor", "k", "block", value!(["A-1", "A-2"])).await;
+    for (line, problem, pointer) in [
+        (chosen("adult", &["A-1", "A-3"]), "seat-taken", "/lines/0/seats/1"),
+        (best("adult", 1), "malformed", "/lines"),
+        (chosen("train", &["A-1"]), "malformed", "/house"),
+    ] {
+        let refused = sell(&shop, "a", line, value!({ "house": true })).await;
+        assert_eq!((refused.problem(), &refused.body["pointer"]), (problem, &value!(pointer)));
+    }
+    let id = sell(&shop, "a", chosen("adult", &["A-1"]), value!({ "house": true })).await.body["id"].clone();
+    assert_eq!(fields(&shop.get("/v1/skus/floor").await.body, "stock available confirmed"), value!([6, 5, 1]));
+    assert_eq!(cancel(&shop, id.as_str().unwrap(), "", r#"{"restock":false}"#).await.status, 200);
+    assert_eq!(fields(&shop.get("/v1/overview").await.body["events"][0], "sku delta blocked"), value!(["floor", -1, ["A-1"]]));
+    assert_eq!(taken(&shop, "floor").await, ["A-1", "A-2"]);
+
+    let trip = sell(&shop, "b", best("train", 1), value!({})).await.body["id"].clone();
+    assert_eq!(cancel(&shop, trip.as_str().unwrap(), "", r#"{"restock":false}"#).await.problem(), "no-write-off");
+}
+
+#[tokio::test]
+async fn a_removed_plan_takes_only_the_names_and_gives_them_back() {
+    let shop = venue().await;
+    let line = with(with(chosen("train", &["A-1", "A-2"]), "from", "Köln"), "to", "Essen");
+    let id = sell(&shop, "a", line.clone(), value!({})).await.body["id"].as_str().unwrap().to_owned();
+    let path = format!("/v1/plans/{}", add_plan(&shop, &plan()).await.body["id"].as_str().unwrap());
+    let remove = async |query: &str| shop.admin(json("DELETE", &format!("{path}{query}"), &[], "")).await;
+    assert_eq!(fields(&remove("?forget_names=true").await.body, "rule sku"), value!(["live", "hall"]));
+    for sku in ["hall", "train", "adult", "child", "floor"] {
+        for step in ["close", "retire"] {
+            assert_eq!(shop.admin(json("POST", &format!("/v1/skus/{sku}/{step}"), &[], "")).await.status, 200);
+        }
+    }
+    let refused = remove("").await;
+    assert_eq!((refused.problem(), &refused.body["rule"]), ("plan-in-use", &value!("names")));
+    assert_eq!(remove("?forget_names=true").await.status, 204);
+    assert_eq!((remove("").await.problem(), shop.get(&path).await.problem()), ("unknown-plan", "unknown-plan"));
+
+    let lines = async || shop.get(&format!("/v1/orders/{id}")).await.body["lines"].clone();
+    assert_eq!(lines().await, value!([{ "sku": "train", "quantity": 2, "from": "Köln", "to": "Essen" }]));
+    let back = |line: Value| value!({ "lines": [line] }).to_string();
+    assert_eq!(cancel(&shop, &id, "k", &back(chosen("train", &["A-1"]))).await.problem(), "no-plan");
+    assert_eq!(cancel(&shop, &id, "k", &back(best("train", 1))).await.status, 200);
+    add_plan(&shop, &plan()).await;
+    assert_eq!(lines().await[0]["seats"], value!(["A-1"]));
+}
