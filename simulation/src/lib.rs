@@ -46,5 +46,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
-pub use plan::{HALF_BROKEN_FROM, LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
+pub use plan::{CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
 pub use world::run;

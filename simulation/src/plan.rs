@@ -29,6 +29,10 @@ pub const SEATS_FROM: u64 = 4_000_000_000;
 /// found a bug.
 pub const HALF_BROKEN_FROM: u64 = 5_000_000_000;
 
+/// The million seeds from this one on change orders, unless time is skipped during their sale. Of the first million six in 23 do, but none
+/// that once found a bug.
+pub const CHANGES_FROM: u64 = 6_000_000_000;
+
 /// What a seed does with a past season.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Years {
@@ -250,10 +254,18 @@ impl Plan {
 
     /// Whether halls and trains are sold too. The remainders are those of no seed that once found a bug.
     pub(crate) fn sells_seats(&self, seed: u64) -> bool {
-        // Hours that pass between two attempts of a key would let it order twice.
-        let skips_time = self.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_some());
         let is_ordinary = ![LINES_FROM, SALES_FROM, YEARS_FROM].into_iter().any(|first| is_among(seed, first));
-        !skips_time && (is_among(seed, SEATS_FROM) || is_ordinary && matches!(seed % 19, 2 | 5 | 8 | 13))
+        !self.skips_time() && (is_among(seed, SEATS_FROM) || is_ordinary && matches!(seed % 19, 2 | 5 | 8 | 13))
+    }
+
+    /// Whether orders are replaced too. The remainders are those of no seed that once found a bug.
+    pub(crate) fn changes_orders(&self, seed: u64) -> bool {
+        !self.skips_time() && (is_among(seed, CHANGES_FROM) || is_among(seed, 0) && matches!(seed % 23, 2 | 4 | 8 | 9 | 13 | 16))
+    }
+
+    /// Hours that pass between two attempts of a key would let it order twice.
+    fn skips_time(&self) -> bool {
+        self.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_some())
     }
 
     /// Number of nodes that may join.

@@ -117,6 +117,7 @@ impl Shopkeeper {
             actor.insist(&Request::get("/readyz").at(node)).await?;
         }
         let mut all = open(&[(forgets, Feature::OldOrders), (has_past, Feature::Erasures)]).await?;
+        all.extend(open(&[(self.plan.changes_orders(self.seed), Feature::Changes)]).await?);
         if has_past {
             self.progress.errands.borrow_mut().push(Errand::Sleep(Duration::from_mins(actor.number(DOWN_FOR_MINUTES))));
         }

@@ -6,7 +6,9 @@ use std::process::Command;
 
 use holdfast_inventory::planted::{self, Planted as Core};
 use holdfast_raft::planted::{self as in_raft, Planted as Raft};
-use holdfast_simulation::{HALF_BROKEN_FROM, LINES_FROM, Outcome, Planted, SALES_FROM, SEATS_FROM, YEARS_FROM, plant, run, trace};
+use holdfast_simulation::{
+    CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, Outcome, Planted, SALES_FROM, SEATS_FROM, YEARS_FROM, plant, run, trace,
+};
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
 /// A planted bug must be found within this many seeds.
@@ -149,6 +151,24 @@ fn planted_bugs_of_seats_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that change orders. They have no line, close no SKU for a shortfall, and do not judge the best seats.
+const IN_CHANGES: [Core; 8] = [
+    Core::IgnoreIfStock,
+    Core::SeatsStayFree,
+    Core::HashReadAt,
+    Core::RenewHold,
+    Core::RefundReplaced,
+    Core::BlockOnGoods,
+    Core::WriteOffTwice,
+    Core::ForgetPlanId,
+];
+
+#[test]
+fn planted_bugs_of_changes_are_found() {
+    let missed: Vec<Core> = IN_CHANGES.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// Searched for among the seeds that all have a half-broken node.
 const IN_LINKS: [Raft; 2] = [Raft::KeepBadLeader, Raft::HideBadLinks];
 
@@ -182,7 +202,10 @@ fn search_for_what_is_planted() {
     let Ok(name) = std::env::var(PLANTED) else { return };
     let name = name.as_str();
     plant(named(name, Planted::ALL));
-    planted::plant(named(name, IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS)));
+    planted::plant(named(
+        name,
+        IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS).chain(IN_CHANGES),
+    ));
     in_raft::plant(named(name, IN_RAFT.into_iter().chain(IN_LINKS)));
     in_storage::plant(named(name, IN_STORAGE));
     let first = if named(name, Planted::ALL).is_some() || named(name, IN_THE_CORE).is_some() {
@@ -193,6 +216,8 @@ fn search_for_what_is_planted() {
         SALES_FROM
     } else if named(name, IN_SEATS).is_some() {
         SEATS_FROM
+    } else if named(name, IN_CHANGES).is_some() {
+        CHANGES_FROM
     } else if named(name, IN_LINKS).is_some() {
         HALF_BROKEN_FROM
     } else {

@@ -30,8 +30,11 @@ pub(super) async fn close(crowd: &Crowd, whole: &BTreeSet<u64>) -> Result<(Vec<(
         counters.accepted += recorder.accepted_before_skip(id);
         // The node may also have counted orders that the oracle does not know. Those of lines are placed by no node.
         let known = feed.ledger.orders().iter().filter(|order| order.node == id).count() as u64;
-        let aside = feed.aside.iter().filter(|event| matches!(&event.change, Change::OrderHeld { order } if order.node == id));
-        counters.accepted -= (aside.count() as u64).min(counters.accepted.saturating_sub(known));
+        let aside = feed.aside.iter().filter_map(|event| match &event.change {
+            Change::OrderHeld { order } | Change::OrderConfirmed { order } if order.node == id => Some(&order.id),
+            _ => None,
+        });
+        counters.accepted -= (aside.collect::<BTreeSet<_>>().len() as u64).min(counters.accepted.saturating_sub(known));
         closing.counters.push(counters);
         feeds.push((id, feed));
     }

@@ -83,6 +83,7 @@ kinds! {
     F42 => "a standby that follows, lags and gives a backup",
     F43 => "halls and trains meanwhile",
     F44 => "the links of one node half work, and are not healed until the others sell",
+    F45 => "orders replaced, stock set and plans removed meanwhile",
 }
 
 impl fmt::Display for FaultKind {
@@ -127,6 +128,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 44);
+        assert_eq!(FaultKind::ALL.len(), 45);
     }
 }

@@ -2,16 +2,16 @@
 //!
 //! The number of the round decides, and no chance: any four rounds in a row have every kind but F32, which has a cluster of its own.
 
-use super::fault::FaultKind::{self, F21, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41, F42, F43};
+use super::fault::FaultKind::{self, F21, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41, F42, F43, F45};
 use super::faults;
 use super::limits::{PLAIN_EVERY_ROUNDS, SLOW_EVERY_ROUNDS};
 use super::machine::Machine;
 
 /// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
 const ROUTINES: [&[FaultKind]; 4] = [
-    &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43],
+    &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45],
     &[F31],
-    &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43],
+    &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45],
     &[F29, F30, F33, F34, F35, F36, F37, F38, F43],
 ];
 
@@ -72,12 +72,12 @@ impl Plan {
 
     /// Whether the cluster forgets keys and orders as early as it can.
     pub fn forgets(&self) -> bool {
-        [F36, F37, F38, F39, F43].into_iter().any(|kind| self.has(kind))
+        [F36, F37, F38, F39, F43, F45].into_iter().any(|kind| self.has(kind))
     }
 
     /// Whether the cluster has a past that it has forgotten when the faults begin.
     pub fn has_past(&self) -> bool {
-        self.has(F36) || self.has(F39)
+        self.has(F36) || self.has(F39) || self.has(F45)
     }
 
     /// Whether the cluster has a secret, and so encrypts the traffic between its nodes.
@@ -125,7 +125,7 @@ mod tests {
             assert_eq!(plan.on_cables, plan.has(F27));
             assert_eq!([plan.has(F21), plan.has(F42)], [plan.has_secret(); 2]);
             assert_ne!(plan.on_cables, plan.has(F6));
-            assert!(!(plan.begins_at_level_0() && (plan.has(F28) || plan.has(F39))));
+            assert!(!(plan.begins_at_level_0() && (plan.has(F28) || plan.has(F39) || plan.has(F45))));
             assert_eq!((plan.has(F40), plan.has(F41)), (plan.has(F39), plan.has_secret()));
         }
         assert_eq!(possible(&[F40], &Machine::default()).0, [F40, F39]);
@@ -136,7 +136,7 @@ mod tests {
     #[test]
     fn a_round_for_due_kinds_has_them_with_its_routines_or_is_left_out() {
         let with = |due: &[FaultKind], number| Plan::with(due, FaultKind::ALL, number);
-        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43]);
+        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45]);
         assert!(with(&[F28], 1).is_none() && with(&[F32], 0).is_none() && with(&[F28], 2).unwrap().has(F1));
         assert!((0..4).all(|number| with(FaultKind::ALL, number) == Plan::of(FaultKind::ALL, number)));
     }

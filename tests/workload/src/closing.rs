@@ -8,6 +8,7 @@ use holdfast_client::api::{AuditPage, ChangeEvent, ClusterStatus, Event};
 use holdfast_client::oracle::{Closing, Judgement, Ledger, Terms, judge_with_sales};
 use memchr::memmem;
 
+use crate::changes::CHANGED;
 use crate::seats::SEATED;
 use crate::shop::HELD;
 use crate::ware::{ASIDE, audit};
@@ -27,6 +28,8 @@ pub struct Feed {
     pub seats: Vec<ChangeEvent>,
     /// The events of SKUs that may be retired.
     pub(crate) seasons: Vec<ChangeEvent>,
+    /// The events of SKUs whose orders are replaced.
+    pub(crate) changes: Vec<ChangeEvent>,
     /// The index of its last event.
     pub(crate) end: u64,
 }
@@ -35,7 +38,7 @@ impl Feed {
     /// Adds the next event. Its text must not name one of the `erased` buyers.
     pub fn push(&mut self, event: &Event, text: &[u8], recorder: &Recorder, erased: &[String]) -> Result<()> {
         ensure!(past::name_in(text, erased).is_none(), "I5: the change feed has an erased name: {}", String::from_utf8_lossy(text));
-        for (name, events) in [(SEATED, &mut self.seats), (past::SEASON, &mut self.seasons)] {
+        for (name, events) in [(SEATED, &mut self.seats), (past::SEASON, &mut self.seasons), (CHANGED, &mut self.changes)] {
             events.extend(memmem::find(text, name.as_bytes()).map(|_| serde_json::from_slice(text)).transpose()?);
         }
         if memmem::find(text, ASIDE.as_bytes()).is_some() {

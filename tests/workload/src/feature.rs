@@ -4,6 +4,7 @@ use anyhow::{Context, Result};
 use futures_util::FutureExt;
 use futures_util::future::try_join_all;
 
+use crate::changes::Changes;
 use crate::closing::Feed;
 use crate::keys::Keys;
 use crate::lines::{Choices, Queue};
@@ -40,6 +41,9 @@ pub enum Feature {
     OldOrders,
     /// Erasures of buyers, who must be forgotten likewise.
     Erasures,
+    /// Replacements, house seats, write-offs, stock that is set and plans that are removed. The driver may let the cluster forget its first
+    /// orders.
+    Changes,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -63,6 +67,7 @@ enum State {
     Retiring(Season),
     OldOrders(OldOrders),
     Erasures(Guests),
+    Changes(Box<Changes>),
 }
 
 impl Feature {
@@ -87,6 +92,7 @@ impl Feature {
             Self::Retiring => State::Retiring(Season::open(actor, number).await?),
             Self::OldOrders => State::OldOrders(OldOrders::open(actor).await?),
             Self::Erasures => State::Erasures(Guests::open(actor).await?),
+            Self::Changes => State::Changes(Box::pin(Changes::open(actor)).await?.into()),
         })
     }
 }
@@ -107,6 +113,7 @@ impl Workload {
             State::Retiring(season) => season.play(actor).boxed_local(),
             State::OldOrders(orders) => orders.play(actor).boxed_local(),
             State::Erasures(guests) => guests.play(actor).boxed_local(),
+            State::Changes(changes) => changes.play().boxed_local(),
         };
         played.await.context(self.name.clone())
     }
@@ -117,6 +124,7 @@ impl Workload {
         let at = async |node: &u64| match &self.state {
             State::Settings => actor.eventually(async || settings::show(actor, *node).await).await,
             State::Erasures(guests) => actor.eventually(async || guests.search(actor, *node).await).await,
+            State::Changes(changes) => changes.settle(*node).await,
             _ => Ok(()),
         };
         if let State::Keys(keys) = &self.state {
@@ -137,6 +145,7 @@ impl Workload {
                 State::OldOrders(orders) => orders.check(actor, *node).await,
                 State::Erasures(guests) => guests.check(actor, *node, feed).await,
                 State::Retiring(season) => season.check(feed),
+                State::Changes(changes) => changes.check(feed),
                 State::Keys(_) | State::Tour(_) | State::Settings => Ok(()),
             };
             checked.with_context(|| format!("{} at node {node}", self.name))

@@ -10,12 +10,13 @@
 //! | `request`, `recorder` | requests and answers; their history for the oracle |
 //! | `ware`, `shop`, `buyer`, `life` | SKUs; those of every run; orders and their steps; what ordinary buyers do |
 //! | `feature` | the list of workloads, and their phases |
-//! | `keys`, `lines`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
+//! | `changes`, `keys`, `lines`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
 //! | `half_broken` | what must hold while the links of one node half work |
 //! | `closing` | the end of a run: feeds, audits and the oracle |
 
 mod actor;
 mod buyer;
+mod changes;
 pub mod closing;
 mod feature;
 pub mod half_broken;

@@ -1,4 +1,4 @@
-//! F28 to F31, F33 to F39 and F43: what operators and shops do all the time, beside the faults of a round. All but certificates and backups
+//! F28 to F31, F33 to F39, F43 and F45: what operators and shops do all the time, beside the faults of a round. All but certificates and backups
 //! are workloads of `holdfast-workload`.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
@@ -18,7 +18,7 @@ use holdfast_workload::{Feature, Workload, lock, past};
 
 use super::authority::Authority;
 use super::crowd::Crowd;
-use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43};
+use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45};
 use super::fault::Made;
 use super::limits::{BETWEEN_SALES, PAST};
 use super::plan::Plan;
@@ -26,7 +26,7 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 11] = [
+const FEATURES: [(FaultKind, Feature); 12] = [
     (F28, Feature::Keys),
     (F30, Feature::Line),
     (F33, Feature::Payments),
@@ -38,6 +38,7 @@ const FEATURES: [(FaultKind, Feature); 11] = [
     (F39, Feature::Erasures),
     (F43, Feature::Seats),
     (F43, Feature::SeatLine),
+    (F45, Feature::Changes),
 ];
 
 /// The routines of a round, and what they did.
@@ -60,7 +61,11 @@ impl Routines {
     pub async fn open(plan: &Plan, site: &mut Site, crowd: &Arc<Crowd>) -> Result<Routines> {
         let mut workloads = Vec::new();
         for (kind, feature) in FEATURES.into_iter().filter(|(kind, _)| plan.has(*kind)) {
-            workloads.push((kind, feature, Ok(if matches!(kind, F36 | F39) { vec![feature.open(crowd, 0).await?] } else { Vec::new() })));
+            workloads.push((
+                kind,
+                feature,
+                Ok(if matches!(kind, F36 | F39 | F45) { vec![feature.open(crowd, 0).await?] } else { Vec::new() }),
+            ));
         }
         if plan.has_past() {
             site.cluster.stop_all().await?;

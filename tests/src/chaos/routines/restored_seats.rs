@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use anyhow::{Result, ensure};
 use holdfast_client::api::{ChangeEvent, NewLine, Plan, SkuPage};
 use holdfast_client::oracle::{self, SeatBook};
+use holdfast_workload::past::SEASON;
 use holdfast_workload::seats::HALL;
 use serde_json::{from_value as read, json};
 
@@ -20,6 +21,10 @@ pub(super) async fn reopen(restored: &Cluster) -> Result<Option<SeatBook>> {
     for (info, seating) in &seated {
         let sku = &*info.sku;
         ensure!(info.stopped, "a SKU with a plan is not stopped: {info:?}");
+        // The feed of seats lacks these: their plans are removed, and with them the names of their seats.
+        if sku.starts_with(SEASON) {
+            continue;
+        }
         let plan: Plan = read(http::read(&mut admin, &format!("/v1/plans/{}", seating.plan)).await?)?;
         book.map(sku, &plan.rows, &seating.stops.iter().map(String::as_str).collect::<Vec<_>>());
         for goods in skus.iter().filter(|goods| goods.sale.as_deref() == Some(sku)) {

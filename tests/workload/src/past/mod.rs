@@ -18,7 +18,7 @@ use holdfast_client::api::paths;
 pub use self::cancels::{OLD, OLD_STOCK};
 pub use self::guests::{GALA, GUEST, POSTER, guest_name, name_in};
 pub use self::seasons::{HEIR_STOCK, SEASON};
-pub(crate) use self::{cancels::OldOrders, guests::Guests, seasons::Season};
+pub(crate) use self::{cancels::OldOrders, guests::Guests, seasons::Season, seasons::retire};
 use crate::limits::{FORGETS_EVERY_MS, SWEPT_WITHIN_MS};
 use crate::{Actor, Request};
 

@@ -100,7 +100,7 @@ impl Season {
 }
 
 /// Retires a closed SKU as soon as its holds have ended.
-pub(super) async fn retire(actor: &Actor, sku: &str) -> Result<()> {
+pub(crate) async fn retire(actor: &Actor, sku: &str) -> Result<()> {
     let is_over = async || {
         let answer = ask(actor, sku).await?;
         ensure!(!answer.is("sku-active"), "{sku} stays active: {answer:?}");

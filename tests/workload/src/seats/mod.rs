@@ -32,12 +32,12 @@ const VISITORS: u32 = 8;
 
 /// A SKU with a plan.
 #[derive(Clone, Copy, Debug)]
-struct Venue<'a> {
-    sku: &'a str,
-    is_sale: bool,
+pub(crate) struct Venue<'a> {
+    pub(crate) sku: &'a str,
+    pub(crate) is_sale: bool,
     /// The name of each row, and the numbers of its first and last seat. An aisle cuts a row that is named twice.
-    rows: &'a [(&'a str, u32, u32)],
-    stops: &'a [&'a str],
+    pub(crate) rows: &'a [(&'a str, u32, u32)],
+    pub(crate) stops: &'a [&'a str],
 }
 
 const VENUES: [Venue<'static>; 3] = [
@@ -50,7 +50,7 @@ const VENUES: [Venue<'static>; 3] = [
 #[derive(Debug)]
 pub(crate) struct Theatre {
     actor: Actor,
-    book: RefCell<SeatBook>,
+    pub(crate) book: RefCell<SeatBook>,
 }
 
 impl Venue<'_> {
@@ -59,12 +59,12 @@ impl Venue<'_> {
     }
 
     /// The full names of its seats, by their numbers.
-    fn seats(&self) -> Vec<String> {
+    pub(crate) fn seats(&self) -> Vec<String> {
         self.plan().iter().flat_map(|row| row.seats.iter().map(|seat| row.full_name(seat))).collect()
     }
 
     /// The goods under it.
-    fn goods(&self) -> Vec<String> {
+    pub(crate) fn goods(&self) -> Vec<String> {
         ["adult", "child"].iter().filter(|_| self.is_sale).map(|kind| format!("{}-{kind}", self.sku)).collect()
     }
 }
@@ -74,7 +74,7 @@ impl Theatre {
         Self::of(actor, &VENUES, actor.scale.ticket_hold_ms).await
     }
 
-    async fn of(actor: &Actor, venues: &[Venue<'_>], hold_ms: u64) -> Result<Self> {
+    pub(crate) async fn of(actor: &Actor, venues: &[Venue<'_>], hold_ms: u64) -> Result<Self> {
         let theatre = Self { actor: actor.fork(), book: RefCell::default() };
         try_join_all(venues.iter().map(|venue| theatre.build(venue, hold_ms))).await?;
         Ok(theatre)
@@ -141,7 +141,7 @@ impl Theatre {
     }
 
     /// Reads a map with its blocked seats. `query` goes on with `&`. `None` from a node that does not have the SKU yet.
-    async fn look(&self, sku: &str, query: &str) -> Result<Option<SeatMap>> {
+    pub(crate) async fn look(&self, sku: &str, query: &str) -> Result<Option<SeatMap>> {
         let answer = self.actor.insist(&Request::get(format!("/v1/skus/{sku}/map?blocked=true{query}"))).await?;
         if answer.is("unknown-sku") {
             return Ok(None);

@@ -63,7 +63,7 @@ impl Theatre {
     }
 
     /// The lines of one party, and the name of this way to order.
-    async fn wish(&self, venue: &Venue<'static>) -> Result<(Vec<NewLine<'static>>, &'static str)> {
+    pub(crate) async fn wish(&self, venue: &Venue<'static>) -> Result<(Vec<NewLine<'static>>, &'static str)> {
         let (actor, size, mut journey) = (&self.actor, self.actor.number(1..=LARGEST_PARTY), String::new());
         let mut lines = match &venue.goods()[..] {
             [adult, child] if size > 1 => vec![NewLine::new(adult.clone(), 1), NewLine::new(child.clone(), size - 1)],

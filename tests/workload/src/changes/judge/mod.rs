@@ -1,0 +1,161 @@
+//! Judges changes by the calls and the feed. Pure. The feed must begin before the first call and end after the last.
+//!
+//! | module | checks |
+//! |---|---|
+//! | `links` | in the feed, an old order ends in the entry that accepts its one successor, and each names the other (I37) |
+//! | `orders` | the feed has what was acknowledged and nothing that was refused; answers and refusals are true |
+//! | `money` | a payment stays with the order that it names, and is refunded exactly if it bought nothing (I38) |
+//! | `stock` | every change of a stock was asked for, happens once, and adds up (I39) |
+
+mod links;
+mod money;
+mod orders;
+mod stock;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result};
+use holdfast_client::api::{ChangeEvent, FeedChange, LineInfo, OrderInfo, OrderStatus};
+use serde_json::Value;
+
+use crate::{Answer, Request};
+
+/// A request with all its attempts.
+#[derive(Clone, Debug)]
+pub(super) struct Call {
+    path: String,
+    body: Value,
+    /// `Null` if the outcome is unknown.
+    answer: Value,
+    /// Whether the answer is that to the only attempt. An earlier one may succeed after a refusal.
+    is_first: bool,
+}
+
+/// The events of an order.
+#[derive(Debug, Default)]
+struct Life<'a> {
+    /// The index of each, and the order after it.
+    events: Vec<(u64, &'a OrderInfo)>,
+    /// The index and the lines of each release or cancel, whole or in part, other than by a replacement.
+    returns: Vec<(u64, &'a [LineInfo])>,
+}
+
+/// The feed by order, and the calls that may have had an effect.
+struct Story<'a> {
+    lives: BTreeMap<&'a str, Life<'a>>,
+    /// Orders and adjustments by their reference, and steps by the id of their order.
+    effective: BTreeMap<&'a str, Vec<&'a Call>>,
+}
+
+/// `stocks` has the first stock of each SKU that has a limited one.
+pub(super) fn judge(calls: &[Call], feed: &[ChangeEvent], stocks: &BTreeMap<&str, u64>) -> Result<()> {
+    let story = Story::of(calls, feed);
+    for life in story.lives.values() {
+        let checked = links::check(&story, life).and_then(|()| orders::check_life(&story, life));
+        checked.and_then(|()| money::check_life(&story, life)).with_context(|| format!("{:?}", life.events))?;
+    }
+    let counts = stock::replay(&story, feed, stocks)?;
+    for call in calls.iter().filter(|call| !call.answer.is_null()) {
+        let checked = match call.step() {
+            _ if call.sku().is_some() => stock::check_call(&counts, call),
+            Some((id, "confirm")) => story.life(id).and_then(|life| money::check_notice(life, call)),
+            _ => orders::check_call(&story, call),
+        };
+        let about = || call.step().map(|(id, _)| id).or(call.replaces()).and_then(|id| story.lives.get(id));
+        checked.with_context(|| format!("{call:?} about {:?}", about()))?;
+    }
+    Ok(())
+}
+
+impl Call {
+    pub(super) fn of(request: &Request, answer: Option<&Answer>) -> Self {
+        let body = serde_json::from_str(&request.body).unwrap_or_default();
+        let told = answer.map(|answer| serde_json::from_str(&answer.body).unwrap_or_else(|_| answer.body.as_str().into()));
+        Self { path: request.path.clone(), body, answer: told.unwrap_or_default(), is_first: answer.is_some_and(|answer| answer.is_first) }
+    }
+
+    pub(super) fn replaces(&self) -> Option<&str> {
+        self.body["replaces"].as_str()
+    }
+
+    fn problem(&self) -> Option<&str> {
+        self.answer["type"].as_str()?.strip_prefix("urn:holdfast:problem:")
+    }
+
+    /// The order in its path, and the step. A read has an empty one.
+    fn step(&self) -> Option<(&str, &str)> {
+        self.path.strip_prefix("/v1/orders/").map(|rest| rest.split_once('/').unwrap_or((rest, "")))
+    }
+
+    /// The SKU in its path.
+    fn sku(&self) -> Option<&str> {
+        self.path.strip_prefix("/v1/skus/")?.split('/').next()
+    }
+
+    fn is_return(&self) -> bool {
+        matches!(self.step(), Some((_, "release" | "cancel")))
+    }
+
+    fn writes_off(&self) -> bool {
+        self.body["restock"] == false
+    }
+}
+
+impl<'a> Life<'a> {
+    fn first(&self) -> &'a OrderInfo {
+        self.events[0].1
+    }
+
+    fn last(&self) -> &'a OrderInfo {
+        self.events[self.events.len() - 1].1
+    }
+
+    fn accepted_at(&self) -> u64 {
+        self.events[0].0
+    }
+
+    /// The index of its release or cancel.
+    fn ended_at(&self) -> Option<u64> {
+        self.events.iter().find(|(_, order)| has_ended(order.status)).map(|(index, _)| *index)
+    }
+
+    fn had(&self, status: OrderStatus) -> bool {
+        self.events.iter().any(|(_, order)| order.status == status)
+    }
+}
+
+impl<'a> Story<'a> {
+    fn of(calls: &'a [Call], feed: &'a [ChangeEvent]) -> Self {
+        let mut story = Self { lives: BTreeMap::new(), effective: BTreeMap::new() };
+        for (event, order) in feed.iter().filter_map(|event| Some((event, event.change.order()?))) {
+            let life = story.lives.entry(&order.id).or_default();
+            life.events.push((event.index, order));
+            match &event.change {
+                FeedChange::OrderReduced { returned, .. } => life.returns.push((event.index, returned)),
+                _ if has_ended(order.status) && order.replaced_by.is_none() => life.returns.push((event.index, &order.lines)),
+                _ => {}
+            }
+        }
+        for call in calls.iter().filter(|call| !call.is_first || call.problem().is_none()) {
+            if let Some(name) = call.body["reference"].as_str().or(call.step().map(|(id, _)| id)) {
+                story.effective.entry(name).or_default().push(call);
+            }
+        }
+        story
+    }
+
+    fn life(&self, id: &str) -> Result<&Life<'a>> {
+        self.lives.get(id).with_context(|| format!("I5: the feed lacks the order {id}"))
+    }
+
+    fn calls(&self, name: Option<&str>) -> impl Iterator<Item = &'a Call> {
+        name.and_then(|name| self.effective.get(name)).into_iter().flatten().copied()
+    }
+}
+
+/// An expired order may still be confirmed late.
+fn has_ended(status: OrderStatus) -> bool {
+    matches!(status, OrderStatus::Released | OrderStatus::Cancelled)
+}
