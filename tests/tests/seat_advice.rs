@@ -21,7 +21,7 @@ async fn gala() -> Result<(Cluster, String)> {
 }
 
 /// All that a successful command prints, which must contain `text`.
-async fn says(shop: &Operator<'_>, line: &str, text: &str) -> Result<String> {
+pub(crate) async fn says(shop: &Operator<'_>, line: &str, text: &str) -> Result<String> {
     let said = shop.enter(line).await?;
     let all = said.stdout + &said.stderr;
     ensure!(said.code == Some(0) && all.contains(text), "{line}: {all}");
@@ -37,7 +37,7 @@ async fn are_quiet(shop: &Operator<'_>, lines: &[&str]) -> Result<()> {
 }
 
 /// The command of a message that begins with `start`, with its placeholders filled in.
-fn advised(said: &str, start: &str) -> Result<String> {
+pub(crate) fn advised(said: &str, start: &str) -> Result<String> {
     let command = said.split("holdfast ").find(|rest| rest.starts_with(start)).and_then(|rest| rest.split(['`', '\n']).next());
     Ok(command.with_context(|| format!("no {start} in {said}"))?.replace("FILE", "new.csv").replace("UNITS", "3"))
 }

@@ -28,6 +28,7 @@ mod bench;
 mod bridge;
 mod buyer_limit;
 mod capacities;
+mod changes_cli;
 mod chaos_planted;
 mod cut_off_node;
 mod damage;
@@ -56,6 +57,7 @@ mod payments;
 mod power_off;
 mod refused_start;
 mod released_data;
+mod replacing;
 mod sales;
 mod seat_advice;
 mod seats;
@@ -67,6 +69,7 @@ mod stay_down;
 mod successor;
 mod unread_log;
 mod verify_data;
+mod warehouse;
 
 /// Three nodes of the program under test.
 fn options() -> holdfast_tests::options::ClusterOptions {

@@ -182,7 +182,7 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     prints(&shop, "sku audit fair", "retired:   day:1").await?;
     prints(&shop, "sale show fair", "include retired SKUs").await?;
     let export = shop.enter("order export --sale fair").await?.stdout;
-    ensure!(export.lines().filter_map(|row| row.rsplit(',').next()).eq([r#""retired""#, r#""""#, r#""yes""#]), "{export}");
+    ensure!(export.lines().filter_map(|row| row.split(',').nth(12)).eq([r#""retired""#, r#""""#, r#""yes""#]), "{export}");
     prints(&shop, "order cancel --sale fair", "day:1 (retired)").await?;
     prints(&shop, "order cancel --sale fair", "includes 1 order of retired SKUs").await?;
     prints(&shop, "order cancel --sku day", "1 order to cancel").await?;

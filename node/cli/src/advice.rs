@@ -26,6 +26,10 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::NotTogether, _) => "On the command line, add --apart.".to_owned(),
         (ProblemKind::UnknownStop, _) => format!("`holdfast sku show {sku}` names the stops of a train."),
         (ProblemKind::UnknownPlan, _) => "`holdfast plan add` prints the id of a plan.".to_owned(),
+        (ProblemKind::PlanInUse, Some("names")) => "On the command line, add --forget-names: that saves the plan first.".to_owned(),
+        (ProblemKind::StockStale, _) => format!("`holdfast sku show {sku}` shows the stock."),
+        (ProblemKind::NoWriteOff, _) => "On the command line, leave out --no-restock.".to_owned(),
+        (ProblemKind::Released(ProblemType::OrderState), Some("/confirm")) => "On the command line, that is --confirm.".to_owned(),
         (ProblemKind::OrderErased, _) => "On the command line, leave out the units.".to_owned(),
         (ProblemKind::Released(ProblemType::UnknownOrder), Some("/any_age")) => "On the command line, add --any-age.".to_owned(),
         (ProblemKind::Released(ProblemType::Capacity), None) => {

@@ -12,7 +12,7 @@ use crate::seats::{self, Journey, Names, read_names};
 use crate::values::{read_key, read_line, read_millis};
 use crate::{order, output};
 
-/// Place an order.
+/// Place an order, or replace one.
 #[derive(Debug, Args)]
 pub(crate) struct BuyArgs {
     /// What to buy: one or more SKUs, each with a number of units (1 if omitted).
@@ -46,11 +46,31 @@ pub(crate) struct BuyArgs {
     /// Order in this presale. It has no effect unless such a presale runs. Not with a buyer's token, which names its presale itself.
     #[arg(long, value_name = "NAME")]
     presale: Option<String>,
+    /// With --confirm and --seats: sell blocked seats. Each must be blocked, or in the order that this one replaces.
+    #[arg(long, requires = "confirm")]
+    house: bool,
+    #[command(flatten)]
+    replacement: Replacement,
     /// Idempotency key. Repeating the command with the same key never orders twice. Random if omitted.
     #[arg(long, value_name = "KEY", value_parser = read_key)]
     key: Option<IdempotencyKey>,
     #[command(flatten)]
     endpoints: Endpoints,
+}
+
+// The order that the new one ends.
+#[derive(Debug, Args)]
+struct Replacement {
+    /// End this order in the same step: the buyer has that order or the new one, never both and never neither. Name all that the new
+    /// order has. Add --confirm exactly if the old one is confirmed.
+    #[arg(long, value_name = "ID")]
+    replaces: Option<String>,
+    /// With --replaces: also replace an order that is older than the cluster's cancel window.
+    #[arg(long, requires = "replaces")]
+    any_age: bool,
+    /// With --replaces and --confirm: keep off sale what the old order has and the new one lacks.
+    #[arg(long, requires = "replaces", requires = "confirm")]
+    no_restock: bool,
 }
 
 impl BuyArgs {
@@ -117,6 +137,18 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     }
     if let Some(presale) = args.presale {
         draft = draft.presale(presale);
+    }
+    if args.house {
+        draft = draft.house();
+    }
+    if let Some(id) = args.replacement.replaces {
+        draft = draft.replacing(id);
+    }
+    if args.replacement.any_age {
+        draft = draft.any_age();
+    }
+    if args.replacement.no_restock {
+        draft = draft.without_restock();
     }
     if let Some(key) = args.key {
         draft = draft.under(key);

@@ -44,7 +44,7 @@ pub const EXPORT_START_BYTES: u64 = 4 << 10;
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
 /// How often `sku set` tries if somebody else changes the settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
-/// How often `sku import` and `sku set` may change a SKU from the same stock while the cluster remembers the keys.
+/// Below level 11: how often `sku import` and `sku set` may change a SKU from the same stock while the cluster remembers the keys.
 pub const MAX_EQUAL_UPDATES: u32 = 1_000;
 /// Most orders of one run of `order cancel --sku`, which keeps them in memory.
 pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
@@ -52,6 +52,8 @@ pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 pub const CANCELS_AT_ONCE: usize = 32;
 /// How often `order cancel --sku` tries an order that changes meanwhile.
 pub const CANCEL_ATTEMPTS: u32 = 3;
+/// Most orders that `order cancel --sku` reads along the replacements of one order.
+pub const MAX_FOLLOWED_ORDERS: usize = 1_000;
 /// `line verify` warns if offers have expired and one was held for less than this many milliseconds: no person can take it.
 pub const HASTY_OFFER_MS: u64 = 10_000;
 /// Most places that `line list` prints. `line export` has no limit.

@@ -36,6 +36,13 @@ impl<'a> WholeFile<'a> {
         self.draft.persist(self.path)?;
         sync_folder(folder_of(self.path))
     }
+
+    /// Like [`finish`](Self::finish), but fails if `path` exists.
+    pub fn finish_new(self) -> io::Result<()> {
+        self.draft.as_file().sync_all()?;
+        self.draft.persist_noclobber(self.path)?;
+        sync_folder(folder_of(self.path))
+    }
 }
 
 /// The directory that `path` is in.

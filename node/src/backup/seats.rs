@@ -42,7 +42,16 @@ impl Seats {
         let more = more
             .map(|more| ("stopped sales", format!("{more} more with seats: --json names all, and `holdfast sku open` takes many names")));
         let trains = "a seat that has an order on any leg cannot be blocked: open its SKU and order it again by name before buyers return";
-        stopped.chain(more).chain(self.has_train.then(|| ("trains", trains.to_owned()))).collect()
+        let lost = "after opening, enter each lost order on the seats that you blocked: `holdfast buy SKU --seats SEATS --buyer BUYER --house \
+                    --confirm`. Until then they look like house seats";
+        let replaced = "orders that were replaced since the backup are live again: repeat each change with `holdfast buy --replaces ID`, and \
+                        with --house if you blocked its new seats";
+        let changes = [("lost orders", lost), ("replacements", replaced)].into_iter().filter(|_| !self.stopped_sales.is_empty());
+        stopped
+            .chain(more)
+            .chain(changes.map(|(name, advice)| (name, advice.to_owned())))
+            .chain(self.has_train.then(|| ("trains", trains.to_owned())))
+            .collect()
     }
 }
 
@@ -57,10 +66,11 @@ mod tests {
                 .fields()
         };
         assert!(Seats::of(&Inventory::new()).fields().is_empty());
-        let [(_, one)] = &fields(1, false)[..] else { panic!("one row") };
+        let [(_, one), (_, lost), (_, replaced)] = &fields(1, false)[..] else { panic!("three rows") };
+        assert!(lost.contains("--house --confirm") && replaced.contains("--replaces"), "{lost} {replaced}");
         assert!(one.starts_with("gala-0 has seats: block") && one.ends_with("`holdfast sku open gala-0`"), "{one}");
         let many = fields(RESTORE_NAMED_SKUS + 2, true);
         assert!(many[1].1.ends_with("It was closed already"), "{many:?}");
-        assert!(many[RESTORE_NAMED_SKUS].1.starts_with("2 more") && many[RESTORE_NAMED_SKUS + 1].0 == "trains", "{many:?}");
+        assert!(many[RESTORE_NAMED_SKUS].1.starts_with("2 more") && many[RESTORE_NAMED_SKUS + 3].0 == "trains", "{many:?}");
     }
 }

@@ -13,8 +13,23 @@ use crate::spreadsheet::{Cell, Export, Target};
 use crate::values::read_time;
 use crate::{history, output, seats};
 
-const HEADINGS: [&str; 13] =
-    ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment", "seats", "from", "to", "retired"];
+const HEADINGS: [&str; 15] = [
+    "order",
+    "status",
+    "buyer",
+    "reference",
+    "sku",
+    "units",
+    "created_at",
+    "expires_at",
+    "payment",
+    "seats",
+    "from",
+    "to",
+    "retired",
+    "replaces",
+    "replaced_by",
+];
 
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
@@ -91,7 +106,8 @@ fn write(export: &mut Export<'_, { HEADINGS.len() }>, page: &OrderPage, period: 
         status: &'static str,
     }
     for order in page.orders.iter().filter(|order| period.contains(order.created_at)) {
-        let texts = [&order.id, order.status.word(), &order.buyer, text(order.reference.as_ref()), text(order.payment.as_ref())];
+        let texts =
+            texts([&order.id, order.status.word(), &order.buyer], [&order.reference, &order.payment, &order.replaces, &order.replaced_by]);
         let retired = |line: &LineInfo| if order.retired.contains(&line.sku) { "yes" } else { "" };
         export.record(
             order,
@@ -99,13 +115,19 @@ fn write(export: &mut Export<'_, { HEADINGS.len() }>, page: &OrderPage, period: 
         )?;
     }
     for order in page.unknown.iter().filter(|order| period.contains(order.created_at)) {
-        let texts = [&order.id, UNKNOWN, &order.buyer, text(order.reference.as_ref()), text(order.payment.as_ref())];
+        let texts = texts([&order.id, UNKNOWN, &order.buyer], [&order.reference, &order.payment, &order.replaces, &order.replaced_by]);
         export.record(
             &Unknown { order, status: UNKNOWN },
             with_seats(&order.lines).iter().map(|line| row(texts, line, UNKNOWN, order.created_at, None)),
         )?;
     }
     Ok(())
+}
+
+/// The texts that all rows of an order share.
+fn texts<'a>([id, status, buyer]: [&'a str; 3], optional: [&'a Option<String>; 4]) -> [&'a str; 7] {
+    let [reference, payment, replaces, replaced_by] = optional.map(|field| text(field.as_ref()));
+    [id, status, buyer, reference, payment, replaces, replaced_by]
 }
 
 fn text(field: Option<&String>) -> &str {
@@ -117,17 +139,17 @@ fn with_seats(lines: &[LineInfo]) -> Vec<(&LineInfo, String)> {
 }
 
 fn row<'a>(
-    texts: [&'a str; 5],
+    texts: [&'a str; 7],
     (line, seats): &'a (&LineInfo, String),
     retired: &'a str,
     created: Time,
     expires: Option<Time>,
 ) -> [Cell<'a>; HEADINGS.len()] {
-    let [id, status, buyer, reference, payment] = texts.map(Cell::Text);
+    let [id, status, buyer, reference, payment, replaces, replaced_by] = texts.map(Cell::Text);
     let (sku, units) = (Cell::Text(&line.sku), Cell::Number(line.quantity.into()));
     let [seats, from, to] = [seats.as_str(), text(line.from.as_ref()), text(line.to.as_ref())].map(Cell::Text);
     let (created, expires) = (Cell::Time(created), expires.map_or(Cell::Empty, Cell::Time));
-    [id, status, buyer, reference, sku, units, created, expires, payment, seats, from, to, Cell::Text(retired)]
+    [id, status, buyer, reference, sku, units, created, expires, payment, seats, from, to, Cell::Text(retired), replaces, replaced_by]
 }
 
 #[cfg(test)]
@@ -161,13 +183,15 @@ mod tests {
     }
 
     #[test]
-    fn payment_seats_journey_and_retirement_are_the_last_columns() {
+    fn payment_seats_journey_retirement_and_links_are_the_last_columns() {
         let order = ORDER.replace(":2}", r#":2,"seats":["1-A","1-B"],"from":"Jinan","to":"Nanjing"}"#);
         let page = serde_json::from_str(&format!(
-            r#"{{"orders":[{order},"status":"confirmed","node":1,"index":2,"payment":"pay-1","retired":["tee"]}}]}}"#
+            r#"{{"orders":[{order},"status":"confirmed","node":1,"index":2,"payment":"pay-1","retired":["tee"],"replaces":"b","replaced_by":"c"}}]}}"#
         ));
         assert!(
-            written(&page.unwrap(), &Period::default(), false).trim_end().ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes""#)
+            written(&page.unwrap(), &Period::default(), false)
+                .trim_end()
+                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c""#)
         );
     }
 

@@ -1,7 +1,7 @@
 //! `holdfast order release` and `cancel`: return an order, or some of its units.
 
 use clap::Args;
-use holdfast_client::api::{LineInfo, OrderInfo, ReturnLine};
+use holdfast_client::api::{CancelOrder, LineInfo, OrderInfo, ReturnLine};
 use holdfast_client::{Client, ClientError, IdempotencyKey};
 
 use super::cancel_all::AllOrders;
@@ -30,6 +30,9 @@ pub(super) struct CancelArgs {
     /// Also cancel an order that is older than the cluster's cancel window. With --sku that is always done.
     #[arg(long)]
     pub(super) any_age: bool,
+    /// Keep the units off sale, for example damaged ones: take them out of the stock, or block their seats.
+    #[arg(long, conflicts_with = "sku")]
+    pub(super) no_restock: bool,
     #[command(flatten)]
     pub(super) all: AllOrders,
     #[command(flatten)]
@@ -56,18 +59,28 @@ pub(super) struct Part {
 pub(super) struct Return {
     key: IdempotencyKey,
     lines: Vec<LineInfo>,
+    is_written_off: bool,
 }
 
 impl Part {
     pub(super) fn read(self) -> Result<Return, Failure> {
-        Ok(Return { lines: seats::deal(&self.lines, &self.seats)?, key: self.key.unwrap_or_else(IdempotencyKey::random) })
+        Ok(Return {
+            lines: seats::deal(&self.lines, &self.seats)?,
+            key: self.key.unwrap_or_else(IdempotencyKey::random),
+            is_written_off: false,
+        })
     }
 }
 
 impl Return {
     /// These lines, under a random key.
     pub(super) fn of(lines: Vec<LineInfo>) -> Self {
-        Self { key: IdempotencyKey::random(), lines }
+        Self { key: IdempotencyKey::random(), lines, is_written_off: false }
+    }
+
+    /// Whether a cancel keeps the units off sale.
+    pub(super) fn written_off(self, is_written_off: bool) -> Self {
+        Self { is_written_off, ..self }
     }
 
     pub(super) async fn release(&self, client: &Client, id: &str) -> Result<OrderInfo, ClientError> {
@@ -75,11 +88,13 @@ impl Return {
     }
 
     pub(super) async fn cancel(&self, client: &Client, id: &str, any_age: bool) -> Result<OrderInfo, ClientError> {
-        match (self.lines.is_empty(), any_age) {
-            (true, false) => client.cancel_info(id).await,
-            (true, true) => client.cancel_any_age(id).await,
-            (false, _) => client.cancel_lines(id, &self.key, self.lines(), any_age).await,
+        let is_part = !self.lines.is_empty();
+        if !is_part && !any_age && !self.is_written_off {
+            return client.cancel_info(id).await;
         }
+        let mut body = CancelOrder::any_age(is_part.then(|| self.lines()));
+        (body.any_age, body.restock) = (any_age, self.is_written_off.then_some(false));
+        client.cancel_order(id, is_part.then_some(&self.key), &body).await
     }
 
     fn lines(&self) -> Vec<ReturnLine<'_>> {

@@ -4,7 +4,7 @@ use clap::Args;
 use holdfast_client::api::{LineInfo, OrderInfo, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
 use holdfast_client::{Client, IdempotencyKey};
 
-use super::show::{lines, marked_lines, seated};
+use super::show::{lines, links, marked_lines, seated};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_ORDERS;
@@ -77,14 +77,17 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     let seats = |lines: &[LineInfo]| seated(lines).collect::<Vec<_>>().join("; ");
     let row = |order: &OrderInfo| {
         let (id, status, buyer) = (order.id.clone(), order.status.to_string(), output::buyer(&order.buyer));
-        [id, status, buyer, marked_lines(&order.lines, &order.retired), order.created_at.to_string(), seats(&order.lines)]
+        let links = links(order.replaces.as_ref(), order.replaced_by.as_ref());
+        [id, status, buyer, marked_lines(&order.lines, &order.retired), order.created_at.to_string(), seats(&order.lines), links]
     };
     let unknown = |order: &UnknownOrder| {
         let (id, buyer) = (order.id.clone(), output::buyer(&order.buyer));
-        [id, UNKNOWN.to_owned(), buyer, lines(&order.lines), order.created_at.to_string(), seats(&order.lines)]
+        let links = links(order.replaces.as_ref(), order.replaced_by.as_ref());
+        [id, UNKNOWN.to_owned(), buyer, lines(&order.lines), order.created_at.to_string(), seats(&order.lines), links]
     };
     let rows: Vec<_> = list.orders.iter().map(row).chain(list.unknown.iter().map(unknown)).collect();
-    output::lines(&output::trimmed_table_lines(["ORDER", "STATUS", "BUYER", "LINES", "CREATED", "SEATS"], &rows))?;
+    let seats = if rows.iter().any(|[.., seats, _]| !seats.is_empty()) { "SEATS" } else { "" };
+    output::lines(&output::trimmed_table_lines(["ORDER", "STATUS", "BUYER", "LINES", "CREATED", seats, "NOTE"], &rows))?;
     history::passed(&list.gaps, "orders").map_or(Ok(()), |passed| output::line(&passed))?;
     match &list.next {
         Some(next) => output::line(&format!("There may be more orders: continue with --cursor {next}")),

@@ -82,7 +82,9 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
         OrderCommand::Confirm { order, payment: Some(payment) } => client.confirm_payment(&order.id, &payment).await?,
         OrderCommand::Confirm { order, payment: None } => client.confirm_info(&order.id).await?,
         OrderCommand::Release(args) => args.part.read()?.release(&client, &args.id).await?,
-        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, .. }) => part.read()?.cancel(&client, &id, any_age).await?,
+        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, no_restock, .. }) => {
+            part.read()?.written_off(no_restock).cancel(&client, &id, any_age).await?
+        }
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
         OrderCommand::Extend(one) => client.extend_info(&one.id).await?,
         OrderCommand::Export(args) => return args.run(&client).await,

@@ -25,6 +25,8 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
     fields.extend((!retired.is_empty()).then(|| ("retired", retired.join(" "))));
     fields.extend(order.reference.clone().map(|reference| ("reference", reference)));
     fields.extend(order.payment.clone().map(|payment| ("payment", payment)));
+    fields.extend(order.replaces.clone().map(|id| ("replaces", id)));
+    fields.extend(order.replaced_by.clone().map(|id| ("replaced by", id)));
     fields.extend(order.metadata.as_ref().map(|metadata| ("metadata", Value::from(metadata.clone()).to_string())));
     output::fields(&fields)
 }
@@ -39,11 +41,19 @@ pub(super) fn marked_lines(all: &[LineInfo], retired: &[String]) -> String {
     all.chunks(1).map(|one| lines(one) + if retired.contains(&one[0].sku) { " (retired)" } else { "" }).collect::<Vec<_>>().join(" ")
 }
 
-/// The seats and the journey of each line that has seats. Among several lines it is named by its SKU.
+/// The order that an order has replaced, and the one that has replaced it.
+pub(super) fn links(replaces: Option<&String>, replaced_by: Option<&String>) -> String {
+    let links = [replaces.map(|id| format!("replaces {id}")), replaced_by.map(|id| format!("replaced by {id}"))];
+    links.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// The seats and the journey of each line that has seats. Among several lines it is named by its SKU. A journey outlasts the names of its
+/// seats, which go with the plan.
 pub(super) fn seated(lines: &[LineInfo]) -> impl Iterator<Item = String> {
-    lines.iter().filter(|line| !line.seats.is_empty()).map(|line| {
+    lines.iter().filter(|line| !line.seats.is_empty() || line.from.is_some()).map(|line| {
         let sku = if lines.len() > 1 { format!("{}: ", output::word(&line.sku)) } else { String::new() };
         let journey = line.from.as_ref().zip(line.to.as_ref()).map(|(from, to)| format!(" from {from} to {to}"));
-        format!("{sku}{}{}", seats::list(&line.seats), journey.unwrap_or_default())
+        let seats = if line.seats.is_empty() { "(plan removed)".to_owned() } else { seats::list(&line.seats) };
+        format!("{sku}{seats}{}", journey.unwrap_or_default())
     })
 }

@@ -40,6 +40,10 @@ impl PlanFile {
     }
 
     pub(super) fn parse(&self, bytes: &[u8]) -> Result<Venue, String> {
+        let is_plain = self.focus.is_none() && self.sheet.is_none() && self.encoding.is_none();
+        if let Some(saved) = is_plain.then(|| Venue::saved(bytes)).flatten() {
+            return Ok(saved);
+        }
         let mut draft = Draft::default();
         let (outcome, text) = match Workbook::open(bytes)? {
             Some(_) if self.encoding.is_some() => return Err("this is a workbook, and --encoding is for text".into()),

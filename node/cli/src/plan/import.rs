@@ -79,8 +79,9 @@ impl ImportArgs {
 
     fn report<'a>(&self, venue: &'a Venue, target: &Target<'_>, existing: &[SkuInfo]) -> Result<Report<'a>, String> {
         if let Some(sale) = target.seated() {
-            let way_out = "To add seats, import only the new ones into another sale";
-            return Err(format!("the sale {} has a plan itself, so no SKU in it can have one. {way_out}", sale.sku));
+            let way_out = way_to_add_seats(sale.sale.as_deref().unwrap_or("SALE"));
+            let which = if sale.sale.is_none() { " with a sale that has no plan" } else { "" };
+            return Err(format!("the sale {} has a plan itself, so no SKU in it can have one. {way_out}{which}", sale.sku));
         }
         let stops = seats::all(&self.stops);
         check_stops(&stops)?;

@@ -2,6 +2,8 @@
 
 /// Most seats of a file, in all its categories, and most entries of a list in JSON. The largest stadiums have half as many.
 pub(super) const MAX_FILE_SEATS: usize = 250_000;
+/// Longest file that may be a saved plan. The JSON of the largest plan is shorter.
+pub(super) const MAX_SAVED_BYTES: usize = 8 << 20;
 /// Most categories of a file.
 pub(super) const MAX_CATEGORIES: usize = 256;
 /// Most seats of one cell, and most rows of one range.

@@ -1,4 +1,4 @@
-//! `holdfast plan`: reads plans of seats from files.
+//! `holdfast plan`: reads plans of seats from files, and removes old ones.
 //!
 //! A plan never changes and a SKU keeps its plan, so a file is checked whole, by the cluster's own rules, before the first request.
 //!
@@ -7,6 +7,7 @@
 //! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `ranges`, `doubts` and `unread` |
 //! | runs to a plan for each category | `venue` |
 //! | plans to SKUs | `import` |
+//! | a plan back to a file | `remove` |
 
 mod doubts;
 mod file;
@@ -15,6 +16,7 @@ mod json;
 mod limits;
 mod pretix;
 mod ranges;
+mod remove;
 mod sheet;
 #[cfg(test)]
 mod tests;
@@ -25,6 +27,8 @@ use clap::{Args, Subcommand};
 
 use self::file::PlanFile;
 use self::import::ImportArgs;
+use self::remove::RemoveArgs;
+pub(crate) use self::remove::left_plans;
 use self::venue::Venue;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -46,6 +50,8 @@ enum PlanCommand {
     Add(AddArgs),
     /// Create a SKU for each category of a file, in a sale. Shows what it would do until you add --apply.
     Import(Box<ImportArgs>),
+    /// Remove a plan that no live SKU has, to free its room.
+    Remove(RemoveArgs),
 }
 
 #[derive(Debug, Args)]
@@ -74,6 +80,7 @@ impl PlanArgs {
             PlanCommand::Check(args) => args.json,
             PlanCommand::Add(args) => args.endpoints.json,
             PlanCommand::Import(args) => args.endpoints.json,
+            PlanCommand::Remove(args) => args.endpoints.json,
         }
     }
 }
@@ -84,6 +91,7 @@ pub(crate) async fn run(args: PlanArgs) -> Result<(), Failure> {
         PlanCommand::Check(args) => output::lines(&shown(&args.file.read()?)),
         PlanCommand::Add(args) => args.run().await,
         PlanCommand::Import(args) => args.run().await,
+        PlanCommand::Remove(args) => args.run().await,
     }
 }
 

@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 
 use holdfast_api::{NewPlan, PlanRow};
-use holdfast_inventory::{MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, Row, check_sku_text};
+use holdfast_inventory::{MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, PlanError, Row, check_sku_text};
 use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES};
+use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES, MAX_SAVED_BYTES};
 use super::unread::is_off_sale;
 use crate::sku::import::cells::{shown, shown_list};
 use crate::sku::import::file::encoding::is_decoded_twice;
@@ -242,21 +242,32 @@ impl Category {
     }
 
     fn of(runs: &[Run]) -> Result<Self, Fault> {
-        let (name, plan) = (runs[0].category.clone(), NewPlan::new(runs.iter().map(Run::row).collect()));
+        let name = &runs[0].category;
+        Self::new(name, NewPlan::new(runs.iter().map(Run::row).collect())).map_err(|error| {
+            let seat = runs.get(error.row.unwrap_or(0)).and_then(|run| run.seats.get(error.seat.unwrap_or(0)));
+            Fault { place: seat.map(|seat| seat.place), reason: format!("in the category {}, {}", shown(name), error.fault), first: None }
+        })
+    }
+
+    fn new(name: &str, plan: NewPlan) -> Result<Self, PlanError> {
         let written = |row: &PlanRow| Row {
             name: row.name.as_str().into(),
             seats: row.seats.iter().map(|seat| seat.as_str().into()).collect(),
             at: row.at.clone(),
         };
-        let checked = Plan::new(plan.rows.iter().map(written).collect::<Vec<_>>()).map_err(|error| {
-            let seat = runs.get(error.row.unwrap_or(0)).and_then(|run| run.seats.get(error.seat.unwrap_or(0)));
-            Fault { place: seat.map(|seat| seat.place), reason: format!("in the category {}, {}", shown(&name), error.fault), first: None }
-        })?;
-        Ok(Self { name, id: checked.id().to_string(), seats: checked.seat_count(), plan, checked })
+        let checked = Plan::new(plan.rows.iter().map(written).collect::<Vec<_>>())?;
+        Ok(Self { name: name.to_owned(), id: checked.id().to_string(), seats: checked.seat_count(), plan, checked })
     }
 }
 
 impl Venue {
+    /// A plan as the API answers it, if its rows still have its id. Its names are taken as they are: tidied, they would have another id.
+    pub(super) fn saved(bytes: &[u8]) -> Option<Self> {
+        let plan: holdfast_api::Plan = serde_json::from_slice(Some(bytes).filter(|bytes| bytes.len() <= MAX_SAVED_BYTES)?).ok()?;
+        let category = Category::new(NO_CATEGORY, NewPlan::new(plan.rows)).ok().filter(|category| category.id == plan.id)?;
+        Some(Self { categories: vec![category], notes: Vec::new() })
+    }
+
     /// The `wanted` category, or the only one.
     pub(super) fn one(&self, wanted: Option<&str>) -> Result<&Category, String> {
         let all = shown_list(&self.categories.iter().map(|category| category.name.clone()).collect::<Vec<_>>(), "; ");

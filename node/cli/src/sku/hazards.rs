@@ -35,7 +35,9 @@ pub(crate) fn is_limitless(sku: &SkuInfo) -> bool {
 /// How to add seats to a sale whose categories are SKUs.
 pub(crate) fn way_to_add_seats(sale: &str) -> String {
     let import = format!("holdfast plan import FILE --sale {} --apply", word(sale));
-    format!("To add seats, write only the new ones into a sheet, with a new name in its column category, and run `{import}`")
+    format!(
+        "A plan never grows. To add seats, write only the new ones into a sheet, with a new name in its column category, and run `{import}`"
+    )
 }
 
 /// Prints the warnings about SKUs of one sale. The command has done its work, so this never fails.

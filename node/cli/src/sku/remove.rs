@@ -6,7 +6,7 @@ use holdfast_client::api::ProblemType;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::output;
+use crate::{output, plan};
 
 #[derive(Debug, Args)]
 pub(super) struct RemoveSkuArgs {
@@ -22,6 +22,7 @@ pub(super) struct RemoveSkuArgs {
 impl RemoveSkuArgs {
     /// The cluster answers without a body, so there is no JSON to print.
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let before = client.sku_info(&self.sku).await.ok();
         if let Err(error) = client.remove_sku(&self.sku).await {
             // The problem has `waiting` only if nothing else is in the way, so no line ends for a SKU that orders keep.
             let in_use = error.problem().filter(|problem| problem.kind() == Some(ProblemType::SkuInUse));
@@ -34,6 +35,10 @@ impl RemoveSkuArgs {
                 }
             }
         }
-        if self.endpoints.json { Ok(()) } else { output::line(&format!("{} was removed", self.sku)) }
+        if self.endpoints.json {
+            Ok(())
+        } else {
+            output::lines(&[vec![format!("{} was removed", self.sku)], plan::left_plans(&before)].concat())
+        }
     }
 }

@@ -10,6 +10,7 @@ use holdfast_client::{Client, ClientError};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted, units, word};
+use crate::plan::left_plans;
 use crate::progress::Progress;
 
 #[derive(Debug, Args)]
@@ -27,8 +28,9 @@ impl RetireArgs {
     /// Retires one SKU.
     pub(super) async fn run(&self, client: &Client) -> Result<(), Failure> {
         let request = if self.apply { RetireSku::default() } else { RetireSku::dry_run() };
+        let before = client.sku_info(&self.name).await.ok();
         let retired = client.retire_sku(&self.name, &request).await.map_err(|error| failure(&self.name, error))?;
-        if self.endpoints.json { output::json(&retired) } else { self.show(&[retired], true) }
+        if self.endpoints.json { output::json(&retired) } else { self.show(&[retired], before.as_slice(), true) }
     }
 
     /// Retires a sale after the SKUs `under` it, which are in order of creation.
@@ -46,16 +48,18 @@ impl RetireArgs {
         if let Some(sale) = retired.last_mut().filter(|_| outcome.is_ok()) {
             sale.waiting = waiting.unwrap_or(0);
         }
-        if self.endpoints.json { output::json(&retired) } else { self.show(&retired, outcome.is_ok()) }.and(outcome)
+        if self.endpoints.json { output::json(&retired) } else { self.show(&retired, &under, outcome.is_ok()) }.and(outcome)
     }
 
-    fn show(&self, retired: &[Retirement], is_complete: bool) -> Result<(), Failure> {
+    /// `before` begins with the same SKUs.
+    fn show(&self, retired: &[Retirement], before: &[SkuInfo], is_complete: bool) -> Result<(), Failure> {
         let row = |sku: &Retirement| {
             let part = super::part(sku.kind, sku.sale.as_deref());
             [sku.sku.clone(), sku.confirmed.to_string(), units(sku.available, sku.unlimited), sku.waiting.to_string(), part]
         };
         let rows: Vec<_> = retired.iter().map(row).collect();
         output::lines(&output::trimmed_table_lines(["SKU", "SOLD", "UNSOLD", "WAITING", "SALE"], &rows))?;
+        output::lines(&left_plans(before.iter().take(retired.len())))?;
         let skus = counted(retired.len() as u64, "SKU");
         if self.apply {
             let rest = if is_complete { " Sold orders can still be cancelled by their ids." } else { "" };

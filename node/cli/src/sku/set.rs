@@ -2,14 +2,14 @@
 
 use clap::Args;
 use holdfast_client::api::limits::MAX_STOCK;
-use holdfast_client::api::{LateConfirm, ProblemType, SkuInfo, SkuKind, SkuPatch, Time};
+use holdfast_client::api::{LateConfirm, Problem, ProblemType, SkuInfo, SkuKind, SkuPatch, Time};
 use holdfast_client::{Client, ClientError};
 
-use super::stock;
+use super::stock::{OR_CLOSE, Setter, way_to_reopen};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::PATCH_ATTEMPTS;
-use crate::output::counted;
+use crate::output::{self, counted, word};
 use crate::values::{OrNone, or_none, read_limit, read_millis, read_stock, read_time, read_word};
 
 #[derive(Debug, Args)]
@@ -29,7 +29,7 @@ pub(super) struct SetArgs {
     #[arg(long, value_name = "RULE", value_parser = read_word::<LateConfirm>, num_args = 0..=1, default_missing_value = "reacquire")]
     late_confirm: Option<LateConfirm>,
     /// Refuse the change unless the settings still have this version, which `holdfast sku show` prints.
-    #[arg(long, value_name = "VERSION", conflicts_with = "stock")]
+    #[arg(long, value_name = "VERSION", conflicts_with_all = ["stock", "if_stock", "close_if_short"])]
     if_version: Option<u64>,
     #[command(flatten)]
     pub(super) endpoints: Endpoints,
@@ -44,6 +44,12 @@ pub(crate) struct Rules {
     /// All units that may ever be sold, including those that are held or sold already. For a sale or a SKU in one also `none`: no limit.
     #[arg(long, value_name = "UNITS", value_parser = read_stock)]
     stock: Option<OrNone<u64>>,
+    /// With --stock: refuse the change unless this is the stock now, or `none` for no limit. Selling never changes a stock.
+    #[arg(long, value_name = "UNITS", value_parser = read_stock, requires = "stock")]
+    if_stock: Option<OrNone<u64>>,
+    /// With --stock: if orders have more units than that, remove all free units and close it, instead of refusing.
+    #[arg(long, requires = "stock")]
+    close_if_short: bool,
     /// Most units that one buyer may order, or `none` for no limit.
     #[arg(long, value_name = "UNITS", value_parser = read_limit)]
     per_buyer_limit: Option<OrNone<u32>>,
@@ -58,6 +64,8 @@ pub(crate) struct Rules {
 /// A new stock, new settings, or both.
 pub(crate) struct Change {
     stock: Option<OrNone<u64>>,
+    if_stock: Option<OrNone<u64>>,
+    close_if_short: bool,
     settings: SkuPatch,
 }
 
@@ -82,7 +90,7 @@ impl Change {
     /// The stock comes first, so that an earlier opening never sells the old stock.
     pub(crate) async fn send(self, client: &Client, sku: &str) -> Result<SkuInfo, Failure> {
         let Some(OrNone(stock)) = self.stock else { return patch(client, sku, &self.settings).await };
-        set_stock(client, sku, stock).await?;
+        self.set_stock(client, sku, stock).await?;
         let rest = if self.settings == SkuPatch::default() {
             client.sku_info(sku).await.map_err(Failure::from)
         } else {
@@ -90,29 +98,52 @@ impl Change {
         };
         rest.map_err(|failure| Failure::Failed(format!("the stock of {sku} is set, but then: {}", failure.detail())))
     }
+
+    /// `None` is no limit.
+    async fn set_stock(&self, client: &Client, sku: &str, stock: Option<u64>) -> Result<(), Failure> {
+        let read = client.audit_info(sku).await?;
+        let number = |units: Option<u64>| units.unwrap_or(if read.unlimited { read.stock } else { MAX_STOCK });
+        let (from, to) = (self.if_stock.as_ref().map_or(read.stock, |seen| number(seen.0)), number(stock));
+        let ordered = read.held + read.confirmed;
+        let refused = |reason: String| Err(Failure::Failed(format!("{reason}. Nothing was changed")));
+        match stock {
+            _ if read.seating.is_some() => {
+                return refused(format!("the stock of {sku} is its seats: use `holdfast sku block` or `unblock`"));
+            }
+            None if read.unlimited && from == to => return Ok(()),
+            None if read.kind != SkuKind::Sale && read.sale.is_none() => {
+                return refused(format!("{sku} is in no sale, so it needs a stock"));
+            }
+            _ if to < ordered && !self.close_if_short => {
+                return refused(format!("orders have {} of {sku}, and --stock must include them. {OR_CLOSE}", counted(ordered, "unit")));
+            }
+            _ => {}
+        }
+        let setter = Setter::choose(client, self.close_if_short, self.if_stock.is_some()).await;
+        let set = setter
+            .set(client, sku, from, to, &format!("stock set to {to}"))
+            .await
+            .map_err(|failure| explained(failure, stock.is_none()))?;
+        if set > to {
+            let short = format!("orders have {} of {sku}, which is {} too many", counted(set, "unit"), set - to);
+            output::warning(&format!("warning: {short}. Its stock is now {set}, and it is closed. {}", way_to_reopen(&word(sku))));
+        }
+        Ok(())
+    }
 }
 
-/// `None` is no limit.
-async fn set_stock(client: &Client, sku: &str, stock: Option<u64>) -> Result<(), Failure> {
-    let read = client.audit_info(sku).await?;
-    let (to, ordered) = (stock.unwrap_or(MAX_STOCK), read.held + read.confirmed);
-    let refused = |reason: String| Err(Failure::Failed(format!("{reason}. Nothing was changed")));
-    match stock {
-        _ if read.seating.is_some() => return refused(format!("the stock of {sku} is its seats: use `holdfast sku block` or `unblock`")),
-        None if read.unlimited => return Ok(()),
-        None if read.kind != SkuKind::Sale && read.sale.is_none() => return refused(format!("{sku} is in no sale, so it needs a stock")),
-        _ if to < ordered => return refused(format!("orders have {} of {sku}, and --stock must include them", counted(ordered, "unit"))),
-        _ => {}
-    }
-    stock::change(client, sku, read.stock, to, &format!("stock set to {to}")).await.map_err(|failure| match failure {
+fn explained(failure: Failure, lifts_limit: bool) -> Failure {
+    let is_too_high =
+        |problem: &Problem| problem.kind() == Some(ProblemType::AdjustmentRefused) || problem.pointer.as_deref() == Some("/stock");
+    match failure {
         Failure::Client(ClientError::Unknown { detail, .. }) => {
             Failure::Failed(format!("the outcome is unknown: {}. Repeat the command: it does nothing twice", detail.trim_end_matches('.')))
         }
-        Failure::Client(ClientError::Refused(problem)) if stock.is_none() && problem.kind() == Some(ProblemType::AdjustmentRefused) => {
+        Failure::Client(ClientError::Refused(problem)) if lifts_limit && is_too_high(&problem) => {
             Failure::Failed("this cluster has a lower stock.max_stock than the default: give that number as --stock".into())
         }
         other => other,
-    })
+    }
 }
 
 /// Changes these settings, whatever has happened to the others.
@@ -145,7 +176,7 @@ impl From<Rules> for Change {
         settings.title = rules.title.map(|title| Some(title).filter(|title| !title.is_empty()));
         settings.per_buyer_limit = rules.per_buyer_limit.map(|limit| limit.0);
         (settings.opens_at, settings.closes_at) = (rules.opens_at.map(|time| time.0), rules.closes_at.map(|time| time.0));
-        Self { stock: rules.stock, settings }
+        Self { stock: rules.stock, if_stock: rules.if_stock, close_if_short: rules.close_if_short, settings }
     }
 }
 
@@ -162,7 +193,15 @@ mod tests {
         for line in ["sku set a --hold-ttl-ms 1", "sku set a --stock 1 --late-confirm refuse", "sale set a --stock none --title t"] {
             assert!(parses(line), "{line}");
         }
-        for line in ["sku set a", "sale set a", "sku set a --stock 1 --if-version 1", "sale set a --hold-ttl-ms 1", "sku create a"] {
+        for line in [
+            "sku set a",
+            "sale set a",
+            "sku set a --stock 1 --if-version 1",
+            "sale set a --hold-ttl-ms 1",
+            "sku create a",
+            "sku set a --if-stock 1",
+            "sku set a --close-if-short --if-version 1",
+        ] {
             assert!(!parses(line), "{line}");
         }
     }

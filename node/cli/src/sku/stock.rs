@@ -1,20 +1,81 @@
-//! Sets the stock of a SKU to a number, by the one adjustment that leads there.
+//! Sets the stock of a SKU to a number: by compare-and-set, or below level 11 by the one adjustment that leads there.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use holdfast_api::{AdjustStock, ProblemType};
+use holdfast_api::{AdjustStock, NewAdjustment, ProblemKind, ProblemType};
 use holdfast_client::{Client, ClientError, IdempotencyKey};
+use holdfast_inventory::Level;
 use sha2::{Digest as _, Sha256};
 
 use crate::failure::Failure;
 use crate::limits::MAX_EQUAL_UPDATES;
+
+/// How a command sets stocks.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Setter {
+    /// Whether it sends the number itself. The first such call raises the level.
+    sends_stock: bool,
+    close_if_short: bool,
+    /// Whether the user has named the old stock. Then any other one is refused, even the wanted one.
+    is_strict: bool,
+}
+
+impl Setter {
+    /// Only a flag that needs the level raises it.
+    pub(super) async fn choose(client: &Client, close_if_short: bool, is_strict: bool) -> Self {
+        let sends_stock = close_if_short || is_strict || client.cluster().await.is_ok_and(|status| status.level >= Level::CHANGES.0);
+        Self { sends_stock, close_if_short, is_strict }
+    }
+
+    /// Returns the new stock. It is above `to` if orders have more, and then the SKU is closed.
+    pub(super) async fn set(self, client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<u64, Failure> {
+        if !self.sends_stock {
+            return adjust(client, sku, from, to, reason).await.map(|()| to);
+        }
+        let mut adjustment = NewAdjustment::set(to, reason);
+        (adjustment.if_stock, adjustment.close_if_short) = (Some(from), self.close_if_short);
+        let mut problem = match client.adjust(sku, &IdempotencyKey::random(), &adjustment).await {
+            // The answer may show a later change of the stock.
+            Ok(set) => return Ok(if self.close_if_short && set.stopped { set.stock.max(to) } else { to }),
+            Err(ClientError::Refused(problem)) => problem,
+            Err(error) => return Err(error.into()),
+        };
+        match problem.any_kind() {
+            // Two people may import one file at the same moment.
+            Some(ProblemKind::StockStale) if !self.is_strict => {
+                let now = client.audit(sku).await?.stock;
+                return if now == to { Ok(to) } else { Err(changed(from, now)) };
+            }
+            Some(ProblemKind::Released(ProblemType::AdjustmentRefused)) => {
+                problem.detail = format!("Orders have more than {to} units of {sku}. {OR_CLOSE}.").into();
+            }
+            _ => {}
+        }
+        Err(ClientError::Refused(problem).into())
+    }
+}
+
+/// The way past a refusal of less than orders have.
+pub(super) const OR_CLOSE: &str = "With --close-if-short it loses all free units and is closed";
+
+/// What to do about a SKU that was closed because its orders have more than the wanted stock. `sku` is a word of a command line.
+pub(super) fn way_to_reopen(sku: &str) -> String {
+    format!(
+        "Holds can still be confirmed. Release or cancel orders (`holdfast order list --sku {sku}`), repeat this command, and then run \
+         `holdfast sku open {sku}`."
+    )
+}
+
+fn changed(from: u64, now: u64) -> Failure {
+    Failure::Failed(format!("its stock has changed from {from} to {now} meanwhile"))
+}
 
 /// Changes the stock once, even if two people do it at the same moment. The key does not depend on `to`: of two different numbers only one
 /// gets it. Otherwise both differences would be added, and the stock would be neither of the two.
 ///
 /// A stock may go from 10 to 20, and back. Then the first key belongs to an adjustment that is older than the stock read here, and the next key
 /// is tried.
-pub(super) async fn change(client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<(), Failure> {
+async fn adjust(client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<(), Failure> {
     let adjustment = AdjustStock { delta: to.cast_signed() - from.cast_signed(), reason: reason.into(), reference: None };
     // A name may have characters that a key may not.
     let change = URL_SAFE_NO_PAD.encode(Sha256::digest(format!("{from} {sku}")));
@@ -25,7 +86,7 @@ pub(super) async fn change(client: &Client, sku: &str, from: u64, to: u64, reaso
             return Ok(());
         }
         if read.stock != from {
-            return Err(Failure::Failed(format!("its stock has changed from {from} to {} meanwhile", read.stock)));
+            return Err(changed(from, read.stock));
         }
         let key = IdempotencyKey::new(format!("import-{change}-{counter}").as_str()).map_err(|error| Failure::Failed(error.to_string()))?;
         match client.adjust_stock(sku, &key, &adjustment).await {

@@ -74,8 +74,9 @@ impl fmt::Display for Units {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Orders {
     pub(super) counts: BTreeMap<&'static str, u64>,
-    /// Hash of all ids, statuses and lines in their order.
+    /// Hash of all ids, statuses, links and lines in their order.
     pub(super) hash: u64,
+    pub(super) replaced: u64,
     /// The accepted gaps among them. Orders of unknown status are not counted.
     pub(super) gaps: Vec<HistoryGap>,
 }
@@ -84,8 +85,9 @@ impl Orders {
     pub(super) fn count(&mut self, order: &OrderInfo) {
         let status = order.status.word();
         *self.counts.entry(status).or_default() += 1;
+        self.replaced += u64::from(order.replaced_by.is_some());
         let mut hash = DefaultHasher::new();
-        (self.hash, &order.id, status).hash(&mut hash);
+        (self.hash, &order.id, status, &order.replaces, &order.replaced_by).hash(&mut hash);
         for line in &order.lines {
             (&line.sku, line.quantity, &line.seats, &line.from, &line.to).hash(&mut hash);
         }

@@ -8,6 +8,7 @@
 
 mod comparison;
 mod counts;
+mod links;
 mod nodes;
 pub mod report;
 mod seats;

@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::comparison::{Comparison, named};
 use super::counts::{Orders, Units};
+use super::links::Links;
 use super::report::{Report, by_status};
 use super::seats::{Owners, Seatings};
 use crate::endpoints::credential;
@@ -61,10 +62,11 @@ impl Node {
         Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up{sums}: {units}", self.id)))
     }
 
-    /// Counts the newest orders. They belong to one log index only if no entry was applied meanwhile. Fails if they have a seat twice then.
+    /// Counts the newest orders. They belong to one log index only if no entry was applied meanwhile. Fails if they have a seat twice then,
+    /// or a wrong link.
     async fn orders(&self, seatings: &Seatings) -> Result<Listed, Failure> {
         let before = self.index().await?;
-        let (mut orders, mut owners) = (Orders::default(), Owners::new(seatings));
+        let (mut orders, mut owners, mut links) = (Orders::default(), Owners::new(seatings), Links::default());
         let mut page = OrderQuery { limit: Some(MAX_PAGE), ..OrderQuery::default() };
         loop {
             let answer = match self.client.order_page(&page).await {
@@ -75,6 +77,7 @@ impl Node {
             for order in &answer.orders {
                 orders.count(order);
                 owners.add(order);
+                links.add(order);
             }
             history::gather(&mut orders.gaps, answer.gaps);
             page.cursor = answer.next;
@@ -85,9 +88,8 @@ impl Node {
         if self.index().await? != before {
             return Ok(Listed::Moved);
         }
-        owners
-            .twice
-            .map_or(Ok(Listed::At(before, orders)), |twice| Err(Failure::Unsound(format!("node {}: at index {before} {twice}", self.id))))
+        let fault = owners.twice.or(links.fault(!orders.gaps.is_empty()));
+        fault.map_or(Ok(Listed::At(before, orders)), |fault| Err(Failure::Unsound(format!("node {}: at index {before} {fault}", self.id))))
     }
 }
 
@@ -202,6 +204,9 @@ impl Reports {
             _ => ("compared at the same log indices", "which agree on digest and units"),
         };
         let units = format!("every unit of {} SKUs is accounted for on {}, {agreement}", skus.len(), named(ids));
+        let replaced = orders.filter(|orders| orders.replaced > 0);
+        let replaced =
+            replaced.map(|orders| format!("; {} of them were replaced, and each names its successor", orders.replaced)).unwrap_or_default();
         Ok(Report {
             checked: format!("{} {checked}", named(ids)),
             first: None,
@@ -217,9 +222,9 @@ impl Reports {
                     format!("sound as far as it goes: {units}, and on {known} of known status; the history of {lost} is lost")
                 }
                 Some(orders) if orders.total() >= u64::from(MAX_LISTED_ORDERS) => {
-                    format!("sound: {units}, and on their newest {} orders", orders.total())
+                    format!("sound: {units}, and on their newest {} orders{replaced}", orders.total())
                 }
-                Some(orders) => format!("sound: {units}, and on all {}", counted(orders.total(), "order")),
+                Some(orders) => format!("sound: {units}, and on all {}{replaced}", counted(orders.total(), "order")),
                 None => {
                     let why = self
                         .without_orders

@@ -5,6 +5,7 @@
 //!
 //! It cancels orders of any age. It sends `any_age` only after an order has needed it, because the first use raises the level.
 
+mod links;
 mod report;
 #[cfg(test)]
 mod tests;
@@ -109,13 +110,7 @@ impl Job<'_> {
         loop {
             let page = self.client.order_page(&query).await?;
             progress.add(page.orders.len());
-            for order in page.orders {
-                let mut entry = Entry::new(order.id, order.buyer, order.reference);
-                entry.payment = order.payment;
-                if self.decide(&mut entry, order.status, &order.lines, &order.retired) {
-                    report.orders.push(entry);
-                }
-            }
+            report.orders.extend(self.entries(&page.orders).await?);
             let unknown = page.unknown.into_iter().map(|order| Entry::new(order.id, order.buyer, order.reference));
             report.orders.extend(unknown.map(|entry| entry.refused("its status is unknown, because history is lost")));
             history::gather(&mut report.gaps, page.gaps);
@@ -126,6 +121,17 @@ impl Job<'_> {
                 return Ok(report);
             }
         }
+    }
+
+    /// The entries of those orders that have something to return.
+    async fn entries(&self, orders: &[OrderInfo]) -> Result<Vec<Entry>, ClientError> {
+        let decided = |order: &OrderInfo| {
+            let mut entry = Entry::of(order);
+            self.decide(&mut entry, order.status, &order.lines, &order.retired).then_some(entry)
+        };
+        let mut entries: Vec<Entry> = orders.iter().filter_map(decided).collect();
+        links::find_payments(self.client, &mut entries).await?;
+        Ok(entries)
     }
 
     /// A basket may have a retired SKU of another sale with the name of one of ours. That shows only in that too many units would return,
@@ -170,21 +176,8 @@ impl Job<'_> {
         true
     }
 
-    /// After a failure or a signal it starts no further request but waits for those under way, so that the report is complete.
     async fn carry_out(&self, report: &mut Report) -> Result<(), Failure> {
-        let stop: CancellationToken = stop::on_signal()?;
-        let progress = Progress::of_items("cancelling", Some(report.orders.len() as u64));
-        let mut failure = None;
-        let started = stream::iter(&mut report.orders).take_while(|_| future::ready(!stop.is_cancelled()));
-        let mut ended = started.map(|entry| self.return_units(entry)).buffer_unordered(CANCELS_AT_ONCE);
-        while let Some(outcome) = ended.next().await {
-            progress.add(1);
-            if let Err(error) = outcome {
-                failure.get_or_insert(Failure::from(error));
-                stop.cancel();
-            }
-        }
-        drop(ended);
+        let failure = self.return_all(&mut report.orders, &stop::on_signal()?).await.err().map(Failure::from);
         match (failure, report.count(Action::Refused)) {
             (Some(failure), _) => Err(broken_off(self.sku, &failure)),
             _ if report.count(Action::Cancel) + report.count(Action::Release) > 0 => {
@@ -194,6 +187,33 @@ impl Job<'_> {
             (None, 0) => self.check_nothing_is_left().await,
             (None, refused) => Err(Failure::Failed(format!("{} could not be cancelled: see the notes", counted(refused, "order")))),
         }
+    }
+
+    /// Returns the units of all entries, and then those of the orders that have replaced some meanwhile. After a failure or a signal it
+    /// starts no further request but waits for those under way, so that the report is complete.
+    async fn return_all(&self, entries: &mut Vec<Entry>, stop: &CancellationToken) -> Result<(), ClientError> {
+        let mut first = 0;
+        for round in 1..=CANCEL_ATTEMPTS {
+            let progress = Progress::of_items("cancelling", Some((entries.len() - first) as u64));
+            let started = stream::iter(&mut entries[first..]).take_while(|_| future::ready(!stop.is_cancelled()));
+            let (mut ended, mut failure) = (started.map(|entry| self.return_units(entry)).buffer_unordered(CANCELS_AT_ONCE), None);
+            while let Some(outcome) = ended.next().await {
+                progress.add(1);
+                if let Err(error) = outcome {
+                    failure.get_or_insert(error);
+                    stop.cancel();
+                }
+            }
+            drop(ended);
+            failure.map_or(Ok(()), Err)?;
+            let successors = if round < CANCEL_ATTEMPTS { links::successors(self.client, entries, first).await? } else { Vec::new() };
+            if successors.is_empty() {
+                break;
+            }
+            first = entries.len();
+            entries.extend(self.entries(&successors).await?);
+        }
+        Ok(())
     }
 
     /// A list may come from a node that is behind, or lack the orders of a gap in history. An audit counts them all.
@@ -217,6 +237,10 @@ impl Job<'_> {
                 _ => return Ok(()),
             };
             let problem = match outcome {
+                Ok(OrderInfo { replaced_by: Some(successor), .. }) => {
+                    entry.end_as_replaced(successor);
+                    return Ok(());
+                }
                 Ok(order) => {
                     (entry.action, entry.note) = (if order.status == OrderStatus::Expired { Action::Gone } else { done }, String::new());
                     return Ok(());
@@ -235,7 +259,12 @@ impl Job<'_> {
                 break;
             }
             let order = self.client.order_info(&entry.order).await?;
-            (entry.buyer, entry.payment) = (order.buyer, order.payment);
+            if let Some(successor) = order.replaced_by {
+                entry.end_as_replaced(successor);
+                return Ok(());
+            }
+            entry.buyer = order.buyer;
+            entry.set_payment(order.payment);
             if !self.decide(entry, order.status, &order.lines, &order.retired) {
                 (entry.action, entry.note) = (Action::Gone, format!("its units were returned meanwhile; it is {}", order.status));
                 return Ok(());
@@ -261,6 +290,10 @@ fn concerns_one_order(problem: &Problem) -> bool {
     use ProblemType::{HoldExpired, MoreThanLeft, OrderState, UnknownOrder};
     matches!(
         problem.any_kind(),
-        Some(ProblemKind::Released(UnknownOrder | OrderState | HoldExpired | MoreThanLeft) | ProblemKind::OrderErased)
+        Some(
+            ProblemKind::Released(UnknownOrder | OrderState | HoldExpired | MoreThanLeft)
+                | ProblemKind::OrderErased
+                | ProblemKind::OrderReplaced
+        )
     )
 }

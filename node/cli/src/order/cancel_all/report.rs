@@ -1,11 +1,11 @@
 //! What `order cancel --sku` does with each order. With `--json` this is its output.
 
-use holdfast_client::api::{HistoryGap, LateConfirm, LineInfo, SaleState, SkuInfo, SkuKind};
+use holdfast_client::api::{HistoryGap, LateConfirm, LineInfo, OrderInfo, SaleState, SkuInfo, SkuKind};
 use serde::Serialize;
 
 use crate::failure::Failure;
 use crate::history;
-use crate::order::show::marked_lines;
+use crate::order::show::{links, marked_lines};
 use crate::output::{self, counted, or_dash};
 
 #[derive(Debug, Default, Serialize)]
@@ -28,14 +28,32 @@ pub(super) struct Entry {
     /// Empty if the buyer was erased.
     pub(super) buyer: String,
     reference: Option<String>,
-    /// What the shop has to refund.
+    /// What the shop has to refund. If the order has no payment itself, that of the newest `earlier` order with one.
     pub(super) payment: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) replaces: Option<String>,
+    /// Set if the order was replaced during the run. It then has nothing to refund.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) replaced_by: Option<String>,
+    /// The confirmed orders that it has replaced, newest first. Each may have a payment to refund.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) earlier: Vec<Earlier>,
     pub(super) returns: Vec<LineInfo>,
     pub(super) keeps: Vec<LineInfo>,
     /// The SKUs of these lines that were retired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) retired: Vec<String>,
     pub(super) note: String,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Earlier {
+    pub(super) order: String,
+    pub(super) reference: Option<String>,
+    pub(super) payment: Option<String>,
+    /// Whether it could not be read. It may have a payment, and so may the orders before it.
+    #[serde(rename = "unread", skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_unread: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -45,7 +63,7 @@ pub(super) enum Action {
     Cancelled,
     Release,
     Released,
-    /// It expired, or somebody else returned the units.
+    /// It expired or was replaced, or somebody else returned the units.
     Gone,
     Refused,
 }
@@ -65,8 +83,40 @@ impl From<Action> for &'static str {
 
 impl Entry {
     pub(super) fn new(order: String, buyer: String, reference: Option<String>) -> Self {
-        let (returns, keeps, retired, note) = Default::default();
-        Self { order, action: Action::Gone, buyer, reference, payment: None, returns, keeps, retired, note }
+        let (payment, replaces, replaced_by, earlier, returns, keeps, retired, note) = Default::default();
+        Self { order, action: Action::Gone, buyer, reference, payment, replaces, replaced_by, earlier, returns, keeps, retired, note }
+    }
+
+    pub(super) fn of(order: &OrderInfo) -> Self {
+        let entry = Self::new(order.id.clone(), order.buyer.clone(), order.reference.clone());
+        Self { payment: order.payment.clone(), replaces: order.replaces.clone(), ..entry }
+    }
+
+    pub(super) fn set_payment(&mut self, own: Option<String>) {
+        self.payment = own.or_else(|| self.earlier.iter().find_map(|earlier| earlier.payment.clone()));
+    }
+
+    /// The buyer has the goods of the successor, so nothing of this order may look like a refund.
+    pub(super) fn end_as_replaced(&mut self, successor: String) {
+        let entry = Self::new(self.order.clone(), self.buyer.clone(), self.reference.clone());
+        *self = Self { replaces: self.replaces.take(), replaced_by: Some(successor), note: "do not refund it".into(), ..entry };
+    }
+
+    fn payments(&self) -> String {
+        let earlier =
+            self.earlier.iter().filter_map(|earlier| earlier.payment.as_deref()).filter(|id| Some(*id) != self.payment.as_deref());
+        let all: Vec<&str> = self.payment.as_deref().into_iter().chain(earlier).collect();
+        or_dash((!all.is_empty()).then(|| all.join(" ")))
+    }
+
+    fn notes(&self) -> String {
+        let earlier = self.earlier.iter().filter_map(|earlier| match earlier {
+            Earlier { is_unread: true, order, .. } => Some(format!("{order} was not read: look for its payment in your shop")),
+            Earlier { payment: Some(payment), order, .. } => Some(format!("{payment} is the payment of {order}")),
+            Earlier { reference, order, .. } => reference.as_ref().map(|reference| format!("{reference} is the reference of {order}")),
+        });
+        let notes = [links(self.replaces.as_ref(), self.replaced_by.as_ref())].into_iter().chain(earlier).chain([self.note.clone()]);
+        notes.filter(|note| !note.is_empty()).collect::<Vec<_>>().join("; ")
     }
 
     pub(super) fn refused(self, note: &str) -> Self {
@@ -82,16 +132,7 @@ impl Entry {
         let (action, reference) = (<&str>::from(self.action).to_owned(), or_dash(self.reference.as_ref()));
         let [returns, keeps] =
             [&self.returns, &self.keeps].map(|part| or_dash((!part.is_empty()).then(|| marked_lines(part, &self.retired))));
-        [
-            self.order.clone(),
-            action,
-            output::buyer(&self.buyer),
-            reference,
-            or_dash(self.payment.as_ref()),
-            returns,
-            keeps,
-            self.note.clone(),
-        ]
+        [self.order.clone(), action, output::buyer(&self.buyer), reference, self.payments(), returns, keeps, self.notes()]
     }
 }
 

@@ -1,17 +1,20 @@
-//! The command says what is left to do if a node fails it.
+//! The command says what is left to do if a node fails it, and follows orders that are replaced while it runs.
 
-use axum::Router;
+use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::routing::{get, post};
+use axum::{Json, Router};
 use holdfast_api::paths;
+use serde_json::{Value, json};
 
 use super::*;
 use crate::fake_node::client_of;
 
+const SKU: &str = r#"{"sku":"gig","stock":8,"available":8,"held":0,"confirmed":0,"mode":"sliced","state":"closed","hold_ttl_ms":0,
+                      "late_confirm":"refuse","version":1,"index":1}"#;
+
 #[tokio::test]
 async fn a_failure_after_the_close_says_that_the_sale_is_closed() {
-    const SKU: &str = r#"{"sku":"gig","stock":8,"available":8,"held":0,"confirmed":0,"mode":"sliced","state":"closed","hold_ttl_ms":0,
-                          "late_confirm":"refuse","version":1,"index":1}"#;
     let node = Router::new()
         .route(paths::SKU, get(|| async { SKU }))
         .route(paths::CLOSE, post(|| async { SKU }))
@@ -31,4 +34,45 @@ async fn units_of_orders_that_no_list_had_are_a_failure() {
     let job = Job { client: &client, sku: "gig", goods: &[], retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
     let said = job.check_nothing_is_left().await.unwrap_err().to_string();
     assert!(said.contains("still have 3 units"), "{said}");
+}
+
+/// An order as it is after the list was read. `kept` was replaced twice within the SKU, `moved` and `held` by other goods.
+fn changed(id: &str) -> Value {
+    let (status, sku, replaces, replaced_by) = match id {
+        "kept" => ("cancelled", "gig", None, Some("kept-2")),
+        "kept-2" => ("cancelled", "gig", Some("kept"), Some("kept-3")),
+        "kept-3" => ("confirmed", "gig", Some("kept-2"), None),
+        "moved" => ("cancelled", "gig", None, Some("other")),
+        "held" => ("released", "gig", None, Some("other-held")),
+        _ => ("confirmed", "tee", None, None),
+    };
+    json!({ "id": id, "status": status, "buyer": "ann", "lines": [{ "sku": sku, "quantity": 1 }], "created_at": "2026-01-01T00:00:00.000Z",
+            "node": 1, "index": 1, "replaces": replaces, "replaced_by": replaced_by, "payment": replaces.is_none().then(|| format!("pay-{id}")) })
+}
+
+#[tokio::test]
+async fn an_order_that_is_replaced_during_the_run_gets_no_refund_and_its_successor_does_not_escape() {
+    let read = async |Path(id): Path<String>| Json(changed(&id));
+    let cancel = async |Path(id): Path<String>| match changed(&id) {
+        order if order["replaced_by"].is_null() => Ok(Json(order)),
+        _ => Err((StatusCode::CONFLICT, Json(Problem::of_kind(ProblemKind::OrderReplaced, "No.")))),
+    };
+    let client =
+        client_of(Router::new().route(paths::ORDER, get(read)).route(paths::RELEASE, post(read)).route(paths::CANCEL, post(cancel))).await;
+    let goods = [serde_json::from_str(SKU).unwrap()];
+    let job = Job { client: &client, sku: "gig", goods: &goods, retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
+    // A node that is behind may list an order beside its successor.
+    for ids in [&["kept", "moved", "held"][..], &["kept", "moved", "held", "kept-3"]] {
+        let listed = ids.iter().map(|id| {
+            let mut order: OrderInfo = serde_json::from_value(changed(id)).unwrap();
+            (order.status, order.replaced_by) = (if *id == "held" { OrderStatus::Held } else { OrderStatus::Confirmed }, None);
+            order
+        });
+        let mut entries = job.entries(&listed.collect::<Vec<_>>()).await.unwrap();
+        job.return_all(&mut entries, &CancellationToken::new()).await.unwrap();
+        let report: Vec<_> =
+            entries.iter().map(|entry| (&*entry.order, entry.action, entry.payment.as_deref(), entry.returns.len())).collect();
+        let gone = |id| (id, Action::Gone, None, 0);
+        assert_eq!(report, [gone("kept"), gone("moved"), gone("held"), ("kept-3", Action::Cancelled, Some("pay-kept"), 1)]);
+    }
 }

@@ -14,13 +14,13 @@ use super::plan::{Action, Entry, Plan};
 use crate::failure::Failure;
 use crate::progress::Progress;
 use crate::sku::create::{Terms, add_missing};
-use crate::sku::stock;
+use crate::sku::stock::Setter;
 
 /// Begins no change after a failure, and waits for those under way. The plan then shows what was done.
-pub(super) async fn all(client: &Client, plan: &mut Plan, terms: &Terms, sale: Option<&str>) -> Result<(), Failure> {
+pub(super) async fn all(client: &Client, plan: &mut Plan, terms: &Terms, sale: Option<&str>, setter: Setter) -> Result<(), Failure> {
     let changes = plan.count(Action::New) + plan.count(Action::Update);
     let keeps_order = changes <= MAX_CHANGES_IN_ORDER || (sale.is_some() && plan.count(Action::New) > 0);
-    let job = Job { client, terms, sale, progress: Progress::of_items("importing", Some(changes)) };
+    let job = Job { client, terms, sale, setter, progress: Progress::of_items("importing", Some(changes)) };
     let mut failed = job.run(plan, if keeps_order { 1 } else { CHANGES_AT_ONCE }).await;
     // The node may allow fewer connections than that.
     if !keeps_order && failed.iter().all(|failed| matches!(failed.failure, Failure::Client(ClientError::Unavailable { .. }))) {
@@ -41,6 +41,7 @@ struct Job<'a> {
     client: &'a Client,
     terms: &'a Terms,
     sale: Option<&'a str>,
+    setter: Setter,
     progress: Progress,
 }
 
@@ -58,7 +59,7 @@ impl Job<'_> {
         let changes = stream::iter(changes).take_while(|_| ready(failed.borrow().is_empty()));
         changes
             .for_each_concurrent(at_once, |entry| async move {
-                match one(self.client, entry, self.terms, self.sale).await {
+                match self.one(entry).await {
                     Ok(done) => {
                         entry.action = done;
                         self.progress.add(1);
@@ -69,17 +70,26 @@ impl Job<'_> {
             .await;
         failed.take()
     }
-}
 
-async fn one(client: &Client, entry: &Entry, terms: &Terms, sale: Option<&str>) -> Result<Action, Failure> {
-    match (entry.action, entry.stock_before, entry.stock) {
-        (Action::New, _, Some(stock)) => {
-            add_missing(client, &terms.of(entry.sku.clone(), Some(stock), entry.title.clone(), sale.map(str::to_owned))).await?;
-            Ok(Action::Created)
+    async fn one(&self, entry: &mut Entry) -> Result<Action, Failure> {
+        match (entry.action, entry.stock_before, entry.stock) {
+            (Action::New, _, Some(stock)) => {
+                let sku = self.terms.of(entry.sku.clone(), Some(stock), entry.title.clone(), self.sale.map(str::to_owned));
+                add_missing(self.client, &sku).await?;
+                Ok(Action::Created)
+            }
+            (Action::Update, Some(from), Some(to)) => {
+                let set = self.setter.set(self.client, &entry.sku, from, to, "import of a sheet").await?;
+                // Orders have come and gone since the preview.
+                if set > to {
+                    entry.note = format!("{set} are held or sold: closed, with that stock");
+                } else if entry.is_short {
+                    entry.note = format!("from {from}");
+                }
+                entry.is_short = set > to;
+                Ok(Action::Updated)
+            }
+            (action, ..) => Ok(action),
         }
-        (Action::Update, Some(from), Some(to)) => {
-            stock::change(client, &entry.sku, from, to, "import of a sheet").await.map(|()| Action::Updated)
-        }
-        (action, ..) => Ok(action),
     }
 }

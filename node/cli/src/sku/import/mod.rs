@@ -39,13 +39,16 @@ use holdfast_node_process::bounded_file;
 use self::hints::Hints;
 use self::into_sale::Target;
 use self::limits::MAX_SHEET_BYTES;
+use self::plan::Action;
 use super::create::Terms;
+use super::stock::Setter;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 use crate::progress::Progress;
 
 #[derive(Debug, Args)]
+#[allow(clippy::struct_excessive_bools, reason = "they are flags")]
 pub(super) struct ImportArgs {
     /// The CSV or .xlsx file, or - for standard input.
     file: PathBuf,
@@ -55,6 +58,9 @@ pub(super) struct ImportArgs {
     /// Also set the stock of existing SKUs to the file's number, which includes held and sold units. Their settings stay as they are.
     #[arg(long)]
     update: bool,
+    /// With --update: if orders have more units of a SKU than the file says, remove all its free units and close it. Default: such a line is wrong.
+    #[arg(long, requires = "update")]
+    close_if_short: bool,
     /// Import the other lines although some are wrong, for example those of a SKU that is repeated with different units.
     #[arg(long)]
     skip_wrong_lines: bool,
@@ -82,7 +88,7 @@ impl ImportArgs {
         }
         let existing = super::all(client).await?;
         let target = self.sale.as_deref().map(|name| Target::find(name, &existing)).transpose().map_err(Failure::Failed)?;
-        plan.compare(&existing, self.update);
+        plan.compare(&existing, self.update, self.close_if_short);
         if self.skip_wrong_lines {
             plan.skip_wrong();
         }
@@ -91,7 +97,11 @@ impl ImportArgs {
         }
         let outcome = match plan.fault().or_else(|| target.as_ref()?.fault(&plan)) {
             Some(fault) => Err(Failure::Failed(format!("{} {fault}", self.file.display()))),
-            None if self.apply => apply::all(client, &mut plan, &self.terms, self.sale.as_deref()).await,
+            None if self.apply => {
+                let has_updates = plan.count(Action::Update) > 0;
+                let setter = if has_updates { Setter::choose(client, self.close_if_short, false).await } else { Setter::default() };
+                apply::all(client, &mut plan, &self.terms, self.sale.as_deref(), setter).await
+            }
             None => Ok(()),
         };
         if self.endpoints.json {

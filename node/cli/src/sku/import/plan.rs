@@ -11,6 +11,7 @@ use super::source::Source;
 use crate::failure::Failure;
 use crate::output::{self, counted, or_dash};
 use crate::sku::create::Terms;
+use crate::sku::stock::way_to_reopen;
 
 pub(super) const NO_SKU_IN_SHOPIFY: &str = "the row has no SKU: --name-by-handle names it";
 
@@ -28,6 +29,7 @@ pub(super) struct Plan {
 }
 
 #[derive(Debug, Default, Serialize)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Entry {
     pub(super) line: u64,
     pub(super) action: Action,
@@ -39,6 +41,9 @@ pub(super) struct Entry {
     /// The stock in the cluster, if the SKU existed.
     pub(super) stock_before: Option<u64>,
     pub(super) note: String,
+    /// Orders have more than the file's stock, so the import closes the SKU.
+    #[serde(rename = "short", skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_short: bool,
     /// The shop marks the row as not for sale.
     #[serde(skip)]
     pub(super) is_off_sale: bool,
@@ -122,7 +127,7 @@ impl Entry {
 
 impl Plan {
     /// Decides about the SKUs that exist already.
-    pub(super) fn compare(&mut self, existing: &[SkuInfo], update: bool) {
+    pub(super) fn compare(&mut self, existing: &[SkuInfo], update: bool, close_if_short: bool) {
         let spellings: HashMap<String, &str> = existing.iter().map(|sku| (spelling(&sku.sku), sku.sku.as_str())).collect();
         let existing: HashMap<&str, &SkuInfo> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
         for entry in &mut self.entries {
@@ -158,6 +163,9 @@ impl Plan {
                 (Action::Same, String::new())
             } else if self.source.is_shop() {
                 (Action::Exists, format!("keeps its stock of {shown}"))
+            } else if wanted < ordered && close_if_short {
+                entry.is_short = true;
+                (Action::Update, format!("{ordered} are held or sold: removes all free units, and closes it"))
             } else if wanted < ordered {
                 let action = if update { Action::Wrong } else { Action::Exists };
                 (action, format!("{ordered} are held or sold already: the number must include them"))
@@ -219,7 +227,12 @@ impl Plan {
         let old = self.entries.iter().filter(|entry| entry.stock_before.is_some()).count() as u64;
         let differing = if self.source.is_shop() { 0 } else { self.count(Action::Exists) };
         let hidden = self.entries.iter().filter(|entry| entry.is_hidden && entry.action != Action::Skipped).count() as u64;
+        let closed = self.entries.iter().filter(|entry| entry.is_short && entry.action == Action::Updated).count() as u64;
         let remarks = [
+            (
+                closed > 0,
+                format!("{} closed, because orders have more than the file says. {}", counted(closed, "SKU"), way_to_reopen("SKU")),
+            ),
             (hidden > 0, format!("The sheet has {}. Such rows count like the others.", counted(hidden, "hidden or filtered row"))),
             (self.is_encoding_guessed, format!("{} is a guess: if names or titles look wrong, add --encoding.", self.encoding)),
             (

@@ -15,6 +15,7 @@ use crate::sku::import::hints::Hints;
 use crate::sku::import::limits::{CHANGES_AT_ONCE, MAX_CHANGES_IN_ORDER};
 use crate::sku::import::plan::Action;
 use crate::sku::import::{apply, sheet};
+use crate::sku::stock::Setter;
 
 const SKU: &str = r#"{"sku":"s","stock":8,"available":8,"held":0,"confirmed":0,"mode":"sliced","state":"open","hold_ttl_ms":0,
                       "late_confirm":"refuse","version":1,"index":1}"#;
@@ -54,7 +55,7 @@ async fn import(node: Arc<Node>, rows: u64, sale: Option<&str>) -> (Vec<u64>, Op
     let mut plan = sheet::read(text.as_bytes(), &Hints::default()).unwrap();
     let serving = Arc::clone(&node);
     let router = Router::new().route(paths::SKUS, post(move |Json(sku): Json<NewSku>| Arc::clone(&serving).create(sku)));
-    let failure = apply::all(&client_of(router).await, &mut plan, &Terms::default(), sale).await.err();
+    let failure = apply::all(&client_of(router).await, &mut plan, &Terms::default(), sale, Setter::default()).await.err();
     let created = node.created.lock().unwrap().clone();
     assert!((0..).zip(&plan.entries).all(|(number, entry)| (entry.action == Action::Created) == created.contains(&number)));
     (created, failure.map(|failure| failure.detail()))
@@ -99,7 +100,7 @@ async fn a_sku_whose_answer_was_lost_is_created_if_it_has_the_stock_of_the_sheet
         let mut plan = sheet::read(format!("sku,stock\ns,{stock}").as_bytes(), &Hints::default()).unwrap();
         let lost = async || (StatusCode::SERVICE_UNAVAILABLE, Json(Problem::new(ProblemType::OutcomeUnknown, "The leader is gone.")));
         let router = Router::new().route(paths::SKUS, post(lost)).route(paths::SKU, get(SKU));
-        let failure = apply::all(&client_of(router).await, &mut plan, &Terms::default(), None).await.err();
+        let failure = apply::all(&client_of(router).await, &mut plan, &Terms::default(), None, Setter::default()).await.err();
         assert!(plan.entries[0].action == action, "{stock}");
         assert_eq!(failure.map(|failure| failure.detail().contains("outcome of this line is unknown")), (stock == 9).then_some(true));
     }

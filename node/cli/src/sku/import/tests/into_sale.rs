@@ -20,7 +20,7 @@ fn existing() -> Vec<SkuInfo> {
 
 fn planned(rows: &str) -> super::super::plan::Plan {
     let mut plan = sheet::read(format!("sku,stock\n{rows}").as_bytes(), &Hints::default()).unwrap();
-    plan.compare(&existing(), false);
+    plan.compare(&existing(), false, false);
     plan
 }
 

@@ -77,7 +77,7 @@ fn a_number_beside_its_twin_with_zeros_gets_a_note_and_no_change_is_no_fault() {
     let existing: [SkuInfo; 1] = [serde_json::from_str(sku).unwrap()];
     let compared = |text: &str| {
         let mut plan = sheet::read(text.as_bytes(), &Hints::default()).unwrap();
-        plan.compare(&existing, false);
+        plan.compare(&existing, false, false);
         (plan.fault(), plan.entries.remove(0).note)
     };
     assert_eq!(compared("sku,stock\n123,8"), (None, "a second SKU beside 00123: a spreadsheet may have lost the leading zeros".into()));
