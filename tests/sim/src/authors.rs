@@ -70,6 +70,9 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::Erase(_)
         | OperatorCommand::EraseBuyer(_)
+        | OperatorCommand::SetStock(_)
+        | OperatorCommand::AddPlan(_)
+        | OperatorCommand::RemovePlan { .. }
         | OperatorCommand::Block(_)) => Command::Operate(Box::new(inner)),
         _ => command,
     }
@@ -91,6 +94,7 @@ impl Authors {
         let Some(Command::By { who, command }) = command else {
             let returns = judged(command, applied).filter_map(|(request, outcome)| match (request.options().author(), outcome) {
                 (Author::Operator(who), Outcome::Transitioned(step)) if step.changed => Some(who),
+                (Author::Operator(who), Outcome::Accepted { .. }) if request.options().replaces().is_some() => Some(who),
                 _ => None,
             });
             let is_true = returns.eq(acts.iter().map(|act| &act.who)) && acts.iter().all(|act| act.deed.what.starts_with("order "));
@@ -165,6 +169,9 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::Erase(_) | OperatorCommand::EraseBuyer(_) => "buyer erase",
         OperatorCommand::Block(block) if block.blocked => "sku block",
         OperatorCommand::Block(_) => "sku unblock",
+        OperatorCommand::SetStock(_) => "sku set",
+        OperatorCommand::AddPlan(_) => "plan add",
+        OperatorCommand::RemovePlan { .. } => "plan remove",
         _ => "sku change",
     }
 }

@@ -73,6 +73,9 @@ impl World {
             Operation::Erase => self.erase(),
             Operation::Restore => self.restore(),
             Operation::Block => self.block(),
+            Operation::Replace | Operation::Rush | Operation::SellHouse | Operation::SetStock | Operation::ChangePlans => {
+                self.change(operation);
+            }
         }
     }
 
@@ -104,7 +107,7 @@ impl World {
         }
     }
 
-    fn some_lines(&mut self) -> Lines {
+    pub(super) fn some_lines(&mut self) -> Lines {
         let first = self.any_goods();
         let units = |world: &mut Self| u32::try_from(world.random.between(1, world.plan.most_units)).unwrap_or(1);
         let mut lines = Lines::from_slice(&[Line { sku: first, units: units(self) }]);
@@ -128,14 +131,17 @@ impl World {
                 terms.options.set_wishes(self.seat_wishes(&lines));
                 Wish::Order { key, buyer, lines, terms }
             }
-            Wish::Part { key, order, cancels, lines, seats } if !seats.is_empty() => {
-                let seats = self.seats_to_return(order, &lines);
-                Wish::Part { key, order, cancels, lines, seats }
+            Wish::Part { key, order, cancels: true, lines, seats, writes_off } if self.plan.has_changes() && self.random.chance(500) => {
+                Wish::Part { key, order, cancels: true, lines, seats, writes_off: !writes_off }
             }
-            Wish::Part { key, order, cancels, .. } => {
+            Wish::Part { key, order, cancels, lines, seats, writes_off } if !seats.is_empty() => {
+                let seats = self.seats_to_return(order, &lines);
+                Wish::Part { key, order, cancels, lines, seats, writes_off }
+            }
+            Wish::Part { key, order, cancels, writes_off, .. } => {
                 let mut lines = self.some_lines();
                 lines.sort_unstable();
-                Wish::Part { key, order, cancels, lines, seats: Vec::new() }
+                Wish::Part { key, order, cancels, lines, seats: Vec::new(), writes_off }
             }
             Wish::Step { .. } | Wish::Line(_) => return,
         };
@@ -195,14 +201,17 @@ impl World {
     pub(super) fn admit(&mut self, at: usize, wish: Wish, content: Option<Content<'static>>, read: &OrderOptions) -> usize {
         let (applied, time) = (self.nodes[at].inventory.last_index(), self.time_at(at));
         let ttl = self.plan.desk.request_ttl;
+        // A node that knows the key of a replacement sends nothing of the old order.
+        let is_retry =
+            matches!(&wish, Wish::Order { key, buyer, .. } if self.nodes[at].inventory.find_key(self.history.key(buyer, key)).is_some());
         let asked_for = if self.random.chance(200) { Millis(self.random.between(1, ttl.0)) } else { ttl };
         let life = self.nodes[at].life;
         let attempt = self.history.begin(wish, (at, life), self.now, time.now, time.now + asked_for, ttl);
-        self.history.attempts[attempt].content = content;
+        self.history.attempts[attempt].content = content.filter(|_| !is_retry);
         self.history.attempts[attempt].stamp = self.stamp_now();
         self.history.attempts[attempt].known = self.nodes[at].untold.first().map_or(applied, |untold| LogIndex(untold.index.0 - 1));
         self.history.attempts[attempt].options = self.options_of(attempt, at);
-        self.history.attempts[attempt].options.extend(read.iter().cloned());
+        self.history.attempts[attempt].options.extend(read.iter().filter(|_| !is_retry).cloned());
         let ask = self.history.ask(attempt);
         self.trace.note(self.now, || format!("attempt {attempt} at node {}: {:?}", at + 1, self.history.attempts[attempt].wish));
         self.on_node(at, |desk, records, now| desk.admit(now, time, ask, attempt, records));

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Ask, Author, ChangePlace, Choices, Content, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis, Moment, OrderOption,
+    Answer, Ask, Author, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis, Moment, OrderOption,
     OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition, Wish as SeatWish,
 };
 
@@ -18,7 +18,7 @@ pub(super) enum Wish {
     /// A step in the life of an order that a buyer knows of.
     Step { step: Operation, order: OrderRef },
     /// Some units of an order go back, under a key of their own. The lines are sorted, so that equal returns are equal wishes.
-    Part { key: String, order: OrderRef, cancels: bool, lines: Lines, seats: Vec<SeatWish> },
+    Part { key: String, order: OrderRef, cancels: bool, lines: Lines, seats: Vec<SeatWish>, writes_off: bool },
     /// A place in a line, or no longer.
     Line(LineWish),
 }
@@ -74,10 +74,16 @@ impl Terms {
 }
 
 impl Wish {
-    /// The order that it changes.
+    /// The terms of an order.
+    pub(super) fn terms(&self) -> Option<&Terms> {
+        if let Wish::Order { terms, .. } = self { Some(terms) } else { None }
+    }
+
+    /// The order that it changes or replaces.
     pub(super) fn order(&self) -> Option<OrderRef> {
         match self {
-            Wish::Order { .. } | Wish::Line(_) => None,
+            Wish::Order { terms, .. } => terms.options.replaces(),
+            Wish::Line(_) => None,
             Wish::Step { order, .. } | Wish::Part { order, .. } => Some(*order),
         }
     }
@@ -96,6 +102,7 @@ impl Wish {
         match self {
             Wish::Order { terms, .. } => terms.options.level(),
             Wish::Step { step: Operation::Pay, .. } | Wish::Line(LineWish::Change { .. }) => Level::SAFEGUARDS,
+            Wish::Part { writes_off: true, .. } => Level::CHANGES,
             Wish::Part { .. } => Level::SHOPS,
             Wish::Line(_) => Level::LINES,
             Wish::Step { .. } => Level::RELEASED,
@@ -129,6 +136,17 @@ pub(super) struct Attempt {
 }
 
 impl Attempt {
+    /// Whether it keeps what it returns off sale.
+    pub(super) fn writes_off(&self) -> bool {
+        let of_order = self.wish.terms().is_some_and(|terms| terms.options.writes_off());
+        of_order || self.options.writes_off() || matches!(self.wish, Wish::Part { writes_off: true, .. })
+    }
+
+    /// Whether it replaces an order, takes house seats or keeps a return off sale.
+    pub(super) fn is_change(&self) -> bool {
+        self.writes_off() || self.wish.terms().is_some_and(|terms| terms.options.is_change())
+    }
+
     /// Whether the buyer was told that this attempt certainly has no effect.
     pub(super) fn is_without_effect(&self) -> bool {
         self.answer.is_some_and(|(_, answer)| match answer {
@@ -243,6 +261,14 @@ impl History {
         };
         let mut options: OrderOptions = request.options().iter().chain(options.iter()).cloned().collect();
         options.set_wishes(wish.seats().to_vec());
+        options.extend(self.attempts[attempt].writes_off().then_some(OrderOption::WriteOff));
+        // A replacement has all that its node has read in one option.
+        if let (Wish::Order { .. }, Some(Content { buyer, lines, created, node })) = (wish, content.clone()) {
+            let former =
+                Former { buyer: buyer.into(), lines, seats: options.seats().into(), created, node, forgotten: options.forgotten() };
+            options = options.only(|option| !matches!(option, OrderOption::Seats(_) | OrderOption::Forgotten { .. }));
+            options.set(OrderOption::Former(former.into()));
+        }
         Ask::new(request.with(options), &self.hashes)
     }
 }

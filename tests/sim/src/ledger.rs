@@ -8,6 +8,7 @@ use holdfast_inventory::{
     SessionId, SessionOpened, SkuId, Stamp, Status, Transitioned,
 };
 
+use super::changes::{Changes, Credit};
 use super::history::{History, Wish};
 use super::offers::Offers;
 use super::parts::Returned;
@@ -75,6 +76,7 @@ pub(super) struct Ledger {
     pub(super) turns: Turns,
     pub(super) years: Years,
     pub(super) maps: Maps,
+    pub(super) changes: Changes,
     adjusted: BTreeMap<Box<str>, Stamp>,
     last_order: Option<OrderRef>,
     /// Buyers whose units this entry changed, and what they have now.
@@ -101,6 +103,7 @@ impl Ledger {
             turns: Turns::default(),
             years: Years::new(head),
             maps: Maps::new(head),
+            changes: Changes::new(head),
             last_order: None,
             recounted: Vec::new(),
         };
@@ -170,16 +173,21 @@ impl Ledger {
         for (_, attempt) in &makers.parts {
             self.note_part(*attempt, applied, head.params().idempotency_ttl, history)?;
         }
-        for event in &applied.events {
+        let mut rooms = Vec::from_iter(self.rooms_for_claims());
+        for (at, event) in applied.events.iter().enumerate() {
             if let EventKind::Accepted { order, .. } = &event.kind {
                 hold!(IdsGrow, order.at.index == applied.index && order.at.position == event.position, "{order:?} in {}", applied.index);
             }
             self.note_event(&event.kind, applied, head, history, &makers, tally)?;
+            self.note_seats(at, applied, head, (history, &makers), tally)?;
+            rooms.extend(self.rooms_for_claims());
         }
-        self.note_seats(command.map(|(_, command)| command), applied, head, (history, &makers), tally)?;
+        self.judge_claims(&rooms, applied, history, tally)?;
+        self.compare_seats(command.map(|(_, command)| command), applied, head)?;
         sums::compare(self.offers.at(applied.index), applied, head)?;
         self.compare(applied, head, history, tally)?;
         self.note_years(command.map(|(_, command)| command), applied, head, tally)?;
+        self.note_changes(command.map(|(_, command)| command), applied, (head, history), tally)?;
         self.remembered.push(self.remembered(head));
         Ok(())
     }
@@ -321,8 +329,9 @@ impl Ledger {
                     hold!(OneOrderPerKey, kept <= applied.stamp, "the key of {before} owns {} too, at {}", order.at, applied.stamp);
                     self.forgotten.insert(before, applied.index);
                 }
-                self.count(applied, head, (None, *status), &sold.buyer, &sold.lines)?;
-                self.was_on_sale(order.at, &sold, history.attempts[attempt].options.presale(), applied, tally)?;
+                let credit = self.credit(&history.attempts[attempt], applied.index);
+                self.count(applied, head, (None, *status), &sold.buyer, (&sold.lines, &credit))?;
+                self.was_on_sale(order.at, &sold, (history.attempts[attempt].options.presale(), &credit), applied, tally)?;
                 self.orders.insert(order.at, sold);
                 Ok(())
             }
@@ -334,7 +343,7 @@ impl Ledger {
                 super::life::is_an_arrow(*order, &sold, *status, applied.stamp, head, tally)?;
                 makers.end_whole(*order, &sold, *status, history, tally)?;
                 let buyer = if sold.is_dropped && makers.nameless.contains(order) { "" } else { &sold.buyer };
-                self.count(applied, head, (Some(sold.status()), *status), buyer, sold.lines_now())?;
+                self.count(applied, head, (Some(sold.status()), *status), buyer, (sold.lines_now(), &Credit::default()))?;
                 if sold.status() == Status::Expired {
                     self.could_return(*order, &sold, history.attempts[sold.attempt].options.presale(), head, tally)?;
                 }

@@ -15,7 +15,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `plan`, `random`, `founding` | the settings of a seed; its first state |
+//! | `seeds`, `plan`, `random`, `founding` | the settings of a seed; its first state |
 //! | `world` | the event queue; the effects of each Desk |
 //! | `log`, `consensus` | the relevant part of Raft: terms, elections, commits, dropped entries |
 //! | `bus`, `clock`, `faults` | network, clocks and faults |
@@ -28,6 +28,7 @@
 //! | `sales` | sales and presales, and their checks |
 //! | `years` | cancels at any age, settings, retiring and erasing, and their checks |
 //! | `seats` | halls and trains, and their checks |
+//! | `changes` | replacements, house seats, write-offs, setting a stock, removing a plan, and their checks |
 //! | `turns` | checks of the lines |
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
@@ -38,6 +39,7 @@ mod audit;
 mod authors;
 mod bus;
 mod buyers;
+mod changes;
 mod clock;
 mod completion;
 mod consensus;
@@ -66,6 +68,7 @@ mod roster;
 pub mod runner;
 mod sales;
 mod seats;
+mod seeds;
 mod settle;
 mod shops;
 mod sold;
@@ -85,10 +88,10 @@ use holdfast_client::oracle::Judgement;
 use holdfast_inventory::{Answer, Moment, SkuId};
 
 use plan::Plan;
-pub use plan::{LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
 #[cfg(feature = "planted-bugs")]
 pub use planting::plant;
 use random::Random;
+pub use seeds::{CHANGES_FROM, LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
 pub use tally::{Act, Fault, Operation, Seen, Tally};
 pub use trace::Trace;
 pub use violation::{Invariant, Violation};

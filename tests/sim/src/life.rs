@@ -24,7 +24,8 @@ pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, lowere
     hold!(Acknowledged, sold.node.0 == attempt.node as u64 + 1, "asked at {}, admitted by {}", attempt.node + 1, sold.node);
     hold!(OneLife, matches!(status, Status::Held { .. } | Status::Confirmed), "{sold:?} begins as {status:?}");
     hold!(OneLife, !terms.confirm || status == Status::Confirmed, "{sold:?} was bought at once");
-    if let Some(ttl) = terms.options.hold_ttl() {
+    // A hold that replaces another depends on that one too, and is checked with it.
+    if let Some(ttl) = terms.options.hold_ttl().filter(|ttl| *ttl == Millis(0) || terms.options.replaces().is_none()) {
         let asked = if ttl == Millis(0) { Status::Confirmed } else { Status::Held { until: sold.created + ttl, extended: false } };
         hold!(OneLife, status == asked, "{sold:?} was to be held for {ttl}");
     }

@@ -38,6 +38,7 @@ impl World {
             && !self.plan.pays()
             && !self.plan.has_years()
             && !self.plan.has_seats()
+            && !self.plan.has_changes()
             && !self.plan.drift
             && !bends_time.iter().any(|fault| self.plan.faults.contains(fault))
             && self.ledger.forgotten.is_empty()

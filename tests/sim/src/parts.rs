@@ -2,6 +2,7 @@
 
 use holdfast_inventory::{Applied, EventKind, Inventory, Lines, LogIndex, Millis, OrderRef, SkuId, Stamp, Status, Transitioned};
 
+use super::changes::Credit;
 use super::history::{Attempt, History, Wish};
 use super::ledger::{Ledger, Makers};
 use super::sold::Sold;
@@ -53,7 +54,7 @@ impl Ledger {
         if returned.iter().any(|line| self.offers.at(applied.index).top(line.sku) != line.sku) {
             tally.saw(Seen::PartReturnedToSale);
         }
-        self.count(applied, head, (Some(*status), Status::Released), &sold.buyer, returned)?;
+        self.count(applied, head, (Some(*status), Status::Released), &sold.buyer, (returned, &Credit::default()))?;
         sold.left.push((applied.index, left.clone()));
         self.orders.insert(*order, sold);
         Ok(())

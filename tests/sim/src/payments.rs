@@ -31,22 +31,27 @@ impl World {
     /// What an attempt at the node `at` says beside its wish.
     pub(super) fn options_of(&mut self, attempt: usize, at: usize) -> OrderOptions {
         let names_authors = self.plan.pays() && self.nodes[at].inventory.level() >= Level::SAFEGUARDS;
-        let option = match self.history.attempts[attempt].wish {
-            Wish::Order { .. } if self.plan.entitles => return self.entitlement(),
+        let mut options = OrderOptions::NONE;
+        let wish = &self.history.attempts[attempt].wish;
+        let returns = matches!(wish, Wish::Step { step: Operation::Release | Operation::Cancel, .. } | Wish::Part { .. });
+        let replaces = wish.terms().is_some() && wish.order().is_some();
+        match *wish {
+            Wish::Order { .. } if self.plan.entitles => options = self.entitlement(),
             Wish::Step { step: Operation::Pay, order } => {
                 let (named, state) = (OrderOption::Payment(self.random.one(IDS).into()).into(), &self.nodes[at].inventory);
                 return if state.erased().contains(order) { state.masked_options(order, &named) } else { named };
             }
-            Wish::Step { step: Operation::Release | Operation::Cancel, .. } | Wish::Part { .. } if names_authors => {
-                match self.random.below(3) {
-                    0 => OrderOption::By(Author::Buyer),
-                    1 => OrderOption::By(Author::Operator(self.author())),
-                    _ => return OrderOptions::NONE,
-                }
+            Wish::Step { step: Operation::Cancel, .. } => options.extend(self.writes_off(at).then_some(OrderOption::WriteOff)),
+            _ => {}
+        }
+        if names_authors && (returns || replaces) {
+            match self.random.below(3) {
+                0 if returns => options.set(OrderOption::By(Author::Buyer)),
+                1 => options.set(OrderOption::By(Author::Operator(self.author()))),
+                _ => {}
             }
-            _ => return OrderOptions::NONE,
-        };
-        option.into()
+        }
+        options
     }
 }
 

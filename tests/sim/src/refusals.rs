@@ -17,12 +17,11 @@ impl Seen {
             Refusal::InsufficientStock { .. } => Self::Insufficient,
             Refusal::SoldOut { .. } if judged => Self::SoldOutJudged,
             Refusal::SoldOut { .. } => Self::SoldOutProven,
-            Refusal::UnknownOrder
-            | Refusal::OrderState { .. }
-            | Refusal::Replaced
-            | Refusal::Offered
-            | Refusal::NoWriteOff { .. }
-            | Refusal::NothingGivenUp => Self::WrongState,
+            Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
+            Refusal::Replaced => Self::AlreadyReplaced,
+            Refusal::Offered => Self::OfferKept,
+            Refusal::NoWriteOff { .. } => Self::NoWriteOff,
+            Refusal::NothingGivenUp => Self::NothingGivenUp,
             Refusal::OtherPayment => Self::OtherPayment,
             Refusal::Erased => Self::PartOfErased,
             Refusal::Seats { why: SeatRefusal::Taken(_) | SeatRefusal::NotTogether { .. }, .. } => Self::SeatsTaken,

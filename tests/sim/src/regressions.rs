@@ -46,3 +46,11 @@ const BEFORE_SEATS: usize = 17;
 pub(super) fn is_before_seats(seed: u64) -> bool {
     SEEDS[..BEFORE_SEATS].iter().any(|(known, _)| *known == seed)
 }
+
+/// So many of the first seeds are older than replacements.
+const BEFORE_CHANGES: usize = 17;
+
+/// Whether a seed must draw none, to stay the run that it was.
+pub(super) fn is_before_changes(seed: u64) -> bool {
+    SEEDS[..BEFORE_CHANGES].iter().any(|(known, _)| *known == seed)
+}

@@ -55,7 +55,8 @@ impl World {
     fn return_lines(&mut self, order: OrderRef, cancels: bool, lines: Lines) {
         let key = format!("part-{}", self.intents.len());
         let seats = self.seats_to_return(order, &lines);
-        self.intents.push(Intent { wish: Wish::Part { key, order, cancels, lines, seats }, tries: 0 });
+        let writes_off = cancels && self.writes_off(0);
+        self.intents.push(Intent { wish: Wish::Part { key, order, cancels, lines, seats, writes_off }, tries: 0 });
         let intent = self.intents.len() - 1;
         self.tally.did(Operation::ReturnPart);
         self.try_order(intent);

@@ -56,6 +56,11 @@ counted! {
         Erase = "buyers to erase",
         Restore = "restores beside the run",
         Block = "seats to block or unblock",
+        Replace = "orders to replace",
+        Rush = "rushes of replacements",
+        SellHouse = "orders for house seats",
+        SetStock = "stocks to set",
+        ChangePlans = "plans to remove or add",
     }
 }
 
@@ -254,6 +259,28 @@ counted! {
         JourneyFull = "too few seats left for a journey",
         SeatsTaken = "seats refused as taken, or as not side by side",
         WrongWish = "a wrong wish for seats refused",
+        HoldReplaced = "a hold replaced",
+        PaidReplaced = "a confirmed order replaced",
+        OldReplaced = "a forgotten order replaced",
+        Transferred = "an order replaced by one of another buyer",
+        ReplacedAfterRestore = "a replacement that was read before a restore and applied after it",
+        ExchangedAfterClose = "an exchange after the closing time",
+        ExchangedBesideLine = "an exchange while buyers wait whom the line cannot serve",
+        ExchangeInLine = "an exchange refused for a line",
+        AlreadyReplaced = "a return or a replacement of a replaced order refused",
+        OfferKept = "the replacement of an offer refused",
+        FullOfChanges = "an entry with as many changes as it may have",
+        HouseSold = "house seats sold",
+        UnitsWrittenOff = "returned units written off",
+        SeatsWrittenOff = "returned seats blocked",
+        NoWriteOff = "a write-off refused for a train or for goods without a limit",
+        NothingGivenUp = "a write-off of nothing refused",
+        StockSet = "a stock set",
+        StockStale = "a stock not set because it had changed",
+        StockShort = "a stock set below its orders",
+        SparePlanRemoved = "a plan removed that no SKU had",
+        UsedPlanRemoved = "the plan of retired SKUs removed",
+        PlanAddedAgain = "that plan added again",
     }
 }
 

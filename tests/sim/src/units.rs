@@ -2,6 +2,7 @@
 
 use holdfast_inventory::{Applied, Inventory, Line, LogIndex, Status};
 
+use super::changes::Credit;
 use super::ledger::Ledger;
 use super::violation::{Checked, hold};
 
@@ -13,7 +14,7 @@ impl Ledger {
         head: &Inventory,
         (from, to): (Option<Status>, Status),
         buyer: &str,
-        lines: &[Line],
+        (lines, credit): (&[Line], &Credit),
     ) -> Checked {
         // Holds expire before the command of their entry, which may move their goods.
         let was_live = from.is_some_and(Status::is_live);
@@ -40,7 +41,7 @@ impl Ledger {
                 let after = if to.is_live() { before + line.units } else { before - line.units };
                 bought.push((applied.index, after));
                 let limit = head.sku(line.sku).and_then(|sku| sku.settings.per_buyer_limit);
-                let is_within = !to.is_live() || limit.is_none_or(|limit| after <= limit);
+                let is_within = !to.is_live() || credit.added_to_buyer(line.sku, units) == 0 || limit.is_none_or(|limit| after <= limit);
                 hold!(BuyerLimit, is_within, "{buyer} has {after} of {}, more than {limit:?}", line.sku);
                 self.recounted.push((buyer.to_owned(), line.sku, after));
             }

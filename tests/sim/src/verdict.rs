@@ -99,7 +99,8 @@ impl Court<'_> {
             return Ok(());
         };
         let key = self.history.key(buyer, key);
-        let has_wish = |sold: &Sold| self.history.attempts[sold.attempt].wish.seats() == self.history.attempts[at].wish.seats();
+        let says = |attempt: usize| (self.history.attempts[attempt].wish.seats(), self.history.attempts[attempt].wish.order());
+        let has_wish = |sold: &Sold| says(sold.attempt) == says(at);
         let same = self.ledger.orders.get(&order).is_some_and(|sold| sold.key == key && sold.lines == *lines && has_wish(sold));
         hold!(OneOrderPerKey, same, "attempt {at} was replayed {order}, which is {:?}", self.ledger.orders.get(&order));
         Ok(())
@@ -125,6 +126,7 @@ impl Court<'_> {
         tally.saw(Seen::of(&refusal, judged));
         self.see_sale(attempt, refusal, (index, judged), tally);
         self.owns_nothing(attempt, refusal, (index, stamp))?;
+        self.is_reason_for_change(attempt, refusal, index)?;
         if let Some(checked) = self.judge_any_age(attempt, refusal, index, tally).or_else(|| self.judge_journey(at, refusal, index, tally))
         {
             return checked;
@@ -133,34 +135,27 @@ impl Court<'_> {
             Refusal::SoldOut { sku, is_final } => {
                 let is_true = |at: &super::ledger::Numbers| at.available() == 0 && is_final == (at.held == 0);
                 let numbers = self.ledger.numbers_at(sku, index);
-                self.wanted(at, sku, index)?;
+                self.needed(at, sku, index)?;
                 hold!(HonestRefusal, numbers.iter().any(is_true), "{sku} is told sold out (final: {is_final}) at {index}: {numbers:?}");
                 self.is_fresh(attempt, sku, index)
             }
             Refusal::InsufficientStock { sku, available } => {
                 let numbers = self.ledger.numbers_at(sku, index);
-                let wanted = self.wanted(at, sku, index)?;
+                let wanted = self.needed(at, sku, index)?;
                 let is_true = available > 0 && available < wanted && numbers.iter().any(|at| at.available() == available);
                 hold!(HonestRefusal, is_true, "{available} of {sku} are told to one who wants {wanted} at {index}: {numbers:?}");
                 self.has_fewest(attempt, sku, available, index)?;
                 self.is_fresh(attempt, sku, index)
             }
             Refusal::Refilling { sku } => {
-                let (wanted, numbers) = (self.wanted(at, sku, index)?, self.ledger.numbers_at(sku, index));
+                let (wanted, numbers) = (self.needed(at, sku, index)?, self.ledger.numbers_at(sku, index));
                 let is_true = numbers.iter().any(|at| at.available() >= wanted);
                 hold!(HonestRefusal, is_true, "a refill of {sku} is told to one who wants {wanted} at {index}: {numbers:?}");
                 Ok(())
             }
             Refusal::BuyerLimit { sku, bought, limit } => {
                 self.is_fresh(attempt, sku, index)?;
-                let set = [
-                    self.ledger.offers.at(index).get(sku).and_then(|offer| offer.settings.per_buyer_limit),
-                    self.presale_of(attempt, sku, (index, stamp)).and_then(|presale| presale.per_buyer_limit),
-                ];
-                hold!(HonestRefusal, set.contains(&Some(limit)), "a limit of {limit} of {sku} is told at {index}, it is {set:?}");
-                let wanted = self.wanted(at, sku, index)?;
-                let passes = u64::from(bought) + wanted > u64::from(limit);
-                hold!(HonestRefusal, passes, "{wanted} of {sku} are refused to one who has {bought} and may have {limit}");
+                self.passes_limit(at, sku, (bought, limit), (index, stamp))?;
                 self.has_bought(attempt, sku, bought, index)
             }
             Refusal::InLine { sku, waiting } => {
@@ -170,12 +165,11 @@ impl Court<'_> {
                 hold!(HonestRefusal, is_true, "{waiting} are told to wait for {sku} at {index}");
                 self.is_fresh(attempt, sku, index)
             }
+            Refusal::Replaced | Refusal::Offered | Refusal::NoWriteOff { .. } | Refusal::NothingGivenUp => {
+                self.judge_change(attempt, refusal, (index, judged))
+            }
             // Only apply gives these, and the record of the lines saw at the entry whether they were true.
-            Refusal::Replaced
-            | Refusal::Offered
-            | Refusal::NoWriteOff { .. }
-            | Refusal::NothingGivenUp
-            | Refusal::NoLine { .. }
+            Refusal::NoLine { .. }
             | Refusal::LineFull { .. }
             | Refusal::TooManyUnits { .. }
             | Refusal::OtherPlace { .. }
@@ -240,6 +234,13 @@ impl Court<'_> {
         Ok(line.map_or(0, |line| u64::from(line.units)))
     }
 
+    /// Those of them that must be free. No attempt hears of a shortage that needs none.
+    fn needed(&self, at: usize, sku: SkuId, index: LogIndex) -> Result<u64, Violation> {
+        let needed = self.ledger.credit(&self.history.attempts[at], index).needed(sku, self.wanted(at, sku, index)?);
+        hold!(HonestRefusal, needed > 0, "attempt {at} is told of a shortage of {sku} at {index}, and brings its units");
+        Ok(needed)
+    }
+
     /// The key owned an order at the index, for something else.
     fn is_reused(&self, attempt: &Attempt, index: LogIndex) -> Checked {
         let (key, buyer, lines, terms) = match &attempt.wish {
@@ -258,7 +259,7 @@ impl Court<'_> {
 
     /// What the attempt that made an order asked for.
     fn terms_of(&self, sold: &Sold) -> Option<&Terms> {
-        if let Wish::Order { terms, .. } = &self.history.attempts[sold.attempt].wish { Some(terms) } else { None }
+        self.history.attempts[sold.attempt].wish.terms()
     }
 
     /// A key that owns an order never hears a refusal, but for another order.
@@ -304,7 +305,8 @@ impl Court<'_> {
 
     /// Only an order that no step can change any more may be unknown.
     fn is_forgotten(&self, attempt: &Attempt, index: LogIndex, stamp: Stamp) -> Checked {
-        let Some(order) = attempt.wish.order() else { return Ok(()) };
+        // The retry of a replacement carries no order, and its key may be forgotten on the way.
+        let Some(order) = attempt.wish.order().filter(|_| attempt.content.is_some()) else { return Ok(()) };
         let Some(sold) = self.ledger.orders.get(&order) else { return Ok(()) };
         let (since_entry, status) = sold.statuses_at(index).last().copied().unwrap_or((LogIndex(0), Status::Expired));
         let since = self.ledger.stamp(since_entry).unwrap_or_default();
@@ -316,6 +318,20 @@ impl Court<'_> {
             _ => false,
         };
         hold!(HonestRefusal, !may_change, "{order} is {status:?} since {since} and told unknown at {stamp}");
+        Ok(())
+    }
+
+    /// The SKU or its presale has this limit, and the attempt would raise its buyer's count above it.
+    fn passes_limit(&self, at: usize, sku: SkuId, (bought, limit): (u32, u32), (index, stamp): (LogIndex, Stamp)) -> Checked {
+        let attempt = &self.history.attempts[at];
+        let set = [
+            self.ledger.offers.at(index).get(sku).and_then(|offer| offer.settings.per_buyer_limit),
+            self.presale_of(attempt, sku, (index, stamp)).and_then(|presale| presale.per_buyer_limit),
+        ];
+        hold!(HonestRefusal, set.contains(&Some(limit)), "a limit of {limit} of {sku} is told at {index}, it is {set:?}");
+        let wanted = self.ledger.credit(attempt, index).added_to_buyer(sku, self.wanted(at, sku, index)?);
+        let passes = wanted > 0 && u64::from(bought) + wanted > u64::from(limit);
+        hold!(HonestRefusal, passes, "{wanted} of {sku} are refused to one who has {bought} and may have {limit}");
         Ok(())
     }
 

@@ -103,6 +103,16 @@ pub enum Invariant {
     BestSeats,
     /// The state and its snapshots show each seat on each leg as history has it.
     TrueMap,
+    /// An order has one successor at most, and its cancel then fails.
+    OneSuccessor,
+    /// An order is released or cancelled only by a request that succeeds. A replacement ends a live order and links both, in one entry.
+    OldOrNew,
+    /// A hold that replaces another ends no later, and is extended if that was.
+    NoRenewal,
+    /// A stock is set, written off and raised by house seats exactly as was asked, once, and only if that is allowed.
+    ExactStock,
+    /// A plan is removed if and only if no SKU needs it. Its SKUs keep their stops, and get their seat names back with the plan.
+    PlansKept,
     /// The core did not stop itself by an assertion.
     NoPanic,
 }

@@ -4,7 +4,7 @@ use holdfast_client::oracle::Invariant as Judged;
 use holdfast_inventory::planted::Planted;
 use holdfast_sim::{self as sim, Invariant};
 
-/// A bug is found within so many seeds, or as many that all have lines, sales, cancels at any age, or seats.
+/// A bug is found within so many seeds, or as many that all have lines, sales, cancels at any age, seats, or changes.
 const SEEDS: u64 = 200;
 
 /// What a bug is named for: any of these tells of it.
@@ -37,8 +37,8 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::CancelWithoutEvent
         | Planted::ReturnSkipsRetired => &[Invariant::OneLife],
         Planted::AnswerIndexOfSession => &[Invariant::RealTime],
-        Planted::ReadDeadlinesLate | Planted::ForgetAside => &[Invariant::SnapshotIsReplay],
-        Planted::QueueWithoutBound | Planted::TicketsWithoutShare => &[Invariant::Bounded],
+        Planted::ReadDeadlinesLate | Planted::ForgetAside | Planted::ForgetPlanId => &[Invariant::SnapshotIsReplay],
+        Planted::QueueWithoutBound | Planted::TicketsWithoutShare | Planted::EventsUnbounded => &[Invariant::Bounded],
         Planted::ForgetWaitersOfSession => &[Invariant::Live],
         Planted::ReturnUnitTooMany
         | Planted::LateConfirmSkipsSale
@@ -48,7 +48,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::KeepSessionOfRemoved => &[Invariant::RemovedHasNothing],
         Planted::ChangeTwoVotes => &[Invariant::OneVoteAtATime],
         Planted::StayJoint => &[Invariant::ChangesEnd],
-        Planted::SellPastTheLine | Planted::ServeByTicket | Planted::SellBeforeTheDraw => &[Invariant::InTurn],
+        Planted::SellPastTheLine | Planted::ServeByTicket | Planted::SellBeforeTheDraw | Planted::SwapPastLine => &[Invariant::InTurn],
         Planted::ShortenOffers => &[Invariant::LineGuarded],
         Planted::BlameTheBuyer => &[Invariant::TrueRecord],
         Planted::LowerInPlace => &[Invariant::NoIdleUnit, Invariant::InTurn],
@@ -66,10 +66,16 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::LowerLongestHold => &[Invariant::SettingsHold],
         Planted::MaskOnlyAccepted => &[Invariant::ErasedIsGone],
         Planted::EraseNewestFirst => &[Invariant::ErasureFinishes],
-        Planted::SkipLastLeg | Planted::SnapshotForgetsBlocks | Planted::ReturnOtherSeat | Planted::ReturnUnitsOnly => {
-            &[Invariant::TrueMap]
-        }
-        Planted::JoinOverAisle | Planted::StrandSingle => &[Invariant::BestSeats],
+        Planted::SkipLastLeg
+        | Planted::SnapshotForgetsBlocks
+        | Planted::ReturnOtherSeat
+        | Planted::ReturnUnitsOnly
+        | Planted::SeatsStayFree => &[Invariant::TrueMap],
+        Planted::JoinOverAisle | Planted::StrandSingle | Planted::ApartFirstFree => &[Invariant::BestSeats],
+        Planted::IgnoreIfStock | Planted::ShortfallStaysOpen | Planted::BlockOnGoods | Planted::WriteOffTwice => &[Invariant::ExactStock],
+        Planted::HashReadAt => &[Invariant::OneOrderPerKey],
+        Planted::RenewHold => &[Invariant::NoRenewal],
+        Planted::RefundReplaced => &[Invariant::OneSuccessor],
     }
 }
 
@@ -86,7 +92,10 @@ fn every_planted_bug_is_caught_by_what_it_breaks() {
 /// Looks for the bug seed by seed, on this thread, where it is planted. Prints what caught it.
 fn search(bug: Planted) -> bool {
     sim::plant(Some(bug));
-    for seed in [0, sim::LINES_FROM, sim::SALES_FROM, sim::YEARS_FROM, sim::SEATS_FROM].into_iter().flat_map(|first| first..first + SEEDS) {
+    let mut ranges = [0, sim::LINES_FROM, sim::SALES_FROM, sim::YEARS_FROM, sim::SEATS_FROM, sim::CHANGES_FROM];
+    // The bugs of changes are found soonest where every seed has changes.
+    ranges.rotate_right(usize::from((Planted::IgnoreIfStock as usize..=Planted::ForgetPlanId as usize).contains(&(bug as usize))));
+    for seed in ranges.into_iter().flat_map(|first| first..first + SEEDS) {
         if let Some(violation) = sim::run(seed, false).violation.filter(|violation| named_for(bug).contains(&violation.invariant)) {
             println!("{bug:?} → seed {seed} → {violation}");
             return true;

@@ -1,7 +1,8 @@
 //! Checks that units are taken only while their whole path sells, and before an opening only within a presale.
 
-use holdfast_inventory::{Applied, Inventory, Level, OrderRef, Presale, SaleState, SkuId};
+use holdfast_inventory::{Applied, Inventory, Level, Line, OrderRef, Presale, SaleState};
 
+use crate::changes::Credit;
 use crate::ledger::Ledger;
 use crate::sold::Sold;
 use crate::tally::{Seen, Tally};
@@ -9,16 +10,27 @@ use crate::violation::{Checked, hold};
 
 impl Ledger {
     /// Checks a new order, whose units are counted. `presale`: what its buyer is entitled to.
-    pub(crate) fn was_on_sale(&self, order: OrderRef, sold: &Sold, presale: Option<&str>, applied: &Applied, tally: &mut Tally) -> Checked {
+    pub(crate) fn was_on_sale(
+        &self,
+        order: OrderRef,
+        sold: &Sold,
+        (presale, credit): (Option<&str>, &Credit),
+        applied: &Applied,
+        tally: &mut Tally,
+    ) -> Checked {
         let shop = self.offers.at(applied.index);
         let ordered_sale = sold.lines.iter().find(|line| shop.is_sale(line.sku));
         hold!(SaleShape, ordered_sale.is_none(), "{order} is for a sale itself: {ordered_sale:?}");
         for line in shop.implied(&sold.lines) {
             let offer = shop.get(line.sku);
-            let sells = offer.is_some_and(|offer| offer.state(presale, applied.stamp) == SaleState::Open);
+            let state = offer.filter(|offer| !offer.stopped).map(|offer| offer.state(presale, applied.stamp));
+            let sells = state == Some(SaleState::Open) || state == Some(SaleState::Closed) && credit.is_exchange(line.sku);
+            if state == Some(SaleState::Closed) {
+                tally.saw(Seen::ExchangedAfterClose);
+            }
             hold!(OnSale, sells, "{order} with {presale:?} takes units of {} at {}: {offer:?}", line.sku, applied.stamp);
             if let Some(presale) = offer.and_then(|offer| offer.running(presale, applied.stamp)) {
-                hold!(OnSale, self.is_within(presale, line.sku, &sold.buyer), "{order} goes beyond {presale:?} of {}", line.sku);
+                hold!(OnSale, self.is_within(presale, line, &sold.buyer, credit), "{order} goes beyond {presale:?} of {}", line.sku);
                 tally.saw(Seen::SoldInPresale);
             }
         }
@@ -43,7 +55,8 @@ impl Ledger {
             hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);
             if offer.opens_after(now).is_some() && (needs_own || !offer.presales().is_empty()) {
                 let mut presales = offer.presales().iter().filter(|presale| !needs_own || own == Some(&*presale.name));
-                let fits = presales.any(|presale| presale.opens_at <= now && self.is_within(presale, line.sku, &sold.buyer));
+                let fits =
+                    presales.any(|presale| presale.opens_at <= now && self.is_within(presale, line, &sold.buyer, &Credit::default()));
                 hold!(OnSale, fits, "{order} is confirmed late at {now}, beyond the presales of {}: {offer:?}", line.sku);
                 tally.saw(Seen::LateConfirmInPresale);
             }
@@ -54,10 +67,11 @@ impl Ledger {
         Ok(())
     }
 
-    fn is_within(&self, presale: &Presale, sku: SkuId, buyer: &str) -> bool {
+    /// Only a count that the line raises is bounded.
+    fn is_within(&self, presale: &Presale, Line { sku, units }: Line, buyer: &str, credit: &Credit) -> bool {
         let numbers = self.numbers_now(sku);
         let bought = self.bought.get(&(buyer.to_owned(), sku)).and_then(|bought| bought.last()).map_or(0, |(_, units)| *units);
-        presale.up_to.is_none_or(|most| numbers.held + numbers.confirmed <= most)
-            && presale.per_buyer_limit.is_none_or(|most| bought <= most)
+        presale.up_to.is_none_or(|most| numbers.held + numbers.confirmed <= most || credit.added(sku, units.into()) == 0)
+            && presale.per_buyer_limit.is_none_or(|most| bought <= most || credit.added_to_buyer(sku, units.into()) == 0)
     }
 }

@@ -13,9 +13,9 @@ impl Court<'_> {
     /// of a sale that is sold out.
     pub(crate) fn has_fewest(&self, attempt: &Attempt, sku: SkuId, available: u64, index: LogIndex) -> Checked {
         let Wish::Order { lines, .. } = &attempt.wish else { return Ok(()) };
-        let shop = self.ledger.offers.at(index);
+        let (shop, credit) = (self.ledger.offers.at(index), self.ledger.credit(attempt, index));
         let has_fewer = |line: &Line| {
-            let enough = available.min(line.units.into());
+            let enough = available.min(credit.needed(line.sku, line.units.into()));
             self.ledger.numbers_at(line.sku, index).iter().all(|numbers| numbers.available() < enough)
         };
         let shorter: Vec<SkuId> = shop.implied(lines).into_iter().filter(has_fewer).map(|line| line.sku).collect();
@@ -32,10 +32,11 @@ impl Court<'_> {
     }
 
     pub(crate) fn is_presale_full(&self, at: usize, sku: SkuId, opens_at: Stamp, (index, stamp): (LogIndex, Stamp)) -> Checked {
-        let (wanted, numbers) = (self.wanted(at, sku, index)?, self.ledger.numbers_at(sku, index));
+        let wanted = self.ledger.credit(&self.history.attempts[at], index).added(sku, self.wanted(at, sku, index)?);
+        let numbers = self.ledger.numbers_at(sku, index);
         let presale = self.presale_of(&self.history.attempts[at], sku, (index, stamp));
         let is_full = |most| numbers.iter().any(|numbers| numbers.held + numbers.confirmed + wanted > most);
-        let is_true = presale.and_then(|presale| presale.up_to).is_some_and(is_full);
+        let is_true = wanted > 0 && presale.and_then(|presale| presale.up_to).is_some_and(is_full);
         hold!(HonestRefusal, is_true, "{presale:?} of {sku} is told full to one who wants {wanted} at {index}: {numbers:?}");
         let opens = self.ledger.offers.at(index).get(sku).and_then(|offer| offer.settings.opens_at);
         hold!(HonestRefusal, opens == Some(opens_at), "{sku} is told to open at {opens_at}, not at {opens:?}");
@@ -85,7 +86,8 @@ impl Ledger {
     /// Checks an attempt that the entry `index` carries. Its Desk must not have proposed it, if a SKU on its path was sold out in every
     /// state that the Desk can have seen.
     pub(crate) fn was_worth_an_entry(&self, attempt: &Attempt, index: LogIndex, tally: &mut Tally) -> Checked {
-        let Wish::Order { lines, .. } = &attempt.wish else { return Ok(()) };
+        // A Desk knows neither the old order of a change nor the blocked seats.
+        let (Wish::Order { lines, .. }, false) = (&attempt.wish, attempt.is_change()) else { return Ok(()) };
         let (then, now) = (self.offers.at(attempt.known), self.offers.at(index));
         if lines.iter().any(|line| then.get(line.sku).is_some() && !then.path(line.sku).eq(now.path(line.sku))) {
             tally.saw(Seen::MovedUnderway);

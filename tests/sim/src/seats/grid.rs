@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use holdfast_inventory::{Inventory, Journey, OrderRef, Plan, Seat, Seating, SkuId, Status};
+use holdfast_inventory::{Inventory, Journey, OrderRef, Plan, Seat, Seated, Seating, SkuId, Status};
 
 /// Who has a seat on one leg.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +99,24 @@ impl Grid {
         let runs = self.rows.iter().flat_map(|row| row.clone().map(move |first| (row, first..first + length)));
         let (_, best) = runs.filter(|(row, run)| run.end <= row.end && run.clone().all(is_free)).min_by_key(rank)?;
         Some(best.map(Seat).collect())
+    }
+
+    /// So many free seats with the smallest span of numbers, then in the fewest pieces, then the earliest.
+    pub(super) fn closest(&self, journey: Journey, count: usize) -> Option<Vec<Seat>> {
+        let is_break = |pair: &&[Seat]| pair[0].0 + 1 != pair[1].0 || self.rows.iter().any(|row| row.start == pair[1].0);
+        let rank = |seats: &&[Seat]| (seats[count - 1].0 - seats[0].0, seats.windows(2).filter(is_break).count(), seats[0]);
+        self.free(journey).windows(count).min_by_key(rank).map(<[Seat]>::to_vec)
+    }
+
+    /// The same map with these seats free, as far as they are of `map`.
+    pub(super) fn without<'a>(&self, map: SkuId, freed: impl Iterator<Item = &'a Seated>) -> Self {
+        let mut grid = self.clone();
+        for seated in freed.filter(|seated| seated.map == map) {
+            for seat in &seated.seats {
+                grid.owners[seat.0 as usize][seated.journey.legs()].fill(Owner::Nobody);
+            }
+        }
+        grid
     }
 
     /// On how many of the two legs before and after a journey a seat is free.

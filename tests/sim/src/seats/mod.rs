@@ -58,6 +58,31 @@ impl World {
         wishes
     }
 
+    /// Wishes that name the seats of an `old` order and its journey, and further ones: blocked ones for the `house`, or else free ones.
+    /// Now and then one is any seat.
+    pub(super) fn named_wishes(&mut self, lines: &[Line], old: Option<OrderRef>, house: bool) -> Vec<SeatWish> {
+        let (maps, mut wishes) = (&self.ledger.maps, Vec::<SeatWish>::new());
+        let (had, shop) =
+            (old.map_or(&[][..], |old| maps.seats_at(old, self.head.last_index())), self.ledger.offers.at(self.head.last_index()));
+        for line in lines {
+            let Some(map) = maps.on_path(shop, line.sku) else { continue };
+            let (grid, own) = (maps.now(map), had.iter().filter(|own| own.map == map));
+            let journey = own.clone().next().map_or(grid.route, |own| own.journey);
+            let (mut among, owner) =
+                (own.flat_map(|own| own.seats.to_vec()).collect::<Vec<_>>(), if house { Owner::Blocked } else { Owner::Nobody });
+            if house || among.len() < line.units as usize || self.random.chance(300) {
+                among.extend(grid.seats().filter(|seat| grid.is(*seat, journey, owner)));
+            }
+            if among.len() < line.units as usize || self.random.chance(100) {
+                among = grid.seats().collect();
+            }
+            among.retain(|seat| !wishes.iter().any(|wish| wish.seats.contains(seat)));
+            let seats = some_of(&mut self.random, among, line.units as usize);
+            wishes.push(SeatWish { sku: line.sku, journey: Some(journey).filter(|journey| *journey != grid.route), seats, apart: false });
+        }
+        wishes
+    }
+
     /// The seats that a partial return names. Now and then one is a stranger's, or is named twice.
     pub(super) fn seats_to_return(&mut self, order: OrderRef, lines: &[Line]) -> Vec<SeatWish> {
         let mut wishes = Vec::new();

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Applied, Block, Command, CommandOutcome, EventKind, Inventory, Line, LogIndex, MapRefusal, Mode, OperatorCommand, Order, OrderRef,
-    Seat, SeatList, Seated, SkuDone, SkuId, SkuRefusal, Status, Wish as SeatWish, seats_behind,
+    Applied, Block, Command, CommandOutcome, EventKind, Inventory, Journey, Level, Line, LogIndex, MapRefusal, Mode, OperatorCommand,
+    Order, OrderRef, Seat, SeatList, Seated, SkuDone, SkuId, SkuRefusal, Status, Wish as SeatWish, seats_behind,
 };
 
 use super::grid::{Grid, Owner};
@@ -12,6 +12,7 @@ use crate::history::History;
 use crate::ledger::{Ledger, Makers};
 use crate::node;
 use crate::offers::Shop;
+use crate::payments::judged;
 use crate::sold::values_at;
 use crate::tally::{Seen, Tally};
 use crate::violation::{Checked, hold};
@@ -22,6 +23,8 @@ pub(crate) struct Maps {
     /// Every state that each map had, by the SKU that has the plan. That of a retired SKU goes on.
     grids: BTreeMap<SkuId, Vec<(LogIndex, Grid)>>,
     orders: BTreeMap<OrderRef, Life>,
+    /// Whether the level is [`Level::CHANGES`].
+    pub(super) sits_close: bool,
 }
 
 #[derive(Debug)]
@@ -35,7 +38,11 @@ impl Maps {
     /// Begins with the state that the world was founded with. No later SKU has a plan.
     pub(crate) fn new(head: &Inventory) -> Self {
         let seatings = head.skus().filter(|sku| sku.has_plan()).filter_map(|sku| head.seating(sku.id));
-        Self { grids: seatings.map(|seating| (seating.map, vec![(LogIndex(0), Grid::new(&seating))])).collect(), orders: BTreeMap::new() }
+        Self {
+            grids: seatings.map(|seating| (seating.map, vec![(LogIndex(0), Grid::new(&seating))])).collect(),
+            orders: BTreeMap::new(),
+            sits_close: false,
+        }
     }
 
     /// The seats of an order after an entry, or its last ones.
@@ -44,12 +51,12 @@ impl Maps {
         &life.seats[life.seats.partition_point(|(at, _)| *at <= index).max(1) - 1].1
     }
 
-    pub(super) fn skus(&self) -> impl Iterator<Item = SkuId> {
+    pub(crate) fn skus(&self) -> impl Iterator<Item = SkuId> {
         self.grids.keys().copied()
     }
 
     /// The SKU on a path that has a plan.
-    pub(super) fn on_path(&self, shop: Shop<'_>, sku: SkuId) -> Option<SkuId> {
+    pub(crate) fn on_path(&self, shop: Shop<'_>, sku: SkuId) -> Option<SkuId> {
         shop.path(sku).find(|on| self.grids.contains_key(on))
     }
 
@@ -66,6 +73,19 @@ impl Maps {
     pub(super) fn now(&self, map: SkuId) -> &Grid {
         let states = self.states(map);
         &states[states.len() - 1].1
+    }
+
+    pub(crate) fn route(&self, map: SkuId) -> Journey {
+        self.now(map).route
+    }
+
+    pub(crate) fn is_train(&self, map: SkuId) -> bool {
+        self.now(map).is_train
+    }
+
+    /// The most free seats side by side on a SKU's own map. None without one.
+    pub(crate) fn together(&self, sku: SkuId) -> Option<u64> {
+        self.states(sku).last().map(|(_, grid)| grid.together(grid.route) as u64)
     }
 
     fn pass(&mut self, index: LogIndex, seated: &Seated, (from, to): (Owner, Owner)) -> Checked {
@@ -194,10 +214,10 @@ impl Maps {
 }
 
 impl Ledger {
-    /// Takes an entry whose orders the ledger has.
+    /// Takes the event at this position, after the ledger has taken its units.
     pub(crate) fn note_seats(
         &mut self,
-        command: Option<&Command<'_>>,
+        at: usize,
         applied: &Applied,
         head: &Inventory,
         (history, makers): (&History, &Makers),
@@ -207,51 +227,57 @@ impl Ledger {
             return Ok(());
         }
         let (shop, index) = (self.offers.at(applied.index), applied.index);
-        let mut parts = makers.parts.iter().filter(|(step, _)| step.status.is_live());
-        for (at, event) in applied.events.iter().enumerate() {
-            let told = seats_behind(&applied.events, at).map_or(&[][..], |seats| &seats[..]);
-            match &event.kind {
-                EventKind::Accepted { order, status } => {
-                    let wishes = history.attempts[self.orders[&order.at].attempt].wish.seats();
-                    let shown = applied.seats_of(order.at).map_or(&[][..], |seats| &seats[..]);
-                    hold!(Acknowledged, shown == told, "{order:?} has {told:?}, and its buyer is shown {shown:?}");
-                    self.maps.accept((order, *status), told, wishes, shop)?;
-                    self.maps.see(order, told, wishes, tally);
-                }
-                EventKind::Changed { order, status, .. } => {
-                    // Goods may move to or from a map between an expiry and a late confirm.
-                    let map_of = |line: &Line| told.iter().find(|seated| seated.sku == line.sku).map(|seated| seated.map);
-                    let has_all = self.orders[order].lines_now().iter().all(|line| map_of(line) == self.maps.on_path(shop, line.sku));
-                    hold!(OwnSeats, has_all || !status.is_live(), "{order} becomes {status:?} with {told:?}, and lacks seats");
-                    self.maps.change(index, (*order, *status), told, tally)?;
-                    if !told.is_empty() && head.order(*order).is_none() && *status == Status::Cancelled {
-                        tally.saw(Seen::OldSeatsCancelled);
-                    }
-                }
-                EventKind::Reduced { order, returned, .. } => {
-                    let wishes = parts.next().map_or(&[][..], |(_, attempt)| history.attempts[*attempt].wish.seats());
-                    let back = match applied.events.get(at + 1).map(|next| &next.kind) {
-                        Some(EventKind::Annotated { options, .. }) => options.seats_back(),
-                        _ => &[],
-                    };
-                    self.maps.reduce(index, *order, [told, back], (&returned[..], wishes))?;
-                    if !wishes.is_empty() {
-                        tally.saw(Seen::NamedSeatsReturned);
-                    }
-                }
-                EventKind::Blocked { sku, seats, blocked } => {
-                    self.maps.block(index, *sku, seats, *blocked)?;
-                    tally.saw(Seen::SeatsBlocked);
-                }
-                _ => {}
+        self.maps.sits_close = head.level() >= Level::CHANGES;
+        let told = seats_behind(&applied.events, at).map_or(&[][..], |seats| &seats[..]);
+        match &applied.events[at].kind {
+            EventKind::Accepted { order, status } => {
+                let wishes = history.attempts[self.orders[&order.at].attempt].wish.seats();
+                let shown = applied.seats_of(order.at).map_or(&[][..], |seats| &seats[..]);
+                hold!(Acknowledged, shown == told, "{order:?} has {told:?}, and its buyer is shown {shown:?}");
+                self.maps.accept((order, *status), told, wishes, shop)?;
+                self.maps.see(order, told, wishes, tally);
             }
+            EventKind::Changed { order, status, .. } => {
+                // Goods may move to or from a map between an expiry and a late confirm.
+                let map_of = |line: &Line| told.iter().find(|seated| seated.sku == line.sku).map(|seated| seated.map);
+                let has_all = self.orders[order].lines_now().iter().all(|line| map_of(line) == self.maps.on_path(shop, line.sku));
+                hold!(OwnSeats, has_all || !status.is_live(), "{order} becomes {status:?} with {told:?}, and lacks seats");
+                self.maps.change(index, (*order, *status), told, tally)?;
+                if !told.is_empty() && head.order(*order).is_none() && *status == Status::Cancelled {
+                    tally.saw(Seen::OldSeatsCancelled);
+                }
+            }
+            EventKind::Reduced { order, returned, .. } => {
+                let earlier = applied.events[..at].iter().filter(|event| matches!(event.kind, EventKind::Reduced { .. })).count();
+                let part = makers.parts.iter().filter(|(step, _)| step.status.is_live()).nth(earlier);
+                let wishes = part.map_or(&[][..], |(_, attempt)| history.attempts[*attempt].wish.seats());
+                let back = match applied.events.get(at + 1).map(|next| &next.kind) {
+                    Some(EventKind::Annotated { options, .. }) => options.seats_back(),
+                    _ => &[],
+                };
+                self.maps.reduce(index, *order, [told, back], (&returned[..], wishes))?;
+                if !wishes.is_empty() {
+                    tally.saw(Seen::NamedSeatsReturned);
+                }
+            }
+            EventKind::Blocked { sku, seats, blocked } => {
+                self.maps.block(index, *sku, seats, *blocked)?;
+                tally.saw(Seen::SeatsBlocked);
+            }
+            _ => {}
         }
+        Ok(())
+    }
+
+    /// Compares the maps after an entry. A refused change has moved seats and moved them back, without an event.
+    pub(crate) fn compare_seats(&self, command: Option<&Command<'_>>, applied: &Applied, head: &Inventory) -> Checked {
         if let (Some(Command::Operate(command)), CommandOutcome::Sku(result)) = (command, &applied.outcome)
             && let OperatorCommand::Block(block) = &**command
         {
             self.maps.judge_block(block, *result, applied)?;
             self.maps.compare(&node::copy(head)?)?;
         }
-        if applied.touched.is_empty() && applied.events.is_empty() { Ok(()) } else { self.maps.compare(head) }
+        let has_change = judged(command, applied).any(|(request, _)| request.options().is_change());
+        if applied.touched.is_empty() && applied.events.is_empty() && !has_change { Ok(()) } else { self.maps.compare(head) }
     }
 }

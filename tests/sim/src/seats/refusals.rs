@@ -1,7 +1,8 @@
 //! Checks that a refusal by a map is true at its index, and that a Desk refuses without the log what no map can seat.
 
-use holdfast_inventory::{Line, LogIndex, Refusal, SeatRefusal, SkuId, Wish as SeatWish};
+use holdfast_inventory::{Line, LogIndex, Refusal, SeatRefusal, Seated, SkuId, Wish as SeatWish};
 
+use super::grid::{Grid, Owner};
 use crate::history::{Attempt, Wish};
 use crate::ledger::Ledger;
 use crate::tally::{Seen, Tally};
@@ -26,7 +27,22 @@ impl Court<'_> {
             (Wish::Order { .. }, SeatRefusal::Taken(_) | SeatRefusal::NotTogether { .. }) => {
                 return self.has_no_seats(at, sku, Refusal::Seats { sku, why }, index);
             }
-            (Wish::Order { .. }, SeatRefusal::NoPlan) => wishes.iter().any(|wish| wish.sku == sku) && maps.on_path(shop, sku).is_none(),
+            (Wish::Order { lines, terms, .. }, SeatRefusal::NoPlan) => {
+                let has_no_house = terms.options.is_house() && lines.iter().all(|line| maps.on_path(shop, line.sku).is_none());
+                (has_no_house || wishes.iter().any(|wish| wish.sku == sku)) && maps.on_path(shop, sku).is_none()
+            }
+            (Wish::Order { lines, terms, .. }, SeatRefusal::HouseOnTrain | SeatRefusal::NotNamed | SeatRefusal::NotBlocked(_)) => {
+                let is_asked = terms.options.is_house() && lines.iter().any(|line| maps.on_path(shop, line.sku) == Some(sku));
+                is_asked
+                    && match why {
+                        SeatRefusal::NotBlocked(seat) => {
+                            self.ledger.credit(attempt, index).house.iter().any(|house| house.map == sku && house.seats.contains(&seat))
+                                && maps.states_at(sku, index).any(|grid| !grid.is(seat, grid.route, Owner::Blocked))
+                        }
+                        SeatRefusal::NotNamed => maps.party(shop, sku, lines, wishes).chosen.is_empty(),
+                        _ => maps.is_train(sku),
+                    }
+            }
             (Wish::Order { lines, .. }, _) => !maps.states(sku).is_empty() && maps.party(shop, sku, lines, wishes).flaws.contains(&why),
             (Wish::Part { lines, .. }, _) => wishes.iter().any(|wish| is_wrong_return(attempt, lines, wish, (sku, why))),
             _ => false,
@@ -38,12 +54,25 @@ impl Court<'_> {
     fn has_no_seats(&self, at: usize, sku: SkuId, refusal: Refusal, index: LogIndex) -> Checked {
         let (attempt, maps) = (&self.history.attempts[at], &self.ledger.maps);
         self.wanted(at, sku, index)?;
-        let is_true = matches!(&attempt.wish, Wish::Order { lines, .. } if maps.states_at(sku, index).any(|grid| {
+        let is_true = matches!(&attempt.wish, Wish::Order { lines, .. } if self.grids_for(attempt, sku, index).iter().any(|grid| {
             maps.party(self.ledger.offers.at(index), sku, lines, attempt.wish.seats()).deserves(refusal, grid)
         }));
         let grids = || maps.states_at(sku, index).collect::<Vec<_>>();
         hold!(HonestRefusal, is_true, "{:?} hears {refusal:?} at {index}: {:?}", attempt.wish, grids());
         self.is_fresh(attempt, sku, index)
+    }
+
+    /// The states of a map at an entry, with the seats free that an attempt brings with it.
+    fn grids_for(&self, attempt: &Attempt, map: SkuId, index: LogIndex) -> Vec<Grid> {
+        let credit = self.ledger.credit(attempt, index);
+        self.ledger.maps.states_at(map, index).map(|grid| grid.without(map, credit.old_seats.iter().chain(&credit.house))).collect()
+    }
+
+    /// Whether a replacement would get these seats of the old order again, for each state of their map at an entry.
+    pub(crate) fn keeps_seats(&self, attempt: &Attempt, lines: &[Line], own: &Seated, index: LogIndex) -> Vec<bool> {
+        let party = self.ledger.maps.party(self.ledger.offers.at(index), own.map, lines, attempt.wish.seats());
+        let keeps = |grid: &Grid| party.seats_in(grid).is_some_and(|seats| own.seats.iter().all(|seat| seats.contains(seat)));
+        self.grids_for(attempt, own.map, index).iter().map(|grid| party.journey == own.journey && keeps(grid)).collect()
     }
 }
 

@@ -1,6 +1,7 @@
 //! An independent record of the lines: a plain list of places, in an order that the client's shuffle gives. After every entry it checks who
 //! was served, and who was not.
 
+mod claims;
 mod erased;
 mod guards;
 mod losers;
@@ -12,9 +13,10 @@ use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
     Applied, BatchApplied, BatchResult, BuyerErasure, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level,
     LineCommand, LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, Request, SkuId,
-    Stamp, Ticket, draw_seed, next_roll,
+    Stamp, Status, Ticket, Transitioned, draw_seed, next_roll,
 };
 
+use self::claims::Claim;
 use self::guards::{Times, party};
 use super::history::{History, LineWish, Wish};
 use super::offers::Shop;
@@ -30,6 +32,8 @@ pub(super) struct Turns {
     pending: BTreeMap<SkuId, Vec<(LogIndex, bool)>>,
     /// Whether the level is [`Level::SAFEGUARDS`].
     is_guarded: bool,
+    /// What the changes of this entry have found.
+    claims: Vec<Claim>,
 }
 
 #[derive(Debug)]
@@ -135,6 +139,10 @@ impl Turns {
             },
             (Command::Batch(batch), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
                 for (request, outcome) in batch.requests.iter().zip(&judged.outcomes) {
+                    if let (Some(order), Outcome::Accepted { .. }) = (request.options().replaces(), outcome) {
+                        let ended = Transitioned { order, status: Status::Cancelled, changed: true };
+                        self.note_return(Outcome::Transitioned(ended), request.options().author());
+                    }
                     if matches!(request.bare(), Request::Release(_) | Request::Cancel(_) | Request::ReleasePart(_) | Request::CancelPart(_))
                     {
                         self.note_return(*outcome, request.options().author());
@@ -203,8 +211,13 @@ impl Turns {
         tally: &mut Tally,
     ) -> Checked {
         let is_guarded = self.is_guarded;
+        if let Wish::Order { lines, terms, .. } = wish
+            && terms.options.is_change()
+        {
+            self.note_claims((attempt, outcome), lines, stamp, shop);
+        }
         match (wish, outcome) {
-            (Wish::Order { lines, .. }, Outcome::Accepted { order, .. }) => {
+            (Wish::Order { lines, terms, .. }, Outcome::Accepted { order, .. }) if !terms.options.is_change() => {
                 let is_kept = |line: &Queue| line.waiting() > 0 || is_guarded && line.keeps_units(stamp);
                 let passed = shop.implied(lines).into_iter().find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
                 hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");

@@ -1,5 +1,5 @@
-//! Cancels at any age, in the steps of a node's handler: note the index, read the order log, propose. Anything may happen between two
-//! steps, also minutes of cluster time.
+//! Cancels and replacements at any age, in the steps of a node's handler: note the index, read the order log, propose. Anything may happen
+//! between two steps, also minutes of cluster time.
 
 use std::collections::BTreeMap;
 
@@ -63,7 +63,8 @@ impl World {
     /// Whether this attempt at a wish says `any_age`. The next one may not.
     pub(crate) fn is_of_any_age(&mut self, wish: &Wish) -> bool {
         let cancels = matches!(wish, Wish::Step { step: Operation::Cancel, .. } | Wish::Part { cancels: true, .. });
-        cancels && self.plan.has_years() && self.random.chance(850)
+        let replaces = wish.terms().is_some() && wish.order().is_some();
+        (cancels || replaces) && self.plan.has_years() && self.random.chance(850)
     }
 
     pub(crate) fn begin_cancel(&mut self, at: usize, wish: Wish) {
@@ -103,7 +104,7 @@ impl World {
             }
             return self.later(cancel);
         };
-        if !self.reaches(at, Level::YEARS) {
+        if !self.reaches(at, cancel.wish.level().max(Level::YEARS)) {
             return self.asks_later(&cancel.wish);
         }
         self.admit(at, cancel.wish, Some(content), &read);
@@ -199,6 +200,7 @@ impl Court<'_> {
             }
             Refusal::OrderChanged if matches!(read, Status::Held { .. }) => true,
             Refusal::OrderState { status } if status == read && status != Status::Confirmed => true,
+            Refusal::HoldExpired { .. } if read == Status::Expired => true,
             Refusal::UnknownOrder => false,
             _ => return None,
         };
@@ -211,7 +213,7 @@ impl Court<'_> {
 
     pub(crate) fn is_part_of_erased(&self, attempt: &Attempt, index: LogIndex) -> Checked {
         let erased = attempt.wish.order().and_then(|order| self.ledger.orders.get(&order)?.erased_at);
-        let is_true = matches!(attempt.wish, Wish::Part { .. }) && erased.is_some_and(|at| at <= index);
+        let is_true = matches!(attempt.wish, Wish::Part { .. } | Wish::Order { .. }) && erased.is_some_and(|at| at <= index);
         hold!(HonestRefusal, is_true, "{:?} is told erased at {index}, and was at {erased:?}", attempt.wish);
         Ok(())
     }

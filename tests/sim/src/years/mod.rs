@@ -61,7 +61,7 @@ impl World {
         self.operate_with(Operation::SetParams, command);
     }
 
-    fn operate_with(&mut self, operation: Operation, command: OperatorCommand) {
+    pub(super) fn operate_with(&mut self, operation: Operation, command: OperatorCommand) {
         self.command(operation, &Command::Operate(Box::new(command)));
     }
 

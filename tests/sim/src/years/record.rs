@@ -40,6 +40,11 @@ impl Years {
         self.params.iter().filter(|(at, _)| *at <= index).map(|(_, params)| params.cancel_window).min().unwrap_or_default()
     }
 
+    /// The replacement of a confirmed order is a cancel too.
+    pub(crate) fn note_replaced(&mut self, index: LogIndex, order: OrderRef) {
+        self.cancels.push((index, order));
+    }
+
     fn note_params(
         &mut self,
         (patch, more): (&ParamsPatch, MoreParamsPatch),

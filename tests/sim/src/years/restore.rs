@@ -1,5 +1,5 @@
-//! Restores a new cluster from the committed state, beside the run, and gives it all cancels at any age that nodes have ever proposed.
-//! It must still know which of them come too late.
+//! Restores a new cluster from the committed state, beside the run, and gives it all cancels at any age and all replacements that nodes
+//! have ever proposed. It must still know which of them come too late.
 
 use std::collections::BTreeMap;
 
@@ -40,35 +40,42 @@ impl World {
         hold!(OneOwner, selling.is_none(), "a restored cluster sells the seats of {selling:?}");
         let (session, stamp) = (SessionId(index + 1), state.clock());
         let open = Command::OpenSession(OpenSession { node, incarnation: Incarnation(1), attempt: Attempt(1) });
-        let cancels = (0..self.history.attempts.len()).filter(|attempt| self.history.attempts[*attempt].options.forgotten().is_some());
-        let requests: Vec<Request<'_>> = cancels.map(|attempt| self.history.ask(attempt).request).collect();
+        let requests = (0..self.history.attempts.len()).map(|attempt| self.history.ask(attempt).request);
+        let requests: Vec<Request<'_>> =
+            requests.filter(|request| request.options().forgotten().is_some() || request.options().replaces().is_some()).collect();
         let batches = (1..).zip(requests).map(|(seq, request)| Command::Batch(Batch { session, seq: Seq(seq), requests: vec![request] }));
-        let sold = self.ledger.orders.iter().filter(|(_, sold)| sold.status() == Status::Confirmed);
+        let sold = self.ledger.orders.iter().filter(|(_, sold)| sold.status().is_live());
         let mut left: BTreeMap<OrderRef, Lines> = sold.map(|(order, sold)| (*order, sold.lines_now().clone())).collect();
         for command in [open].into_iter().chain(batches) {
             index += 1;
             let (order, had) = carried(&command).unzip();
             let applied = state.apply(LogIndex(index), &Entry::Command(stamp, command));
+            let notes = || applied.events.iter().filter_map(|event| event.kind.options());
+            let begun: Vec<_> = notes().filter_map(|(new, options)| Some((options.replaces()?, new))).collect();
+            let ended: Vec<_> = notes().filter_map(|(old, options)| Some((old, options.replaced_by()?))).collect();
+            hold!(OldOrNew, begun == ended, "after a restore {begun:?} begin as replacements, and {ended:?} end as replaced");
             for event in applied.events {
                 let rest = match event.kind {
-                    EventKind::Changed { status: Status::Cancelled, .. } => None,
+                    EventKind::Changed { status: Status::Cancelled | Status::Released, .. } => None,
                     EventKind::Reduced { left, .. } => Some(left),
                     _ => continue,
                 };
                 let has = order.and_then(|order| left.remove(&order));
                 hold!(OneLife, has == had, "after a restore {order:?} is cancelled with {had:?}, and has {has:?}");
                 left.extend(order.zip(rest));
-                self.tally.saw(Seen::CancelledAfterRestore);
+                self.tally.saw(if begun.is_empty() { Seen::CancelledAfterRestore } else { Seen::ReplacedAfterRestore });
             }
         }
         Ok(())
     }
 }
 
-/// The order of the cancel in a batch, and the lines that its node read.
+/// The order of the cancel or the replacement in a batch, and the lines that its node read.
 fn carried(command: &Command<'_>) -> Option<(OrderRef, Lines)> {
     let Command::Batch(batch) = command else { return None };
-    let step = match batch.requests.first()?.bare() {
+    let request = batch.requests.first()?;
+    let step = match request.bare() {
+        Request::Order(_) => return request.options().replaces().zip(request.options().former().map(|former| former.lines.clone())),
         Request::Cancel(step) => step,
         Request::CancelPart(part) => &part.step,
         _ => return None,

@@ -17,6 +17,11 @@ impl World {
         }
         let top = if self.random.chance(400) { self.any_line() } else { self.any_sku() };
         let is_thorough = self.random.chance(700);
+        self.retire_from(top, is_thorough);
+    }
+
+    /// `is_thorough`: stops the SKU, and retires those under it too.
+    pub(crate) fn retire_from(&mut self, top: SkuId, is_thorough: bool) {
         if is_thorough && self.head.sku(top).is_some_and(|sku| sku.stopped.is_none()) {
             self.command(Operation::StopSale, &Command::SetSale { sku: top, open: false });
         }
