@@ -1,4 +1,6 @@
-//! Measures seats: the longest `apply` while a stadium and a hundred trains sell out, and with the worst batches that a Desk would send.
+//! Measures seats: the longest `apply` while a stadium and a hundred trains sell out, and with the worst batches that a Desk would send:
+//! of orders, of parties that sit apart, and of replacements.
+//!
 //! Single-threaded; needs Linux. Exits with 1 above 20 ms of processor time for an entry, or with more than 10 single seats left at the
 //! first refused pair. The program `seats` of `tests/bench` judges how full the trains get.
 //!
@@ -10,14 +12,17 @@ mod measure;
 use std::process::ExitCode;
 
 use holdfast_inventory::{
-    Attempt, Batch, BatchApplied, BatchResult, Block, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry, FirstMember,
-    Incarnation, Inventory, Journey, Level, Line, LogIndex, MAX_BLOCK_SEATS, MAX_PLAN_SEATS, MAX_SCAN_WORDS, Millis, NodeId, OpenSession,
-    OperatorCommand, OrderOptions, OrderRequest, Outcome, Params, Plan, Request, Row, Seat, SeatList, Secret, Seq, SettingsPatch, SkuId,
-    SkuName, SkuOption, SkuOptions, Stamp, Who, Wish,
+    APART_SEATS, Attempt, Author, Batch, BatchApplied, BatchResult, Block, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry,
+    Event, EventKind, FirstMember, Former, Incarnation, Inventory, Journey, Level, Line, LogIndex, MAX_BLOCK_SEATS, MAX_CHANGES, MAX_PARTY,
+    MAX_PLAN_SEATS, MAX_SCAN_WORDS, Millis, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRequest, Outcome, Params,
+    Plan, Request, Row, Seat, SeatList, Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions, Stamp, Who, Wish, seats_behind,
 };
 use measure::{LONGEST, Times};
 
 const MOST_SINGLES: u64 = 10;
+
+/// How often each batch of changes is timed.
+const ROUNDS: usize = 9;
 
 const NODE: NodeId = NodeId(1);
 const TRAINS: u32 = 100;
@@ -35,6 +40,8 @@ struct Venue {
     times: Times,
     buyers: u64,
     draws: u64,
+    /// Those of the last entry.
+    events: Vec<Event>,
 }
 
 fn main() -> ExitCode {
@@ -43,6 +50,8 @@ fn main() -> ExitCode {
     let singles = venue.sell_out_a_stadium();
     let sold = venue.sell_out_trains();
     venue.send_the_worst_batches();
+    venue.seat_the_most_parties_apart();
+    venue.move_to_house_seats();
     println!(
         "{singles} seats left at the first refused pair; {sold:.2} % of the legs of seats sold; longest apply {:.1?}",
         venue.times.longest
@@ -104,20 +113,90 @@ impl Venue {
     /// Every word of the largest maps has only runs of three. A pair ranks them all, and a larger party is refused after a whole scan.
     fn send_the_worst_batches(&mut self) {
         let plan = self.add_plan((MAX_PLAN_SEATS / 33).try_into().expect("few"), 33);
-        for (legs, phase) in [(0, "worst batches, a hall"), (2, "worst batches, a train")] {
+        for (legs, place) in [(0, "a hall"), (2, "a train")] {
             let sku = self.create(&plan, legs);
             let every_fourth: Vec<Seat> = (0..plan.seat_count()).filter(|seat| seat % 33 % 4 == 3).map(Seat).collect();
-            for seats in every_fourth.chunks(MAX_BLOCK_SEATS) {
-                let key = self.state.last_index().to_string().into();
-                let block = Block { sku, seats: seats.to_vec(), blocked: true, reason: "gaps".into(), reference: None, key };
-                self.apply(Command::Operate(Box::new(OperatorCommand::Block(block))));
-            }
+            self.block(sku, &every_fourth);
+            let (words, journey) = (plan.word_count() * usize::from(legs.max(1)), (legs > 0).then_some(Journey { from: 0, to: 1 }));
             for units in [2, 4, 16].repeat(5) {
-                let orders = MAX_SCAN_WORDS / (plan.word_count() * usize::from(legs.max(1)));
-                let requests = (0..orders).map(|_| self.order(sku, units, (legs > 0).then_some(Journey { from: 0, to: 1 }))).collect();
+                let requests = (0..MAX_SCAN_WORDS / words).map(|_| self.order(sku, units, journey)).collect();
                 self.batch(requests);
             }
-            self.times.report(phase);
+            self.times.report(&format!("worst batches, {place}"));
+            for (units, apart, kind) in [(2, false, "pairs"), (MAX_PARTY, true, "apart")] {
+                let wish = [Wish { sku, journey, seats: SeatList::new(), apart }];
+                let most = MAX_SCAN_WORDS / (words + APART_SEATS * usize::from(apart));
+                let mut sold = self.sell(vec![(wish.to_vec(), OrderOptions::NONE); most], units);
+                self.times.report(&format!("orders {kind}, {place}"));
+                for _ in 0..ROUNDS {
+                    sold = self.sell(sold.into_iter().take(MAX_CHANGES).map(|old| (wish.to_vec(), old)).collect(), units);
+                }
+                self.times.report(&format!("changes {kind}, {place}"));
+            }
+        }
+    }
+
+    /// A small hall lets the most parties into an entry. Each of them still compares all the seats that it may.
+    fn seat_the_most_parties_apart(&mut self) {
+        let plan = self.add_plan((2 * APART_SEATS).try_into().expect("few"), 1);
+        let halls: Vec<SkuId> = (0..ROUNDS).map(|_| self.create(&plan, 0)).collect();
+        self.times.report("small halls");
+        for sku in halls {
+            let wish = Wish { sku, journey: None, seats: SeatList::new(), apart: true };
+            self.sell(vec![(vec![wish], OrderOptions::NONE); MAX_SCAN_WORDS / (plan.word_count() + APART_SEATS)], 2);
+        }
+        self.times.report("orders apart, small hall");
+    }
+
+    /// The changes with the most events: each takes house seats in as many halls as an order has lines, and blocks its old seats. The halls
+    /// are as large as the scan of one entry allows.
+    fn move_to_house_seats(&mut self) {
+        let lines = usize::from(self.state.params().max_lines);
+        let plan = self.add_plan((MAX_SCAN_WORDS / MAX_CHANGES / lines).try_into().expect("few"), 64);
+        let halls: Vec<SkuId> = (0..lines).map(|_| self.create(&plan, 0)).collect();
+        let seats: Vec<Seat> = (0..).map(Seat).take(2 * MAX_CHANGES * MAX_PARTY as usize).collect();
+        let halves = <[&[Seat]; 2]>::from(seats.split_at(seats.len() / 2));
+        let wishes = |half: usize| {
+            let party = |seats: &[Seat]| halls.iter().map(|&sku| Wish { sku, journey: None, seats: seats.into(), apart: false }).collect();
+            halves[half].chunks(MAX_PARTY as usize).map(party).collect::<Vec<Vec<Wish>>>()
+        };
+        for hall in &halls {
+            self.block(*hall, halves[1]);
+        }
+        let mut sold = self.sell(wishes(0).into_iter().map(|wishes| (wishes, OrderOptions::NONE)).collect(), MAX_PARTY);
+        self.times.report("orders in 16 halls");
+        for round in 1..=ROUNDS {
+            for old in &mut sold {
+                old.extend([OrderOption::House, OrderOption::WriteOff, OrderOption::By(Author::Operator(Who::anyone()))]);
+            }
+            sold = self.sell(wishes(round % 2).into_iter().zip(sold).collect(), MAX_PARTY);
+        }
+        self.times.report("changes in 16 halls");
+    }
+
+    /// Sells all these orders in one entry, with a line of `units` for each wish. Returns the options that replace each of them.
+    fn sell(&mut self, orders: Vec<(Vec<Wish>, OrderOptions)>, units: u32) -> Vec<OrderOptions> {
+        let request = |(wishes, mut options): (Vec<Wish>, OrderOptions)| {
+            self.buyers += 1;
+            let (buyer, lines) = (self.buyers.to_string().into(), wishes.iter().map(|wish| Line { sku: wish.sku, units }).collect());
+            options.set_wishes(wishes);
+            Request::Order(OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) })
+                .with(options)
+        };
+        let requests = orders.into_iter().map(request).collect();
+        assert!(self.batch(requests).iter().all(|is_accepted| *is_accepted), "a refused order would not show the cost");
+        let replacing = |(at, event): (usize, &Event)| {
+            let EventKind::Accepted { order, .. } = &event.kind else { return None };
+            Some([OrderOption::Replaces(order.at), Former::option(order, seats_behind(&self.events, at)?, None)].into_iter().collect())
+        };
+        self.events.iter().enumerate().filter_map(replacing).collect()
+    }
+
+    fn block(&mut self, sku: SkuId, seats: &[Seat]) {
+        for seats in seats.chunks(MAX_BLOCK_SEATS) {
+            let key = self.state.last_index().to_string().into();
+            let block = Block { sku, seats: seats.to_vec(), blocked: true, reason: "gaps".into(), reference: None, key };
+            self.apply(Command::Operate(Box::new(OperatorCommand::Block(block))));
         }
     }
 
@@ -188,6 +267,8 @@ impl Venue {
     }
 
     fn apply(&mut self, command: Command<'_>) -> CommandOutcome {
-        self.times.apply(&mut self.state, &Entry::Command(self.clock, command)).outcome
+        let applied = self.times.apply(&mut self.state, &Entry::Command(self.clock, command));
+        self.events = applied.events;
+        applied.outcome
     }
 }

@@ -69,6 +69,39 @@ fn any_age() -> impl Strategy<Value = Request<'static>> {
     })
 }
 
+fn order_ref() -> impl Strategy<Value = OrderRef> {
+    (prop_oneof![number(), 7_u64..40], 0_u16..3).prop_map(|(index, position)| OrderRef { index: LogIndex(index), position })
+}
+
+/// What a node says of a replaced order. It is false, but often well-formed, and then believed at any age.
+fn former() -> impl Strategy<Value = OrderOption> {
+    let seated =
+        (number(), number(), any::<(u8, u8)>(), prop::collection::vec(number(), 0..3)).prop_map(|(sku, map, (from, to), seats)| {
+            let seats = seats.into_iter().map(|seat| Seat(seat as u32)).collect();
+            Seated { sku: SkuId(sku as u32), map: SkuId(map as u32), journey: Journey { from, to }, seats }
+        });
+    let lines = prop_oneof![good_lines(), prop::collection::vec(line(), 0..20)];
+    let status = prop::sample::select(vec![Status::Confirmed, Status::Confirmed, Status::Confirmed, Status::Released, Status::Expired]);
+    let forgotten = prop::option::weighted(0.8, (prop_oneof![number(), 7_u64..40].prop_map(LogIndex), status));
+    (".{0,2}", lines, prop::option::weighted(0.2, seated), number(), forgotten).prop_map(|(buyer, lines, seated, created, forgotten)| {
+        let (buyer, lines, seats) = (buyer.into(), lines.into(), seated.into_iter().collect());
+        OrderOption::Former(Former { buyer, lines, seats, created: Stamp(created), node: NodeId(created % 2), forgotten }.into())
+    })
+}
+
+fn good_lines() -> impl Strategy<Value = Vec<Line>> {
+    prop::collection::vec((0_u32..3, 1_u32..4).prop_map(|(sku, units)| Line { sku: SkuId(sku), units }), 1..3)
+}
+
+/// A well-formed order, which may replace another.
+fn replacement() -> impl Strategy<Value = Request<'static>> {
+    let more = prop::option::of(prop_oneof![4 => Just(OrderOption::WriteOff), 1 => Just(OrderOption::House)]);
+    (order(), good_lines(), prop::option::weighted(0.7, (order_ref(), former(), more))).prop_map(|(order, lines, old)| {
+        let options = old.into_iter().flat_map(|(old, former, more)| [OrderOption::Replaces(old), former].into_iter().chain(more));
+        Request::Order(OrderRequest { lines: lines.into(), apply_before: Stamp(u64::MAX), ..order }).with(options.collect())
+    })
+}
+
 /// A third has options, which need not fit it.
 fn request() -> impl Strategy<Value = Request<'static>> {
     let option = prop_oneof![
@@ -77,6 +110,11 @@ fn request() -> impl Strategy<Value = Request<'static>> {
         Just(OrderOption::By(Author::Buyer)),
         number().prop_map(|index| OrderOption::Forgotten { read_at: LogIndex(index), status: Status::Confirmed }),
         Just(OrderOption::By(Author::Operator(Who::anyone()))),
+        order_ref().prop_map(OrderOption::Replaces),
+        order_ref().prop_map(OrderOption::ReplacedBy),
+        former(),
+        Just(OrderOption::House),
+        Just(OrderOption::WriteOff),
     ];
     let options = prop::option::weighted(0.3, prop::collection::vec(option, 1..3));
     (plain_request(), options).prop_map(|(request, options)| match options {
@@ -112,6 +150,7 @@ fn plain_request() -> impl Strategy<Value = Request<'static>> {
         1 => step().prop_map(Request::Release),
         1 => step().prop_map(Request::Cancel),
         3 => any_age(),
+        5 => replacement(),
         1 => step().prop_map(Request::Extend),
         1 => (number(), number()).prop_map(|(sku, units)| Request::Return { sku: SkuId(sku as u32), units }),
     ]
@@ -186,6 +225,11 @@ fn upkeep() -> impl Strategy<Value = OperatorCommand> {
             more: MoreParamsPatch { max_plans_bytes, max_maps_bytes, max_erased_orders },
         }),
         number().prop_map(|index| OperatorCommand::NoteBackup { index: LogIndex(index) }),
+        (number(), number(), maybe(), any::<bool>(), ".{0,3}", number()).prop_map(|(sku, stock, if_stock, close_if_short, reason, key)| {
+            let (sku, reason, key) = (SkuId(sku as u32), reason.into(), key.to_string().into());
+            OperatorCommand::SetStock(SetStock { sku, stock, if_stock, close_if_short, reason, reference: None, key })
+        }),
+        any::<([u8; 16], bool)>().prop_map(|(id, forget_names)| OperatorCommand::RemovePlan { plan: PlanId(id), forget_names }),
     ]
 }
 
@@ -248,6 +292,28 @@ proptest! {
             prop_assert!(one.skus().chain(one.retired_skus()).all(Sku::is_conserved));
         }
         crate::world::through_bytes(&one);
+    }
+
+    /// Above, few batches have the right number, and most come below the newest level.
+    #[test]
+    fn any_request_is_judged_at_the_newest_level(
+        entries in prop::collection::vec((prop::collection::vec(prop_oneof![replacement(), request()], 1..4), upkeep(), number()), 1..20),
+    ) {
+        let mut world = crate::world::World::new(Params::default());
+        world.raise(Level::NEWEST);
+        world.gets_false_contents = true;
+        for name in ["a", "b", "c"] {
+            world.create(name, 30, SettingsPatch::default());
+        }
+        for (requests, upkeep, pace) in entries {
+            for request in requests {
+                world.request(1, request);
+            }
+            world.clock += pace % 8 * 100_000;
+            world.apply(Command::Operate(Box::new(upkeep)));
+            prop_assert!(world.state.skus().chain(world.state.retired_skus()).all(Sku::is_conserved));
+        }
+        crate::world::through_bytes(&world.state);
     }
 
     #[test]

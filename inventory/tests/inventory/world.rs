@@ -10,12 +10,14 @@ pub(crate) struct World {
     pub(crate) clock: u64,
     index: u64,
     pub(crate) contents: BTreeMap<OrderRef, Order>,
+    /// A false content may reduce an order that never was.
+    pub(crate) gets_false_contents: bool,
 }
 
 impl World {
     /// Nodes 1 and 2, each with an open session.
     pub(crate) fn new(params: Params) -> Self {
-        let mut world = Self { state: Inventory::new(), clock: 1_000, index: 0, contents: BTreeMap::new() };
+        let mut world = Self { state: Inventory::new(), clock: 1_000, index: 0, contents: BTreeMap::new(), gets_false_contents: false };
         world.entry(&Entry::Members(Cow::Owned(vec![NodeId(1), NodeId(2)])));
         world.apply(Command::Bootstrap(Bootstrap { params, secret: Secret([5; 16]) }));
         world.open(1, 1);
@@ -29,7 +31,10 @@ impl World {
         for event in &applied.events {
             match &event.kind {
                 EventKind::Accepted { order, .. } => drop(self.contents.insert(order.at, order.clone())),
-                EventKind::Reduced { order, left, .. } => self.contents.get_mut(order).expect("accepted before").lines.clone_from(left),
+                EventKind::Reduced { order, left, .. } => match self.contents.get_mut(order) {
+                    Some(content) => content.lines.clone_from(left),
+                    None => assert!(self.gets_false_contents, "{order:?} was not accepted before"),
+                },
                 _ => {}
             }
         }

@@ -6,9 +6,9 @@ use super::{best, chosen, riding, rows, stops, wishing};
 use crate::bench::Bench;
 use crate::world::order;
 
-const SEATED: SkuId = SkuId(1);
+pub(crate) const SEATED: SkuId = SkuId(1);
 
-fn with(lengths: &[usize], more: &[SkuOption]) -> Bench {
+pub(crate) fn with(lengths: &[usize], more: &[SkuOption]) -> Bench {
     let (mut bench, plan) = (Bench::ready(100, 0), Plan::new(rows(lengths)).unwrap());
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
     bench.commit(&Command::RaiseWithMembers { to: Level::SEATS, records });
@@ -24,7 +24,7 @@ fn buy(bench: &mut Bench, key: &'static str, units: u32, wish: Wish) {
 }
 
 /// Commits what the Desk proposes, and gives its answers.
-fn answers(bench: &mut Bench) -> Vec<String> {
+pub(crate) fn answers(bench: &mut Bench) -> Vec<String> {
     bench.pass(5);
     while bench.desk.in_flight() > 0 {
         bench.commit_proposal(bench.proposed.len() - 1);

@@ -1,9 +1,10 @@
 //! [`Level::SEATS`]: plans, maps and the seats of orders, case by case and against a model.
 
 mod commands;
-mod desk;
+pub(crate) mod desk;
 mod lines;
 mod model;
+mod moves;
 mod orders;
 mod plans;
 mod room;
@@ -16,15 +17,18 @@ use holdfast_inventory::*;
 
 use crate::world::{World, order, through_bytes};
 
-const HOLD: u64 = 1_000;
-const HOUR: u64 = 3_600_000;
+pub(crate) const HOLD: u64 = 1_000;
+pub(crate) const HOUR: u64 = 3_600_000;
 
-/// A world that follows the seats of its orders in their events, as an order log does.
-struct Venue {
-    world: World,
-    seats: BTreeMap<OrderRef, Seats>,
+/// A world that follows its orders in their events, as an order log does.
+pub(crate) struct Venue {
+    pub(crate) world: World,
+    pub(crate) seats: BTreeMap<OrderRef, Seats>,
+    pub(crate) statuses: BTreeMap<OrderRef, Status>,
+    /// The order that has replaced an order.
+    pub(crate) successors: BTreeMap<OrderRef, OrderRef>,
     /// Those of the last entry.
-    events: Vec<Event>,
+    pub(crate) events: Vec<Event>,
 }
 
 /// Rows `r0`, `r1`, … of these lengths, with seats from 1.
@@ -37,19 +41,19 @@ pub(crate) fn stops(legs: u8) -> SkuOption {
     SkuOption::Stops((0..=legs).map(|stop| format!("s{stop}").into()).collect())
 }
 
-fn best(sku: SkuId) -> Wish {
+pub(crate) fn best(sku: SkuId) -> Wish {
     Wish { sku, journey: None, seats: SeatList::new(), apart: false }
 }
 
-fn chosen(sku: SkuId, seats: &[u32]) -> Wish {
+pub(crate) fn chosen(sku: SkuId, seats: &[u32]) -> Wish {
     Wish { seats: seats.iter().copied().map(Seat).collect(), ..best(sku) }
 }
 
-fn riding(sku: SkuId, from: u8, to: u8) -> Wish {
+pub(crate) fn riding(sku: SkuId, from: u8, to: u8) -> Wish {
     Wish { journey: Some(Journey { from, to }), ..best(sku) }
 }
 
-fn refused<T>(sku: SkuId, why: SeatRefusal) -> Result<T, Refusal> {
+pub(crate) fn refused<T>(sku: SkuId, why: SeatRefusal) -> Result<T, Refusal> {
     Err(Refusal::Seats { sku, why })
 }
 
@@ -65,56 +69,72 @@ fn wishing(request: Request<'static>, wishes: &[Wish]) -> Request<'static> {
 
 impl Venue {
     /// An order that has ended or is confirmed is forgotten within two hours.
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let [idempotency_ttl, idempotency_after_end, cancel_window] = [Millis(HOUR); 3];
-        let mut world =
-            World::new(Params { idempotency_ttl, idempotency_after_end, cancel_window, state_hash_every: 5, ..Params::default() });
+        Self::of(Params { idempotency_ttl, idempotency_after_end, cancel_window, state_hash_every: 5, ..Params::default() })
+    }
+
+    pub(crate) fn of(params: Params) -> Self {
+        let mut world = World::new(params);
         world.raise(Level::SEATS);
-        Self { world, seats: BTreeMap::new(), events: Vec::new() }
+        Self { world, seats: BTreeMap::new(), statuses: BTreeMap::new(), successors: BTreeMap::new(), events: Vec::new() }
     }
 
     /// With one SKU that has rows of these lengths.
-    fn with(lengths: &[usize], more: &[SkuOption]) -> (Self, SkuId) {
+    pub(crate) fn with(lengths: &[usize], more: &[SkuOption]) -> (Self, SkuId) {
         let mut venue = Self::new();
         let plan = venue.add_plan(lengths);
         let sku = venue.create("seated", 0, &[&[plan], more].concat()).unwrap();
         (venue, sku)
     }
 
-    fn state(&self) -> &Inventory {
+    pub(crate) fn state(&self) -> &Inventory {
         &self.world.state
     }
 
-    fn apply(&mut self, command: Command<'_>) -> CommandOutcome {
+    pub(crate) fn apply(&mut self, command: Command<'_>) -> CommandOutcome {
         let applied = self.world.apply(command);
         for (at, event) in applied.events.iter().enumerate() {
-            let order = match &event.kind {
-                EventKind::Accepted { order, .. } => order.at,
-                EventKind::Changed { order, .. } | EventKind::Reduced { order, .. } => *order,
+            let (order, status) = match &event.kind {
+                EventKind::Accepted { order, status } => (order.at, *status),
+                EventKind::Changed { order, status, .. } | EventKind::Reduced { order, status, .. } => (*order, *status),
                 _ => continue,
             };
+            self.statuses.insert(order, status);
             match seats_behind(&applied.events, at) {
                 Some(seats) => drop(self.seats.insert(order, seats.clone())),
                 None => assert!(self.seats_of(order).is_empty(), "{event:?} has no seats behind it"),
             }
         }
         self.events = applied.events;
+        self.follow_links();
         applied.outcome
     }
 
-    fn operate(&mut self, command: Command<'_>) -> Result<SkuDone, SkuRefusal> {
+    /// Both orders of a replacement name each other in one entry, and the old one has ended.
+    fn follow_links(&mut self) {
+        let annotations = || self.events.iter().filter_map(|event| event.kind.options());
+        let links: Vec<_> = annotations().filter_map(|(old, options)| Some((old, options.replaced_by()?))).collect();
+        assert!(annotations().filter_map(|(new, options)| Some((options.replaces()?, new))).eq(links.iter().copied()), "{links:?}");
+        for (old, new) in links {
+            assert_eq!(self.successors.insert(old, new), None, "{old:?} has two successors");
+            assert!(!self.statuses[&old].is_live(), "{old:?} lives beside its successor");
+        }
+    }
+
+    pub(crate) fn operate(&mut self, command: Command<'_>) -> Result<SkuDone, SkuRefusal> {
         let CommandOutcome::Sku(result) = self.apply(command.by(Some(Who::anyone()))) else { panic!("no command on a SKU") };
         result
     }
 
-    fn add_plan(&mut self, lengths: &[usize]) -> SkuOption {
+    pub(crate) fn add_plan(&mut self, lengths: &[usize]) -> SkuOption {
         let plan = Plan::new(rows(lengths)).unwrap();
         assert!(matches!(self.apply(plan.command()), CommandOutcome::Upkeep(Ok(_))));
         SkuOption::Plan(plan.id())
     }
 
     /// Goods are held for [`HOLD`], and can be confirmed late.
-    fn create(&mut self, name: &str, stock: u64, options: &[SkuOption]) -> Result<SkuId, SkuRefusal> {
+    pub(crate) fn create(&mut self, name: &str, stock: u64, options: &[SkuOption]) -> Result<SkuId, SkuRefusal> {
         let options: SkuOptions = options.iter().cloned().collect();
         let of_goods =
             SettingsPatch { hold_ttl: Some(Millis(HOLD)), late_confirm: Some(LateConfirm::Reacquire), ..SettingsPatch::default() };
@@ -123,11 +143,11 @@ impl Venue {
     }
 
     /// Adults' and children's tickets in a sale.
-    fn tickets(&mut self, sale: SkuId) -> [SkuId; 2] {
+    pub(crate) fn tickets(&mut self, sale: SkuId) -> [SkuId; 2] {
         ["adult", "child"].map(|name| self.create(name, 100_000, &[SkuOption::InSale(Some(sale))]).unwrap())
     }
 
-    fn change(&mut self, sku: SkuId, option: SkuOption) -> Result<SkuDone, SkuRefusal> {
+    pub(crate) fn change(&mut self, sku: SkuId, option: SkuOption) -> Result<SkuDone, SkuRefusal> {
         let patch = PatchSku { sku, if_version: self.state().sku(sku).unwrap().version, settings: SettingsPatch::default() };
         self.operate(Command::patch_sku(patch, option))
     }
@@ -144,15 +164,15 @@ impl Venue {
         self.operate(Command::Operate(Box::new(OperatorCommand::Block(block))))
     }
 
-    fn block(&mut self, sku: SkuId, seats: &[u32], blocked: bool) -> Result<(), SkuRefusal> {
+    pub(crate) fn block(&mut self, sku: SkuId, seats: &[u32], blocked: bool) -> Result<(), SkuRefusal> {
         self.block_as(&self.key(), sku, seats, blocked).map(drop)
     }
 
-    fn key(&self) -> String {
+    pub(crate) fn key(&self) -> String {
         self.state().last_index().to_string()
     }
 
-    fn batch(&mut self, requests: Vec<Request<'_>>) -> Vec<Outcome> {
+    pub(crate) fn batch(&mut self, requests: Vec<Request<'_>>) -> Vec<Outcome> {
         let session = self.state().session_of(NodeId(1)).unwrap();
         match self.apply(Command::Batch(Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests })) {
             CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. }) => judged.outcomes.clone(),
@@ -161,7 +181,7 @@ impl Venue {
     }
 
     /// The order that the request is about.
-    fn ask(&mut self, request: Request<'_>) -> Result<OrderRef, Refusal> {
+    pub(crate) fn ask(&mut self, request: Request<'_>) -> Result<OrderRef, Refusal> {
         match self.batch(vec![request])[0] {
             Outcome::Accepted { order, .. } | Outcome::Replayed { order } | Outcome::Transitioned(Transitioned { order, .. }) => Ok(order),
             Outcome::Refused(refusal) => Err(refusal),
@@ -183,12 +203,12 @@ impl Venue {
         Ok(self.seats_of(order))
     }
 
-    fn seats_of(&self, order: OrderRef) -> Vec<u32> {
+    pub(crate) fn seats_of(&self, order: OrderRef) -> Vec<u32> {
         self.seats.get(&order).map(|seats| numbers(seats)).unwrap_or_default()
     }
 
     /// A step with the order's content and seats. A cancel works at any age.
-    fn step(&self, order: OrderRef, kind: impl FnOnce(Transition<'static>) -> Request<'static>) -> Request<'static> {
+    pub(crate) fn step(&self, order: OrderRef, kind: impl FnOnce(Transition<'static>) -> Request<'static>) -> Request<'static> {
         let (request, mut options) = (kind(self.world.step(order, true)), OrderOptions::NONE);
         options.set_seats(self.seats.get(&order).map_or(&[], |seats| seats));
         if matches!(request, Request::Cancel(_) | Request::CancelPart(_)) {
@@ -197,11 +217,11 @@ impl Venue {
         request.with(options)
     }
 
-    fn take_step(&mut self, order: OrderRef, kind: fn(Transition<'static>) -> Request<'static>) -> Result<(), Refusal> {
+    pub(crate) fn take_step(&mut self, order: OrderRef, kind: fn(Transition<'static>) -> Request<'static>) -> Result<(), Refusal> {
         self.ask(self.step(order, kind)).map(drop)
     }
 
-    fn part(&self, order: OrderRef, units: u32, wish: Wish) -> Request<'static> {
+    pub(crate) fn part(&self, order: OrderRef, units: u32, wish: Wish) -> Request<'static> {
         let is_held = self.state().order(order).is_some_and(|now| now.content.is_some());
         let lines = [Line { sku: wish.sku, units }].into_iter().collect();
         let part = |step| Box::new(Part { step, caller: "shop".into(), key: self.key().into(), lines });
@@ -209,31 +229,31 @@ impl Venue {
         if wish.seats.is_empty() { request } else { wishing(request, &[wish]) }
     }
 
-    fn give_back(&mut self, order: OrderRef, units: u32, wish: Wish) -> Result<(), Refusal> {
+    pub(crate) fn give_back(&mut self, order: OrderRef, units: u32, wish: Wish) -> Result<(), Refusal> {
         self.ask(self.part(order, units, wish)).map(drop)
     }
 
-    fn pass(&mut self, millis: u64) {
+    pub(crate) fn pass(&mut self, millis: u64) {
         self.world.clock += millis;
         self.apply(Command::Tick);
     }
 
-    fn expire_all(&mut self) {
+    pub(crate) fn expire_all(&mut self) {
         self.pass(3 * HOLD);
     }
 
-    fn forget_all(&mut self) {
+    pub(crate) fn forget_all(&mut self) {
         self.expire_all();
         (0..2).for_each(|_| self.pass(2 * HOUR));
         assert_eq!(self.state().gauges().orders, 0);
     }
 
-    fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.world.state = through_bytes(self.state());
     }
 
     /// One leg, with `.` for a free seat, `h` for a held one, `x` for a blocked one and `S` for a sold one.
-    fn picture(&self, sku: SkuId, leg: u8) -> String {
+    pub(crate) fn picture(&self, sku: SkuId, leg: u8) -> String {
         let map = self.state().seat_map(sku, Journey { from: leg, to: leg + 1 }).unwrap();
         let letter = |seat| match (map.is_free(seat), map.is_held(seat), map.is_blocked(seat)) {
             (true, false, false) => '.',
@@ -246,7 +266,7 @@ impl Venue {
     }
 
     /// The words of the last entry's act.
-    fn deed(&self) -> String {
+    pub(crate) fn deed(&self) -> String {
         let Some(EventKind::Acted(act)) = self.events.last().map(|event| &event.kind) else { panic!("no act") };
         act.deed.to_string()
     }
@@ -257,7 +277,7 @@ impl Venue {
 #[ignore = "plants bugs"]
 fn each_planted_bug_is_caught() {
     use holdfast_inventory::planted::{Catch, Planted, not_caught, plant};
-    let tests: [Catch<Planted>; 11] = [
+    let tests: [Catch<Planted>; 13] = [
         (Planted::SkipLastLeg, orders::a_seat_is_sold_again_from_the_stop_where_its_passenger_leaves, "SoldOut"),
         (Planted::JoinOverAisle, orders::a_party_sits_in_one_row_or_says_apart, "NotTogether"),
         (Planted::StrandSingle, orders::a_hall_fills_from_the_middle_and_strands_no_single_seat, "strands"),
@@ -269,6 +289,8 @@ fn each_planted_bug_is_caught() {
         (Planted::SnapshotForgetsBlocks, commands::blocked_seats_leave_the_stock_and_come_back, "after a restart"),
         (Planted::KeepFailedSearch, desk::a_full_journey_writes_no_entry_until_a_seat_comes_back, "accepted"),
         (Planted::DeskSkipsMap, desk::a_full_journey_writes_no_entry_until_a_seat_comes_back, "writes no entry"),
+        (Planted::SwapPastLine, moves::moves_in_a_full_hall_give_no_seat_twice_and_pass_nobody_in_line, "a move differs"),
+        (Planted::SeatsStayFree, moves::moves_in_a_full_hall_give_no_seat_twice_and_pass_nobody_in_line, "leg 0"),
     ];
     assert_eq!(not_caught(plant, &tests), []);
 }

@@ -1,6 +1,7 @@
 //! A hall or a train against a slow model: a list of orders, searched seat by seat. It has no bits, words or counts.
+//! `moves` adds replacements, house seats, write-offs and a line.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use holdfast_inventory::*;
@@ -8,10 +9,11 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
+use super::moves::{Move, any_move};
 use super::{Venue, best, chosen, stops};
 
 #[derive(Clone, Debug)]
-enum Op {
+pub(super) enum Op {
     /// The units of two lines, and two stops.
     Buy([u32; 2], [Index; 2], How, bool),
     Pay(Index),
@@ -19,13 +21,18 @@ enum Op {
     /// One seat of a line: the named one, or the last.
     Part(Index, bool, Option<Index>),
     Block(Index),
+    Move(Move),
+    /// A cancel that keeps its seats off sale.
+    WriteOff(Index),
+    /// A party of this size joins the line.
+    Join(u32),
     Expire,
     Forget,
     Restart,
 }
 
 #[derive(Clone, Debug)]
-enum How {
+pub(super) enum How {
     Together,
     Apart,
     /// Every second seat from this one on.
@@ -33,27 +40,43 @@ enum How {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Life {
+pub(super) enum Life {
     Held,
     Confirmed,
     Expired,
     Over,
 }
 
-struct Placed {
-    order: OrderRef,
-    lines: [Vec<u32>; 2],
-    journey: Journey,
-    life: Life,
+#[derive(Clone)]
+pub(super) struct Placed {
+    pub(super) order: OrderRef,
+    pub(super) lines: [Vec<u32>; 2],
+    pub(super) journey: Journey,
+    pub(super) life: Life,
 }
 
-struct Model {
-    sku: SkuId,
+#[derive(Clone)]
+pub(super) struct Model {
+    pub(super) level: Level,
+    pub(super) sku: SkuId,
     rows: Vec<Range<u32>>,
     /// Zero for a hall.
-    train_legs: u8,
-    blocked: BTreeSet<u32>,
-    orders: Vec<Placed>,
+    pub(super) train_legs: u8,
+    pub(super) blocked: BTreeSet<u32>,
+    pub(super) orders: Vec<Placed>,
+    /// The buyers in line and the sizes of their parties, by rank.
+    pub(super) waiting: Vec<(String, u32)>,
+}
+
+impl Placed {
+    pub(super) fn is_live(&self) -> bool {
+        matches!(self.life, Life::Held | Life::Confirmed)
+    }
+}
+
+/// The seats of a party, of which the first line has so many.
+pub(super) fn by_line(seats: &[u32], first: u32) -> [Vec<u32>; 2] {
+    <[&[u32]; 2]>::from(seats.split_at(seats.len().min(first as usize))).map(<[u32]>::to_vec)
 }
 
 fn below(index: Index, end: u32) -> u32 {
@@ -65,15 +88,24 @@ impl Model {
         self.train_legs.max(1)
     }
 
-    fn seats(&self) -> Range<u32> {
+    pub(super) fn route(&self) -> Journey {
+        Journey { from: 0, to: self.legs() }
+    }
+
+    pub(super) fn journey(&self, ends: [Index; 2]) -> Journey {
+        let [one, other] = ends.map(|end| u8::try_from(below(end, self.legs().into())).unwrap());
+        Journey { from: one.min(other), to: one.max(other) + 1 }
+    }
+
+    pub(super) fn seats(&self) -> Range<u32> {
         0..self.rows.last().unwrap().end
     }
 
     /// For each leg, the letters of [`Venue::picture`].
-    fn pictures(&self) -> Vec<Vec<u8>> {
+    pub(super) fn pictures(&self) -> Vec<Vec<u8>> {
         let empty = self.seats().map(|seat| if self.blocked.contains(&seat) { b'x' } else { b'.' }).collect();
         let mut legs: Vec<Vec<u8>> = vec![empty; self.legs().into()];
-        for placed in self.orders.iter().filter(|placed| matches!(placed.life, Life::Held | Life::Confirmed)) {
+        for placed in self.orders.iter().filter(|placed| placed.is_live()) {
             for (leg, seat) in placed.journey.legs().flat_map(|leg| placed.lines.iter().flatten().map(move |seat| (leg, *seat as usize))) {
                 assert_eq!(legs[leg][seat], b'.', "seat {seat} has two uses on leg {leg}");
                 legs[leg][seat] = if placed.life == Life::Held { b'h' } else { b'S' };
@@ -82,12 +114,12 @@ impl Model {
         legs
     }
 
-    fn free(&self, journey: Journey) -> Vec<u32> {
+    pub(super) fn free(&self, journey: Journey) -> Vec<u32> {
         let legs = self.pictures();
         self.seats().filter(|seat| journey.legs().all(|leg| legs[leg][*seat as usize] == b'.')).collect()
     }
 
-    fn best(&self, journey: Journey, length: u32) -> Option<Vec<u32>> {
+    pub(super) fn best(&self, journey: Journey, length: u32) -> Option<Vec<u32>> {
         let (legs, free) = (self.pictures(), self.free(journey));
         let is_closed =
             |leg: Option<u8>, seat: u32| leg.and_then(|leg| legs.get(usize::from(leg))).is_none_or(|leg| leg[seat as usize] != b'.');
@@ -102,7 +134,20 @@ impl Model {
         ranked.map(|(_, run)| run.collect())
     }
 
-    fn seat(&self, journey: Journey, units: u32, named: &[u32], apart: bool) -> Result<Vec<u32>, Refusal> {
+    /// Tries every span from the smallest on, at every free seat.
+    fn closest(&self, free: &[u32], units: u32) -> Vec<u32> {
+        let within = |first: u32, span| free.iter().copied().filter(|seat| (first..=first + span).contains(seat)).collect::<Vec<_>>();
+        let begins_piece = |seats: &[u32], seat: u32| self.rows.iter().any(|row| row.start == seat) || !seats.contains(&(seat - 1));
+        let pieces = |seats: &Vec<u32>| seats.iter().filter(|seat| begins_piece(seats, **seat)).count();
+        let best = |span| free.iter().map(|first| within(*first, span)).filter(|seats| seats.len() == units as usize).min_by_key(pieces);
+        self.seats().find_map(best).unwrap()
+    }
+
+    pub(super) fn in_line(&self) -> Refusal {
+        Refusal::InLine { sku: self.sku, waiting: self.waiting.len().try_into().unwrap() }
+    }
+
+    pub(super) fn seat(&self, journey: Journey, units: u32, named: &[u32], apart: bool) -> Result<Vec<u32>, Refusal> {
         let (sku, free) = (self.sku, self.free(journey));
         if free.is_empty() {
             return Err(Refusal::SoldOut { sku, is_final: !self.pictures()[journey.legs()].concat().contains(&b'h') });
@@ -114,6 +159,7 @@ impl Model {
             (Some(taken), _) => SeatRefusal::Taken(Seat(*taken)),
             _ if !named.is_empty() => return Ok(named.to_vec()),
             (_, Some(run)) => return Ok(run),
+            _ if apart && self.level >= Level::CHANGES => return Ok(self.closest(&free, units)),
             _ if apart => return Ok(free[..units as usize].to_vec()),
             _ => SeatRefusal::NotTogether { most: (1..units).rfind(|length| self.best(journey, *length).is_some()).unwrap() },
         };
@@ -125,45 +171,52 @@ impl Model {
     }
 }
 
-struct Run {
-    venue: Venue,
-    goods: [SkuId; 2],
-    model: Model,
+pub(super) struct Run {
+    pub(super) venue: Venue,
+    pub(super) goods: [SkuId; 2],
+    pub(super) model: Model,
+    /// How many moves had each outcome, and how many places were served.
+    pub(super) counts: BTreeMap<String, usize>,
 }
 
 impl Run {
-    fn new(lengths: &[usize], train_legs: u8) -> Self {
+    pub(super) fn new(lengths: &[usize], train_legs: u8, level: Level) -> Self {
         let options: Vec<_> = (train_legs > 0).then(|| stops(train_legs)).into_iter().chain([SkuOption::IsSale]).collect();
         let (mut venue, sku) = Venue::with(lengths, &options);
         let rows =
             lengths.iter().scan(0, |end, length| Some(std::mem::replace(end, *end + u32::try_from(*length).unwrap())..*end)).collect();
-        Self { goods: venue.tickets(sku), venue, model: Model { sku, rows, train_legs, blocked: BTreeSet::new(), orders: Vec::new() } }
+        venue.apply(Command::RaiseLevel { to: level });
+        let model = Model { level, sku, rows, train_legs, blocked: BTreeSet::new(), orders: Vec::new(), waiting: Vec::new() };
+        Self { goods: venue.tickets(sku), venue, model, counts: BTreeMap::new() }
+    }
+
+    /// The lines of a party and their wishes.
+    pub(super) fn wanted(&self, units: [u32; 2], journey: Journey, named: &[u32], apart: bool) -> (Vec<(SkuId, u32)>, Vec<Wish>) {
+        let lines = self.goods.into_iter().zip(units).zip(by_line(named, units[0])).filter(|((_, units), _)| *units > 0);
+        lines.map(|(line, seats)| (line, Wish { journey: Some(journey), apart, ..chosen(line.0, &seats) })).unzip()
     }
 
     fn buy(&mut self, units: [u32; 2], ends: [Index; 2], how: &How, confirm: bool) {
-        let [one, other] = ends.map(|end| u8::try_from(below(end, self.model.legs().into())).unwrap());
-        let (journey, all) = (Journey { from: one.min(other), to: one.max(other) + 1 }, units[0] + units[1]);
+        let (journey, all) = (self.model.journey(ends), units[0] + units[1]);
         let named: Vec<u32> = match how {
             How::Chosen(first) => self.model.seats().skip(first.index(self.model.seats().len())).step_by(2).take(all as usize).collect(),
             How::Together | How::Apart => Vec::new(),
         };
         let (named, apart) = (if named.len() == all as usize { named } else { Vec::new() }, matches!(how, How::Apart));
-        let by_line = |seats: &[u32]| <[&[u32]; 2]>::from(seats.split_at(seats.len().min(units[0] as usize))).map(<[u32]>::to_vec);
-        let lines: Vec<_> = self.goods.into_iter().zip(units).filter(|(_, units)| *units > 0).collect();
-        let wish = |((sku, _), seats): (&(SkuId, u32), Vec<u32>)| Wish { journey: Some(journey), apart, ..chosen(*sku, &seats) };
-        let wishes: Vec<_> = lines.iter().zip(by_line(&named)).map(wish).collect();
+        let (lines, wishes) = self.wanted(units, journey, &named, apart);
         let order = if confirm { self.venue.sell(&lines, &wishes) } else { self.venue.hold(&lines, &wishes) };
-        assert_eq!(order.map(|order| self.venue.seats_of(order)), self.model.seat(journey, all, &named, apart));
+        let expected = if self.model.waiting.is_empty() { self.model.seat(journey, all, &named, apart) } else { Err(self.model.in_line()) };
+        assert_eq!(order.map(|order| self.venue.seats_of(order)), expected);
         if let Ok(order) = order {
             let life = if confirm { Life::Confirmed } else { Life::Held };
-            self.model.orders.push(Placed { order, lines: by_line(&self.venue.seats_of(order)), journey, life });
+            self.model.orders.push(Placed { order, lines: by_line(&self.venue.seats_of(order), units[0]), journey, life });
         }
     }
 
     fn pay(&mut self, at: usize) {
         let Placed { order, ref lines, journey, life } = self.model.orders[at];
         let free = self.model.free(journey);
-        let is_paid = life == Life::Held || lines.iter().flatten().all(|seat| free.contains(seat));
+        let is_paid = life == Life::Held || self.model.waiting.is_empty() && lines.iter().flatten().all(|seat| free.contains(seat));
         if matches!(life, Life::Held | Life::Expired) {
             let expected = if is_paid { Ok(()) } else { Err(Refusal::HoldExpired { refund_required: true }) };
             assert_eq!(self.venue.take_step(order, Request::Confirm), expected);
@@ -191,7 +244,7 @@ impl Run {
     }
 
     fn block(&mut self, seat: u32) {
-        let (sku, is_free) = (self.model.sku, self.model.free(Journey { from: 0, to: self.model.legs() }).contains(&seat));
+        let (sku, is_free) = (self.model.sku, self.model.free(self.model.route()).contains(&seat));
         if self.model.blocked.remove(&seat) {
             self.venue.block(sku, &[seat], false).unwrap();
         } else {
@@ -200,11 +253,15 @@ impl Run {
         }
     }
 
-    fn run(&mut self, op: Op) {
-        let orders = self.model.orders.len();
+    pub(super) fn run(&mut self, op: Op) {
+        let (orders, before) = (self.model.orders.len(), self.venue.state().last_index());
         match op {
             Op::Buy(units, ends, how, confirm) => self.buy(units, ends, &how, confirm),
-            Op::Pay(_) | Op::Return(_) | Op::Part(..) if orders == 0 => {}
+            Op::Pay(_) | Op::Return(_) | Op::Part(..) | Op::WriteOff(_) if orders == 0 => {}
+            Op::Move(_) | Op::WriteOff(_) if self.model.level < Level::CHANGES => {}
+            Op::Move(wanted) => self.make_move(&wanted),
+            Op::WriteOff(at) => self.write_off(at.index(orders)),
+            Op::Join(quantity) => self.join(quantity),
             Op::Pay(at) => self.pay(at.index(orders)),
             Op::Return(at) => self.give_back(at.index(orders), None),
             Op::Part(at, line, named) => self.give_back(at.index(orders), Some((line.into(), named))),
@@ -220,15 +277,16 @@ impl Run {
             }
             Op::Restart => self.venue.restart(),
         }
+        self.serve(before);
         for (leg, picture) in (0..).zip(self.model.pictures()) {
             assert_eq!(self.venue.picture(self.model.sku, leg), String::from_utf8(picture).unwrap(), "leg {leg}");
         }
-        let route = Journey { from: 0, to: self.model.legs() };
+        let route = self.model.route();
         assert_eq!(self.venue.state().journey_offer(self.goods[0], route).unwrap().pool, self.model.free(route).len() as u64);
     }
 }
 
-fn op() -> impl Strategy<Value = Op> {
+pub(super) fn op() -> impl Strategy<Value = Op> {
     let index = any::<Index>;
     let how = prop_oneof![4 => Just(How::Together), 1 => Just(How::Apart), 2 => index().prop_map(How::Chosen)];
     let units = prop_oneof![6 => [1_u32..4, 0_u32..2], 1 => [1_u32..9, 0_u32..9]];
@@ -238,6 +296,9 @@ fn op() -> impl Strategy<Value = Op> {
         3 => index().prop_map(Op::Return),
         5 => any::<(Index, bool, Option<Index>)>().prop_map(|(at, line, named)| Op::Part(at, line, named)),
         3 => index().prop_map(Op::Block),
+        14 => any_move().prop_map(Op::Move),
+        1 => index().prop_map(Op::WriteOff),
+        1 => (1_u32..5).prop_map(Op::Join),
         2 => Just(Op::Expire),
         1 => Just(Op::Forget),
         1 => Just(Op::Restart),
@@ -245,15 +306,16 @@ fn op() -> impl Strategy<Value = Op> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn every_party_gets_the_seats_of_the_slow_model(
         lengths in vec(prop_oneof![5 => 1_usize..9, 2 => 1_usize..65, 1 => Just(64)], 1..6),
         train_legs in prop_oneof![2 => Just(0), 3 => 1_u8..6],
-        ops in vec(op(), 1..100),
+        level in prop_oneof![1 => Just(Level::SEATS), 2 => Just(Level::CHANGES)],
+        ops in vec(op(), 1..120),
     ) {
-        let mut run = Run::new(&lengths, train_legs);
+        let mut run = Run::new(&lengths, train_legs, level);
         for op in ops {
             run.run(op);
         }

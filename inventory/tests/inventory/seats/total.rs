@@ -18,12 +18,22 @@ enum Lie {
     Map(SkuId),
     /// Lines and seats of another order.
     Of(Index),
+    Units(u32),
+    Buyer,
+    /// The true content under an id that no order has, which a step at any age believes.
+    Id,
 }
 
 #[derive(Clone, Debug)]
 enum Op {
     Order(Vec<(SkuId, u32)>, Vec<Wish>, bool),
     Step(Index, u8, Lie, Wish),
+    /// A new order with these further options, in place of an old one or not.
+    Change(Option<(Index, Lie, bool)>, Vec<Wish>, Vec<OrderOption>, bool),
+    SetStock(SkuId, u64, bool),
+    /// Removes the plan, or adds it again.
+    Plan(Option<bool>),
+    Restart,
     Block(SkuId, SeatList, bool),
     Move(SkuId, Option<SkuId>),
     End(SkuId, bool),
@@ -54,21 +64,44 @@ fn wish() -> impl Strategy<Value = Wish> {
     })
 }
 
-fn op() -> impl Strategy<Value = Op> {
-    let lie = prop_oneof![
-        4 => Just(Lie::None),
+fn lie() -> impl Strategy<Value = Lie> {
+    prop_oneof![
+        6 => Just(Lie::None),
+        1 => (0_u32..4).prop_map(Lie::Units),
+        1 => Just(Lie::Buyer),
+        2 => Just(Lie::Id),
         1 => Just(Lie::NoSeats),
         3 => seats().prop_map(Lie::Seats),
         1 => journey().prop_map(Lie::Journey),
         1 => sku().prop_map(Lie::Map),
         3 => any::<Index>().prop_map(Lie::Of),
+    ]
+}
+
+fn change() -> impl Strategy<Value = Op> {
+    let named = (sku(), vec(0_u32..8, 0..3)).prop_map(|(sku, seats)| super::chosen(sku, &seats));
+    let more = prop_oneof![
+        4 => Just(OrderOption::House),
+        4 => Just(OrderOption::WriteOff),
+        1 => (0_u64..3).prop_map(|ttl| OrderOption::HoldTtl(Millis(ttl * super::HOLD))),
+        1 => Just(OrderOption::By(Author::Operator(Who::anyone()))),
     ];
+    let old = prop::option::weighted(0.9, (any::<Index>(), lie(), prop::bool::weighted(0.8)));
+    (old, vec(prop_oneof![4 => named, 1 => wish()], 1..3), vec(more, 0..3), prop::bool::weighted(0.7))
+        .prop_map(|(old, wishes, more, confirm)| Op::Change(old, wishes, more, confirm))
+}
+
+fn op() -> impl Strategy<Value = Op> {
     prop_oneof![
         8 => (vec((sku(), 1_u32..3), 1..3), any::<bool>()).prop_map(|(lines, confirm)| Op::Order(lines, Vec::new(), confirm)),
         6 => (wish(), 1_u32..3, any::<bool>()).prop_map(|(wish, units, confirm)| Op::Order(vec![(wish.sku, units)], vec![wish], confirm)),
         2 => (vec((sku(), 0_u32..20), 0..4), vec(wish(), 0..3)).prop_map(|(lines, wishes)| Op::Order(lines, wishes, false)),
-        24 => (any::<Index>(), 0_u8..7, lie, wish()).prop_map(|(order, kind, lie, wish)| Op::Step(order, kind, lie, wish)),
-        3 => (sku(), seats(), any::<bool>()).prop_map(|(sku, seats, blocked)| Op::Block(sku, seats, blocked)),
+        30 => change(),
+        2 => (sku(), 0_u64..12, any::<bool>()).prop_map(|(sku, stock, closes)| Op::SetStock(sku, stock, closes)),
+        1 => any::<Option<bool>>().prop_map(Op::Plan),
+        1 => Just(Op::Restart),
+        24 => (any::<Index>(), 0_u8..9, lie(), wish()).prop_map(|(order, kind, lie, wish)| Op::Step(order, kind, lie, wish)),
+        6 => (sku(), seats(), prop::bool::weighted(0.7)).prop_map(|(sku, seats, blocked)| Op::Block(sku, seats, blocked)),
         3 => (sku(), prop::option::of(prop_oneof![Just(SkuId(0)), Just(SkuId(4))])).prop_map(|(sku, sale)| Op::Move(sku, sale)),
         1 => (sku(), any::<bool>()).prop_map(|(sku, retires)| Op::End(sku, retires)),
         1 => (sku(), 1_u32..6).prop_map(|(sku, quantity)| Op::Line(sku, quantity)),
@@ -77,30 +110,61 @@ fn op() -> impl Strategy<Value = Op> {
     ]
 }
 
-fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, wish: Wish) -> Option<Request<'static>> {
+/// What a node says of an order.
+fn told(venue: &Venue, at: Index, lie: Lie) -> Option<(Transition<'static>, Vec<Seated>)> {
     let orders: Vec<OrderRef> = venue.world.contents.keys().copied().collect();
     let order = *orders.get(at.index(orders.len().max(1)))?;
     let told = if let Lie::Of(other) = &lie { *other.get(&orders) } else { order };
-    let step = Transition { order, ..venue.world.step(told, true) };
+    let mut step = Transition { order, ..venue.world.step(told, true) };
     let mut seats = venue.seats.get(&told).map(|seats| seats.to_vec()).unwrap_or_default();
     match (lie, seats.first_mut()) {
         (Lie::NoSeats, _) => seats.clear(),
         (Lie::Seats(others), Some(first)) => first.seats = others,
         (Lie::Journey(journey), Some(first)) => first.journey = journey,
         (Lie::Map(map), Some(first)) => first.map = map,
+        (Lie::Units(units), _) => step.content.as_mut()?.lines[0].units = units,
+        (Lie::Buyer, _) => step.content.as_mut()?.buyer = "eve".into(),
+        (Lie::Id, _) => step.order.position += 100,
         _ => {}
     }
+    Some((step, seats))
+}
+
+/// The options of a replacement.
+fn replacing(venue: &Venue, (at, lie, any_age): (Index, Lie, bool)) -> Option<[OrderOption; 2]> {
+    let (step, seats) = told(venue, at, lie)?;
+    let Content { buyer, lines, created, node } = step.content?;
+    let forgotten = any_age.then(|| (venue.state().last_index(), Status::Confirmed));
+    let former = Former { buyer: buyer.into(), lines, seats: seats.into(), created, node, forgotten };
+    Some([OrderOption::Replaces(step.order), OrderOption::Former(former.into())])
+}
+
+/// A false content gives false events, which the venue would object to. So this notes only the seats of new orders.
+fn send(venue: &mut Venue, request: Request<'static>) {
+    let session = venue.state().session_of(NodeId(1)).unwrap();
+    let batch = Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests: vec![request] };
+    let events = venue.world.apply(Command::Batch(batch)).events;
+    for (at, event) in events.iter().enumerate() {
+        if let (EventKind::Accepted { order, .. }, Some(seats)) = (&event.kind, seats_behind(&events, at)) {
+            venue.seats.insert(order.at, seats.clone());
+        }
+    }
+}
+
+fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, wish: Wish) -> Option<Request<'static>> {
+    let (step, seats) = told(venue, at, lie)?;
     let first = Line { units: 1, ..step.content.as_ref()?.lines[0] };
     let part = Box::new(Part { step: step.clone(), caller: "".into(), key: venue.key().into(), lines: [first][..].into() });
     let mut options = OrderOptions::NONE;
     options.set_seats(&seats);
     options.set_wishes((kind % 3 == 2 && !wish.seats.is_empty()).then_some(Wish { sku: first.sku, journey: None, ..wish }));
     options.extend((kind > 2).then_some(OrderOption::Forgotten { read_at: venue.state().last_index(), status: Status::Confirmed }));
+    options.extend((kind > 6).then_some(OrderOption::WriteOff));
     let request = match kind {
         0 => Request::Confirm(step),
         1 => Request::Release(step),
         2 => Request::ReleasePart(part),
-        3 | 4 => Request::Cancel(step),
+        3 | 4 | 7 => Request::Cancel(step),
         _ => Request::CancelPart(part),
     };
     Some(request.with(options))
@@ -114,11 +178,27 @@ fn run(venue: &mut Venue, op: Op) {
             venue.batch(vec![wishing(Request::Order(OrderRequest { confirm, ..order("ann", &venue.key(), &lines) }), &wishes)]);
         }
         Op::Step(at, kind, lie, wish) => {
-            // A false content gives false events, which the venue would object to.
             if let Some(request) = step(venue, at, kind, lie, wish) {
-                venue.world.request(1, request);
+                send(venue, request);
             }
         }
+        Op::Change(old, wishes, more, confirm) => {
+            let lines: Vec<_> = wishes.iter().map(|wish| (wish.sku, u32::try_from(wish.seats.len()).unwrap().max(1))).collect();
+            let mut options: OrderOptions = old.and_then(|old| replacing(venue, old)).into_iter().flatten().chain(more).collect();
+            options.set_wishes(wishes.into_iter().filter(|wish| *wish != super::best(wish.sku)));
+            let request = Request::Order(OrderRequest { confirm, ..order("ann", &venue.key(), &lines) });
+            send(venue, request.with(options));
+        }
+        Op::SetStock(sku, stock, close_if_short) => {
+            let set = SetStock { sku, stock, if_stock: None, close_if_short, reason: "r".into(), reference: None, key: venue.key().into() };
+            venue.world.apply(operate(OperatorCommand::SetStock(set)));
+        }
+        Op::Plan(removal) => {
+            let plan = Plan::new(super::rows(&[3, 5])).unwrap();
+            let remove = |forget_names| operate(OperatorCommand::RemovePlan { plan: plan.id(), forget_names });
+            venue.world.apply(removal.map_or_else(|| plan.command(), remove));
+        }
+        Op::Restart => venue.restart(),
         Op::Block(sku, seats, blocked) => {
             let block = Block { sku, seats: seats.to_vec(), blocked, reason: "r".into(), reference: None, key: venue.key().into() };
             venue.world.apply(operate(OperatorCommand::Block(block)));
@@ -154,6 +234,7 @@ fn run(venue: &mut Venue, op: Op) {
 
 fn venue() -> Venue {
     let (mut venue, train) = Venue::with(&[3, 5], &[SkuOption::IsSale, stops(3)]);
+    venue.world.gets_false_contents = true;
     venue.tickets(train);
     let plan = venue.add_plan(&[3, 5]);
     for (name, stock, options) in [("hall", 0, &[plan.clone()][..]), ("stalls", 0, &[plan, SkuOption::IsSale]), ("shirt", 9, &[])] {
@@ -163,11 +244,15 @@ fn venue() -> Venue {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 500, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn any_request_about_seats_is_answered_and_leaves_a_state_that_reads_back(ops in vec(op(), 1..120)) {
+    fn any_request_about_seats_is_answered_and_leaves_a_state_that_reads_back(
+        level in prop_oneof![1 => Just(Level::SEATS), 3 => Just(Level::CHANGES)],
+        ops in vec(op(), 1..160),
+    ) {
         let mut venue = venue();
+        venue.apply(Command::RaiseLevel { to: level });
         for op in ops {
             run(&mut venue, op);
         }

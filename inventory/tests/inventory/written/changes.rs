@@ -3,8 +3,11 @@
 use holdfast_inventory::*;
 
 use super::run::{self, ask};
-use super::values::encoded;
+use super::values::{SKU, encoded, lines};
 use super::{Line as Written, hex, members};
+use crate::changes::{cart, paid, seated};
+use crate::seats::{Venue, chosen};
+use crate::world::through_bytes;
 
 const FIXTURE: &str = include_str!("../../fixtures/changes.txt");
 
@@ -33,7 +36,16 @@ fn all() -> Vec<Written> {
     (0..4).for_each(|_| run.command(Command::Tick));
     let notice = Command::Batch(Batch { session: SessionId(9), seq: Seq(1), requests: vec![notice] });
     let refusal = encoded("upkeep refusal", vec![("order changed", UpkeepRefusal::OrderChanged)]);
-    [encoded("command", vec![("erase", erase), ("notice", notice)]), refusal, parts, run::digests("", run), more_params()].concat()
+    [
+        encoded("command", vec![("erase", erase), ("notice", notice)]),
+        refusal,
+        parts,
+        run::digests("", run),
+        more_params(),
+        values(),
+        state(),
+    ]
+    .concat()
 }
 
 fn more_params() -> Vec<Written> {
@@ -50,6 +62,80 @@ fn more_params() -> Vec<Written> {
     let none = MoreParamsPatch { max_erased_orders: Some(0), ..more };
     let refusal = encoded("upkeep refusal", vec![("no room", MoreParams::default().patched(&none).unwrap_err())]);
     [encoded("command", vec![("set params with", set)]), refusal, part.collect(), run::digests("more params ", run)].concat()
+}
+
+fn values() -> Vec<Written> {
+    let (old, seat) = (OrderRef { index: LogIndex(300), position: 2 }, Seat(300));
+    let seats = [Seated { sku: SKU, map: SkuId(1), journey: Journey { from: 1, to: 3 }, seats: [Seat(2), seat][..].into() }].into();
+    let forgotten = Some((LogIndex(400), Status::Confirmed));
+    let former = Former { buyer: "eve".into(), lines: lines(), seats, created: Stamp(70_000), node: NodeId(3), forgotten };
+    let options = [OrderOption::Replaces(old), OrderOption::Former(former.into()), OrderOption::House, OrderOption::WriteOff];
+    let replace = Request::Order(ask("fay", "k", &[(SKU, 2)], true)).with(options.into_iter().collect());
+    let cancel = Request::Cancel(Transition { order: old, content: None, apply_before: Stamp(9) }).with(OrderOption::WriteOff.into());
+    let batch = |request| Command::Batch(Batch { session: SessionId(9), seq: Seq(1), requests: vec![request] });
+    let (reason, reference, key) = ("count".into(), Some("c".into()), "k".into());
+    let count = SetStock { sku: SKU, stock: 33, if_stock: Some(70_000), close_if_short: true, reason, reference, key };
+    let remove = OperatorCommand::RemovePlan { plan: PlanId([7; 16]), forget_names: true };
+    let commands = vec![
+        ("replace", batch(replace)),
+        ("write off", batch(cancel)),
+        ("set stock", Command::Operate(Box::new(OperatorCommand::SetStock(count)))),
+        ("remove plan", Command::Operate(Box::new(remove))),
+    ];
+    for (name, command) in &commands {
+        assert_eq!(codec::read_command(&codec::encode(command)).expect(name), *command);
+    }
+    let link = |option: OrderOption| EventKind::Annotated { order: OrderRef { index: LogIndex(7), position: 1 }, options: option.into() };
+    let refusals = vec![
+        ("replaced", Refusal::Replaced),
+        ("offered", Refusal::Offered),
+        ("no write-off", Refusal::NoWriteOff { sku: SKU }),
+        ("nothing given up", Refusal::NothingGivenUp),
+        ("not named", Refusal::Seats { sku: SKU, why: SeatRefusal::NotNamed }),
+        ("not blocked", Refusal::Seats { sku: SKU, why: SeatRefusal::NotBlocked(seat) }),
+        ("house on train", Refusal::Seats { sku: SKU, why: SeatRefusal::HouseOnTrain }),
+    ];
+    let of_plans = vec![
+        ("unknown plan", UpkeepRefusal::UnknownPlan),
+        ("plan in use", UpkeepRefusal::PlanInUse { sku: SKU }),
+        ("plan has names", UpkeepRefusal::PlanHasNames { sku: SKU }),
+    ];
+    [
+        encoded("command", commands),
+        encoded("event", vec![("replaces", link(OrderOption::Replaces(old))), ("replaced by", link(OrderOption::ReplacedBy(old)))]),
+        encoded("refusal", refusals),
+        encoded("sku refusal", vec![("stock stale", SkuRefusal::StockStale { stock: 70_000 })]),
+        encoded("upkeep refusal", of_plans),
+    ]
+    .concat()
+}
+
+/// The events and the digest of each kind of change, and the whole snapshot after them.
+fn state() -> Vec<Written> {
+    let ((mut venue, hall), mut written) = (Venue::hall(&[4], &[]), Vec::new());
+    let mut note = |name: &str, venue: &Venue| {
+        written.push((format!("events of {name}"), codec::encode(&venue.events)));
+        written.push((format!("digest after {name}"), venue.state().digest().to_be_bytes().to_vec()));
+    };
+    let cap = venue.create("cap", 5, &[]).unwrap();
+    venue.block(hall, &[3], true).unwrap();
+    let (held, sold) = (venue.buy(cart("eve", &[(cap, 1)])).unwrap(), venue.buy(seated("eve", hall, &[0])).unwrap());
+    venue.replace(held, cart("eve", &[(cap, 2)])).unwrap();
+    note("a changed cart", &venue);
+    let house = paid("fay", &[(hall, 1), (cap, 2)]).wishing(chosen(hall, &[3])).with(OrderOption::House).with(OrderOption::WriteOff);
+    let sold = venue.replace(sold, house.with(OrderOption::By(Author::Operator(Who::new("ann.1"))))).unwrap();
+    note("a move to a house seat", &venue);
+    venue.attempt(crate::changes::writing_off(venue.part(sold, 1, crate::seats::best(cap)))).unwrap();
+    note("a write-off", &venue);
+    venue.set_stock(SetStock { close_if_short: true, if_stock: Some(4), ..venue.count(cap, 1) }).unwrap();
+    note("a shortfall", &venue);
+    let plan = venue.state().seating(hall).unwrap().plan.id();
+    venue.retire(hall);
+    venue.remove_plan(plan, true).unwrap();
+    note("a removed plan", &venue);
+    (0..5).for_each(|_| venue.pass(0));
+    note("a hash of the state", &venue);
+    [written, run::parts("changed ", &through_bytes(venue.state()))].concat()
 }
 
 #[test]

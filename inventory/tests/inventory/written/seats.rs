@@ -118,3 +118,10 @@ fn they_are_written_as_they_always_were() {
     let written: Vec<String> = values().into_iter().chain(state()).map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
     assert!(written.iter().eq(FIXTURE.lines()), "written is:\n{}", written.join("\n"));
 }
+
+/// SKUs, snapshots and the files of operators name plans by these ids.
+#[test]
+fn a_released_plan_keeps_its_id() {
+    assert_eq!(plan().id().to_string(), "115235188d787c010896bbfa61eafaae");
+    assert_eq!(Plan::new(rows(&[2, 3])).expect("a plan").id().to_string(), "7a426b47a5487be39d571ddc7f3325f2");
+}

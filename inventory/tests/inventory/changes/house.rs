@@ -1,0 +1,92 @@
+//! Orders for blocked seats.
+
+use holdfast_inventory::*;
+
+use super::{house, paid, seated};
+use crate::seats::{Venue, chosen, refused, stops};
+
+#[test]
+fn house_seats_are_sold_without_ever_being_on_sale() {
+    let (mut venue, hall) = Venue::hall(&[3], &[]);
+    venue.block(hall, &[0, 1, 2], true).unwrap();
+    venue.close(hall);
+    let draft = house("ann", hall, &[0, 2]).keyed("critic");
+    let order = venue.buy(draft.clone()).unwrap();
+    assert_eq!((venue.story(), venue.deltas()), ("Adjusted Blocked Accepted Annotated".into(), vec![(hall, 2)]));
+    assert_eq!(venue.events[1].kind, EventKind::Blocked { sku: hall, seats: vec![Seat(0), Seat(2)], blocked: false });
+    assert_eq!(venue.batch(vec![draft.request()]), [Outcome::Replayed { order }]);
+    assert_eq!(venue.buy(seated("ann", hall, &[0, 2]).keyed("critic")), Err(Refusal::KeyReused));
+    venue.restart();
+    assert_eq!((venue.picture(hall, 0), venue.numbers(hall)), ("SxS".into(), [2, 0, 0, 2]));
+    venue.take_step(order, Request::Cancel).unwrap();
+    assert_eq!(venue.picture(hall, 0), ".x.", "they come back like any other seat");
+}
+
+#[test]
+fn it_names_only_blocked_seats_and_those_of_the_old_order() {
+    let (mut venue, hall) = Venue::hall(&[5], &[]);
+    let cap = venue.create("cap", 9, &[]).unwrap();
+    venue.block(hall, &[0], true).unwrap();
+    let old = venue.buy(seated("ann", hall, &[1, 2])).unwrap();
+    venue.buy(seated("bob", hall, &[3])).unwrap();
+    for other in [3, 4] {
+        assert_eq!(venue.replace(old, house("ann", hall, &[0, other])), refused(hall, SeatRefusal::NotBlocked(Seat(other))));
+    }
+    assert_eq!(venue.buy(house("ann", hall, &[0, 1])), refused(hall, SeatRefusal::NotBlocked(Seat(1))));
+    assert_eq!(venue.buy(house("ann", hall, &[0, 0])), refused(hall, SeatRefusal::SameSeat(Seat(0))));
+    assert_eq!(venue.buy(house("ann", hall, &[5])), refused(hall, SeatRefusal::UnknownSeat(Seat(5))));
+    assert_eq!(venue.buy(house("ann", SkuId(9), &[0])), Err(Refusal::UnknownSku { sku: SkuId(9) }));
+    for (sku, why) in [(hall, SeatRefusal::NotNamed), (cap, SeatRefusal::NoPlan)] {
+        assert_eq!(venue.buy(paid("ann", &[(sku, 1)]).with(OrderOption::House)), refused(sku, why));
+    }
+    venue.replace(old, house("ann", hall, &[0, 1])).unwrap();
+    assert_eq!((venue.picture(hall, 0), venue.deltas()), ("SS.S.".into(), vec![(hall, 1)]));
+}
+
+#[test]
+fn a_train_has_no_house_seats() {
+    let (mut venue, train) = Venue::hall(&[2], &[stops(2)]);
+    venue.block(train, &[0], true).unwrap();
+    assert_eq!(venue.buy(house("ann", train, &[0])), refused(train, SeatRefusal::HouseOnTrain));
+}
+
+#[test]
+fn only_the_stock_of_the_sku_with_the_plan_grows() {
+    let mut venue = Venue::new().raised();
+    let (tour, plan) = (venue.create("tour", 2, &[SkuOption::IsSale]).unwrap(), venue.add_plan(&[3]));
+    let night = venue.create("night", 0, &[plan, SkuOption::IsSale, SkuOption::InSale(Some(tour))]).unwrap();
+    let [adult, child] =
+        [("adult", 9), ("child", 1)].map(|(name, stock)| venue.create(name, stock, &[SkuOption::InSale(Some(night))]).unwrap());
+    venue.block(night, &[0, 1, 2], true).unwrap();
+    assert_eq!(venue.buy(house("ann", child, &[0, 1])), Err(Refusal::InsufficientStock { sku: child, available: 1 }));
+    let family = paid("ann", &[(adult, 1), (child, 1)]).wishing(chosen(adult, &[0])).wishing(chosen(child, &[1]));
+    venue.buy(family.with(OrderOption::House)).unwrap();
+    assert_eq!(venue.deltas(), [(night, 2)]);
+    assert_eq!([tour, night, adult, child].map(|sku| venue.numbers(sku)), [[2, 0, 0, 2], [2, 0, 0, 2], [9, 8, 0, 1], [1, 0, 0, 1]]);
+    assert_eq!(venue.buy(house("bob", adult, &[2])), Err(Refusal::SoldOut { sku: tour, is_final: true }));
+}
+
+#[test]
+fn limits_a_stop_and_the_opening_count() {
+    let (mut venue, hall) = Venue::hall(&[3], &[]);
+    venue.block(hall, &[0, 1], true).unwrap();
+    venue.set_limit(hall, 1);
+    assert_eq!(venue.buy(house("ann", hall, &[0, 1])), Err(Refusal::BuyerLimit { sku: hall, limit: 1, bought: 0 }));
+    venue.set_sale(hall, false);
+    assert_eq!(venue.buy(house("ann", hall, &[0])), Err(Refusal::Closed { sku: hall }));
+    venue.set_sale(hall, true);
+    let (opens_at, fans) = (venue.presell(hall, Some(1), None), || OrderOption::Presale("fans".into()));
+    assert_eq!(venue.buy(house("ann", hall, &[0])), Err(Refusal::NotOpen { sku: hall, opens_at }));
+    venue.buy(house("ann", hall, &[0]).with(fans())).unwrap();
+    assert_eq!(venue.buy(house("bob", hall, &[1]).with(fans())), Err(Refusal::PresaleFull { sku: hall, opens_at }));
+}
+
+#[test]
+fn other_goods_beside_house_seats_are_judged_as_usual() {
+    let (mut venue, hall) = Venue::hall(&[3], &[]);
+    let cap = venue.create("cap", 9, &[]).unwrap();
+    venue.block(hall, &[0], true).unwrap();
+    venue.close(cap);
+    let both = paid("ann", &[(hall, 1), (cap, 1)]).wishing(chosen(hall, &[0])).with(OrderOption::House);
+    assert_eq!(venue.buy(both), Err(Refusal::Closed { sku: cap }));
+}

@@ -1,0 +1,284 @@
+//! Changes of goods without seats against a slow model. It knows no credit: it counts all orders before and after a request, and lists
+//! every rule that the difference breaks.
+
+use holdfast_inventory::*;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::Index;
+
+use super::{cart, paid, writing_off};
+use crate::seats::Venue;
+
+const BUYERS: [&str; 3] = ["ann", "bob", "cas"];
+/// The SKUs by number: a sale, its two sizes, and goods outside sales.
+const TOPS: [usize; 4] = [0, 0, 0, 3];
+/// Time passes by whole seconds, so no entry falls between a deadline and its sweep.
+const HOLDS: [u64; 4] = [0, 2_100, 1_100, 4_100];
+
+#[derive(Clone, Debug)]
+enum Op {
+    Order(Option<Index>, Wanted),
+    Pay(Index),
+    Extend(Index),
+    Return(Index, bool),
+    /// With how far the stock that the caller has seen is off, and `close_if_short`.
+    SetStock(usize, u64, Option<u64>, bool),
+    Limit(usize, u32),
+    Close(usize, bool),
+    Stop(usize, bool),
+    Grant(u64),
+    Pass,
+    Restart,
+}
+
+#[derive(Clone, Debug)]
+struct Wanted {
+    /// None: the old order's.
+    buyer: Option<usize>,
+    units: [u32; 3],
+    /// None: as the old order is.
+    confirm: Option<bool>,
+    writes_off: bool,
+}
+
+#[derive(Clone)]
+struct Known {
+    at: OrderRef,
+    buyer: usize,
+    /// By SKU, with the sale.
+    units: [u32; 4],
+    status: Status,
+    is_replaced: bool,
+}
+
+#[derive(Clone, Default)]
+struct Goods {
+    stock: u64,
+    limit: Option<u32>,
+    is_past_closing: bool,
+    is_stopped: bool,
+}
+
+struct Run {
+    venue: Venue,
+    skus: [Goods; 4],
+    orders: Vec<Known>,
+}
+
+fn id(sku: usize) -> SkuId {
+    SkuId(sku.try_into().unwrap())
+}
+
+fn count(orders: &[Known], sku: usize, wanted: impl Fn(&Known) -> bool) -> u32 {
+    orders.iter().filter(|order| order.status.is_live() && wanted(order)).map(|order| order.units[sku]).sum()
+}
+
+fn is_held(order: &Known) -> bool {
+    matches!(order.status, Status::Held { .. })
+}
+
+fn shortest_hold(has: impl Fn(usize) -> bool) -> Option<Millis> {
+    (1..4).filter(|sku| has(*sku)).map(|sku| Millis(HOLDS[sku])).min()
+}
+
+impl Run {
+    fn new() -> Self {
+        let (mut venue, _) = Venue::shoes(0);
+        venue.create("cap", 0, &[]).unwrap();
+        venue.apply(Command::SetMode { skus: vec![id(3)], mode: Mode::Sliced });
+        (1..4).for_each(|sku| venue.set_hold(id(sku), HOLDS[sku]));
+        let skus = [14, 9, 9, 9].map(|stock| Goods { stock, ..Goods::default() });
+        for (sku, goods) in skus.iter().enumerate() {
+            venue.set_stock(venue.count(id(sku), goods.stock)).unwrap();
+        }
+        Self { venue, skus, orders: Vec::new() }
+    }
+
+    /// One of the latest orders.
+    fn pick(&self, index: Index) -> usize {
+        self.orders.len() - 1 - index.index(self.orders.len().min(4))
+    }
+
+    /// Every rule that the SKUs of `new` would break.
+    fn objections(&self, new: &Known, old: Option<usize>) -> Vec<Refusal> {
+        let (before, mut after, mut all) = (&self.orders, self.orders.clone(), Vec::new());
+        if let Some(old) = old {
+            after.remove(old);
+        }
+        after.push(new.clone());
+        for (at, goods) in self.skus.iter().enumerate().filter(|(at, _)| new.units[*at] > 0) {
+            let (sku, sum) = (id(at), |orders: &[Known], at| u64::from(count(orders, at, |_| true)));
+            if goods.is_stopped || goods.is_past_closing && sum(&after, TOPS[at]) > sum(before, TOPS[at]) {
+                all.push(Refusal::Closed { sku });
+            }
+            let [bought, then] = [before, &after].map(|orders| count(orders, at, |order| order.buyer == new.buyer));
+            all.extend(goods.limit.filter(|limit| then > bought.max(*limit)).map(|limit| Refusal::BuyerLimit { sku, limit, bought }));
+            match goods.stock - sum(before, at) {
+                _ if sum(&after, at) <= goods.stock => {}
+                0 => all.push(Refusal::SoldOut { sku, is_final: count(before, at, is_held) == 0 }),
+                available => all.push(Refusal::InsufficientStock { sku, available }),
+            }
+        }
+        all
+    }
+
+    fn order(&mut self, old: Option<usize>, wanted: &Wanted) {
+        let (was, now) = (old.map(|old| self.orders[old].clone()), self.venue.state().clock());
+        let ([small, large, caps], had) = (wanted.units, was.as_ref().map_or([0; 4], |was| was.units));
+        let (units, buyer) = ([small + large, small, large, caps], wanted.buyer.or(was.as_ref().map(|was| was.buyer)).unwrap_or(0));
+        let confirm = wanted.confirm.unwrap_or(was.as_ref().map_or(caps == 0, |was| !is_held(was)));
+        let own = shortest_hold(|sku| units[sku] > 0 && had[sku] == 0).map_or(Stamp(u64::MAX), |hold| now + hold);
+        let status = match was.as_ref().map(|was| was.status) {
+            _ if confirm => Status::Confirmed,
+            Some(Status::Held { until, extended }) => Status::Held { until: until.min(own), extended },
+            _ => Status::Held { until: own, extended: false },
+        };
+        let mut new = Known { at: OrderRef { index: LogIndex(0), position: 0 }, buyer, units, status, is_replaced: false };
+        let (writes_off, given_up) =
+            (wanted.writes_off && confirm && old.is_some(), [1, 2, 3].map(|sku| had[sku].saturating_sub(units[sku])));
+        let mut objections = match &was {
+            Some(was) if was.is_replaced => vec![Refusal::Replaced],
+            Some(was) if was.status == Status::Expired => vec![Refusal::HoldExpired { refund_required: false }],
+            Some(was) if !was.status.is_live() || is_held(was) == confirm => vec![Refusal::OrderState { status: was.status }],
+            _ => self.objections(&new, old),
+        };
+        if objections.is_empty() && writes_off && given_up == [0; 3] {
+            objections.push(Refusal::NothingGivenUp);
+        }
+        let lines: Vec<_> = (1..4).map(|sku| (id(sku), units[sku])).filter(|(_, units)| *units > 0).collect();
+        let draft = if confirm { paid(BUYERS[buyer], &lines) } else { cart(BUYERS[buyer], &lines) };
+        let draft = if writes_off { draft.with(OrderOption::WriteOff) } else { draft };
+        let request = if let Some(was) = &was { self.venue.replacement(was.at, draft) } else { self.venue.request(draft) };
+        new.at = match self.venue.ask(request) {
+            Ok(at) => at,
+            Err(refusal) => return assert!(objections.contains(&refusal), "{refusal:?} is not among {objections:?}"),
+        };
+        assert_eq!(objections, []);
+        if let Some(old) = old.map(|old| &mut self.orders[old]) {
+            (old.status, old.is_replaced) = (if confirm { Status::Cancelled } else { Status::Released }, true);
+        }
+        self.lose(if writes_off { &given_up } else { &[] });
+        self.orders.push(new);
+    }
+
+    /// Takes units of the goods out of their stock.
+    fn lose(&mut self, units: &[u32]) {
+        self.skus[1..].iter_mut().zip(units).for_each(|(goods, units)| goods.stock -= u64::from(*units));
+    }
+
+    fn step(&mut self, at: usize, op: &Op) {
+        let Known { at: order, units, status, .. } = self.orders[at];
+        let (kind, status): (fn(Transition<'static>) -> Request<'static>, _) = match (op, status) {
+            (Op::Pay(_), Status::Held { .. }) => (Request::Confirm, Status::Confirmed),
+            (Op::Extend(_), Status::Held { until, extended: false }) => {
+                (Request::Extend, Status::Held { until: until + shortest_hold(|sku| units[sku] > 0).unwrap(), extended: true })
+            }
+            (Op::Return(..), Status::Held { .. }) => (Request::Release, Status::Released),
+            (Op::Return(..), Status::Confirmed) => (Request::Cancel, Status::Cancelled),
+            _ => return,
+        };
+        let mut request = self.venue.step(order, kind);
+        if status == Status::Cancelled && matches!(op, Op::Return(_, true)) {
+            request = writing_off(request);
+            self.lose(&units[1..]);
+        }
+        self.venue.ask(request).unwrap();
+        self.orders[at].status = status;
+    }
+
+    fn set_stock(&mut self, sku: usize, stock: u64, off_by: Option<u64>, close_if_short: bool) {
+        let (in_orders, goods) = (u64::from(count(&self.orders, sku, |_| true)), &mut self.skus[sku]);
+        let set = SetStock { if_stock: off_by.map(|off| goods.stock + off), close_if_short, ..self.venue.count(id(sku), stock) };
+        let expected = match off_by {
+            Some(1..) => Err(SkuRefusal::StockStale { stock: goods.stock }),
+            _ if stock < in_orders && !close_if_short => Err(SkuRefusal::AdjustmentRefused { takeable: goods.stock - in_orders }),
+            _ => Ok(()),
+        };
+        assert_eq!(self.venue.set_stock(set).map(drop), expected);
+        if expected.is_ok() {
+            (goods.stock, goods.is_stopped) = (stock.max(in_orders), goods.is_stopped || stock < in_orders);
+        }
+    }
+
+    fn run(&mut self, op: &Op) {
+        match *op {
+            Op::Order(old, ref wanted) => self.order(old.filter(|_| !self.orders.is_empty()).map(|old| self.pick(old)), wanted),
+            Op::Pay(_) | Op::Extend(_) | Op::Return(..) if self.orders.is_empty() => {}
+            Op::Pay(at) | Op::Extend(at) => self.step(self.pick(at), op),
+            Op::Return(at, _) => self.step(at.index(self.orders.len()), op),
+            Op::SetStock(sku, stock, off_by, close_if_short) => self.set_stock(sku, stock, off_by, close_if_short),
+            Op::Limit(sku, limit) => {
+                self.venue.set_limit(id(sku), limit);
+                self.skus[sku].limit = Some(limit);
+            }
+            Op::Close(sku, closes) => {
+                let closes_at = Some(closes.then_some(self.venue.state().clock()));
+                self.venue.set(id(sku), SettingsPatch { closes_at, ..SettingsPatch::default() });
+                self.skus[sku].is_past_closing = closes;
+            }
+            Op::Stop(sku, stops) => {
+                self.venue.set_sale(id(sku), !stops);
+                self.skus[sku].is_stopped = stops;
+            }
+            Op::Grant(units) => {
+                let session = self.venue.state().session_of(NodeId(1)).unwrap().id;
+                self.venue.apply(Command::Grant(vec![Grant { sku: id(3), session, units }]));
+            }
+            Op::Pass => {
+                self.venue.pass(1_000);
+                let now = self.venue.state().clock();
+                let due = self.orders.iter_mut().filter(|order| matches!(order.status, Status::Held { until, .. } if until <= now));
+                due.for_each(|order| order.status = Status::Expired);
+            }
+            Op::Restart => self.venue.restart(),
+        }
+    }
+
+    fn check(&self) {
+        for (sku, goods) in self.skus.iter().enumerate() {
+            let [live, held] = [count(&self.orders, sku, |_| true), count(&self.orders, sku, is_held)].map(u64::from);
+            assert_eq!(self.venue.numbers(id(sku)), [goods.stock, goods.stock - live, held, live - held]);
+            assert_eq!(self.venue.state().sku(id(sku)).unwrap().stopped.is_some(), goods.is_stopped);
+            for (buyer, name) in BUYERS.iter().enumerate() {
+                assert_eq!(self.venue.bought(name, id(sku)), count(&self.orders, sku, |order| order.buyer == buyer));
+            }
+        }
+        for &Known { at, status, is_replaced, .. } in &self.orders {
+            assert_eq!((self.venue.status(at), self.venue.state().is_replaced(at)), (status, is_replaced));
+            assert_eq!((self.venue.statuses[&at], self.venue.successors.contains_key(&at)), (status, is_replaced), "in history");
+        }
+    }
+}
+
+fn op() -> impl Strategy<Value = Op> {
+    let (index, sku, seldom) = (any::<Index>, || 0_usize..4, || prop::bool::weighted(0.25));
+    let units = [0_u32..3, 0_u32..3, 0_u32..3].prop_map(|units| if units == [0; 3] { [1, 0, 0] } else { units });
+    let wanted = (prop::option::of(0..BUYERS.len()), units, prop::option::weighted(0.15, any::<bool>()), seldom())
+        .prop_map(|(buyer, units, confirm, writes_off)| Wanted { buyer, units, confirm, writes_off });
+    prop_oneof![
+        30 => (prop::option::weighted(0.7, index()), wanted).prop_map(|(old, wanted)| Op::Order(old, wanted)),
+        2 => index().prop_map(Op::Pay),
+        2 => index().prop_map(Op::Extend),
+        4 => (index(), seldom()).prop_map(|(at, writes_off)| Op::Return(at, writes_off)),
+        4 => (sku(), 0_u64..16, prop::option::of(0_u64..2), any::<bool>()).prop_map(|(sku, stock, off, closes)| Op::SetStock(sku, stock, off, closes)),
+        1 => (sku(), 1_u32..7).prop_map(|(sku, limit)| Op::Limit(sku, limit)),
+        2 => (sku(), seldom()).prop_map(|(sku, closes)| Op::Close(sku, closes)),
+        3 => (sku(), prop::bool::weighted(0.1)).prop_map(|(sku, stops)| Op::Stop(sku, stops)),
+        1 => (1_u64..5).prop_map(Op::Grant),
+        3 => Just(Op::Pass),
+        1 => Just(Op::Restart),
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 500, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn every_change_and_number_is_that_of_the_slow_model(ops in vec(op(), 1..150)) {
+        let mut run = Run::new();
+        for op in &ops {
+            run.run(op);
+            run.check();
+        }
+    }
+}
