@@ -16,7 +16,18 @@ from stage import Stage, staged
 # What each line becomes: `SKU=units`, with `?` if it has a note, `wrong` or `skipped`. `refused` stands for the whole list.
 LISTS = {
     "41, 80\n\n42,120": "s-41=80 s-42=120",
-    "42,5;10\n43;1 200\n44;1.200.000\n45;12,00": "s-42-5=10 s-43=1200 s-44=1200000 s-45=12",
+    "Size;Units\n42,5;10\n43;1 200\n44;1.200.000\n45;12,00": "s-42-5=10 s-43=1200 s-44=1200000 s-45=12",
+    "42,5;10\n43;1 200\n44;1.200.000": "s-42-5=10 s-43=1200 s-44=1200000",
+    "c42; EU 42; 120": "c42=120",
+    # A column may be a price.
+    "EU 41\t80\t180,00": "refused",
+    "EU 41;80;180": "refused",
+    "EU 41, 80.00, 180": "refused",
+    "EU 41;€180;80": "refused",
+    "EU 41;180 CHF;80": "refused",
+    "Adult;Stalls;45,00": "refused",
+    "Child;20\nAdult;45,00": "refused",
+    "Size;Price\n41;180": "refused",
     "a\tAdult, seated\t10\r\nb\tChild\t0\r\n": "a=10 b=0",
     "42 100\nEU 43": "wrong wrong",
     "42, 1,200": "wrong",

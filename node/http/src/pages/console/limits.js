@@ -25,6 +25,8 @@ export const PAGES_AT_ONCE = 20;
 export const LARGEST_PAGE = 1000;
 /** An export is put together in the browser's memory. */
 export const MAX_EXPORT_ROWS = 1_000_000;
+/** The longest address that carries a job. Every browser takes this much. */
+export const MAX_ADDRESS_CHARS = 60_000;
 
 export const MAX_FILE_BYTES = 1 << 20;
 export const HEADER_WITHIN_ROWS = 20;
@@ -38,6 +40,7 @@ export const MAX_SALE_SKUS = 256;
 export const MAX_LINE_SKUS = 64;
 export const MAX_PRESALES = 8;
 export const MAX_PLACE_UNITS = 16;
+export const DEFAULT_PLACES = 1_000_000;
 export const MAX_PLACES = 50_000_000;
 export const MAX_PER_SECOND = 1_000_000;
 export const MAX_BEACON_BYTES = 500;

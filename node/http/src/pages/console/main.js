@@ -16,6 +16,7 @@ import { saleView } from "./sales/sale.js";
 import { signInView } from "./sign-in.js";
 import { closeDialog } from "./ui/acts.js";
 import { fill, find, h, patch, say } from "./ui/dom.js";
+import { holdsBack } from "./ui/leaving.js";
 import { messageView } from "./ui/parts.js";
 
 /** @import { Caller, View } from "./types.js" */
@@ -164,7 +165,8 @@ find("#sign-out").onclick = () => {
   forgetKey();
   location.reload();
 };
-addEventListener("hashchange", () => {
+addEventListener("hashchange", (change) => {
+  if (holdsBack(change)) return;
   opened++;
   if (view?.followsParameters && shownAt === JSON.stringify(parts())) refresh();
   else open();

@@ -152,6 +152,18 @@ export interface Board {
   choices?: { sku: string; title?: string; waiting: number; available: number; held: number; final: boolean; unlimited?: boolean }[];
 }
 
+/** What `PUT /v1/skus/{sku}/line` replaces. */
+export interface LineTerms {
+  order: string;
+  draw_at?: string | null;
+  beacon?: string | null;
+  beacon_format?: string | null;
+  offer_ttl_ms?: number | null;
+  max_quantity: number | null;
+  per_second?: number | null;
+  max_places: number | null;
+}
+
 export interface Place {
   id: string;
   status: string;

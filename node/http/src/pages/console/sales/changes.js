@@ -27,6 +27,22 @@ export async function listSkus(sale) {
   return all;
 }
 
+export const CHANGED_MEANWHILE = "Somebody else has changed this meanwhile. Reload the page to see how.";
+
+/**
+ * The values that a form has changed and that are not yet so. Throws a `Wrong` if somebody else has changed one of them too.
+ * @template {object} T @param {T} seen when the form was opened @param {T} wanted @param {T} present @returns {Partial<T>}
+ */
+export function ownChanges(seen, wanted, present) {
+  const written = (/** @type {unknown} */ value) =>
+    JSON.stringify(Array.isArray(value) ? value.map((one) => Object.entries(one).sort()) : (value ?? null)).replace(/^\[\]$/, "null");
+  const differ = (/** @type {T} */ one, /** @type {T} */ other, /** @type {keyof T} */ name) => written(one[name]) !== written(other[name]);
+  const names = /** @type {(keyof T)[]} */ (Object.keys(wanted));
+  const changed = names.filter((name) => differ(wanted, seen, name) && differ(wanted, present, name));
+  if (changed.some((name) => differ(present, seen, name))) throw new Wrong(CHANGED_MEANWHILE);
+  return /** @type {Partial<T>} */ (Object.fromEntries(changed.map((name) => [name, wanted[name]])));
+}
+
 /**
  * Saves the settings that differ from `seen`, unless somebody else has changed one of them since. A repeat changes nothing more.
  * @param {Sku} seen @param {Settings} wanted @param {object} [more] other fields of the request
@@ -34,17 +50,9 @@ export async function listSkus(sale) {
 export async function saveSettings(seen, wanted, more) {
   /** @type {{body: Sku, etag: string}} */
   const { body: present, etag } = await exchange(skuPath(seen.sku));
-  const names = /** @type {(keyof Settings)[]} */ (Object.keys(wanted));
-  const written = (/** @type {unknown} */ value) =>
-    JSON.stringify(Array.isArray(value) ? value.map((one) => Object.entries(one).sort()) : value);
-  const differ = (/** @type {Settings} */ one, /** @type {Settings} */ other, /** @type {keyof Settings} */ name) =>
-    written(one[name] ?? null).replace("[]", "null") !== written(other[name] ?? null).replace("[]", "null");
-  const changed = names.filter((name) => differ(wanted, seen, name) && differ(wanted, present, name));
-  if (changed.some((name) => differ(present, seen, name)))
-    throw new Wrong("Somebody else has changed this meanwhile. Reload the page to see how.");
-  if (changed.length === 0) return;
-  const body = { ...Object.fromEntries(changed.map((name) => [name, wanted[name]])), ...more };
-  await call(skuPath(seen.sku), { method: "PATCH", body, headers: { "If-Match": etag } });
+  const changes = ownChanges(/** @type {Settings} */ (seen), wanted, present);
+  if (Object.keys(changes).length === 0) return;
+  await call(skuPath(seen.sku), { method: "PATCH", body: { ...changes, ...more }, headers: { "If-Match": etag } });
 }
 
 /** The buttons of a row, as far as the key allows them. @param {Row} row */
@@ -115,9 +123,12 @@ export const remove = (row) => ({
   confirm: "Delete it",
   isGrave: true,
   run: async () => {
+    const readUnder = async () => (row.is_sale && (await listSkus(row.sku).catch(unless("unknown-sku")))) || [];
+    if ((await readUnder()).filter(({ kind }) => !kind).length > row.goods)
+      throw new Wrong("Somebody else has added items meanwhile. Reload the page to see them.");
     // Stopped first, so that it is never on sale with half of its items. Inner sales go last.
     if (row.is_sale) await call(skuPath(row.sku, "/close"), { method: "POST" }).catch(unless("unknown-sku"));
-    const under = (row.is_sale && (await listSkus(row.sku).catch(unless("unknown-sku")))) || [];
+    const under = await readUnder();
     if (under.some((sku) => sku.held + sku.confirmed > 0))
       throw new Wrong("An order has come meanwhile. The sale is stopped, and not deleted.");
     const names = [...under.filter((sku) => !sku.kind), ...under.filter((sku) => sku.kind), row].map(({ sku }) => sku);

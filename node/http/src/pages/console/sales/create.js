@@ -10,9 +10,11 @@ import { itemsInput } from "../sheet/input.js";
 import { slug } from "../sheet/read.js";
 import { h, say } from "../ui/dom.js";
 import { Wrong, form, numberField, pair, radios, textField } from "../ui/forms.js";
+import { guarded } from "../ui/leaving.js";
 import { card, heading, notice } from "../ui/parts.js";
 import { counted, number, quoted } from "../ui/words.js";
 import { listSkus, readSku } from "./changes.js";
+import { jobAddress } from "./handover.js";
 import { existing, isSame, startJob } from "./job.js";
 import { scheduleFields } from "./schedule.js";
 import { holdField, limitField } from "./settings.js";
@@ -29,7 +31,7 @@ const SUGGESTED_NAME_CHARS = 30;
 const itemOf = ({ sku, title, units }) => [sku, title, units ?? null];
 
 /** @param {Plan} plan */
-const start = (plan) => go(address(["new", startJob(plan)]));
+const start = (plan) => go(jobAddress(startJob(plan), plan));
 
 /** Marks the entries whose names are taken. @param {string} [sale] that they are for */
 const comparing = (sale) => async (/** @type {Entry[]} */ entries) => {
@@ -128,7 +130,7 @@ export function createView() {
   });
   return {
     title: "New sale",
-    element: h("div", "stack narrow", heading("New sale", { back: [address(["sales"]), "Sales"] }), creating.element),
+    element: h("div", "stack narrow", heading("New sale", { back: [address(["sales"]), "Sales"] }), guarded(creating.element)),
   };
 }
 
@@ -156,5 +158,5 @@ export async function addTab(row, sale) {
       start({ label: `the items of ${quoted(nameOf(sale))}`, sale: sale.sku, schedule, shared, items: entries.map(itemOf) });
     },
   );
-  return { element: h("div", "narrow", adding.element) };
+  return { element: h("div", "narrow", guarded(adding.element)) };
 }

@@ -27,10 +27,10 @@ const jobs = new Map();
 
 const prefix = () => `holdfast job ${live.overview?.cluster.cluster_id} `;
 
-/** @param {string} id */
-export function findJob(id) {
-  const stored = localStorage.getItem(prefix() + id);
-  if (stored && !jobs.has(id)) jobs.set(id, { plan: JSON.parse(stored), done: 0, isRunning: false, isFinished: false, problem: "" });
+/** @param {string} id @param {Plan} [given] the plan, if this browser does not have it */
+export function findJob(id, given) {
+  const plan = jobs.has(id) ? undefined : (JSON.parse(localStorage.getItem(prefix() + id) ?? "null") ?? given);
+  if (plan) jobs.set(id, { plan, done: 0, isRunning: false, isFinished: false, problem: "" });
   return jobs.get(id);
 }
 
@@ -38,23 +38,28 @@ export function unfinishedJobs() {
   const ids = Object.keys(localStorage).flatMap((key) => (key.startsWith(prefix()) ? key.slice(prefix().length) : []));
   return ids.flatMap((id) => {
     const job = findJob(id);
-    return job ? { id, ...job.plan } : [];
+    return job ? { id, plan: job.plan } : [];
   });
 }
 
 /** @param {string} id */
 export const forgetJob = (id) => localStorage.removeItem(prefix() + id);
 
+/** Notices that the sale of a job was finished at another node, or in another browser. @param {string} id */
+export async function settleJob(id) {
+  const job = findJob(id);
+  if (!job?.plan.sale || !job.plan.schedule || job.isRunning) return;
+  const sale = await readSku(job.plan.sale).catch(unless());
+  if (sale?.kind !== "sale" || isIncomplete(sale)) return;
+  job.isFinished = true;
+  forgetJob(id);
+}
+
 /** @param {Plan} plan */
 export function startJob(plan) {
   const id = newKey().slice(-8);
-  for (const older of unfinishedJobs()) if (plan.sale && older.sale === plan.sale) forgetJob(older.id);
-  try {
-    localStorage.setItem(prefix() + id, JSON.stringify(plan));
-  } catch {
-    // The storage is full. After a reload, the same list given again does the same.
-  }
-  jobs.set(id, { plan, done: 0, isRunning: false, isFinished: false, problem: "" });
+  for (const older of unfinishedJobs()) if (plan.sale && older.plan.sale === plan.sale) forgetJob(older.id);
+  findJob(id, plan);
   runJob(id, true);
   return id;
 }
@@ -63,6 +68,11 @@ export function startJob(plan) {
 export async function runJob(id, isNew = false) {
   const job = findJob(id);
   if (!job || job.isRunning) return;
+  try {
+    localStorage.setItem(prefix() + id, JSON.stringify(job.plan));
+  } catch {
+    // The storage is full. After a reload, the same list given again does the same.
+  }
   Object.assign(job, { isRunning: true, problem: "" });
   try {
     await carryOut(job, isNew);

@@ -3,25 +3,28 @@
 import { address, go } from "../address.js";
 import { call, may, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { MAX_BEACON_BYTES, MAX_LINE_SKUS, MAX_PER_SECOND, MAX_PLACES, MAX_PLACE_UNITS } from "../limits.js";
+import { DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_LINE_SKUS, MAX_PER_SECOND, MAX_PLACES, MAX_PLACE_UNITS } from "../limits.js";
 import { announce, ask, offer } from "../ui/acts.js";
 import { fill, find, h, patch, say } from "../ui/dom.js";
-import { form, minutesField, numberField, pair, radios, selectField, textField } from "../ui/forms.js";
+import { Wrong, form, minutesField, numberField, pair, radios, selectField, textField } from "../ui/forms.js";
+import { guarded } from "../ui/leaving.js";
 import { amount, button, card, facts, figures, notice, table } from "../ui/parts.js";
 import { timeField, zoneField } from "../ui/times.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
+import { CHANGED_MEANWHILE, ownChanges } from "./changes.js";
 import { FORMATS, numberCard, spellingOf } from "./draw.js";
 import { anyNameOption } from "./presales.js";
 import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
 
-/** @import { Board, Row, Sku, Tab } from "../types.js" */
+/** @import { Board, LineTerms, Row, Sku, Tab } from "../types.js" */
+
+/** @param {string} sku */
+const readBoard = (sku) => /** @type {Promise<Board>} */ (call(skuPath(sku, "/line"))).catch(unless("no-line"));
 
 /** @param {Row} row @param {Sku} sku @returns {Promise<Tab>} */
 export async function lineTab(row, sku) {
-  /** @returns {Promise<Board | undefined>} */
-  const readBoard = () => /** @type {Promise<Board>} */ (call(skuPath(row.sku, "/line"))).catch(unless("no-line"));
-  const first = await readBoard();
+  const first = await readBoard(row.sku);
   const only = (/** @type {string} */ text) => ({ element: h("div", "narrow", card("Line or draw", h("p", {}, text))) });
   if (first?.ended) return only("The line of this sale was ended. A sale has at most one line in its life.");
   if (!first) {
@@ -35,13 +38,17 @@ export async function lineTab(row, sku) {
     if (isDraft(row)) return only("Schedule the sale first, in its settings. The shop page lets nobody join the line of a draft.");
     if (row.goods > MAX_LINE_SKUS) return only(`A sale with a line can have at most ${MAX_LINE_SKUS} items. This one has ${row.goods}.`);
     if (ends && Date.parse(ends) > now())
-      return only(`A line can be set up when the presales are over: ${fullMoment(ends)}. Or remove them.`);
+      return only(
+        ends === sku.opens_at
+          ? "A presale lasts until the opening, so there is no time to set up a line or draw. Give it an earlier end, or remove it."
+          : `A line can be set up when the presales are over: ${fullMoment(ends)}. Or remove them.`,
+      );
     return { element: h("div", "narrow", settingsForm(row, sku)) };
   }
 
   const [top, entering, rest] = [h("div", "live"), h("div"), h("div", "stack live")];
   async function refresh() {
-    const board = await readBoard();
+    const board = await readBoard(row.sku);
     if (!board || board.ended) return void go();
     const awaitsNumber = Boolean(board.draw?.beacon && !board.draw.seed) && typeof board.draw?.drawn === "number";
     // Made once, so that it keeps what is typed.
@@ -134,13 +141,41 @@ function drawFields(sku, board) {
   function read() {
     const draw_at = ends.readFuture() ?? "";
     if (sku.closes_at && draw_at >= sku.closes_at) throw ends.wrong("Joining must end before the sale closes.");
-    const terms = { draw_at, ...(board?.draw ? {} : anyName.read()) };
-    if (source.value() === "secret") return terms;
+    if (source.value() === "secret") return { draw_at, beacon: null, beacon_format: null };
     if (!beacon.text()) throw beacon.wrong("Name the number, so that buyers can look it up.");
     if (count.text() === "0" && format.text() !== "decimal") throw count.wrong("Enter a whole number of at least 1.");
-    return { ...terms, beacon: beacon.text(), beacon_format: format.text() ? `${format.text()}:${count.read()}` : null };
+    return { draw_at, beacon: beacon.text(), beacon_format: format.text() ? `${format.text()}:${count.read()}` : null };
   }
-  return { element: h("div", "stack", pair(ends, zoneField(ends)), source.element, spelled, !board?.draw && anyName.element), read };
+  const element = h("div", "stack", pair(ends, zoneField(ends)), source.element, spelled, !board?.draw && anyName.element);
+  return { element, read, readConsent: () => (board?.draw ? {} : anyName.read()) };
+}
+
+const NO_DRAW = { draw_at: null, beacon: null, beacon_format: null };
+
+/** @param {Board} board @returns {LineTerms} */
+const termsOf = ({ order, draw, beacon_format, offer_ttl_ms, max_quantity, per_second, max_places }) => ({
+  order,
+  draw_at: draw?.draw_at,
+  beacon: draw?.beacon,
+  beacon_format,
+  offer_ttl_ms,
+  max_quantity,
+  per_second,
+  max_places,
+});
+
+/**
+ * The call replaces all terms, so it gets the present ones with the changes of the form.
+ * @param {string} sku @param {Board | undefined} seen @param {LineTerms} wanted @param {object} more other fields of the request
+ */
+async function saveTerms(sku, seen, wanted, more) {
+  const board = await readBoard(sku);
+  const present = board && termsOf(board);
+  const [before, asked] = [seen && termsOf(seen), { ...wanted, max_places: wanted.max_places ?? DEFAULT_PLACES }];
+  const changes = present ? ownChanges(before ?? present, asked, present) : asked;
+  // Somebody has set the line up, or made a draw of it or the reverse. With the same terms, that was an earlier attempt of this form.
+  if (present && present.order !== before?.order && Object.keys(changes).length > 0) throw new Wrong(CHANGED_MEANWHILE);
+  await call(skuPath(sku, "/line"), { method: "PUT", body: { ...present, ...changes, ...more } });
 }
 
 const ONE_LINE = "Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.";
@@ -180,18 +215,20 @@ function settingsForm(row, sku, board) {
     card("Offers", pair(waits, units), pair(pace, places)),
   ];
 
-  return form(board ? "Save" : "Set it up", cards, async () => {
-    const terms = { order: order.value(), ...(order.value() === "draw" ? draw.read() : {}) };
+  const saving = form(board ? "Save" : "Set it up", cards, async () => {
+    const terms = { order: order.value(), ...(order.value() === "draw" ? draw.read() : NO_DRAW) };
+    const consent = order.value() === "draw" ? draw.readConsent() : {};
     const body = { ...terms, offer_ttl_ms: waits.read(), max_quantity: units.read(), per_second: pace.read(), max_places: places.read() };
     const save = async () => {
-      await call(skuPath(row.sku, "/line"), { method: "PUT", body });
+      await saveTerms(row.sku, board, body, consent);
       go();
       return `The ${body.order === "draw" ? "draw" : "line"} is saved.`;
     };
-    const isLate = "draw_at" in terms && sku.opens_at && !isDraft(sku) && `${terms.draw_at}` > sku.opens_at;
+    const isLate = terms.draw_at && sku.opens_at && !isDraft(sku) && terms.draw_at > sku.opens_at;
     const late = isLate ? " The draw is after the opening, and nobody gets a unit before the draw." : "";
     if (board) return announce((await save()) + (isFixed ? "" : late));
     const effect = `${ONE_LINE}${late}`;
     ask({ question: body.order === "draw" ? "Open the draw?" : "Open the line?", effect, confirm: "Let buyers join", run: save });
-  }).element;
+  });
+  return guarded(saving.element);
 }

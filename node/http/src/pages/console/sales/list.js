@@ -9,7 +9,8 @@ import { h, patch } from "../ui/dom.js";
 import { button, figures, heading, notice } from "../ui/parts.js";
 import { counted, number, quoted } from "../ui/words.js";
 import { zoneName } from "../ui/zones.js";
-import { unfinishedJobs } from "./job.js";
+import { jobAddress } from "./handover.js";
+import { settleJob, unfinishedJobs } from "./job.js";
 import { skuTable } from "./table.js";
 
 /** @returns {import("../types.js").View} */
@@ -26,12 +27,13 @@ export function listView() {
     const { totals } = await sales.refresh();
     const { q } = parameters();
     const scope = `${counted(totals.goods, "item")}${q ? ` found by ${quoted(q)}` : " in all"}. Times are in ${zoneName()}.`;
+    await Promise.all(unfinishedJobs().map(({ id }) => settleJob(id)));
     const unfinished = may("createSku") ? unfinishedJobs() : [];
     patch(
       top,
       heading("Sales", { below: scope, actions: may("createSku") && button(address(["new"]), "New sale", true) }),
-      unfinished.map(({ id, label }) =>
-        notice("warn", h("p", {}, `Creating ${label} is not finished.`), button(address(["new", id]), "Show")),
+      unfinished.map(({ id, plan }) =>
+        notice("warn", h("p", {}, `Creating ${plan.label} is not finished.`), button(jobAddress(id, plan), "Show")),
       ),
       figures(
         [number(totals.confirmed), "units sold", "sold"],

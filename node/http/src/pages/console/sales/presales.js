@@ -102,7 +102,8 @@ function edit(sku, old) {
     maxlength: 64,
     hint: "As your shop writes it, such as fans.",
   });
-  const [opens, closes] = [timeField("Begins", old?.opens_at), timeField("Ends", old?.closes_at, { isOptional: true })];
+  const opens = timeField("Begins", old?.opens_at, { ifPast: "Its buyers can order at once." });
+  const closes = timeField("Ends", old?.closes_at, { isOptional: true, ifPast: "The presale is over at once." });
   const hint = "It stops when this many units are taken, by all presales together.";
   const ceiling = numberField("Ceiling", 1, MAX_STOCK, { isOptional: true, value: old?.up_to, hint });
   const limit = limitField("The limit of the sale counts too.", old?.per_buyer_limit);

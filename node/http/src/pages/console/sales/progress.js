@@ -1,19 +1,30 @@
 // Shows how far a job is, and offers to go on with one that broke off.
 
 import { address, go, refresh as redraw, saleAddress } from "../address.js";
-import { announce } from "../ui/acts.js";
+import { now } from "../cluster/watch.js";
+import { PREVIEW_ROWS } from "../limits.js";
+import { announce, ask } from "../ui/acts.js";
 import { h, patch } from "../ui/dom.js";
-import { heading, messageView, notice } from "../ui/parts.js";
+import { amount, card, heading, messageView, notice, table } from "../ui/parts.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
-import { findJob, forgetJob, runJob } from "./job.js";
+import { carriedPlan } from "./handover.js";
+import { findJob, forgetJob, runJob, settleJob } from "./job.js";
 import { isDraft } from "./state.js";
 
-/** @param {string} id @returns {import("../types.js").View} */
-export function progressView(id) {
-  const job = findJob(id);
-  if (!job || job.isFinished)
-    return messageView("Nothing is left to do", "This was finished or given up, or it was begun in another browser.");
+/** @import { Settings, View } from "../types.js" */
+/** @import { Plan } from "./job.js" */
+
+const ELSEWHERE =
+  "It may not be finished. The list of sales shows an unfinished sale as incomplete. Give its items again, or the separate items: " +
+  "nothing is created twice.";
+
+/** @param {string} id @returns {Promise<View>} */
+export async function progressView(id) {
+  const job = findJob(id, carriedPlan());
+  if (!job) return messageView("This page does not have the list", ELSEWHERE);
+  await settleJob(id);
+  if (job.isFinished) return messageView("Nothing is left to do", `Creating ${job.plan.label} is finished.`);
   const { label, items, sale, schedule, shared } = job.plan;
   const body = h("div", "card stack");
   const [title, after] = [`Creating ${label}`, sale ? saleAddress(sale) : address(["sales"])];
@@ -23,9 +34,14 @@ export function progressView(id) {
     ? `Nobody can order before the sale has all its items. Then it ${then}.`
     : "Each item is whole as soon as it exists.";
 
-  const resume = () => {
+  const run = async () => {
     runJob(id);
     redraw();
+    return "";
+  };
+  const resume = () => {
+    const effect = passed(schedule ?? shared);
+    return effect ? ask({ question: "Continue although its time has passed?", effect, confirm: "Continue anyway", run }) : run();
   };
   const giveUp = () => {
     forgetJob(id);
@@ -58,5 +74,22 @@ export function progressView(id) {
       !job.isRunning && h("div", "buttons", buttons),
     );
   };
-  return { title, element: h("div", "stack narrow", heading(title, { back: [address(["sales"]), "Sales"] }), body), refresh };
+  const top = heading(title, { back: [address(["sales"]), "Sales"] });
+  return { title, element: h("div", "stack narrow", top, body, itemsCard(job.plan)), refresh };
+}
+
+/** The effect of hours that have passed while the job waited, if any. @param {Settings} hours */
+function passed({ opens_at, closes_at }) {
+  if (closes_at && Date.parse(closes_at) <= now()) return `It was to close ${fullMoment(closes_at)}, so nobody can order.`;
+  return opens_at && Date.parse(opens_at) <= now() ? `It was to open ${fullMoment(opens_at)}, so buyers can order at once.` : "";
+}
+
+/** What the job creates: it may have come in a link. @param {Plan} plan */
+function itemsCard({ sale, items }) {
+  const rows = items.slice(0, PREVIEW_ROWS).map(([sku, title, units]) => {
+    const name = h("th", { scope: "row" }, h("bdi", {}, title || "–"));
+    return h("tr", {}, name, h("td", "wide", h("code", {}, sku)), amount("units", units ?? "–"));
+  });
+  const more = items.length > PREVIEW_ROWS && h("p", "soft", `And ${number(items.length - PREVIEW_ROWS)} more.`);
+  return card(sale ? `Items for the sale ${sale}` : "Separate items", table("Items", ["Title", "SKU", "Units#"], rows), more);
 }

@@ -10,6 +10,7 @@ import { counted, duration, number } from "../ui/words.js";
 import { fullMoment, zoneName } from "../ui/zones.js";
 import { readSku, rowButtons } from "./changes.js";
 import { addTab } from "./create.js";
+import { jobAddress } from "./handover.js";
 import { unfinishedJobs } from "./job.js";
 import { lineTab } from "./line.js";
 import { presalesTab } from "./presales.js";
@@ -37,7 +38,7 @@ export async function saleView(name, part = "") {
   const chosen = tabs.find((tab) => tab.part === part);
   if (!chosen) return messageView("No such page", "This sale has no such page, or your key does not allow it.");
   const tab = await chosen.open(first, sku);
-  const job = unfinishedJobs().find(({ sale }) => sale === first.sku);
+  const job = unfinishedJobs().find(({ plan }) => plan.sale === first.sku);
   const top = h("div", "stack live");
   const [warnings, readHazards] = [h("div", { id: "hazards", class: "stack", hidden: true }), hazardsOf(first.sku)];
   const links = tabs.map(({ part, name }) =>
@@ -54,7 +55,7 @@ export async function saleView(name, part = "") {
     patch(
       top,
       heading(nameOf(row), { back, beside: stateChip(row), below, actions: [shop, ...rowButtons(row)] }),
-      part === "" && nextStep(row, job?.id),
+      part === "" && nextStep(row, job && jobAddress(job.id, job.plan)),
     );
     await tab.refresh?.(row);
     const hazards = part === "" || part === "seats" ? await readHazards() : [];
@@ -66,14 +67,14 @@ export async function saleView(name, part = "") {
   return { title: `${nameOf(first)}${part ? `: ${chosen.name}` : ""}`, element, refresh, end: tab.end, followsParameters: part === "" };
 }
 
-/** What the sale waits for. @param {Row} row @param {string} [job] that creates it, if this browser has one */
+/** What the sale waits for. @param {Row} row @param {string} [job] the address of the job that creates it, if this browser has one */
 function nextStep(row, job) {
   /** @type {(tone: string, text: string, needs: string, href: string, action: string) => HTMLElement} */
   const step = (tone, text, needs, href, action) => notice(tone, h("p", {}, text), may(needs) && button(href, action, true));
   if (row.sale) return undefined;
   if (isIncomplete(row)) {
     const text = "Creating this sale is not finished, so nobody can order.";
-    if (job) return step("warn", text, "createSku", address(["new", job]), "Finish it");
+    if (job) return step("warn", text, "createSku", job, "Finish it");
     return step(
       "warn",
       `${text} Give its whole list again: items that it has already are left out.`,

@@ -15,8 +15,8 @@ export function scheduleFields(present) {
   ];
   const first = isDraft(present) ? "draft" : present.opens_at ? "time" : "now";
   const when = radios("When does it open?", choices.slice(first === "draft" ? 0 : 1), first);
-  const opens = timeField("Opens", first === "time" ? present.opens_at : null);
-  const closes = timeField("Closes", present.closes_at, { isOptional: true });
+  const opens = timeField("Opens", first === "time" ? present.opens_at : null, { ifPast: "Buyers can order at once." });
+  const closes = timeField("Closes", present.closes_at, { isOptional: true, ifPast: "New orders are refused at once." });
   const times = h("div", "stack", pair(zoneField(opens, closes)), pair(opens, closes));
   when.watch((value) => {
     times.hidden = value === "draft";
@@ -25,7 +25,7 @@ export function scheduleFields(present) {
 
   function read() {
     if (when.value() === "draft") return { opens_at: DRAFT, closes_at: null };
-    const [opens_at, closes_at] = [when.value() === "time" ? opens.readFuture() : null, closes.readFuture()];
+    const [opens_at, closes_at] = [when.value() === "time" ? opens.read() : null, closes.read()];
     if (opens_at && closes_at && closes_at <= opens_at) throw closes.wrong("It must close after it opens.");
     const later = present.presales?.find((presale) => !opens_at || presale.opens_at >= opens_at);
     if (later)

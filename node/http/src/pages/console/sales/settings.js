@@ -6,6 +6,7 @@ import { MAX_BUYER_LIMIT, MAX_TITLE_CHARS } from "../limits.js";
 import { announce, offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { form, minutesField, numberField, pair, textField } from "../ui/forms.js";
+import { guarded } from "../ui/leaving.js";
 import { card, notice } from "../ui/parts.js";
 import { remove, saveSettings } from "./changes.js";
 import { scheduleFields } from "./schedule.js";
@@ -52,5 +53,5 @@ export function settingsTab(row, sku) {
         h("p", "soft", "No order has units of it."),
         offer("Delete", row.sku, () => remove(row)),
       );
-  return { element: h("div", "stack narrow", settings.element, may("removeSku") && card("Delete", deletion)) };
+  return { element: h("div", "stack narrow", guarded(settings.element), may("removeSku") && card("Delete", deletion)) };
 }

@@ -6,7 +6,10 @@ import { SEPARATORS, rows } from "./text.js";
 
 /** @import { Row } from "./text.js" */
 /** @typedef {{sku: number, title: number, units: number}} Columns positions; -1 for none */
-/** @typedef {{separator: string, header?: Row, width: number, columns: Columns}} Layout */
+/**
+ * `samples` are the first cells of a list without headings, if one of its columns may be a price.
+ * @typedef {{separator: string, header?: Row, samples?: string[], width: number, columns: Columns}} Layout
+ */
 
 /** Headings are equal whatever their case, blanks and punctuation. @param {string} heading */
 const folded = (heading) =>
@@ -55,8 +58,20 @@ function firstRows(text, separator) {
   return found.filter((row) => row.cells.length <= MAX_COLUMNS);
 }
 
+/** Whether a cell looks like money, or a second number could be the units. @param {string[]} cells @param {string} separator */
+function mayHavePrice(cells, separator) {
+  const isMoney = (/** @type {string} */ cell) => {
+    const bare = cell.replace(/\p{Sc}|\b(EUR|USD|GBP|CHF)\b/u, "");
+    return isNumber(bare) && (bare !== cell || /[.,](\d\d|-+)$/.test(bare));
+  };
+  // Between commas, two whole numbers may be one, so the line is wrong anyway.
+  const hasTwoNumbers = cells.length === 3 && cells.slice(1).every(isNumber) && !(separator === "," && /^\d+$/.test(cells[1]));
+  return hasTwoNumbers || cells.some(isMoney);
+}
+
 /**
- * Without headings, rows are `size, units` or `SKU, title, units`. A column that several headings could name is left to the user.
+ * Without headings, rows are `size, units` or `SKU, title, units`. The user chooses the units if a column may be a price, and a column
+ * that several headings could name.
  * @param {string} text @returns {Layout}
  */
 export function layoutOf(text) {
@@ -70,6 +85,10 @@ export function layoutOf(text) {
   const headed = known.sort((a, b) => a.header.line - b.header.line)[0] ?? unknown;
   if (!headed) {
     const width = top?.cells.length === 3 && (top.cells[2] || !isNumber(top.cells[1])) ? 3 : 2;
+    if (first.some(({ cells }) => mayHavePrice(cells, separator))) {
+      const samples = Array.from({ length: width }, (_, column) => top.cells[column] ?? "");
+      return { separator, samples, width, columns: { sku: -1, title: 0, units: -1 } };
+    }
     return { separator, width, columns: width === 3 ? { sku: 0, title: 1, units: 2 } : { sku: -1, title: 0, units: 1 } };
   }
   const headings = headed.header.cells;

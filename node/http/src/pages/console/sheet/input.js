@@ -5,7 +5,7 @@ import { fill, h, patch } from "../ui/dom.js";
 import { Wrong, field, option, selectField, textField } from "../ui/forms.js";
 import { counted } from "../ui/words.js";
 import { preview } from "./preview.js";
-import { readSheet } from "./read.js";
+import { columnNames, readSheet } from "./read.js";
 import { ENCODINGS, TOO_LARGE, decode, decodeAs } from "./text.js";
 
 /** @import { Choices, Entry, Sheet } from "./read.js" */
@@ -56,7 +56,7 @@ export function itemsInput(context) {
     const chosen = { sku: Number(columns.sku.text()), title: Number(columns.title.text()), units: Number(columns.units.text()) };
     const read = (/** @type {Choices["columns"]} */ given) => readSheet(text(), { ...context(), mark: mark.text(), columns: given });
     sheet = problem() || !text().trim() ? undefined : read(headings ? chosen : undefined);
-    const found = sheet?.layout.header?.cells.join("\n") ?? "";
+    const found = sheet ? columnNames(sheet.layout).join("\n") : "";
     if (found !== headings) {
       if (sheet && headings) sheet = read(undefined);
       headings = found;
@@ -73,7 +73,7 @@ export function itemsInput(context) {
       fill(
         columns[name].control,
         none,
-        sheet?.layout.header?.cells.map((heading, value) => h("option", { value }, heading || `Column ${value + 1}`)),
+        sheet && columnNames(sheet.layout).map((heading, value) => h("option", { value }, heading || `Column ${value + 1}`)),
       );
       columns[name].control.value = `${sheet?.layout.columns[name] ?? -1}`;
     }

@@ -57,7 +57,9 @@ function method({ layout, unread }) {
   const separator = Object.entries(SEPARATORS).find(([sign]) => sign === layout.separator)?.[1];
   const columns = layout.header
     ? `Line ${layout.header.line} has the headings.`
-    : `Each line is read as ${layout.width === 3 ? "SKU, title" : "title"} and units.`;
+    : layout.samples
+      ? "The list has no headings."
+      : `Each line is read as ${layout.width === 3 ? "SKU, title" : "title"} and units.`;
   const more = unread.length > MOST_UNREAD_NAMED ? ` and ${unread.length - MOST_UNREAD_NAMED} more` : "";
   const left = unread.length > 0 ? ` Not read: ${unread.slice(0, MOST_UNREAD_NAMED).map(quoted).join(", ")}${more}.` : "";
   return `${columns} Cells are separated by ${separator}.${left}`;

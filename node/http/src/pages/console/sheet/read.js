@@ -44,11 +44,14 @@ export const slug = (text) =>
     .replace(/[^\p{L}\p{M}\p{N}.+½⅓⅔]+/gu, "-")
     .replace(/^[-.]+|[-.]+$/g, "");
 
+/** The columns that the user can choose from. @param {Layout} layout */
+export const columnNames = ({ header, samples = [] }) => header?.cells ?? samples.map((cell, column) => `Column ${column + 1}: ${cell}`);
+
 /** @param {string} written @param {Choices} choices @returns {Sheet} */
 export function readSheet(written, choices) {
   const text = written.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
   const found = layoutOf(text);
-  const layout = { ...found, columns: (found.header && choices.columns) || found.columns };
+  const layout = { ...found, columns: ((found.header || found.samples) && choices.columns) || found.columns };
   const { header, columns, separator } = layout;
   /** @type {Sheet} */
   const sheet = { layout, entries: [], unread: [], isAmbiguous: false, isOfShop: false, problem: problemOfColumns(layout) };
@@ -57,7 +60,7 @@ export function readSheet(written, choices) {
   const all = [...rows(text, separator)].filter((row) => row.line !== header?.line);
   const products = productsOf(header?.cells ?? [], all, columns);
   const read = [...Object.values(columns), ...products.read];
-  sheet.unread = header?.cells.filter((heading, column) => heading && !read.includes(column)) ?? [];
+  sheet.unread = columnNames(layout).filter((heading, column) => heading && !read.includes(column));
   sheet.isOfShop = products.read.some((column) => column >= 0);
   const mark = choices.mark || markOfColumn(all.map((row) => row.cells[columns.units] ?? ""));
 
@@ -94,9 +97,9 @@ export function readSheet(written, choices) {
 }
 
 /** @param {Layout} layout */
-function problemOfColumns({ header, columns: { sku, title, units } }) {
+function problemOfColumns({ header, samples, columns: { sku, title, units } }) {
   if (header?.isOpen) return `Line ${header.line}: A quotation mark is not closed.`;
-  if (units < 0) return "Choose the column that has the units.";
+  if (units < 0) return `${samples ? "A column may be a price. " : ""}Choose the column that has the units.`;
   if (sku < 0 && title < 0) return "Choose the column that has the SKUs or the titles.";
   return units === sku || units === title ? "The units need a column of their own." : "";
 }
@@ -148,7 +151,7 @@ function shifted(row, layout) {
   if (!header && width === 3 && separator === "," && /^\d+$/.test(cells[1] ?? "") && cells[2]) {
     return "A comma may be part of a number here. Use semicolons between the cells, or add the headings SKU, Title, Units.";
   }
-  if (!header && width === 3 && cells.length < 3) return "The first line has SKU, title and units, and this one has fewer cells.";
+  if (!header && width === 3 && cells.length < 3) return "The first line has three cells, and this one has fewer.";
   if (cells.length < width && text.includes(`${separator}"${separator}"${separator}`)) return "Write values in place of ditto marks.";
   return "";
 }

@@ -34,13 +34,14 @@ export function field(label, control, { hint, isOptional } = {}) {
   const [note, error] = [h("p", { id: newId(), class: "hint" }, hint), h("p", { id: newId(), class: "error" })];
   control.id = newId();
   control.setAttribute("aria-describedby", `${error.id} ${note.id}`);
-  control.addEventListener("input", () => {
+  const clear = () => {
     control.ariaInvalid = null;
     say(error, "");
-  });
+  };
+  control.addEventListener("input", clear);
   const name = h("label", { for: control.id }, label, isOptional && h("span", "soft", " (optional)"));
   const wrong = (/** @type {string} */ message) => new Wrong(message, { control, error });
-  return { element: h("div", "field", name, control, error, note), control, note, wrong, text: () => control.value.trim() };
+  return { element: h("div", "field", name, control, error, note), control, note, wrong, clear, text: () => control.value.trim() };
 }
 
 /** @param {string} label @param {Options} options */
