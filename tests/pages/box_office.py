@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A merchant in the console sells seats: the map of a hall and of a train, blocks, returns. Needs chromium and axe-core."""
+"""A merchant in the console sells seats: the map of a hall and of a train, blocks, returns, copies. Needs chromium and axe-core."""
 
 import re
 from base64 import b64decode
@@ -237,6 +237,98 @@ def repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed
     says(page, "1 wrong line. Nothing was created.")
 
 
+def who_has_a_seat_is_found_from_the_plan_and_by_its_name(stage: Stage) -> None:
+    page = merchant(stage, "sales/gala/seats")
+    page.get_by_role("button", name="2 taken").focus()
+    page.keyboard.press("Enter")
+    stage.look(page, "seats-taken")
+    follow(page, "Who has A-2?")
+    expect(page.locator("#orders tbody tr")).to_have_text([re.compile("ann.*gala-adult")])
+    stage.look(page, "seats-holder")
+
+    # The next page of the list has the order, and its seat is shared with another ticket kind.
+    name = f"{MARKUP}-2"
+    stage.run("order", "cancel", seat(stage, "eve", "gala-adult", name))
+    seat(stage, "flo", "gala-child", name)
+    seat(stage, "gus", "gala-adult", "C-5")
+    page.route("**/v1/orders?*", lambda route: route.continue_(url=route.request.url.replace("limit=1000", "limit=1")))
+    for sku, wanted, status, found in [
+        ("gala-adult", name, "Any", ["flo"]),
+        ("gala", name, "cancelled", ["eve"]),
+        ("g1", "A-1", "Any", ["cy"]),
+    ]:
+        enter(page, {"SKU of a sale or item": sku, "Seat": wanted, "Status": status})
+        act(page, "Find")
+        expect(page.locator("#orders td:nth-child(3)")).to_have_text(found)
+    says(page, "Orders with the seat “A-1”")
+    for sku, wanted, answer in [
+        ("gala", "C-4", "No held or sold order has the seat “C-4”"),
+        ("gala", "c4", "has no seat “c4”. Write its full name, such as A-1"),
+        ("demo", "A-1", "has no seats"),
+        ("", "A-1", "enter the SKU of its sale"),
+    ]:
+        enter(page, {"SKU of a sale or item": sku, "Seat": wanted})
+        act(page, "Find")
+        says(page, answer)
+
+
+def a_seated_sale_is_copied_for_another_date_also_if_that_breaks_off(stage: Stage) -> None:
+    def terms(sale: str) -> list[Any]:
+        names = ("sku", "sale", "kind", "seating", "stock", "per_buyer_limit", "hold_ttl_ms", "max_hold_ttl_ms", "late_confirm", "title")
+        skus = stage.call("GET", f"/v1/skus?sale={sale}", node=2)["skus"]
+        return sorted(str([sku.get(name) for name in names]).replace(f"'{sale}-", "'").replace(f"'{sale}'", "top") for sku in skus)
+
+    for sku in [
+        {"sku": "may-1", "kind": "sale", "per_buyer_limit": 6},
+        {"sku": "may-1-adult", "sale": "may-1", "title": MARKUP, "hold_ttl_ms": 60_000, "max_hold_ttl_ms": 90_000},
+        {"sku": "may-1-front", "sale": "may-1", "kind": "sale", "title": "Front", "plan": add_plan(stage, HALL[:2])},
+        {"sku": "may-1-child", "sale": "may-1-front", "stock": 4, "per_buyer_limit": 2, "late_confirm": "reacquire"},
+        {"sku": "may-1-rear", "sale": "may-1", "plan": add_plan(stage, HALL[2:])},
+        {"sku": "programme", "sale": "may-1", "stock": 50},
+        {"sku": "may-3-rear", "stock": 1},
+    ]:
+        stage.call("POST", "/v1/skus", sku)
+    stage.run("sale", "add", "may-1-front", "may-1-adult")
+    for name, seats in (("may-1-front", ["A-5", f"{MARKUP}-1"]), ("may-1-rear", ["C-3"])):
+        stage.call("POST", f"/v1/skus/{name}/adjustments", {"block": seats, "reason": "house"})
+    seat(stage, "ann", "may-1-adult", "A-1")
+
+    page = merchant(stage, "sales/may-1")
+    follow(page, "Copy")
+    enter(page, {"Title": "May 3"})
+    act(page, "Create the copy")
+    says(page, "would be called “may-3-rear”, like another one")
+    enter(page, {"Title": "May 2"})
+    act(page, "Create the copy")
+    says(page, "Choose whether the copy sells the blocked seats")
+    tick(page, "Block them too")
+    tick(page, "At once")
+    stage.look(page, "seats-copy")
+    page.route("**/may-2-front/adjustments", lose_the_answer)
+    act(page, "Create the copy")
+    says(page, "It broke off")
+    assert stage.call("GET", "/v1/skus/may-2")["state"] == "not_open"
+
+    page = console(stage, page.url.split("#/")[1], key_of(stage, "merchant"), node=2)
+    act(page, "Continue")
+    heads(page, "May 2")
+    assert terms("may-2") == terms("may-1")
+    assert (blocked(stage, "may-2-front"), blocked(stage, "may-2-rear")) == ([4, 5], [2])
+    assert stage.call("GET", "/v1/skus/may-2", node=2)["per_buyer_limit"] == 6
+    seat(stage, "ann", "may-2-adult", "A-1")
+
+    for source, title, fate in (("g1", "G2", ""), ("gala", "Encore", "Sell them")):
+        visit(page, "sales", source, "copy")
+        enter(page, {"Title": title})
+        if fate:
+            tick(page, fate)
+        act(page, "Create the copy")
+        heads(page, title)
+        says(page, "This is a draft")
+        old, new = (stage.call("GET", f"/v1/skus/{sku}", node=2)["seating"] for sku in (source, title.lower()))
+        assert (new["plan"], new.get("stops"), new["blocked"]) == (old["plan"], old.get("stops"), 0), (old, new)
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -250,4 +342,6 @@ if __name__ == "__main__":
             named_seats_are_cancelled_and_exported,
             a_viewer_sees_the_map_and_blocks_nothing,
             repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed,
+            who_has_a_seat_is_found_from_the_plan_and_by_its_name,
+            a_seated_sale_is_copied_for_another_date_also_if_that_breaks_off,
         )

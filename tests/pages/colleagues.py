@@ -148,7 +148,8 @@ def a_job_in_an_address_does_nothing_by_itself(stage: Stage) -> None:
     hours = {"opens_at": "2020-01-01T00:00:00.000Z"}
     job = {"label": MARKUP, "sale": "late", "creates": {}, "shared": {}, "schedule": hours, "items": [["late-a", MARKUP, 3]]}
     whole = json.dumps(job)
-    for damaged in ("", whole[:-9], "null", *(json.dumps(job | other) for other in ({"shared": {"any_name": True}}, {"items": [7]}))):
+    others: list[dict[str, Any]] = [{"shared": {"any_name": True}}, {"items": [7]}, {"blocks": [["demo", ["A-1"]]]}]
+    for damaged in ("", whole[:-9], "null", *(json.dumps(job | other) for other in others)):
         page = console(stage, f"new/1?job={quote(damaged)}")
         heads(page, "This page does not have the list")
         page.close()

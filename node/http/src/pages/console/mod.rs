@@ -3,8 +3,8 @@
 //! | folder | holds |
 //! |---|---|
 //! | this one | the frame, the addresses of the views, the calls, signing in |
-//! | `sales` | the list of sales, the page of one with its tabs, and creating them |
-//! | `seats` | the map of a sale or item with a plan, blocking its seats, warnings about them, and the plan of a new sale |
+//! | `sales` | the list of sales, the page of one with its tabs, and creating or copying them |
+//! | `seats` | the map of a sale or item with a plan, blocking its seats, who has them, warnings about them, and the plan of a new sale |
 //! | `orders` | finding, showing, cancelling and exporting orders |
 //! | `sheet` | reading a list of items with its preview, and writing CSV |
 //! | `cluster` | the page of the cluster, and the rates that other views show too |
@@ -41,6 +41,7 @@ const FILES: &[(&str, &str)] = files![
     "orders/find.js",
     "orders/order.js",
     "sales/changes.js",
+    "sales/copy.js",
     "sales/create.js",
     "sales/draw.js",
     "sales/handover.js",
@@ -56,6 +57,7 @@ const FILES: &[(&str, &str)] = files![
     "sales/table.js",
     "seats/block.js",
     "seats/hazards.js",
+    "seats/holders.js",
     "seats/map.js",
     "seats/new.js",
     "seats/picker.js",

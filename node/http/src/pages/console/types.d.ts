@@ -97,6 +97,7 @@ export interface Plan {
 }
 
 export interface SeatMap extends Journey {
+  plan: string;
   free: string;
   blocked?: string;
 }
@@ -132,6 +133,8 @@ export interface Sku extends Settings {
   sale?: string;
   stock: number;
   unlimited?: boolean;
+  max_hold_ttl_ms?: number;
+  late_confirm?: string;
   held: number;
   confirmed: number;
   seating?: Seating;

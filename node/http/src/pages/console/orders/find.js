@@ -1,18 +1,21 @@
-// Finds orders by id, buyer or reference, or lists the newest.
+// Finds orders by id, buyer, reference or seat, or lists the newest.
 
 import { address, go, parameters, saleAddress } from "../address.js";
 import { call, unless, withQuery } from "../api.js";
-import { PAGES_AT_ONCE, ROWS_ON_A_PAGE, SUGGESTIONS } from "../limits.js";
+import { LARGEST_PAGE, PAGES_AT_ONCE, ROWS_ON_A_PAGE, SUGGESTIONS } from "../limits.js";
 import { readTable } from "../sales/table.js";
+import { seatSearch } from "../seats/holders.js";
 import { announce } from "../ui/acts.js";
 import { h, newId, patch } from "../ui/dom.js";
-import { explained, form, selectField, textField } from "../ui/forms.js";
+import { Wrong, explained, form, selectField, textField } from "../ui/forms.js";
 import { button, card, heading, link, notice, table } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { STATUSES, buyerText, linesText, readOrder, statusChip } from "./order.js";
 
 /** @import { Order, OrderList, View } from "../types.js" */
+
+const ENDED = ["released", "expired", "cancelled"];
 
 /** @param {string | undefined} chosen */
 export const statusField = (chosen) =>
@@ -41,16 +44,18 @@ export const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort
 
 /** @returns {Promise<View>} */
 export async function ordersView() {
-  const { q = "", sku, status } = parameters();
+  const { q = "", sku, status, seat } = parameters();
   const text = textField("Order id, buyer or reference", { type: "search", value: q, maxlength: 255 });
-  const [ofSku, ofStatus] = [skuField(sku), statusField(status)];
-  const search = () => go(address(["orders"], { q: text.text(), sku: ofSku.text(), status: ofStatus.text() }));
-  const finding = form("Find", [text.element, ofSku.element, ofStatus.element], search);
+  const [ofSku, ofSeat, ofStatus] = [skuField(sku), textField("Seat", { value: seat, maxlength: 200 }), statusField(status)];
+  const search = () => go(address(["orders"], { q: text.text(), sku: ofSku.text(), seat: ofSeat.text(), status: ofStatus.text() }));
+  const finding = form("Find", [text.element, ofSku.element, ofSeat.element, ofStatus.element], search);
   finding.element.className = "card finder";
   finding.element.role = "search";
 
-  const results = await find(q, { sku, status }).catch((error) => [notice("bad", h("p", { tabindex: -1 }, explained(error)))]);
-  if (q || status) results[0].querySelector("h2, p")?.setAttribute("data-focus", "");
+  const searching = seat ? bySeat(seat, q, { sku, status }) : find(q, { sku, status });
+  const results = await searching.catch((error) => [notice("bad", h("p", { tabindex: -1 }, explained(error)))]);
+  for (const one of results) one.querySelector("h2")?.setAttribute("tabindex", "-1");
+  if (q || seat || status) results[0].querySelector("h2, p")?.setAttribute("data-focus", "");
   const top = heading("Orders", {
     back: sku ? [saleAddress(sku), sku] : undefined,
     below: `Times are in ${zoneName()}.`,
@@ -72,9 +77,17 @@ async function find(q, filters) {
     : "Orders appear here when buyers place them.";
   const filtered = filters.sku || filters.status ? " Only the chosen SKU and status were searched." : "";
   const cards = found.flatMap((one) => one || []);
-  const shown = cards.length > 0 ? cards : [card("No order is found", h("p", "soft", why + filtered))];
-  for (const one of shown) one.querySelector("h2")?.setAttribute("tabindex", "-1");
-  return shown;
+  return cards.length > 0 ? cards : [card("No order is found", h("p", "soft", why + filtered))];
+}
+
+/** Without a status, its present holders. @param {string} seat @param {string} q @param {{sku?: string, status?: string}} filters */
+async function bySeat(seat, q, { sku: name, status }) {
+  if (q) throw new Wrong("Search by a seat, or by an id, buyer or reference. Leave the other field empty.");
+  const { sku, has } = await seatSearch(name, seat);
+  const isWanted = (/** @type {Order} */ order) => has(order) && (Boolean(status) || !ENDED.includes(order.status ?? ""));
+  const found = await list(`Orders with the seat ${quoted(seat)}`, { sku, status }, isWanted);
+  const none = `No ${status ? "order of this status" : "held or sold order"} has the seat ${quoted(seat)}.`;
+  return [found ?? card("No order is found", h("p", "soft", none))];
 }
 
 /** @param {string} id */
@@ -83,8 +96,11 @@ async function byId(id) {
   return order && card("The order with this id", orderTable([order]));
 }
 
-/** A card, if anything is found. @param {string} title @param {Record<string, string | undefined>} query */
-async function list(title, query) {
+/**
+ * A card, if anything is found.
+ * @param {string} title @param {Record<string, string | undefined>} query @param {(order: Order) => boolean} [isWanted] a further filter
+ */
+async function list(title, query, isWanted) {
   const [body, orders] = [h("div", "stack"), /** @type {Order[]} */ ([])];
   let cursor = /** @type {string | null | undefined} */ ("");
   let hasGaps = false;
@@ -94,8 +110,8 @@ async function list(title, query) {
     const wanted = orders.length + ROWS_ON_A_PAGE;
     for (let pages = 0; pages < PAGES_AT_ONCE && typeof cursor === "string" && orders.length < wanted; pages++) {
       /** @type {OrderList} */
-      const page = await call(withQuery("/v1/orders", { ...query, cursor, limit: wanted - orders.length }));
-      orders.push(...ordersOf(page));
+      const page = await call(withQuery("/v1/orders", { ...query, cursor, limit: isWanted ? LARGEST_PAGE : wanted - orders.length }));
+      orders.push(...ordersOf(page).filter(isWanted ?? Boolean));
       hasGaps ||= Boolean(page.gaps?.length);
       cursor = page.next;
     }

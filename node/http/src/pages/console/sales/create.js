@@ -31,7 +31,7 @@ const SUGGESTED_NAME_CHARS = 30;
 const itemOf = ({ sku, title, units }) => [sku, title, units ?? null];
 
 /** @param {Plan} plan */
-const start = (plan) => go(jobAddress(startJob(plan), plan));
+export const start = (plan) => go(jobAddress(startJob(plan), plan));
 
 /** Marks the entries whose names are taken. @param {string} [sale] that they are for */
 const comparing = (sale) => async (/** @type {Entry[]} */ entries) => {
@@ -49,6 +49,32 @@ const comparing = (sale) => async (/** @type {Entry[]} */ entries) => {
   }
 };
 
+/** The title and the SKU of a new sale. The SKU follows the title until it is edited. */
+export function nameFields() {
+  const title = textField("Title", { maxlength: MAX_TITLE_CHARS, hint: "Buyers see it." });
+  const name = textField("SKU of the sale", { hint: "Its name in links and in your shop. It cannot be changed later." });
+  let suggested = "";
+  title.control.addEventListener("input", () => {
+    const isSuggested = name.text() === suggested;
+    suggested = slug([...slug(title.text())].slice(0, SUGGESTED_NAME_CHARS).join(""));
+    if (isSuggested) name.control.value = suggested;
+  });
+
+  /** The SKU, which is free. Throws a `Wrong`. */
+  async function readName() {
+    const sale = name.text().normalize();
+    if (!title.text()) throw title.wrong("Give the sale a title.");
+    if (!sale || problemOfName(sale)) throw name.wrong(problemOfName(sale) || "Give the sale a SKU.");
+    const taken = await insist(() => readSku(sale).catch(unless("unknown-sku")));
+    if (taken)
+      throw name.wrong(
+        isIncomplete(taken) ? "An incomplete sale has this SKU. Finish or delete it on its page." : "This SKU exists already.",
+      );
+    return sale;
+  }
+  return { title, name, readName };
+}
+
 /** @returns {View} */
 export function createView() {
   /** @type {[string, string, string][]} */
@@ -58,8 +84,7 @@ export function createView() {
   ];
   const kind = radios("What do you want to create?", kinds, "sale");
   const isSale = () => kind.value() === "sale";
-  const title = textField("Title", { maxlength: MAX_TITLE_CHARS, hint: "Buyers see it." });
-  const name = textField("SKU of the sale", { hint: "Its name in links and in your shop. It cannot be changed later." });
+  const { title, name, readName } = nameFields();
   const capacity = numberField("Capacity", 1, MAX_STOCK, {
     isOptional: true,
     hint: "Most units of all items together, such as the guests of a club.",
@@ -72,23 +97,10 @@ export function createView() {
   const schedule = scheduleFields({ opens_at: DRAFT });
   const names = pair(title, name);
 
-  let suggested = "";
-  title.control.addEventListener("input", () => {
-    const isSuggested = name.text() === suggested;
-    suggested = slug([...slug(title.text())].slice(0, SUGGESTED_NAME_CHARS).join(""));
-    if (isSuggested) name.control.value = suggested;
-  });
   for (const { control } of [title, name, capacity, seating]) control.addEventListener("input", items.follow);
 
   async function createSale() {
-    const sale = name.text().normalize();
-    if (!title.text()) throw title.wrong("Give the sale a title.");
-    if (!sale || problemOfName(sale)) throw name.wrong(problemOfName(sale) || "Give the sale a SKU.");
-    const taken = await insist(() => readSku(sale).catch(unless("unknown-sku")));
-    if (taken)
-      throw name.wrong(
-        isIncomplete(taken) ? "An incomplete sale has this SKU. Finish or delete it on its page." : "This SKU exists already.",
-      );
+    const sale = await readName();
     const seats = await seating.read();
     const entries = await items.read((all) => {
       if (all.length > MAX_SALE_SKUS)

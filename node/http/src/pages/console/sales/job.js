@@ -1,16 +1,18 @@
 // Creates a sale or many items, which takes one call for each. Every step can be repeated, and the browser keeps the plan until it is done,
 // so a job that breaks off goes on where it stopped. Until its last step a sale is INCOMPLETE, and nobody can order.
 
-import { call, insist, isFailure, newKey, unless } from "../api.js";
+import { call, insist, isFailure, newKey, skuPath, unless } from "../api.js";
 import { live } from "../cluster/watch.js";
-import { CALLS_AT_ONCE, MAX_SALE_SKUS } from "../limits.js";
+import { CALLS_AT_ONCE, MAX_BLOCK_SEATS, MAX_SALE_SKUS } from "../limits.js";
+import { blockedSeats } from "../seats/map.js";
 import { Wrong, explained } from "../ui/forms.js";
 import { quoted } from "../ui/words.js";
 import { listSkus, readSku, saveSettings } from "./changes.js";
 import { INCOMPLETE, isIncomplete } from "./state.js";
 
 /** @import { Settings, Sku } from "../types.js" */
-/** @typedef {[sku: string, title: string, units: number | null]} Item */
+/** What an item of a copy has by itself. It may be an inner sale. @typedef {Settings & {kind?: "sale", sale: string, plan?: string}} Own */
+/** @typedef {[sku: string, title: string, units: number | null, own?: Own]} Item */
 /**
  * @typedef {object} Plan
  * @property {string} label what it creates, for sentences
@@ -18,6 +20,7 @@ import { INCOMPLETE, isIncomplete } from "./state.js";
  * @property {Settings} shared settings of every item
  * @property {string} [sale] that the items belong to
  * @property {object} [creates] the settings of that sale, if it is new
+ * @property {[sku: string, seats: string[]][]} [blocks] the seats that a copy does not sell
  * @property {Settings} [schedule] what an incomplete sale gets in the last step
  */
 /** @typedef {{plan: Plan, done: number, isRunning: boolean, isFinished: boolean, problem: string}} Job */
@@ -87,7 +90,7 @@ export async function runJob(id, isNew = false) {
 
 /** @param {Job} job @param {boolean} isNew */
 async function carryOut(job, isNew) {
-  const { items, shared, sale, creates, schedule } = job.plan;
+  const { items, shared, sale, creates, blocks = [], schedule } = job.plan;
   if (sale && creates) {
     const found = await create({ ...creates, sku: sale, kind: "sale", opens_at: INCOMPLETE });
     if (found && (found.kind !== "sale" || (isNew && !isIncomplete(found))))
@@ -99,12 +102,14 @@ async function carryOut(job, isNew) {
   job.done = 0;
   // The items of a sale one by one: buyers see them in the order of their creation.
   await inTurns(items, sale ? 1 : CALLS_AT_ONCE, async (item) => {
-    const [sku, title, stock] = item;
-    const found = present.get(sku) ?? (await create({ ...shared, sku, sale, title: title || undefined, stock: stock ?? undefined }));
+    const [sku, title, stock, own] = item;
+    const body = { ...shared, sku, sale, title: title || undefined, stock: stock ?? undefined, ...own };
+    const found = present.get(sku) ?? (await create(body));
     if (found && !isSame(found, item, sale)) throw new Wrong(`Another item is now called ${quoted(sku)}.`);
     job.done++;
   });
   if (!sale || !schedule) return;
+  for (const [sku, seats] of blocks) await block(sku, seats);
   await insist(async () => {
     const made = await readSku(sale);
     if (isIncomplete(made)) await saveSettings(made, schedule);
@@ -118,9 +123,21 @@ function create(body) {
   );
 }
 
+/** Blocks those seats that are not blocked yet. @param {string} sku @param {string[]} seats */
+async function block(sku, seats) {
+  const done = new Set(await insist(() => blockedSeats(sku)));
+  const rest = seats.filter((seat) => !done.has(seat));
+  while (rest.length > 0) {
+    const [body, key] = [{ block: rest.splice(0, MAX_BLOCK_SEATS), reason: "Blocked in the sale that was copied" }, newKey()];
+    await insist(() => call(skuPath(sku, "/adjustments"), { method: "POST", body, headers: { "Idempotency-Key": key } }));
+  }
+}
+
 /** @param {Sku} sku @param {Item} item @param {string} [sale] */
-export const isSame = (sku, [, title, units], sale) =>
-  !sku.kind && sku.sale === sale && (sku.title ?? "") === title && (sku.unlimited ? null : sku.stock) === units;
+export function isSame(sku, [, title, units, own], sale) {
+  const hasUnits = own?.plan ? sku.seating?.plan === own.plan : (sku.unlimited ? null : sku.stock) === units;
+  return sku.kind === own?.kind && sku.sale === (own?.sale ?? sale) && (sku.title ?? "") === title && hasUnits;
+}
 
 /** The SKUs that have these names, and perhaps others. @param {string[]} names @returns {Promise<Map<string, Sku>>} */
 export async function existing(names) {

@@ -13,7 +13,7 @@ import { findJob, forgetJob, runJob, settleJob } from "./job.js";
 import { isDraft } from "./state.js";
 
 /** @import { Settings, View } from "../types.js" */
-/** @import { Plan } from "./job.js" */
+/** @import { Item } from "./job.js" */
 
 const ELSEWHERE =
   "It may not be finished. The list of sales shows an unfinished sale as incomplete. Give its items again, or the separate items: " +
@@ -75,7 +75,9 @@ export async function progressView(id) {
     );
   };
   const top = heading(title, { back: [address(["sales"]), "Sales"] });
-  return { title, element: h("div", "stack narrow", top, body, itemsCard(job.plan)), refresh };
+  // The job may have come in a link, so the page shows what it creates.
+  const list = card(sale ? `Items for the sale ${sale}` : "Separate items", itemsTable(items));
+  return { title, element: h("div", "stack narrow", top, body, list), refresh };
 }
 
 /** The effect of hours that have passed while the job waited, if any. @param {Settings} hours */
@@ -84,12 +86,12 @@ function passed({ opens_at, closes_at }) {
   return opens_at && Date.parse(opens_at) <= now() ? `It was to open ${fullMoment(opens_at)}, so buyers can order at once.` : "";
 }
 
-/** What the job creates: it may have come in a link. @param {Plan} plan */
-function itemsCard({ sale, items }) {
-  const rows = items.slice(0, PREVIEW_ROWS).map(([sku, title, units]) => {
+/** @param {Item[]} items */
+export function itemsTable(items) {
+  const rows = items.slice(0, PREVIEW_ROWS).map(([sku, title, units, own]) => {
     const name = h("th", { scope: "row" }, h("bdi", {}, title || "–"));
-    return h("tr", {}, name, h("td", "wide", h("code", {}, sku)), amount("units", units ?? "–"));
+    return h("tr", {}, name, h("td", "wide", h("code", {}, sku)), amount("units", units ?? (own?.plan ? "its seats" : "–")));
   });
   const more = items.length > PREVIEW_ROWS && h("p", "soft", `And ${number(items.length - PREVIEW_ROWS)} more.`);
-  return card(sale ? `Items for the sale ${sale}` : "Separate items", table("Items", ["Title", "SKU", "Units#"], rows), more);
+  return [table("Items", ["Title", "SKU", "Units#"], rows), more];
 }

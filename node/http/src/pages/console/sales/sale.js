@@ -9,6 +9,7 @@ import { button, card, facts, figures, heading, link, messageView, notice } from
 import { counted, duration, number } from "../ui/words.js";
 import { fullMoment, zoneName } from "../ui/zones.js";
 import { readSku, rowButtons } from "./changes.js";
+import { copyTab } from "./copy.js";
 import { addTab } from "./create.js";
 import { jobAddress } from "./handover.js";
 import { unfinishedJobs } from "./job.js";
@@ -28,6 +29,7 @@ const TABS = [
   { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
   { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
   { part: "line", name: "Line or draw", has: (row) => !row.sale, open: lineTab },
+  { part: "copy", name: "Copy", has: (row) => row.is_sale && !row.sale && !isIncomplete(row) && may("createSku"), open: copyTab },
 ];
 
 /** @param {string} name @param {string} part of the address that names the tab @returns {Promise<View>} */

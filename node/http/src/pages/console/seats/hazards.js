@@ -6,8 +6,9 @@ import { listSkus, readSku } from "../sales/changes.js";
 import { isLimitless } from "../sales/state.js";
 import { bitsOf, hasSeat } from "../ui/seat-plan.js";
 import { counted, number, quoted } from "../ui/words.js";
+import { namesOf } from "./map.js";
 
-/** @import { Plan, SeatMap, Sku } from "../types.js" */
+/** @import { SeatMap, Sku } from "../types.js" */
 
 export const SEVERAL_PRICES = "To sell the same seats at several prices, create a sale with their seating plan before you sell them.";
 
@@ -75,6 +76,3 @@ async function repeatedSeats(seated, own) {
   ];
   return found.length > 0 ? [...found.slice(0, WARNED_SKUS), ...advice].join(" ") : "";
 }
-
-/** @param {Plan} plan */
-const namesOf = (plan) => plan.rows.flatMap((row) => row.seats.map((seat) => `${row.name}-${seat}`));

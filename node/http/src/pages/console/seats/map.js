@@ -3,7 +3,7 @@
 import { call, skuPath, withQuery } from "../api.js";
 import { bitsOf, hasSeat } from "../ui/seat-plan.js";
 
-/** @import { Journey, SeatMap } from "../types.js" */
+/** @import { Journey, Plan, SeatMap } from "../types.js" */
 
 /** `PARTLY` is free for the journey and taken on another leg, so it cannot be blocked. A map does not tell held from sold. */
 export const [FREE, PARTLY, TAKEN, BLOCKED] = [0, 1, 2, 3];
@@ -15,6 +15,17 @@ export const STATES = [
   { word: "taken", words: "held or sold", fill: "--sold", ink: "--on-brand" },
   { word: "blocked", words: "blocked", fill: "--bad", ink: "--card", mark: "×" },
 ];
+
+/** The full names of the seats, by their numbers. @param {Plan} plan */
+export const namesOf = (plan) => plan.rows.flatMap((row) => row.seats.map((seat) => `${row.name}-${seat}`));
+
+/** Their full names. @param {string} sku */
+export async function blockedSeats(sku) {
+  /** @type {SeatMap} */
+  const map = await call(skuPath(sku, "/map?blocked=true&consistency=linearizable"));
+  const blocked = bitsOf(map.blocked);
+  return namesOf(await call(`/v1/plans/${map.plan}`)).filter((_, seat) => hasSeat(blocked, seat));
+}
 
 /**
  * The state of each seat, by its number, and the journey that they are about.

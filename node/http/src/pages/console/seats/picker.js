@@ -1,15 +1,16 @@
 // Shows one row of a plan as buttons, and keeps the seats that are chosen there or on the picture. It is the way for keyboards and screen
 // readers.
 
+import { address } from "../address.js";
 import { may } from "../api.js";
 import { MAX_BLOCK_SEATS } from "../limits.js";
 import { ask } from "../ui/acts.js";
 import { h, patch, say } from "../ui/dom.js";
 import { selectField } from "../ui/forms.js";
-import { card } from "../ui/parts.js";
+import { card, link } from "../ui/parts.js";
 import { counted, number, seatsText } from "../ui/words.js";
 import { blocking } from "./block.js";
-import { BLOCKED, FREE, STATES } from "./map.js";
+import { BLOCKED, FREE, PARTLY, STATES, TAKEN } from "./map.js";
 
 /** @import { Row } from "../types.js" */
 /** @import { Layout } from "../ui/seat-plan.js" */
@@ -27,7 +28,7 @@ export function seatPicker(row, layout, picture) {
   );
   const [list, tools] = [h("div", { class: "seats live", role: "group", "aria-label": "Seats of this row" }), h("div", "buttons start")];
   const [summary, note] = [h("p", { id: "chosen", role: "status" }), h("p", { class: "error", role: "alert" })];
-  const actions = h("div", "buttons start");
+  const [actions, holder] = [h("div", "buttons start"), h("p", { role: "status" })];
 
   const shownRow = () => layout.rows[Number(rows.text())];
   const seatsOfRow = () => shownRow().seats.map((_, offset) => shownRow().first + offset);
@@ -53,9 +54,11 @@ export function seatPicker(row, layout, picture) {
   /** @param {number} seat */
   function toggle(seat) {
     rows.control.value = `${layout.rowAt[seat]}`;
+    const [name, isTaken] = [layout.nameOf(seat), [PARTLY, TAKEN].includes(states[seat])];
+    patch(holder, isTaken && may("listOrders") && link(address(["orders"], { sku: row.sku, seat: name }), `Who has ${name}?`));
     if (chosen.has(seat)) return drop([seat]);
     choose([seat]);
-    if (mayChoose && !canChoose(seat)) say(note, `${layout.nameOf(seat)} cannot be blocked: an order has it.`);
+    if (mayChoose && !canChoose(seat)) say(note, `${name} cannot be blocked: an order has it.`);
   }
 
   /** @param {number} seat @param {number} offset in its row */
@@ -99,7 +102,8 @@ export function seatPicker(row, layout, picture) {
     draw();
     picture.showSeat(shownRow().first + (shownRow().seats.length >> 1));
   };
-  const element = card(mayChoose ? "Block or unblock" : "Row by row", rows.element, list, mayChoose && [tools, summary, actions, note]);
+  const choosing = mayChoose && [tools, summary, actions, note];
+  const element = card(mayChoose ? "Block or unblock" : "Row by row", rows.element, list, choosing, holder);
   /** A chosen seat has the tone after those of the states. */
   const toneOf = (/** @type {number} */ seat) => (chosen.has(seat) ? STATES.length : states[seat]);
   return { element, follow, toggle, toneOf };
