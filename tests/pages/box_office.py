@@ -6,7 +6,7 @@ from base64 import b64decode
 from typing import Any
 
 from harness import call, until
-from office import act, console, enter, exported, field, follow, heads, lose_the_answer, says, tick, visit
+from office import act, agrees_with_command, console, enter, exported, field, follow, heads, lose_the_answer, says, tick, visit
 from playwright.sync_api import Page, expect
 from stage import Stage, press, serving, staged
 from trade import key_of, merchant
@@ -190,8 +190,7 @@ def named_seats_are_cancelled_and_exported(stage: Stage) -> None:
     visit(page, "export")
     row = exported(page)[0]
     assert (row["order"], row["from"], row["to"]) == (order, "B & b", "Cc")
-    by_command = stage.run("order", "export", "--sku", "g1-adult").splitlines()
-    assert ",".join('"' + cell.replace('"', '""') + '"' for cell in [*list(row.values())[:12], row["retired"]]) in by_command
+    assert agrees_with_command(stage, row, "g1-adult")
 
 
 def a_viewer_sees_the_map_and_blocks_nothing(stage: Stage) -> None:
@@ -210,6 +209,10 @@ def repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed
     page = merchant(stage, "sales/ball")
     says(page, "“ball-new” repeats 5 seats of its sale, such as A-1 of “ball-old”")
     says(page, "“ball-child” has no seats and no stock")
+    says(page, "before any is sold")
+    seat(stage, "hal", "ball-new", "C-1")
+    says(page, "replace the order in your shop")
+    expect(page.locator("#hazards")).not_to_contain_text("create one")
     stage.look(page, "seats-hazards")
     stage.run("sku", "adjust", "ball-child", "--delta", -1, "--reason", "slip")
     act(page, "Change stock: ball-child")
@@ -219,7 +222,7 @@ def repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed
     assert stage.call("GET", "/v1/skus/ball-child")["stock"] == 4
 
     visit(page, "sales", "ball-new", "seats")
-    counts(page, 15, 0, 0)
+    counts(page, 14, 1, 0)
     says(page, "repeats 5 seats")
     act(page, "Choose the whole row", "Block")
     enter(page, {"Reason": "twice"})

@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 from harness import call, http
 from office import (
     act,
+    agrees_with_command,
     changes_only,
     downloaded,
     enter,
@@ -355,8 +356,7 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
     stage.look(page, "merchant-export")
     assert [row["buyer"] for row in rows] == ["'@max", "yan", "<i>zoe</i>", "<i>zoe</i>", "eve", "eve", "ann"], rows
     assert rows[0]["reference"] == "'=HYPERLINK(\"x\");'+1"
-    by_command = stage.run("order", "export", "--sku", "tour-vip").splitlines()[1]
-    assert ",".join('"' + cell.replace('"', '""') + '"' for cell in [*list(rows[0].values())[:12], rows[0]["retired"]]) == by_command
+    assert agrees_with_command(stage, rows[0], "tour-vip")
     enter(page, {"Status": "sold", "Cells are separated by": "Semicolons"})
     assert [row["units"] for row in exported(page, ";")] == ["1", "100", "60"]
     enter(page, {"SKU of a sale or item": "demo", "Status": "Any"})

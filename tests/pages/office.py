@@ -88,6 +88,12 @@ def exported(page: Page, separator: str = ",") -> list[dict[str, str]]:
     return list(csv.DictReader(io.StringIO(text[1:], newline=""), delimiter=separator))
 
 
+def agrees_with_command(stage: Stage, row: dict[str, str], sku: str) -> bool:
+    """Whether `holdfast order export` has this row, in all of its columns and in their order."""
+    theirs = csv.DictReader(io.StringIO(stage.run("order", "export", "--sku", sku).removeprefix("\ufeff"), newline=""))
+    return any(list(other.items()) == [cell for cell in row.items() if cell[0] in other] for other in theirs)
+
+
 def lose_the_answer(route: Route) -> None:
     """The node does what is asked, and the page never hears of it."""
     route.fetch()

@@ -20,6 +20,8 @@ export const PREVIEW_ROWS = 20;
 export const NAMED_SEATS = 20;
 /** Items that one warning names. */
 export const WARNED_SKUS = 5;
+/** Replaced orders whose payments the page of their successor reads. */
+export const EARLIER_ORDERS = 20;
 /** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
 export const PAGES_AT_ONCE = 20;
 export const LARGEST_PAGE = 1000;
@@ -32,6 +34,8 @@ export const MAX_FILE_BYTES = 1 << 20;
 export const HEADER_WITHIN_ROWS = 20;
 export const MAX_COLUMNS = 500;
 
+/** From this level of the cluster on, an adjustment can set the stock to a number. */
+export const SETS_STOCK_LEVEL = 11;
 export const MAX_SKU_BYTES = 128;
 export const MAX_TITLE_CHARS = 500;
 export const MAX_STOCK = 1e12;

@@ -39,6 +39,7 @@ const FILES: &[(&str, &str)] = files![
     "orders/cancel.js",
     "orders/export.js",
     "orders/find.js",
+    "orders/links.js",
     "orders/order.js",
     "sales/changes.js",
     "sales/copy.js",

@@ -16,7 +16,14 @@ export interface Caller {
 
 export interface Overview {
   now_ms: number;
-  cluster: { cluster_id: string; node: number; leader: number | null; members: Member[]; space: { orders_stopped: boolean } };
+  cluster: {
+    cluster_id: string;
+    node: number;
+    level: number;
+    leader: number | null;
+    members: Member[];
+    space: { orders_stopped: boolean };
+  };
   alarms: string[];
   health: Health;
   changes: { member: number; detail: string }[];
@@ -192,7 +199,13 @@ export interface Line extends Journey {
 
 export type Lines = Line[];
 
-export interface Order {
+/** Ids of other orders. */
+export interface Links {
+  replaces?: string;
+  replaced_by?: string;
+}
+
+export interface Order extends Links {
   id: string;
   /** Absent if the history that has it is lost. */
   status?: "held" | "confirmed" | "released" | "expired" | "cancelled";
@@ -217,7 +230,7 @@ export interface OrderList {
 }
 
 export interface History {
-  events: { type: string; at: string; lines: Lines; payment?: string; by?: string; by_line?: boolean }[];
+  events: (Links & { type: string; at: string; lines: Lines; payment?: string; by?: string; by_line?: boolean })[];
   complete: boolean;
 }
 
@@ -226,7 +239,7 @@ export interface FeedEvent {
   position: number;
   at: string;
   type: string;
-  order?: { lines: Lines };
+  order?: Links & { lines: Lines };
   returned?: Lines;
   sku?: string;
   delta?: number;

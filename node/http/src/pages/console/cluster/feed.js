@@ -23,6 +23,7 @@ const KINDS = {
   "line-drawn": ["is drawn", "good"],
   "place-served": ["offered to the next in line", "quiet"],
 };
+const ENDS = ["order-released", "order-cancelled"];
 
 /** An overview looks only a little back, so earlier events stay until newer ones replace them. @type {FeedEvent[]} */
 let shown = [];
@@ -49,7 +50,7 @@ function sentence({ type, order, returned, sku = "", delta, reason, blocked, unb
   const seats = blocked ?? unblocked;
   if (seats) return [`${counted(seats.length, "seat")} of ${sku} ${blocked ? "blocked" : "unblocked"}: ${reason}`, "quiet"];
   if (delta) return [`${number(Math.abs(delta))} × ${sku} ${delta > 0 ? "added" : "removed"}: ${reason}`, "quiet"];
-  const [words, tone] = KINDS[type] ?? [type, "quiet"];
+  const [words, tone] = order?.replaced_by && ENDS.includes(type) ? ["replaced", "quiet"] : (KINDS[type] ?? [type, "quiet"]);
   const units = (returned ?? order?.lines)?.map((line) => `${line.quantity} × ${line.sku}`).join(", ");
   return [`${units ?? sku} ${words}`, tone];
 }

@@ -132,7 +132,9 @@ function cancel(order, step, titles) {
     parts.hidden = value !== "part";
   });
   const at = now();
-  const money = step === "cancel" ? "Holdfast moves no money: refund the buyer in your shop." : "The buyer can no longer pay for them.";
+  const before = order.replaces ? ", also what was paid for the orders that this one has replaced" : "";
+  const refund = `Holdfast moves no money: refund the buyer in your shop${before}.`;
+  const money = step === "cancel" ? refund : "The buyer can no longer pay for them.";
   const retired = order.retired?.length ?? 0;
   const others = retired > 0 ? " except those of retired items," : "";
   const isAllRetired = retired === order.lines.length;

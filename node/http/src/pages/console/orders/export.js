@@ -25,7 +25,7 @@ const seatsCell = (names) => names?.map((name) => name.replaceAll(",", "\\,")).j
 /** The columns of `holdfast order export`, and the time in the chosen zone. @param {Filters} filters @returns {Pages} */
 async function* orders({ sku, status, since, until, warn }) {
   const headings = ["order", "status", "buyer", "reference", "sku", "units", "created_at", "expires_at", "payment", "seats", "from", "to"];
-  yield [[...headings, `created in ${zone()}`, "retired"]];
+  yield [[...headings, `created in ${zone()}`, "retired", "replaces", "replaced_by"]];
   for (let cursor = /** @type {string | null | undefined} */ (""); typeof cursor === "string"; ) {
     const path = withQuery("/v1/orders", { sku, status, cursor, limit: LARGEST_PAGE });
     /** @type {OrderList} */
@@ -35,11 +35,13 @@ async function* orders({ sku, status, since, until, warn }) {
     if (page.gaps?.length) warn("A part of the history is lost, so orders may be missing.");
     const all = ordersOf(page);
     const wanted = all.filter(({ created_at }) => (!since || created_at >= since) && (!until || created_at < until));
-    yield wanted.flatMap(({ id, status = "unknown", buyer, reference, lines, created_at, expires_at, payment, retired }) => {
+    yield wanted.flatMap((order) => {
+      const { id, status = "unknown", buyer, reference, lines, created_at, expires_at, payment, retired } = order;
       const local = wallTime(Date.parse(created_at)).replace("T", " ");
       return lines.map(({ sku, quantity, seats, from, to }) => {
         const isRetired = status === "unknown" ? status : retired?.includes(sku) ? "yes" : "";
-        return [id, status, buyer, reference, sku, quantity, created_at, expires_at, payment, seatsCell(seats), from, to, local, isRetired];
+        const cells = [id, status, buyer, reference, sku, quantity, created_at, expires_at, payment, seatsCell(seats), from, to];
+        return [...cells, local, isRetired, order.replaces, order.replaced_by];
       });
     });
     cursor = since && all.some(({ created_at }) => created_at < since) ? null : page.next;

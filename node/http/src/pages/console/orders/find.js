@@ -8,9 +8,10 @@ import { seatSearch } from "../seats/holders.js";
 import { announce } from "../ui/acts.js";
 import { h, newId, patch } from "../ui/dom.js";
 import { Wrong, explained, form, selectField, textField } from "../ui/forms.js";
-import { button, card, heading, link, notice, table } from "../ui/parts.js";
+import { button, card, heading, notice, table } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
+import { linkLines, orderLink } from "./links.js";
 import { STATUSES, buyerText, linesText, readOrder, statusChip } from "./order.js";
 
 /** @import { Order, OrderList, View } from "../types.js" */
@@ -144,8 +145,9 @@ function orderTable(orders) {
     const name = h(
       "th",
       { scope: "row" },
-      link(address(["orders", order.id]), h("code", {}, order.id)),
+      orderLink(order.id),
       h("p", "soft", h("bdi", {}, order.reference)),
+      linkLines(order),
     );
     const cells = [statusChip(order), buyerText(order), linesText(order.lines, order.retired), moment(order.created_at, true)];
     return h(

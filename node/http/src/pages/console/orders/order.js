@@ -2,11 +2,13 @@
 
 import { address, saleAddress } from "../address.js";
 import { call, may, skuPath, unless } from "../api.js";
+import { EARLIER_ORDERS } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
 import { journeyText, number, seatsText } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
+import { linkLines, orderLink, replacedNotice } from "./links.js";
 
 /** @import { History, Line, Lines, Order, View } from "../types.js" */
 
@@ -34,7 +36,8 @@ const EVENTS = {
 };
 
 /** @param {Order} order */
-export const statusChip = ({ status }) => chip(...(STATUSES.get(status ?? "") ?? [status ?? "unknown", "quiet"]));
+export const statusChip = ({ status, replaced_by }) =>
+  replaced_by ? chip("replaced", "quiet") : chip(...(STATUSES.get(status ?? "") ?? [status ?? "unknown", "quiet"]));
 
 /** Empty without seats. @param {Line} line */
 const placesText = (line) => seatsText(line.seats ?? []) + journeyText(line);
@@ -60,14 +63,17 @@ export async function orderView(id) {
   const first = await readOrder(id);
   const titles = await titlesOf(first.lines.filter(({ sku }) => !first.retired?.includes(sku)));
   let past = { history: /** @type {History | undefined} */ (undefined), of: "", at: 0 };
+  /** @type {HTMLElement[]} */
+  let earlier = [];
 
   async function refresh() {
     const order = await readOrder(id);
     const state = JSON.stringify([order.status, order.lines, order.payment, order.erased]);
-    if (may("readOrderHistory") && (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS)) {
-      /** @type {History | undefined} */
-      const history = await /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)).catch(unless());
-      past = { history, of: history ? state : "", at: performance.now() };
+    if (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS) {
+      const reading = may("readOrderHistory") ? /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)) : undefined;
+      const history = await reading?.catch(unless());
+      earlier = await earlierPayments(order);
+      past = { history, of: history || !reading ? state : "", at: performance.now() };
     }
     const lines = order.lines.map((line) => {
       const { sku, quantity } = line;
@@ -87,6 +93,9 @@ export async function orderView(id) {
       ["Buyer", order.erased ? "Erased, with reference, payment and notes" : link(address(["orders"], { q: order.buyer }), order.buyer)],
       ["Reference", order.reference && h("bdi", {}, order.reference)],
       ["Payment", order.payment],
+      ["Paid before", earlier.length > 0 && earlier.map((line) => line.cloneNode(true))],
+      ["Replaces", order.replaces && orderLink(order.replaces)],
+      ["Replaced by", order.replaced_by && orderLink(order.replaced_by)],
       ["Placed", moment(order.created_at, true)],
       ["Held until", order.status === "held" && order.expires_at && moment(order.expires_at, true)],
       ["Shop’s notes", order.metadata && h("code", {}, JSON.stringify(order.metadata))],
@@ -100,7 +109,7 @@ export async function orderView(id) {
         below: `Times are in ${zoneName()}.`,
         actions: cancelButton(order, titles),
       }),
-      h("div", { "data-key": "pending", class: "unless-empty" }, pendingNotice(order)),
+      h("div", { "data-key": "pending", class: "unless-empty" }, pendingNotice(order), replacedNotice(order)),
       h(
         "div",
         "columns",
@@ -110,6 +119,20 @@ export async function orderView(id) {
     );
   }
   return { title: `Order of ${buyerText(first)}`, element, refresh };
+}
+
+/** The payments of the orders that this one has replaced, newest first. @param {Order} order */
+async function earlierPayments({ replaces }) {
+  const lines = [];
+  let id = replaces;
+  for (let read = 0; id && read < EARLIER_ORDERS; read++) {
+    const old = await readOrder(id).catch(unless());
+    if (!old) break;
+    const payment = old.erased ? "An erased payment" : old.payment;
+    if (payment && old.status !== "released") lines.push(h("p", {}, h("bdi", {}, payment), " in ", orderLink(id)));
+    id = old.replaces;
+  }
+  return id ? [...lines, h("p", {}, "For earlier payments, see ", orderLink(id))] : lines;
 }
 
 /** By SKU. One that was removed is absent. @param {Lines} lines */
@@ -124,8 +147,8 @@ async function titlesOf(lines) {
 /** @param {History} [history] */
 function timeline(history) {
   if (!history) return [h("p", "soft", "The history cannot be read now.")];
-  const steps = history.events.map(({ type, at, lines, payment, by, by_line }) => {
-    const [text, tone] = EVENTS[type] ?? [type, "quiet"];
+  const steps = history.events.map(({ type, at, lines, payment, by, by_line, replaces, replaced_by }) => {
+    const [text, tone] = replaced_by ? ["Replaced", "quiet"] : (EVENTS[type] ?? [type, "quiet"]);
     const more = [
       moment(at, true),
       by_line && "an offer of the line",
@@ -137,6 +160,7 @@ function timeline(history) {
       { "data-tone": tone },
       h("p", {}, h("b", {}, text), lines.length > 0 && `: ${linesText(lines)}`),
       h("p", "soft", more.filter(Boolean).join(" · ")),
+      linkLines({ replaces, replaced_by }),
     );
   });
   return [

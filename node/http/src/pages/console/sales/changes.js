@@ -1,8 +1,9 @@
 // Changes of one sale or item: stop, resume, stock, settings and deletion.
 
 import { address, go, saleAddress } from "../address.js";
-import { call, exchange, insist, may, skuPath, unless, withQuery } from "../api.js";
-import { LARGEST_PAGE, MAX_STOCK } from "../limits.js";
+import { call, exchange, insist, isFailure, may, skuPath, unless, withQuery } from "../api.js";
+import { live } from "../cluster/watch.js";
+import { LARGEST_PAGE, MAX_STOCK, SETS_STOCK_LEVEL } from "../limits.js";
 import { announce, ask, offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, explained, numberField, textField } from "../ui/forms.js";
@@ -99,6 +100,8 @@ function adjust(sku) {
     ? numberField("Units in all, with those that are sold", taken, sku.stock - 1)
     : numberField("Units to add; with a minus, to remove", -MAX_STOCK, MAX_STOCK);
   const reason = textField("Reason", { maxlength: 200, hint: "For the record, such as “Second delivery”." });
+  // Decided once: a repeat must be the same request. Below the level, the difference is too large for any limit that came meanwhile.
+  const setsStock = isLimitless(sku) && (live.overview?.cluster.level ?? 0) >= SETS_STOCK_LEVEL;
   const has = `It has ${counted(sku.stock, "unit")}, with ${number(sku.stock - taken)} left. New units join the sale at once.`;
   return {
     question: `Change the ${what} of ${quoted(nameOf(sku))}`,
@@ -109,8 +112,11 @@ function adjust(sku) {
       const delta = (units.read() ?? 0) - (isLimitless(sku) ? sku.stock : 0);
       if (delta === 0) throw units.wrong("Zero would change nothing.");
       if (!reason.text()) throw reason.wrong("Say why it changes.");
-      const body = { delta, reason: reason.text() };
-      await call(skuPath(sku.sku, "/adjustments"), { method: "POST", body, headers: { "Idempotency-Key": key } });
+      const body = { ...(setsStock ? { stock: units.read(), if_stock: sku.stock } : { delta }), reason: reason.text() };
+      await call(skuPath(sku.sku, "/adjustments"), { method: "POST", body, headers: { "Idempotency-Key": key } }).catch((error) => {
+        if (isFailure(error, "stock-stale")) throw new Wrong(`The ${what} was changed meanwhile. Go back to see how.`);
+        throw setsStock && isFailure(error, "adjustment-refused") ? units.wrong("Orders have more units than this by now.") : error;
+      });
       return `The ${what} of ${quoted(nameOf(sku))} is changed.`;
     },
   };

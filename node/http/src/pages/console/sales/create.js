@@ -3,7 +3,7 @@
 import { address, go } from "../address.js";
 import { insist, unless } from "../api.js";
 import { MAX_LINE_SKUS, MAX_SALE_SKUS, MAX_STOCK, MAX_TITLE_CHARS } from "../limits.js";
-import { SEVERAL_PRICES, isBesideSeats, wholeSale } from "../seats/hazards.js";
+import { aboutPrices, isBesideSeats, wholeSale } from "../seats/hazards.js";
 import { seatingFields } from "../seats/new.js";
 import { problemOfName } from "../sheet/cells.js";
 import { itemsInput } from "../sheet/input.js";
@@ -149,8 +149,9 @@ export function createView() {
 /** @param {Row} row @param {Sku} sale @returns {Promise<Tab>} */
 export async function addTab(row, sale) {
   const present = await listSkus(sale.sku);
-  const lacksSeats = isBesideSeats(await wholeSale(sale), sale.sku);
-  const seatless = lacksSeats && notice("warn", h("p", {}, `New items get no seats, so each needs its units. ${SEVERAL_PRICES}`));
+  const whole = await wholeSale(sale);
+  const lacksSeats = isBesideSeats(whole, sale.sku);
+  const seatless = lacksSeats && notice("warn", h("p", {}, `New items get no seats, so each needs its units. ${aboutPrices(whole)}`));
   const items = itemsInput(() => ({ prefix: sale.sku, mayLackUnits: !isLimitless(sale) && !lacksSeats }));
   const hold = holdField(present.find(({ kind }) => !kind)?.hold_ttl_ms, true);
   const most = row.line ? MAX_LINE_SKUS : MAX_SALE_SKUS;

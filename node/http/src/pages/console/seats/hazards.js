@@ -10,7 +10,15 @@ import { namesOf } from "./map.js";
 
 /** @import { SeatMap, Sku } from "../types.js" */
 
-export const SEVERAL_PRICES = "To sell the same seats at several prices, create a sale with their seating plan before you sell them.";
+/** Whether orders have seats of these SKUs. @param {Sku[]} all */
+const hasSoldSeats = (all) => all.some(({ seating, held, confirmed }) => seating && held + confirmed > 0);
+
+/** A new SKU or sale with the same plan would sell the sold seats again. @param {Sku[]} all */
+export const aboutPrices = (all) =>
+  hasSoldSeats(all)
+    ? "Orders have seats already, and a new sale or item with the same plan would sell them again. " +
+      "To change a buyer’s seat, replace the order in your shop. New rows are a new category."
+    : "To sell the same seats at several prices, delete this sale before any is sold, and create one with their seating plan.";
 
 /** The top sale of a SKU, and everything under that. @param {Sku} sku @returns {Promise<Sku[]>} */
 export const wholeSale = async (sku) =>
@@ -48,7 +56,7 @@ export function hazardsOf(name) {
 function lackOfLimit(all, { sku, kind, sale, stock, unlimited }) {
   const way = `Give it a limit with “Change ${kind ? "capacity" : "stock"}”.`;
   if (!kind && isBesideSeats(all, sale))
-    return `${quoted(sku)} has no seats and no stock, so it sells tickets beyond the seats. ${way} ${SEVERAL_PRICES}`;
+    return `${quoted(sku)} has no seats and no stock, so it sells tickets beyond the seats. ${way} ${aboutPrices(all)}`;
   return unlimited || stock === MAX_STOCK ? "" : `${quoted(sku)} has ${number(stock)} units, which is as good as no limit. ${way}`;
 }
 
@@ -71,8 +79,9 @@ async function repeatedSeats(seated, own) {
     for (const seat of onSale) sellers.set(seat, sku);
   }
   const advice = [
-    "Unless they are for other dates, halls or trains, a chair can be sold twice. Block these seats in one of the two, or delete it.",
-    "To add seats, import only the new ones, as a new category, with “holdfast plan import”.",
+    "Unless they are for other dates, halls or trains, a chair can be sold twice. Block these seats in one of the two.",
+    "If both have sold a chair, replace one of the orders in your shop, with another seat.",
+    "A plan never grows: to add seats, import only the new ones, as a new category, with “holdfast plan import”.",
   ];
   return found.length > 0 ? [...found.slice(0, WARNED_SKUS), ...advice].join(" ") : "";
 }
