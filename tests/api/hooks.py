@@ -76,7 +76,15 @@ def breaks_a_rule_without_schema(case):
         names = [query[name] for name in ("sale", "sku") if name in query]
         return len(names) > 1 or any(is_text(ANY, name) and name and not SKU.fullmatch(name) for name in names)
     if case.path == "/v1/skus/{sku}/adjustments" and body:
-        return body.get("delta") == 0 or sum(body.get(name) not in (None, []) for name in ("delta", "block", "unblock")) != 1
+        if body.get("stock") is None and (body.get("if_stock") is not None or body.get("close_if_short") is True):
+            return True
+        return body.get("delta") == 0 or sum(body.get(name) not in (None, []) for name in ("delta", "stock", "block", "unblock")) != 1
+    if case.path == "/v1/orders":
+        # The id in `replaces` is sealed, and the next two fields need one.
+        if is_text(ANY, body.get("replaces")) or body.get("any_age") is True or body.get("restock") is False:
+            return True
+        if body.get("house") is True and body.get("confirm") is not True:
+            return True
     choices = [name for name in items(body.get("choices")) if is_text(ANY, name)]
     if len(set(choices)) < len(choices) or not all(SKU.fullmatch(name) for name in choices):
         return True
