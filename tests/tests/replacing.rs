@@ -105,13 +105,15 @@ async fn each_buyer_has_one_order_after_three_replacements_and_a_payment_while_t
 
     let (admin, mut by_reference) = (cluster.admin(leader), BTreeMap::<String, BTreeMap<String, Value>>::new());
     let end = checks::end_of_feed(cluster.admin(cluster.leader().await?)).await?;
+    let events = AtomicUsize::new(0);
     let read = feed::read_with_text(admin, &end, |_, text| {
+        events.fetch_add(1, Ordering::Relaxed);
         let order = serde_json::from_slice::<Value>(text).unwrap_or_default()["order"].take();
         if let Some((reference, id)) = order["reference"].as_str().zip(order["id"].as_str()) {
             by_reference.entry(reference.to_owned()).or_default().insert(id.to_owned(), order.clone());
         }
     });
-    tokio::time::timeout(AGREED_WITHIN, read).await??;
+    wait::while_it_advances(AGREED_WITHIN, &events, read).await??;
     for (number, story) in stories.iter().enumerate() {
         let orders = &by_reference[&number.to_string()];
         story.check(orders).with_context(|| format!("{orders:?}, {:?}, {}", story.successors, story.payment))?;
