@@ -245,7 +245,7 @@ counted! {
         ErasureResumed = "the rest of a partly erased buyer found",
         ErasedCancelled = "an erased order cancelled",
         ErasedKeepsPayment = "a second payment of an erased order refused",
-        PartOfErased = "a part of an erased order refused",
+        PartOfErased = "a part or a replacement of an erased order refused",
         SeatedTogether = "a party seated side by side",
         SeatedApart = "a party seated apart",
         SeatsChosen = "an order of chosen seats",

@@ -32,9 +32,9 @@ impl Plan {
         self.operations.extend(half_of(random, &rest));
         if self.has_seats() {
             self.operations.extend([Operation::SellHouse, Operation::Block]);
-            self.operations.extend(random.chance(400).then_some(Operation::ChangePlans));
+            self.operations.extend([Operation::ChangePlans].repeat(random.one([0, 0, 0, 3, 3])));
         }
-        if !self.has_years() && random.chance(80) {
+        if !self.has_years() && random.chance(120) {
             self.operations.push(Operation::Rush);
             (self.params.max_batch_requests, self.desk.max_batch_requests, self.desk.max_waiting) = (8_192, 8_192, 1_000);
         }
