@@ -1,15 +1,44 @@
 #!/usr/bin/env python3
-"""A shop that still has the shop.conf and a copy of the page of 0.2.0. Needs what shop.py needs, and a clone with that release."""
+"""Shops that still have the shop.conf and a copy of the page of 0.2.0 or 0.3.0. Needs what shop.py needs, and a clone with both."""
 
+import posixpath
+import re
+
+from devices import SHOP, device, pick
 from harness import TOP, run
-from shopping import choose, orders, saved_page, says, sell, sign_in, start_nginx
+from plans import hall, plan_with
+from playwright.sync_api import expect
+from seats import STOPS, add_from_list, lines_of, sell_seats
+from shopping import choose, orders, saved_page, says, sell, set_up_shop, sign_in, start_nginx
 from stage import Stage, staged
 
-RELEASE = "d2a2593"
+RELEASE_0_2, RELEASE_0_3 = "d2a2593", "5fd77aa"
 
 
-def released(path: str) -> str:
-    return run("git", "show", f"{RELEASE}:{path}", cwd=TOP)
+def released(release: str, path: str) -> str:
+    return run("git", "show", f"{release}:{path}", cwd=TOP)
+
+
+def source_of_0_3(name: str) -> str:
+    return released(RELEASE_0_3, posixpath.normpath(f"node/http/src/pages/shop/{name}"))
+
+
+def script_of_0_3(table: str) -> str:
+    """That release joined the modules of a table, without their imports."""
+    names = re.findall(r'include_str!\("(.*)"\)', source_of_0_3("mod.rs").split(f"const {table}:")[1].split("];")[0])
+    return re.sub(r"^import .*", "", "\n".join(map(source_of_0_3, names)), flags=re.MULTILINE)
+
+
+def page_of_0_3() -> str:
+    page = source_of_0_3("page.html").replace(' src="main.js">', f">{script_of_0_3('MODULES')}")
+    return page.replace('<link rel="stylesheet" href="page.css">', f"<style>{source_of_0_3('page.css')}</style>")
+
+
+def sell_kinds(stage: Stage, sale: str, **settings: object) -> str:
+    url = sell_seats(stage, sale, hall(), kind="sale", **settings)
+    for kind in ("Adult", "Child"):
+        stage.call("POST", "/v1/skus", {"sku": f"{sale}-{kind.lower()}", "sale": sale, "title": kind})
+    return url
 
 
 def its_shop_conf_serves_the_new_page(stage: Stage) -> None:
@@ -26,7 +55,7 @@ def its_copy_joins_a_line_and_a_new_copy_goes_on(stage: Stage) -> None:
     stage.run("line", "set", "queued")
     bob = stage.call("POST", "/v1/skus/queued/line", {"buyer": "bob"})
     copy = stage.dir / "shop.html"
-    copy.write_text(released("node/src/http/pages/shop.html").replace('data-token-url=""', 'data-token-url="/token"'))
+    copy.write_text(released(RELEASE_0_2, "node/src/http/pages/shop.html").replace('data-token-url=""', 'data-token-url="/token"'))
     desk, phone = stage.page(), stage.page()
     for page in (desk, phone):
         page.context.unroute_all()
@@ -47,7 +76,59 @@ def its_copy_joins_a_line_and_a_new_copy_goes_on(stage: Stage) -> None:
     says(phone, f"Order {orders(stage, 'queued')[0]['id']}")
 
 
+def its_shop_conf_sells_seats_with_the_new_page(stage: Stage) -> None:
+    ann = device(stage, sell_seats(stage, "new", hall()), "ann")
+    add_from_list(ann, "b", "3")
+    choose(ann, "Hold for me")
+    plan_with(ann, "Seating plan with your seats")
+    assert lines_of(stage, "new", "ann")[0]["seats"] == ["B-3"]
+
+
+def the_new_page_sells_seats_with_a_cached_script_of_0_3(stage: Stage) -> None:
+    ann, script = device(stage, "about:blank", "ann"), script_of_0_3("SEAT_MODULES")
+    ann.route("**/seats.js*", lambda route: route.fulfill(body=script, content_type="text/javascript"))
+    ann.goto(sell_kinds(stage, "cached"))
+    add_from_list(ann, "b", "3")
+    pick(ann, "Child")
+    choose(ann, "Hold for me")
+    says(ann, "Seat B-3")
+    assert lines_of(stage, "cached", "ann") == [{"sku": "cached-child", "quantity": 1, "seats": ["B-3"]}]
+
+
+def its_copy_sells_seats_with_the_new_script(stage: Stage) -> None:
+    copy = page_of_0_3()
+    (stage.dir / "shop.html").write_text(copy)
+    url = sell_kinds(stage, "train", stops=STOPS)
+    ann, bob = pages = [device(stage, "about:blank", name) for name in ("ann", "bob")]
+    for page in pages:
+        page.route(url, lambda route: route.continue_())  # Past --from-disk.
+        answer = page.goto(url)
+        assert answer and answer.text() == copy
+        pick(page, "Child")
+        page.get_by_label("From").select_option("Berlin")
+        add_from_list(page, "b", "1")
+        expect(page.locator("#picked button")).to_have_count(1)
+    choose(ann, "Hold for me")
+    says(ann, "Berlin → München\nSeat B-1")
+    says(bob, "was just taken.")
+    bob.get_by_label("Best available").check()
+    bob.get_by_label("How many?").select_option("3")
+    choose(bob, "Hold for me")
+    plan_with(bob, "Seating plan with your seats")
+    [line] = lines_of(stage, "train-child", "bob")
+    assert (len(line["seats"]), line["from"]) == (3, "Berlin")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
-        start_nginx(running, released("deploy/nginx/shop.conf"))
+        start_nginx(running, released(RELEASE_0_2, "deploy/nginx/shop.conf"))
         running.play(its_shop_conf_serves_the_new_page, its_copy_joins_a_line_and_a_new_copy_goes_on)
+    with staged(__doc__) as running:
+        running.ask_for_keys()
+        start_nginx(running, released(RELEASE_0_3, "deploy/nginx/shop.conf"))
+        set_up_shop(running, **SHOP)
+        running.play(
+            its_shop_conf_sells_seats_with_the_new_page,
+            the_new_page_sells_seats_with_a_cached_script_of_0_3,
+            its_copy_sells_seats_with_the_new_script,
+        )

@@ -10,7 +10,7 @@ from urllib.parse import quote
 import jwt
 from harness import TOP, http, until
 from playwright.sync_api import Page, expect
-from stage import Stage, press, shop_page_from_disk
+from stage import BUNDLE, Stage, press
 
 NGINX_CONF = """daemon off; master_process off; pid nginx.pid; error_log stderr crit; events {}
 http {
@@ -76,7 +76,7 @@ def give_up(page: Page, button: str) -> None:
 
 def saved_page(stage: Stage, **attributes: str) -> str:
     """A shop's copy of the page, with these `data-` attributes."""
-    page = shop_page_from_disk() if stage.options.from_disk else http("GET", f"{stage.url(1)}/shop/demo").text
+    page = (BUNDLE / "page.html").read_text() if stage.options.from_disk else http("GET", f"{stage.url(1)}/shop/demo").text
     for name, value in attributes.items():
         empty = f'data-{name.replace("_", "-")}=""'
         assert empty in page

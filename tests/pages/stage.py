@@ -2,7 +2,6 @@
 
 import argparse
 import os
-import re
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -17,6 +16,7 @@ from harness import HOST, NODES, TOP, Site, arguments, call, until
 from playwright.sync_api import Browser, Locator, Page, Route, expect, sync_playwright
 
 PAGES = TOP / "node/http/src/pages"
+BUNDLE = PAGES / "shop/dist"
 PATIENCE_MS = 40_000
 AXE = """async () => (await axe.run({ resultTypes: ["violations"] })).violations
     .flatMap((rule) => rule.nodes.map((node) => `${rule.id} at ${node.target}: ${node.failureSummary}`))"""
@@ -125,30 +125,17 @@ class Stage(Site):
 def from_disk(route: Route) -> None:
     path = urlsplit(route.request.url).path
     if path == "/shop/page/seats.js":
-        return route.fulfill(body=shop_script_from_disk("SEAT_MODULES"), content_type="text/javascript")
+        return route.fulfill(path=BUNDLE / "seats.js", content_type="text/javascript")
     if path.startswith("/shop/"):
-        return route.fallback() if path.startswith("/shop/page/") else route.fulfill(body=shop_page_from_disk(), content_type="text/html")
+        return route.fallback() if path.startswith("/shop/page/") else route.fulfill(path=BUNDLE / "page.html")
     route.fulfill(path=PAGES / ("console/index.html" if path == "/console" else path[1:]))
-
-
-def shop_script_from_disk(table: str) -> str:
-    """Joins the files of a table in pages/shop/mod.rs, as that does."""
-    shop = PAGES / "shop"
-    modules = re.findall(r'include_str!\("(.*)"\)', (shop / "mod.rs").read_text().split(f"const {table}:")[1].split("];")[0])
-    return re.sub(r"^import .*", "", "".join((shop / module).read_text() for module in modules), flags=re.MULTILINE)
-
-
-def shop_page_from_disk() -> str:
-    shop, script = PAGES / "shop", shop_script_from_disk("MODULES")
-    page = (shop / "page.html").read_text().replace(' src="main.js">', f">{script}")
-    return page.replace('<link rel="stylesheet" href="page.css">', f"<style>{(shop / 'page.css').read_text()}</style>")
 
 
 @contextmanager
 def staged(about: str | None, has_dev: bool = True) -> Iterator[Stage]:
     parser = arguments(about)
     parser.add_argument("--shots", type=Path, help="folder for screenshots")
-    parser.add_argument("--from-disk", action="store_true", help="take the pages from the source tree: no build after a change")
+    parser.add_argument("--from-disk", action="store_true", help="take the pages from the source tree: no Cargo after a change")
     parser.add_argument("--only", action="append", metavar="WORD", help="play only the scenes with this in their name; may be repeated")
     options = parser.parse_args()
     chromium = shutil.which("chromium") or sys.exit("NOT RUN: no chromium is on the path")

@@ -1,4 +1,4 @@
-//! The pages for browsers: the console, the shop page, and a signpost at `/`. They are plain files, compiled in, without a build step.
+//! The pages for browsers: the console, the shop page, and a signpost at `/`. They are files that are compiled in.
 //!
 //! Pages are not calls. They contain nothing of the cluster, so they need no key, and they ignore the parameters that newsletters add to
 //! links. The scripts in `tests/pages` try them in a browser.

@@ -1,7 +1,6 @@
 //! The shop page, as far as no browser is needed.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use holdfast_api::ProblemType;
 
@@ -25,38 +24,18 @@ async fn the_page_is_one_small_file_and_the_same_for_every_sku() {
         assert_eq!(shop.api(get(path)).await.problem(), "not-found", "{path}");
     }
     assert!(page.len() < 96 << 10, "{} bytes", page.len());
-    for absent in ["innerHTML", "page.css", "main.js", "\nimport "] {
+    for absent in ["innerHTML", "page.css", "src=\"main.js", "\nimport "] {
         assert!(!page.contains(absent), "{absent}");
     }
     let left = shop.api(get("/v1/skus/tee/availability")).await.body;
     assert_eq!((left["per_buyer_limit"].as_u64(), left["hold_ttl_ms"].as_u64()), (Some(2), Some(600_000)));
 }
 
-/// The name that a line declares for the whole of a joined script.
-fn declared(line: &str) -> Option<&str> {
-    let declaration = line.trim_start_matches("export ").trim_start_matches("async ");
-    ["const ", "let ", "function ", "class "].iter().find_map(|word| declaration.strip_prefix(word))?.split([' ', '(', ';']).next()
-}
-
 #[tokio::test]
-async fn the_page_and_the_script_for_seats_have_every_module_and_declare_no_name_twice() {
-    let (page, folder) = (page().await, Path::new(env!("CARGO_MANIFEST_DIR")).join("src/pages/shop"));
+async fn only_the_script_for_seats_draws_plans() {
     let seats = Shop::selling(1).api(get("/shop/page/seats.js?1")).await.body.as_str().unwrap().to_owned();
-    for (script, part) in [(&page, ""), (&page, "texts"), (&seats, "seats")] {
-        let files = std::fs::read_dir(folder.join(part)).unwrap().map(|file| file.unwrap().path());
-        for path in files.filter(|path| path.extension().is_some_and(|ending| ending == "js")) {
-            for line in std::fs::read_to_string(&path).unwrap().lines() {
-                assert!(!line.starts_with("import ") || (line.ends_with(".js\";") && !line.contains(" as ")), "{line}");
-                assert!(declared(line).is_none() || script.contains(line), "{} is missing", path.display());
-            }
-        }
-        let mut names = BTreeSet::new();
-        for name in script.lines().filter_map(declared) {
-            assert!(names.insert(name), "declared twice: {name}");
-        }
-        assert_eq!(names.contains("PlanView"), part == "seats");
-    }
-    assert!(!seats.contains("innerHTML"));
+    assert!(seats.contains("startSeats") && seats.contains("ResizeObserver") && !seats.contains("innerHTML"));
+    assert!(!page().await.contains("ResizeObserver"));
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-// Draws a seating plan on a canvas, with zoom and pan. The console and the shop page share it, so it imports nothing.
+// Draws a seating plan on a canvas, with zoom and pan. The console and the shop page share it: run `.ci/bundle` after a change.
 //
 // A seat is known by its number, as in a map. Lengths are in seats: neighbours are 1 apart. The canvas is only a picture, so each user of
 // this module offers a way for the keyboard too.
