@@ -8,7 +8,7 @@ import os
 from typing import Any
 from urllib.parse import quote
 
-from devices import SHOP, come_back, device, never_says, pick, shop_key
+from devices import SHOP, add, come_back, device, never_says, pick, shop_key
 from harness import http, until
 from playwright.sync_api import Route, expect
 from shopping import after, choose, give_up, orders, patch, says, sell, set_up_shop, sign_in, start_nginx, token_of
@@ -46,12 +46,13 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     stage.run("buy", "run-41", "--buyer", "zoe", "--confirm")
     ann, bob = device(stage, url, "ann"), device(stage, url, "bob")
     says(ann, "€180")
-    expect(ann.get_by_role("radio", name="41 Sold out")).to_be_disabled()
+    says(ann, "41\nSold out")
+    expect(ann.get_by_role("button", name="One more: 41")).to_be_disabled()
     expect(ann.get_by_role("button", name="Choose first")).to_be_disabled()
     tab = ann.context.new_page()
     tab.goto(url)
     for page in (ann, bob):
-        pick(page, "42")
+        add(page, "42")
     stage.look(ann, "buyer-sizes")
     show_as(bob, 390, False)
     bob.evaluate("scrollTo(0, 0)")
@@ -60,7 +61,8 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     for page in (ann, tab):
         says(page, "It is yours, for now")
     [order] = orders(stage, "run-42")
-    expect(bob.get_by_role("radio", name="42 All held")).to_be_checked()
+    says(bob, "42\nAll held")
+    expect(bob.locator("#summary")).to_have_text("1 × 42")
     expect(bob.locator("#go")).to_be_disabled()
 
     choose(ann, "Give back")
@@ -76,8 +78,8 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
         says(page, "Your order is confirmed.")
 
     choose(phone, "Order more")
-    pick(phone, "43")
-    expect(phone.get_by_label("How many?")).to_be_hidden()
+    add(phone, "43")
+    expect(phone.get_by_role("button", name="One more: 43")).to_be_disabled()
     choose(phone, "Hold for me")
     says(phone, "43: held")
     come_back(ann)
@@ -86,6 +88,22 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     stage.run("order", "confirm", orders(stage, "run-43")[0]["id"])
     says(ann, "2 are yours\n")
     expect(ann.locator("#go")).to_be_hidden()
+
+
+def a_limit_of_one_offers_one_size(stage: Stage) -> None:
+    set_up_shop(stage, **SHOP, skus={"pair-42": {"price": "€190"}})
+    url = sell_sizes(stage, "pair", {"41": 0, "42": 1, "43": 7})
+    ann, bob = device(stage, url, "ann"), device(stage, url, "bob")
+    expect(ann.get_by_role("radio", name="41 Sold out")).to_be_disabled()
+    for page in (ann, bob):
+        pick(page, "43", "42")
+    expect(ann.locator("#price")).to_have_text("€190")
+    expect(ann.get_by_label("How many?")).to_be_hidden()
+    stage.look(ann, "buyer-one-size")
+    choose(ann, "Hold for me")
+    says(ann, "Your choice: 42")
+    expect(bob.get_by_role("radio", name="42 €190 · All held")).to_be_checked()
+    expect(bob.locator("#go")).to_be_disabled()
 
 
 def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage) -> None:
@@ -190,9 +208,8 @@ def a_presale_opens_only_with_its_entitlement(stage: Stage) -> None:
     url = f"{stage.front}/shop/tour"
     fan = device(stage, url, "ann", presale="fans")
     says(fan, "Your presale opens at")
-    pick(fan, "Adult")
-    expect(fan.get_by_label("How many?").get_by_role("option")).to_have_count(2)
-    fan.get_by_label("How many?").select_option("2")
+    add(fan, "Adult", "Adult")
+    expect(fan.get_by_role("button", name="One more: Child")).to_be_disabled()
     expect(fan.locator("#go")).to_be_disabled()
     other, nobody = device(stage, url, "bob", presale="staff"), device(stage, f"{url}?from=mail")
     says(other, "Your account has no access to it.")
@@ -200,23 +217,22 @@ def a_presale_opens_only_with_its_entitlement(stage: Stage) -> None:
     for page in (other, nobody):
         expect(page.get_by_role("timer")).to_contain_text("2 days 07:")
     expect(nobody.get_by_role("link", name="Sign in")).to_have_attribute("href", f"/login?next={quote('/shop/tour?from=mail', safe='')}")
-    expect(nobody.get_by_role("radio", name="Child €29 · Available")).to_be_visible()
+    says(nobody, "Child\n€29 · Available")
     stage.look(nobody, "buyer-signed-out")
     says(fan, "Your presale is open")
     stage.look(fan, "buyer-presale")
     choose(fan, "Hold for me")
     says(fan, "2 × Adult")
     says(other, "A presale is running. Your account has no access to it.")
-    pick(other, "Child")
+    add(other, "Child")
     expect(other.locator("#go")).to_be_disabled()
     stage.look(other, "buyer-no-access")
 
     late = device(stage, url, "cy", presale="fans")
-    pick(late, "Child")
-    late.get_by_label("How many?").select_option("2")
+    add(late, "Child", "Child")
     choose(late, "Hold for me")
     says(late, "The presale has too few left.")
-    late.get_by_label("How many?").select_option("1")
+    late.get_by_role("button", name="One fewer: Child").click()
     choose(late, "Hold for me")
     says(late, "It is yours, for now")
     says(device(stage, url, "dan", presale="fans"), "Your presale has nothing left.")
@@ -373,6 +389,7 @@ if __name__ == "__main__":
         running.play(
             nginx_shows_each_buyer_her_own_and_caches_nothing_of_it,
             sizes_by_button_in_two_tabs_and_on_a_second_device,
+            a_limit_of_one_offers_one_size,
             a_draw_with_choices_has_a_winner_on_a_second_device_and_losers,
             an_offer_in_a_hidden_tab_is_announced_and_extended,
             a_presale_opens_only_with_its_entitlement,

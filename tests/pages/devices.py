@@ -51,3 +51,9 @@ def come_back(page: Page) -> None:
 def pick(page: Page, *sizes: str) -> None:
     for size in sizes:
         page.get_by_label(re.compile(f"^{size}")).check()
+
+
+def add(page: Page, *goods: str) -> None:
+    """Puts one of each into the basket."""
+    for name in goods:
+        page.get_by_role("button", name=f"One more: {name}", exact=True).click()

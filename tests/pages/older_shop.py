@@ -110,7 +110,7 @@ def its_copy_sells_seats_with_the_new_script(stage: Stage) -> None:
         expect(page.locator("#picked button")).to_have_count(1)
     choose(ann, "Hold for me")
     says(ann, "Berlin → München\nSeat B-1")
-    says(bob, "was just taken.")
+    says(bob, "Just taken: Row B, seat 1.")
     bob.get_by_label("Best available").check()
     bob.get_by_label("How many?").select_option("3")
     choose(bob, "Hold for me")

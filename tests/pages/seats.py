@@ -7,7 +7,7 @@ Needs what shop.py needs.
 import time
 from typing import Any
 
-from devices import SHOP, device, never_says, pick
+from devices import SHOP, add, device, never_says, pick
 from harness import http, until
 from plans import NOTE_WRITING, drawn, hall, plan_with, row, stadium
 from playwright.sync_api import Page, expect
@@ -35,6 +35,11 @@ def lines_of(stage: Stage, sku: str, buyer: str) -> list[Any]:
 
     until(f"the order of {buyer}", found)
     return found()
+
+
+def in_one_row(seats: list[str]) -> str:
+    [name] = {seat.split("-")[0] for seat in seats}
+    return f"Row {name}, seats {', '.join(seat.split('-')[1] for seat in seats)}"
 
 
 def phone(stage: Stage, url: str, buyer: str) -> Page:
@@ -98,7 +103,7 @@ def best_available_comes_first_and_a_second_device_shows_the_seats(stage: Stage)
     [line] = lines_of(stage, "best", "ann")
     other = phone(stage, url, "ann")
     for page in (ann, other):
-        says(page, f"Seats {', '.join(line['seats'])}")
+        says(page, in_one_row(line["seats"]))
         plan_with(page, "Seating plan with your seats")
     assert len([seat for seat in drawn(other, "--ink") if seat["width"] > 20]) == 3
     stage.look(other, "seats-held")
@@ -115,20 +120,20 @@ def two_buyers_tap_one_seat(stage: Stage) -> None:
             seat = drawn(page)[8]
             assert seat["width"] >= 24
             page.touchscreen.tap(seat["x"], seat["y"])
-            expect(page.get_by_role("button", name="Remove B-1")).to_be_visible()
+            expect(page.get_by_role("button", name="Remove Row B, seat 1")).to_be_visible()
         # Bob learns it only from his refusal, and Cy from the map.
         old = http("GET", f"{stage.front}/v1/skus/{sku}/map").body
         bob.route("**/map", lambda route, _, old=old: route.fulfill(json=old))
         choose(ann, "Hold for me")
-        says(ann, "Seat B-1")
+        says(ann, "Row B, seat 1")
         choose(bob, "Hold for me")
         says(bob, "A seat that you chose is taken. Nothing was ordered.")
         for page in (bob, cy):
-            says(page, "B-1 was just taken. The next best is B-2.")
+            says(page, "Just taken: Row B, seat 1. Next best: Row B, seat 2.")
         stage.look(bob, "seats-next-best")
-        choose(bob, "Take B-2 instead")
-        says(bob, "Seat B-2")
-        says(cy, "B-2 was just taken. The next best is B-3.")
+        choose(bob, "Take this seat instead")
+        says(bob, "Row B, seat 2")
+        says(cy, "Just taken: Row B, seat 2. Next best: Row B, seat 3.")
         assert [lines_of(stage, sku, name)[0]["seats"] for name in ("ann", "bob")] == [["B-1"], ["B-2"]]
         assert len(orders(stage, sku)) == 2
         for page in pages:
@@ -140,18 +145,18 @@ def a_stranded_single_gets_a_warning_and_the_limit_holds(stage: Stage) -> None:
     page.get_by_label("Choose myself").check()
     expect(page.get_by_role("button", name="Choose your seats")).to_be_disabled()
     add_from_list(page, "c", "2")
-    says(page, "That leaves a single seat free: C-1.")
+    says(page, "That leaves a single seat free: Row C, seat 1.")
     stage.look(page, "seats-stranded")
     add_from_list(page, "c", "1")
     never_says(page, "single seat")
     add_from_list(page, "c", "3")
     says(page, "You can choose at most 2 seats.")
-    press(page.get_by_role("button", name="Remove C-1"))
+    press(page.get_by_role("button", name="Remove Row C, seat 1"))
     # The aisle is no neighbour.
     add_from_list(page, "c", "7")
-    says(page, "That leaves single seats free: C-1, C-6, C-8.")
+    says(page, "That leaves single seats free: Row C, seats 1, 6, 8.")
     choose(page, "Hold for me")
-    says(page, "Seats C-2, C-7")
+    says(page, "Row C, seats 2, 7")
 
 
 def too_few_side_by_side_offers_fewer_or_apart(stage: Stage) -> None:
@@ -204,7 +209,7 @@ def sixty_thousand_seats_by_finger_and_by_keyboard(stage: Stage) -> None:
     name = ann.locator("#picked button").inner_text()
     stage.look(ann, "seats-stadium-near")
     choose(ann, "Hold for me")
-    says(ann, f"Seat {name}")
+    expect(ann.locator("#my-seats")).to_have_text(name)
     ann.context.close()
 
     bob = device(stage, url, "bob")
@@ -218,9 +223,9 @@ def sixty_thousand_seats_by_finger_and_by_keyboard(stage: Stage) -> None:
     says(bob, "1 row has free seats.")
     for _ in range(2):
         press(bob.get_by_role("button", name="Add this seat"))
-    expect(bob.get_by_role("status").filter(has_text="2 seats are chosen: B7-60-1, B7-60-2.")).to_have_count(1)
+    expect(bob.get_by_role("status").filter(has_text="2 seats are chosen: Section B7, row 60, seats 1, 2.")).to_have_count(1)
     choose(bob, "Hold for me")
-    says(bob, "Seats B7-60-1, B7-60-2")
+    says(bob, "Section B7, row 60, seats 1, 2")
     stage.look(bob, "seats-stadium-held")
 
 
@@ -231,20 +236,21 @@ def a_train_asks_from_and_to(stage: Stage) -> None:
     sell_seats(stage, "ice-2", coaches, stops=STOPS, sale="ice", title="Second class")
     take(stage, "ice-1", "1-1-1", "1-1-2", to="Berlin")
     ann = device(stage, f"{stage.front}/shop/ice", "ann")
-    pick(ann, "First class")
+    says(ann, "On sale now")
+    add(ann, "First class")
     says(ann, "Sold out for this journey")
     expect(ann.locator("#go")).to_be_disabled()
     ann.get_by_label("From").select_option("Berlin")
     says(ann, "2 seats left")
     expect(ann.get_by_label("To", exact=True).get_by_role("option")).to_have_text(STOPS[2:])
     ann.get_by_label("To", exact=True).select_option("Halle & Leipzig")
-    pick(ann, "Second class")
+    ann.get_by_label("Show the seats of").select_option(label="Second class")
     plan_with(ann, "96 of 96 seats are free")
     stage.look(ann, "seats-train")
-    pick(ann, "First class")
+    ann.get_by_label("Show the seats of").select_option(label="First class")
     add_from_list(ann, "1-1", "1")
     choose(ann, "Hold for me")
-    says(ann, "Berlin → Halle & Leipzig\nSeat 1-1-1")
+    says(ann, "Berlin → Halle & Leipzig\nCoach 1, row 1, seat 1")
     stage.look(ann, "seats-train-held")
     [line] = lines_of(stage, "ice-1", "ann")
     assert (line["seats"], line["from"], line["to"]) == (["1-1-1"], "Berlin", "Halle & Leipzig")
@@ -257,7 +263,7 @@ def a_train_asks_from_and_to(stage: Stage) -> None:
     says(bob, "2 seats left")
     bob.get_by_label("How many?").select_option("2")
     choose(bob, "Hold for me")
-    says(bob, "Halle & Leipzig → München\nSeats 1-1-1, 1-1-2")
+    says(bob, "Halle & Leipzig → München\nCoach 1, row 1, seats 1, 2")
 
 
 def a_winner_sees_her_seats_in_a_sale_with_a_plan(stage: Stage) -> None:
@@ -265,10 +271,10 @@ def a_winner_sees_her_seats_in_a_sale_with_a_plan(stage: Stage) -> None:
     for kind in ("Adult", "Child"):
         stage.call("POST", "/v1/skus", {"sku": f"gala-{kind.lower()}", "sale": "gala", "title": kind})
     ann = device(stage, url, "ann")
+    add(ann, "Child")
     add_from_list(ann, "a", "1")
-    pick(ann, "Child")
     choose(ann, "Hold for me")
-    says(ann, "Seat A-1")
+    says(ann, "Row A, seat 1")
     stage.run("line", "set", "gala", "--max-quantity", "2")
     until("the line", lambda: "waiting" in http("GET", f"{stage.front}/v1/skus/gala/availability").body, serving(ann))
     bob = device(stage, url, "bob")
@@ -277,7 +283,7 @@ def a_winner_sees_her_seats_in_a_sale_with_a_plan(stage: Stage) -> None:
     expect(bob.locator("canvas")).to_have_count(0)
     choose(bob, "Join the line")
     says(bob, "Your turn has come.")
-    says(bob, f"Seats {', '.join(lines_of(stage, 'gala-adult', 'bob')[0]['seats'])}")
+    says(bob, in_one_row(lines_of(stage, "gala-adult", "bob")[0]["seats"]))
     plan_with(bob, "Seating plan with your seats")
 
 
@@ -308,15 +314,15 @@ def a_pair_in_line_is_promised_no_single_seats(stage: Stage) -> None:
 def names_stay_text_in_three_languages(stage: Stage) -> None:
     markup = "<img src=x onerror=alert(1)>{count}|$&"
     url = sell_seats(stage, "marked", [{"name": markup, "seats": ["<b>", "x-y", "3"]}], stops=[markup, "<i>+ ?#"])
-    for locale, own, add, go, held in [
-        ("de-DE", "Selbst wählen", "Diesen Platz hinzufügen", "Für mich reservieren", f"Platz {markup}-<b>"),
-        ("zh-CN", "自行选座", "添加此座位", "为我保留", f"座位：{markup}-x-y"),
-        ("en-GB", "Choose myself", "Add this seat", "Hold for me", f"Seat {markup}-3"),
+    for locale, own, adding, go, seat, held in [
+        ("de-DE", "Selbst wählen", "Diesen Platz hinzufügen", "Für mich reservieren", "<b>", f"Platz {markup}-<b>"),
+        ("zh-CN", "自行选座", "添加此座位", "为我保留", "x-y", f"座位：{markup}-x-y"),
+        ("en-GB", "Choose myself", "Add this seat", "Hold for me", "3", f"{markup}, seat 3"),
     ]:
         page = device(stage, url, locale, locale)
         page.get_by_label(own).check()
-        expect(page.locator("#seat option").first).to_have_text(held.removeprefix(held.split(markup)[0] + markup + "-"))
-        page.get_by_role("button", name=add).click()
+        expect(page.locator("#seat option").first).to_have_text(seat)
+        page.get_by_role("button", name=adding).click()
         stage.look(page, f"seats-{locale}")
         choose(page, go)
         says(page, f"{markup} → <i>+ ?#\n{held}")

@@ -18,7 +18,9 @@ from playwright.sync_api import Browser, Locator, Page, Route, expect, sync_play
 PAGES = TOP / "node/http/src/pages"
 BUNDLE = PAGES / "shop/dist"
 PATIENCE_MS = 40_000
-AXE = """async () => (await axe.run({ resultTypes: ["violations"] })).violations
+# The one rule that WCAG 2.2 adds is off by default.
+AXE = """async () => (await axe.run({
+    resultTypes: ["violations"], rules: { "target-size": { enabled: location.pathname.startsWith("/shop/") } } })).violations
     .flatMap((rule) => rule.nodes.map((node) => `${rule.id} at ${node.target}: ${node.failureSummary}`))"""
 
 
@@ -51,7 +53,7 @@ def axe_source() -> str:
 
 
 def check_with_axe(page: Page, name: str) -> None:
-    """Fails if any default rule of axe-core objects to the page as it is now."""
+    """Fails if any default rule of axe-core objects to the page as it is now, or on the shop page that of WCAG 2.2."""
     # Unlike a script element, this is not subject to the page's Content-Security-Policy.
     if not page.evaluate("'axe' in window"):
         page.evaluate(f"() => {{ {axe_source()} }}")

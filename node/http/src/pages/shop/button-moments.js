@@ -1,13 +1,15 @@
 // What the page says about a sale by button, with its presales.
 
+import { basketLines, hasBasket, hasCategories, unitsOf } from "./basket.js";
 import { msOf, now } from "./clock.js";
 import { sentences, spanText, t, whenText } from "./language.js";
 import { buy } from "./purchase.js";
 import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
-import { journeyLeft, withSeats } from "./seating.js";
+import { awaitsJourney, journeyLeft, withSeats } from "./seating.js";
 import { session } from "./session.js";
+import { page } from "./state.js";
 
-/** @import { Availability, Moment } from "./types.js" */
+/** @import { Availability, Moment, Offer } from "./types.js" */
 
 /** What a buyer who must wait for the opening should know about presales. */
 function presaleText() {
@@ -21,9 +23,10 @@ function presaleText() {
 
 /** @param {Availability} sale @returns {Moment} */
 export function byButton(sale) {
-  const [goods] = chosenGoods();
-  // A sale opens with the first of its goods.
-  const offer = goods ?? allGoods().sort((a, b) => openingOf(a) - openingOf(b))[0] ?? sale;
+  const byOpening = (/** @type {Offer} */ a, /** @type {Offer} */ b) => openingOf(a) - openingOf(b);
+  const chosen = chosenGoods();
+  // A basket opens with the last of its goods, and a sale with the first.
+  const offer = chosen.sort(byOpening).at(-1) ?? allGoods().sort(byOpening)[0] ?? sale;
   const hasTrains = allGoods().some(isTrain);
   const journey = journeyLeft();
   const stock = hasTrains ? journey : sale;
@@ -49,13 +52,20 @@ export function byButton(sale) {
     const text = sentences(t("onlyHeld", { count: sale.held }), t("keepsLooking"), t("noQueue"));
     return { head: t("allTaken"), text, go: t("waitingForOne") };
   }
-  const ttl = (goods ?? sale).hold_ttl_ms;
+  const [ttl] = (chosen.length ? chosen : [sale]).flatMap((goods) => goods.hold_ttl_ms || []).sort((a, b) => a - b);
   const ends = presale && t("presaleUntil", { time: whenText(msOf(presale.closes_at)) });
   const text = sentences(ends, ttl && t("timeToPay", { span: spanText(ttl) }));
-  const open = { head: t(presale ? "presaleNow" : "onSale"), text, figure: allGoods().length === 1 || journey ? left : "", choice };
-  if (!goods) return { ...open, go: t("chooseFirst") };
-  if (isTrain(goods) && !journey) return { ...open, go: t("oneMoment") };
-  if ((journey ?? goods).final || goods.stopped || isOver(goods)) return { ...open, go: t("chooseAnother") };
-  if ((journey ?? goods).sold_out) return { ...open, go: t("waitingForOne") };
+  // A figure that came with the first ticket would move the basket under the finger.
+  const hasFigure = allGoods().length === 1 || (journey && !(hasBasket() && hasCategories()));
+  const open = { head: t(presale ? "presaleNow" : "onSale"), text, figure: hasFigure ? left : "", choice };
+  if (!chosen.length) return { ...open, go: t("chooseFirst") };
+  if (awaitsJourney()) return { ...open, go: t("oneMoment") };
+  const counted = chosen.filter((goods) => !isTrain(goods));
+  const isBarred = counted.some((goods) => goods.final) || chosen.some((goods) => goods.stopped || isOver(goods));
+  if (isBarred) return { ...open, go: t("chooseAnother") };
+  if (counted.some((goods) => goods.sold_out)) return { ...open, go: t("waitingForOne") };
+  // A basket from before the sign-in did not know what she has already.
+  const excess = hasBasket() ? unitsOf(basketLines()) - page.most : 0;
+  if (excess > 0) return { ...open, go: t("takeOut", { count: excess }) };
   return withSeats({ ...open, go: t(ttl ? "holdForMe" : "orderNow"), action: buy });
 }

@@ -1,8 +1,10 @@
 // Starts the shop page, looks at the cluster every few seconds, and runs the buyer's actions one at a time.
 
+import { watchBasket } from "./basket-view.js";
 import { syncClock } from "./calls.js";
 import { now, pause } from "./clock.js";
 import { element, write } from "./dom.js";
+import { restoreDraft } from "./draft.js";
 import { holdings, readHoldings } from "./holdings.js";
 import { t } from "./language.js";
 import { followPlace, leave, readBoard } from "./line.js";
@@ -45,6 +47,7 @@ async function look() {
   await syncClock();
   const signedIn = hasSettings && signIn();
   const isAnswered = (await readSale()) && (await readBoard());
+  if (page.sale) restoreDraft();
   const hasSeats = hasSettings && (await readSeats(draw));
   page.trouble = isAnswered && hasSeats ? "" : t("noAnswer");
   // A slow token address must not hold up a buyer who has a token.
@@ -147,6 +150,7 @@ element("check").addEventListener("click", async () => {
   element("check").ariaDisabled = null;
 });
 watchPicker(draw);
+watchBasket(draw);
 document.addEventListener("visibilitychange", comeBack);
 addEventListener("focus", comeBack);
 addEventListener("storage", draw);

@@ -42,7 +42,8 @@ export function moment() {
 /** What an order has, unless the page's title says it all. @param {Order} order */
 export function contentOf({ lines }) {
   if (lines.length === 1 && lines[0].sku === page.sku) return "";
-  return lines.map(({ sku, quantity }) => (quantity === 1 ? goodsName(sku) : `${quantity} × ${goodsName(sku)}`)).join(", ");
+  if (lines.length === 1 && lines[0].quantity === 1) return goodsName(lines[0].sku);
+  return lines.map(({ sku, quantity }) => `${quantity} × ${goodsName(sku)}`).join(", ");
 }
 
 const goodsOf = (/** @type {Order} */ order) => contentOf(order) && t("yourGoods", { content: contentOf(order) });

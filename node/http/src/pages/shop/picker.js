@@ -1,5 +1,6 @@
-// The choice of goods and quantity: one SKU for the button, up to four in their order for a line.
+// The choice of goods and quantity without a basket: one SKU for the button, up to four in their order for a line.
 
+import { hasBasket, isGone } from "./basket.js";
 import { now } from "./clock.js";
 import { element, resize, show, write } from "./dom.js";
 import { myUnits } from "./holdings.js";
@@ -16,6 +17,8 @@ const SHORT_NAME = 9;
 /** Above this, the number of units that are left is only noise. */
 const FEW_UNITS = 99;
 
+const quantitySelect = /** @type {HTMLSelectElement} */ (element("quantity"));
+
 /** Calls `changed` after each choice of the buyer. @param {() => void} changed */
 export function watchPicker(changed) {
   element("options").addEventListener("change", ({ target }) => {
@@ -24,22 +27,27 @@ export function watchPicker(changed) {
     page.picked = target.checked ? [...others, target.value] : others;
     changed();
   });
-  element("quantity").addEventListener("change", changed);
+  quantitySelect.addEventListener("change", () => {
+    page.quantity = Number(quantitySelect.value);
+    changed();
+  });
 }
 
-/** @param {boolean} isShown */
-export function drawPicker(isShown) {
+/** @param {boolean} isChoosing */
+export function drawPicker(isChoosing) {
   const all = allGoods();
-  const chosen = chosenGoods();
+  const chosen = hasBasket() ? [] : chosenGoods();
+  const isShown = isChoosing && !hasBasket();
   show("goods", isShown && all.length > 1);
   if (isShown && all.length > 1) drawOptions(all, chosen);
-  const select = /** @type {HTMLSelectElement} */ (element("quantity"));
   const limits = [limitNow() - myUnits(), ...chosen.map((goods) => goods.per_buyer_limit ?? Infinity)];
-  const most = Math.max(Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, ...limits), 1);
-  page.most = most;
-  if (isShown) resize(select, most, () => new Option(String(select.length + 1)));
-  page.quantity = Number(select.value) || 1;
-  show("choice", isShown && most > 1);
+  page.most = Math.max(Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, ...limits), 1);
+  show("choice", isShown && page.most > 1);
+  if (!isShown) return;
+  page.quantity = Math.min(page.quantity, page.most);
+  if (quantitySelect.length === page.most && quantitySelect.value === String(page.quantity)) return;
+  resize(quantitySelect, page.most, () => new Option(String(quantitySelect.length + 1)));
+  quantitySelect.value = String(page.quantity);
 }
 
 function newOption() {
@@ -60,7 +68,7 @@ function drawOptions(all, chosen) {
     const input = /** @type {HTMLInputElement} */ (first);
     const place = chosen.indexOf(goods) + 1;
     // A line takes a choice that is sold out: cancellations go to those who wait.
-    const isBarred = isOver(goods) || (isRanked ? chosen.length >= MOST_CHOICES : goods.final && !isTrain(goods));
+    const isBarred = isRanked ? isOver(goods) || chosen.length >= MOST_CHOICES : isGone(goods);
     const type = isRanked ? "checkbox" : "radio";
     const wanted = { type, name: "goods", value: goods.sku, checked: place > 0, disabled: isBarred && !place };
     for (const [key, value] of Object.entries(wanted)) if (Reflect.get(input, key) !== value) Reflect.set(input, key, value);
@@ -72,7 +80,7 @@ function drawOptions(all, chosen) {
 }
 
 /** @param {Offer} goods */
-function stateText(goods) {
+export function stateText(goods) {
   if (isOver(goods)) return t("optionClosed");
   if (goods.sold_out && !isTrain(goods)) return t(goods.final ? "optionSoldOut" : "optionTaken");
   if (goods.stopped && !page.sale?.stopped) return t("optionPaused");

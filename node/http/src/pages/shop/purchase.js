@@ -5,26 +5,26 @@ import { msOf, now, pause } from "./clock.js";
 import { sentences, spanText, t } from "./language.js";
 import { goOn, keepOrder } from "./orders.js";
 import { refusalText } from "./refusals.js";
-import { chosenGoods, learnOpening, myPresale } from "./sale.js";
-import { seatPicker, seatWish } from "./seating.js";
+import { learnOpening, myPresale } from "./sale.js";
+import { answerSeats, chosenLines, getsBestSeats } from "./seating.js";
 import { session, signIn } from "./session.js";
-import { myPurchase, page } from "./state.js";
+import { linesOf, myPurchase, page } from "./state.js";
 import { randomId } from "./store.js";
 
-/** @import { Answer } from "./types.js" */
+/** @import { Answer, Line } from "./types.js" */
 
 const ORDER_PATIENCE_MS = 300000;
 const LONGEST_ORDER_PAUSE_MS = 60000;
 
 /** @param {{ units?: number, apart?: true }} [instead] What the buyer takes after too few seats were side by side. */
-export function buy({ units = page.quantity, apart } = {}) {
+export function buy({ units, apart } = {}) {
   const last = myPurchase();
-  const chosen = () => ({ goods: chosenGoods()[0].sku, quantity: seatWish().seats?.length ?? units, wish: { ...seatWish(), apart } });
-  const { goods = page.sku, quantity, wish = {} } = last.since ? last : chosen();
-  const hasSameWish = JSON.stringify(wish) === JSON.stringify(last.wish ?? {});
-  const isSame = last.key && quantity === last.quantity && goods === (last.goods ?? page.sku) && hasSameWish;
+  const changed = (/** @type {Line} */ line) => (getsBestSeats(line) ? { ...line, quantity: units ?? line.quantity, apart } : line);
+  const lines = last.since ? linesOf(last) : chosenLines().map(changed);
+  const isSame = last.key && JSON.stringify(lines) === JSON.stringify(linesOf(last));
+  const [{ sku: goods, quantity, ...wish }, ...more] = lines;
   goOn();
-  myPurchase({ key: isSame ? last.key : randomId(), goods, quantity, wish, doubt: last.doubt, since: now() });
+  myPurchase({ key: isSame ? last.key : randomId(), goods, quantity, wish, more, doubt: last.doubt, since: now() });
   return settle();
 }
 
@@ -39,20 +39,24 @@ function passesSoon({ status, kind, body }, tries, deadline) {
 export async function settle() {
   for (let tries = 0; now() < (myPurchase().since ?? 0) + ORDER_PATIENCE_MS; tries++) {
     const before = myPurchase();
-    const { key = "", goods = page.sku, quantity, wish = {} } = before;
+    const { key = "", goods, quantity, wish, more } = before;
+    const lines = linesOf(before);
     const deadline = Math.max(now() + APPLY_WITHIN_MS, (before.doubt ?? 0) + 1);
     const giveUp = (/** @type {string} */ note, together = 0) => {
       page.note = note;
-      myPurchase({ key, goods, quantity, wish, together });
+      myPurchase({ key, goods, quantity, wish, more, together });
     };
     myPurchase({ ...before, doubt: deadline });
-    const request = { headers: { "Idempotency-Key": key }, json: { buyer: session.buyer, lines: [{ sku: goods, quantity, ...wish }] } };
+    const request = { headers: { "Idempotency-Key": key }, json: { buyer: session.buyer, lines } };
     const isRepeated = (/** @type {Answer} */ it) => passesSoon(it, tries, deadline) && !(it.body.retry_after_ms > LONGEST_ORDER_PAUSE_MS);
     const answer = await post("orders", deadline, request, isRepeated);
     const { status, kind, stamp, body } = answer;
     page.note = "";
-    if (status === 201) keepOrder(body);
-    seatPicker?.answered(wish, answer);
+    if (status === 201) {
+      keepOrder(body);
+      page.counts.clear();
+    }
+    answerSeats(lines, answer);
     // Another tab has the answer.
     if (myPurchase().key !== key) return;
     if (status === 201) return void myPurchase({});
@@ -61,9 +65,9 @@ export async function settle() {
     if (isRefused && !passesSoon(answer, tries, deadline)) {
       learnOpening(answer);
       const together = kind === "not-together" ? body.available : 0;
-      if (stamp >= (myPurchase().doubt ?? 0)) return giveUp(sentences(refusalText(answer), t("nothingOrdered")), together);
+      if (stamp >= (myPurchase().doubt ?? 0)) return giveUp(sentences(refusalText(answer, lines), t("nothingOrdered")), together);
       if (!stamp) {
-        page.note = refusalText(answer);
+        page.note = refusalText(answer, lines);
         return;
       }
     }

@@ -2,9 +2,11 @@
 
 import { msOf } from "./clock.js";
 import { sentences, t, whenText } from "./language.js";
+import { goodsName } from "./sale.js";
 import { session } from "./session.js";
+import { page } from "./state.js";
 
-/** @import { Answer } from "./types.js" */
+/** @import { Answer, Line } from "./types.js" */
 
 /** @type {Record<string, (problem: Answer["body"]) => string>} */
 const REFUSALS = {
@@ -23,5 +25,9 @@ const REFUSALS = {
   forbidden: (problem) => t(problem.rule === "standing" ? "noStanding" : "mayNotOrder"),
 };
 
-/** @param {Answer} answer */
-export const refusalText = ({ kind, body }) => (Object.hasOwn(REFUSALS, kind) ? REFUSALS[kind](body) : t("refused"));
+/** @param {Answer} answer @param {Line[]} [lines] With several, the text names the goods or the category that was refused. */
+export function refusalText({ kind, body }, lines = []) {
+  const text = Object.hasOwn(REFUSALS, kind) ? REFUSALS[kind](body) : t("refused");
+  const isAboutPart = lines.length > 1 && page.sale?.skus?.some(({ sku }) => sku === body.sku);
+  return isAboutPart ? t("within", { sale: goodsName(body.sku), name: text }) : text;
+}

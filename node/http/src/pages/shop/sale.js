@@ -1,5 +1,6 @@
 // What is for sale, and on which terms for this buyer. A cache may have answered, so times are judged by the clock.
 
+import { basketLines, hasBasket } from "./basket.js";
 import { read, skuPath } from "./calls.js";
 import { msOf, now } from "./clock.js";
 import { t } from "./language.js";
@@ -30,6 +31,8 @@ export const hasLine = () => page.sale?.waiting !== undefined;
 /** Everything that can be ordered here. @returns {Offer[]} */
 export const allGoods = () => (page.sale?.kind === "sale" ? (page.sale.skus ?? []) : page.sale ? [page.sale] : []).filter(isGoods);
 
+export const goodsOf = (/** @type {string} */ sku) => allGoods().find((goods) => goods.sku === sku);
+
 const isGoods = (/** @type {Offer} */ offer) => offer.kind !== "sale";
 
 /** The numbers of a train are those of its whole route. They say nothing about a shorter journey. @param {Offer} [offer] */
@@ -39,17 +42,25 @@ export const isTrain = (offer) => Boolean(offer?.seating?.stops);
 export function chosenGoods() {
   const all = allGoods();
   if (all.length === 1) return all;
+  if (hasBasket()) return basketLines().flatMap(({ sku }) => goodsOf(sku) ?? []);
   return page.picked.flatMap((sku) => all.filter((goods) => goods.sku === sku)).slice(0, hasLine() ? MOST_CHOICES : 1);
 }
 
-/** The title of goods, without that of the sale in front, and with that of an inner sale. @param {string} sku @returns {string} */
-export function goodsName(sku) {
-  const goods = page.sale?.skus?.find((one) => one.sku === sku);
+const listed = (/** @type {string | undefined} */ sku) => page.sale?.skus?.find((one) => one.sku === sku);
+
+/** The title of goods or of an inner sale, without that of a sale in front. @param {string} sku */
+export function ownName(sku) {
+  const goods = listed(sku);
   if (!goods) return (sku === page.sku && page.sale?.title) || sku;
   const whole = goods.title || sku;
-  const front = page.sale?.title;
-  const name = (front && whole.startsWith(front) && /^\s*[,:/·–-]\s*(.+)/.exec(whole.slice(front.length))?.[1]) || whole;
-  return goods.sale && goods.sale !== page.sku ? t("within", { sale: goodsName(goods.sale), name }) : name;
+  const behind = (front = "") => front && whole.startsWith(front) && /^\s*[,:/·–-]\s*(.+)/.exec(whole.slice(front.length))?.[1];
+  return behind(listed(goods.sale)?.title) || behind(page.sale?.title) || whole;
+}
+
+/** The same, behind the name of an inner sale. @param {string} sku @returns {string} */
+export function goodsName(sku) {
+  const sale = listed(sku)?.sale;
+  return sale && sale !== page.sku ? t("within", { sale: goodsName(sale), name: ownName(sku) }) : ownName(sku);
 }
 
 /** @param {Offer} offer */
@@ -82,7 +93,7 @@ export function learnOpening({ kind, body }) {
 
 /** The latest known opening of a SKU and the inner sales above it. @param {string} sku @returns {number} */
 function ownOpeningOf(sku) {
-  const above = page.sale?.skus?.find((one) => one.sku === sku)?.sale;
+  const above = listed(sku)?.sale;
   return above ? Math.max(ownOpenings.get(sku) ?? 0, ownOpeningOf(above)) : 0;
 }
 

@@ -2,15 +2,16 @@
 //
 // Without the script a hall still sells its best available seats. A train sells nothing, because nobody has asked for the journey.
 
+import { basketLines, categoryOf, grouped, hasBasket, hasCategories, linesBeside, unitsOf } from "./basket.js";
 import { read } from "./calls.js";
 import { pause } from "./clock.js";
 import { element, show, write } from "./dom.js";
 import { phrase, sentences, t } from "./language.js";
 import { isLive } from "./orders.js";
-import { allGoods, chosenGoods, hasLine, isTrain } from "./sale.js";
-import { myOrders, myPurchase, page } from "./state.js";
+import { allGoods, chosenGoods, goodsName, goodsOf, hasLine, isTrain } from "./sale.js";
+import { linesOf, myOrders, myPurchase, page } from "./state.js";
 
-/** @import { Moment, Order, SeatPicker, SeatScene, Wish } from "./types.js" */
+/** @import { Answer, Line, Moment, Offer, Order, SeatPicker, SeatScene, Wish } from "./types.js" */
 
 const SEATS_SCRIPT = "/shop/page/seats.js";
 /** A look goes on without the script after this. */
@@ -22,13 +23,20 @@ export let seatPicker;
 let seatsLoading;
 let failedLoads = 0;
 
-const seatingOf = (/** @type {string} */ sku) => allGoods().find((goods) => goods.sku === sku)?.seating;
 const seatedLines = (/** @type {Order[]} */ orders) => orders.flatMap((order) => order.lines).filter((line) => line.seats?.length);
+
+/** The one of these goods whose plan is shown. @param {Offer[]} seated @returns {Offer | undefined} */
+const turnedTo = (seated) => seated.find((goods) => [goods.sku, categoryOf(goods)].includes(page.shown)) ?? seated[0];
 
 /** The goods, or the sale, whose seats the buyer may choose now. A line gives the best available. */
 function seatedOffer() {
-  const offer = chosenGoods()[0] ?? page.sale;
-  return offer?.seating && !hasLine() ? offer : undefined;
+  if (!hasBasket()) {
+    const offer = chosenGoods()[0] ?? page.sale;
+    return offer?.seating && !hasLine() ? offer : undefined;
+  }
+  const shown = turnedTo(allGoods().filter((goods) => goods.seating));
+  // A journey is sold out for one kind at a time, so that must be one in the basket.
+  return shown && (goodsOf(linesBeside(basketLines(), shown)[0]?.sku) ?? shown);
 }
 
 /** @param {() => void} changed */
@@ -36,7 +44,9 @@ async function loadSeats(changed) {
   try {
     // A browser remembers that an address has failed.
     const { startSeats } = await import(failedLoads ? `${SEATS_SCRIPT}?${failedLoads}` : SEATS_SCRIPT);
-    seatPicker = startSeats({ root: element("seats"), quantity: element("choice"), read, phrase, sentences, changed });
+    const showCategory = (/** @type {string} */ sku) => Object.assign(page, { shown: sku });
+    const parts = { root: element("seats"), quantity: element("choice"), draft: page.seatDraft };
+    seatPicker = startSeats({ ...parts, read, phrase, sentences, changed, showCategory });
   } catch (error) {
     console.error(`${SEATS_SCRIPT} cannot be loaded:`, error);
     failedLoads++;
@@ -54,36 +64,81 @@ export async function readSeats(changed) {
   return (seatPicker ? await seatPicker.refresh() : !failedLoads) || !isTrain(seatedOffer());
 }
 
-/** What is left of the chosen train for the chosen journey, once that is known. */
-export const journeyLeft = () => (isTrain(seatedOffer()) ? seatPicker?.journeyLeft() : undefined);
+/** The train that is shown, unless the buyer only looks at it: then it says nothing about her order. */
+function chosenTrain() {
+  const offer = seatedOffer();
+  if (!offer || !isTrain(offer)) return undefined;
+  return !hasBasket() || !hasCategories() || chosenGoods().includes(offer) ? offer : undefined;
+}
 
-/** The journey and the seats that the buyer has chosen. @returns {Wish} */
-export const seatWish = () => (seatedOffer() && seatPicker?.wish()) || {};
+/** What is left of the chosen train for the chosen journey, once that is known. */
+export const journeyLeft = () => chosenTrain() && seatPicker?.journeyLeft();
+
+export const awaitsJourney = () => chosenGoods().some(isTrain) && (!seatPicker || (chosenTrain() !== undefined && !journeyLeft()));
+
+/** The journey and the seats that the buyer has chosen in the plan that is shown. @returns {Wish} */
+const seatWish = () => (seatedOffer() && seatPicker?.wish()) || {};
+
+/** What the button orders. @returns {Line[]} */
+export function chosenLines() {
+  if (hasBasket()) return basketLines();
+  return chosenGoods().map(({ sku }) => ({ sku, quantity: seatWish().seats?.length ?? page.quantity, ...seatWish() }));
+}
+
+export const getsBestSeats = (/** @type {Line} */ line) => !line.seats && goodsOf(line.sku)?.seating !== undefined;
 
 /** What the choice of seats makes of the button. @param {Moment} open @returns {Moment} */
 export function withSeats(open) {
-  const button = seatedOffer() && seatPicker?.button();
+  const lines = hasBasket() ? basketLines() : [];
+  const missingIn = (/** @type {Line} */ { quantity, seats }) => quantity - (seats?.length ?? quantity);
+  const lacking = goodsOf(lines.find(missingIn)?.sku ?? "");
+  if (lacking) {
+    const name = t("seatsMissing", { count: linesBeside(lines, lacking).reduce((sum, line) => sum + missingIn(line), 0) });
+    const isShown = lacking.seating?.sku === seatedOffer()?.seating?.sku;
+    return { ...open, go: isShown ? name : t("within", { sale: goodsName(categoryOf(lacking)), name }), action: undefined };
+  }
+  const button = (hasBasket() ? seatWish().seats?.length : seatedOffer()) && seatPicker?.button();
   return button ? { ...open, go: button.text, action: button.isAsleep ? undefined : open.action } : open;
 }
 
-/** The journeys and seats of an order, a line each. @param {Order} order */
-export function seatsText(order) {
-  const texts = seatedLines([order]).flatMap(({ seats = [], from, to }) => [
-    from && t("journey", { from, to }),
-    t("seatNames", { count: seats.length, names: seats.join(", ") }),
-  ]);
-  return [...new Set(texts)].filter(Boolean).join("\n");
+/** Passes on the answer to an order. A refused seat brings up its plan. @param {Line[]} lines @param {Answer} answer */
+export function answerSeats(lines, answer) {
+  const line = answer.kind === "seat-taken" ? lines[Number(answer.body.pointer?.split("/")[2])] : undefined;
+  const isShown = line && goodsOf(line.sku)?.seating?.sku === seatedOffer()?.seating?.sku;
+  seatPicker?.answered(isShown ? line : {}, answer);
+  if (line) page.shown = line.sku;
+}
+
+/** The journeys and seats of these lines, a row of seats on each line of text. @param {Line[]} lines */
+export function seatsText(lines) {
+  let journey = "";
+  const texts = grouped(lines, ({ sku }) => goodsOf(sku)?.seating?.sku ?? sku).flatMap((party) => {
+    const [{ from, to }] = party;
+    const seats = party.flatMap((line) => line.seats ?? []);
+    const before = journey;
+    journey = from ? t("journey", { from, to }) : "";
+    const plain = seats.length ? [t("seatNames", { count: seats.length, names: seats.join(", ") })] : [];
+    return [journey !== before && journey, ...(seatPicker?.labels?.(seats, Boolean(from)) ?? plain)];
+  });
+  return texts.filter(Boolean).join("\n");
 }
 
 /** @param {Moment} shown @returns {SeatScene | undefined} */
 function seatScene({ choice, order, place }) {
   const lines = seatedLines(order ? [order] : myOrders().filter(isLive));
-  const offer = choice ? seatedOffer() : undefined;
-  const sku = offer?.sku ?? (choice || place ? undefined : lines.find((line) => seatingOf(line.sku))?.sku);
-  const seating = offer?.seating ?? seatingOf(sku ?? "");
-  if (!sku || !seating || !page.isReady) return undefined;
-  const mine = lines.filter((line) => seatingOf(line.sku)?.sku === seating.sku).flatMap((line) => line.seats ?? []);
-  return { sku, seating, isChoosing: offer !== undefined, most: page.most, mine };
+  const owned = choice || place ? [] : lines.flatMap((line) => goodsOf(line.sku) ?? []);
+  const offer = choice ? seatedOffer() : turnedTo(owned);
+  if (!offer?.seating || !page.isReady) return undefined;
+  const { sku, seating } = offer;
+  const mine = linesBeside(lines, offer).flatMap((line) => line.seats ?? []);
+  const isBasket = choice && hasBasket();
+  const seated = (isBasket ? allGoods() : owned).filter((goods) => goods.seating);
+  /** @type {[string, string][]} */
+  const categories = grouped(seated, categoryOf).map(([goods]) => [categoryOf(goods), goodsName(categoryOf(goods))]);
+  const scene = { sku, seating, isChoosing: Boolean(choice), most: page.most, mine, categories };
+  if (!isBasket) return scene;
+  const tickets = unitsOf(linesBeside(basketLines(), offer));
+  return { ...scene, tickets, most: Math.max(page.most - unitsOf(basketLines()), 0) + tickets };
 }
 
 /** @param {Moment} shown */
@@ -91,13 +146,15 @@ export function drawSeating(shown) {
   // The plan stays as it is while an order is on its way.
   element("seats").inert = page.isBusy && Boolean(myPurchase().since);
   if (!element("seats").inert) seatPicker?.draw(seatScene(shown));
-  const { goods, quantity, wish, together = 0 } = myPurchase();
-  const { from, to, seats } = seatWish();
-  const isSame = goods === chosenGoods()[0]?.sku && quantity === page.quantity && wish?.from === from && wish?.to === to;
-  if (seats) show("choice", false);
-  const isOffered = together > 0 && page.note && shown.action && isSame && !seats;
-  for (const [id, count] of /** @type {const} */ ([["takeFewer", together], ["takeApart", page.quantity]])) {
-    show(id, isOffered);
-    write(element(id), isOffered ? t(id, { count }) : "");
+  if (seatWish().seats) show("choice", false);
+  const { together = 0 } = myPurchase();
+  const lines = together && page.note && shown.action ? chosenLines() : [];
+  const isSame = JSON.stringify(lines) === JSON.stringify(linesOf(myPurchase()));
+  // Only the buyer knows which of several kinds she would do without.
+  const ways = { takeFewer: lines.length === 1 ? together : 0, takeApart: unitsOf(lines.filter(getsBestSeats)) };
+  for (const id of /** @type {const} */ (["takeFewer", "takeApart"])) {
+    const count = isSame ? ways[id] : 0;
+    show(id, count);
+    write(element(id), count ? t(id, { count }) : "");
   }
 }

@@ -4,7 +4,7 @@ import { session } from "./session.js";
 import { namedSku } from "./settings.js";
 import { stored } from "./store.js";
 
-/** @import { Availability, Board, KeptOrder, KeptPlace, Purchase } from "./types.js" */
+/** @import { Availability, Board, KeptOrder, KeptPlace, Line, Purchase, SeatDraft } from "./types.js" */
 
 export const page = {
   /** The SKU of the address, or the sale above it if that has a line. */
@@ -16,6 +16,12 @@ export const page = {
   /** The goods that the buyer has chosen, best first. @type {string[]} */
   picked: [],
   quantity: 1,
+  /** The tickets in the basket, by SKU. @type {Map<string, number>} */
+  counts: new Map(),
+  /** The goods or the category whose plan the buyer has turned to. */
+  shown: "",
+  /** Seats and journeys from before the sign-in, for the script for seats. @type {SeatDraft | undefined} */
+  seatDraft: undefined,
   /** Most units that the buyer may choose. */
   most: 1,
   /** Whether the first look is complete, or has taken too long to wait for. */
@@ -34,6 +40,9 @@ const own = (part, next) => (session.buyer ? stored(`${session.buyer} ${page.sku
 
 /** Each of these reads a record, or replaces it first. @type {(next?: Purchase) => Purchase} */
 export const myPurchase = (next) => own("", next) ?? {};
+
+/** @param {Purchase} purchase @returns {Line[]} */
+export const linesOf = ({ goods = page.sku, quantity = 0, wish, more = [] }) => [{ sku: goods, quantity, ...wish }, ...more];
 
 /** Newest first. @type {(next?: KeptOrder[]) => KeptOrder[]} */
 export const myOrders = (next) => own("\norders", next) ?? [];

@@ -37,12 +37,20 @@ export interface Seating {
   stops?: string[];
 }
 
-/** What a line of an order asks for, or has, besides its units. */
-export interface Wish {
-  seats?: string[];
-  apart?: boolean;
+export interface Journey {
   from?: string;
   to?: string;
+}
+
+/** What a line of an order asks for, or has, besides its units. */
+export interface Wish extends Journey {
+  seats?: string[];
+  apart?: boolean;
+}
+
+export interface Line extends Wish {
+  sku: string;
+  quantity: number;
 }
 
 export interface Availability extends Offer {
@@ -64,7 +72,7 @@ export interface Order {
   id: string;
   status: "held" | "confirmed" | "released" | "expired" | "cancelled";
   buyer: string;
-  lines: ({ sku: string; quantity: number } & Wish)[];
+  lines: Line[];
   created_at: string;
   expires_at?: string;
   /** 0 for the offer of a line. */
@@ -141,15 +149,31 @@ export interface Board extends Prospect {
 /** An attempt to order. `since`: it has no final answer yet. `doubt`: until then an unanswered request may still succeed. */
 export interface Purchase {
   key?: string;
+  /** The first line has the fields that tabs with an older page read. */
   goods?: string;
   quantity?: number;
   wish?: Wish;
+  more?: Line[];
   /** After `not-together`: the most seats side by side. */
   together?: number;
   since?: number;
   doubt?: number;
   /** Where the page of 0.2.0 kept its order. */
   order?: KeptOrder;
+}
+
+/** The choice of a visitor who has yet to sign in. */
+export interface Draft {
+  picked: string[];
+  shown: string;
+  quantity: number;
+  counts: [string, number][];
+  seatDraft?: SeatDraft;
+}
+
+export interface SeatDraft {
+  journeys: [string, Journey][];
+  chosen: [string, { route: string; seats: string[] }][];
 }
 
 /** What the page says and offers now. */
@@ -180,6 +204,9 @@ export interface SeatHost {
   sentences(...all: unknown[]): string;
   /** Draws the page again. */
   changed(): void;
+  /** The page of 0.3.0 lacks these two. */
+  draft?: SeatDraft;
+  showCategory?(sku: string): void;
 }
 
 /** The plan to show: for a choice among the seats of `sku`, or beside an order. */
@@ -190,6 +217,10 @@ export interface SeatScene {
   most: number;
   /** The names of the seats that the buyer has. */
   mine: string[];
+  /** With a basket: its tickets for these seats. */
+  tickets?: number;
+  /** The plans that the buyer can turn to: the SKU that has the map, and its name. */
+  categories?: [string, string][];
 }
 
 export interface SeatPicker {
@@ -202,6 +233,13 @@ export interface SeatPicker {
   button(): { text: string; isAsleep: boolean } | undefined;
   journeyLeft(): Availability | undefined;
   answered(asked: Wish, answer: Answer): void;
+  /** Like `wish`, for any category. The script of 0.3.0 lacks this and all below. */
+  wishFor(seating: Seating): Wish;
+  /** Drops the chosen seats beyond this number. */
+  keepSeats(seating: Seating, count: number): void;
+  /** Names of seats as a buyer reads them, a text for each row. */
+  labels?(names: string[], isTrain: boolean): string[];
+  draft?(): SeatDraft;
 }
 
 export interface Look {

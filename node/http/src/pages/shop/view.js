@@ -1,8 +1,11 @@
 // Puts the present moment on the screen.
 
 import { announce, mayAskToNotify } from "./announce.js";
+import { hasBasket } from "./basket.js";
+import { drawBasket } from "./basket-view.js";
 import { useColour } from "./colour.js";
 import { element, resize, show, write } from "./dom.js";
+import { keepDraft } from "./draft.js";
 import { chooseLanguage, countdown, sentences, t } from "./language.js";
 import { contentOf, moment, remark } from "./moments.js";
 import { isLive, unitsIn } from "./orders.js";
@@ -18,6 +21,7 @@ import { myOrders, myPlace, myPurchase, page } from "./state.js";
 /** @import { Look, Moment } from "./types.js" */
 /** @import { TextName } from "./texts/table.js" */
 
+const [main] = Array.from(document.getElementsByTagName("main"));
 let colourInUse = "";
 /** The height above the button, and the width of the window at which it was measured. */
 let kept = { height: 0, width: 0 };
@@ -34,6 +38,8 @@ export function draw() {
   const before = moment();
   drawPicker(Boolean(before.choice));
   drawSeating(before);
+  drawBasket(Boolean(before.choice) && hasBasket());
+  keepDraft();
   // Drawing may have replaced chosen seats, which the button names.
   const shown = moment();
   const { head, text, terms, until = 0, figure, go, action, order, place } = shown;
@@ -54,8 +60,15 @@ export function draw() {
   show("extend", order && !order.extended);
   show("leave", place);
   show("notify", place && mayAskToNotify());
+  main.classList.toggle("with-bar", needsBar());
   holdButtonStill(Boolean(shown.choice));
   return shown;
+}
+
+/** In a wide window the plan stands beside the card, and the styles for seats place the button. */
+function needsBar() {
+  const isLong = main.classList.contains("seated") ? !matchMedia("(min-width: 900px)").matches : !element("basket").hidden;
+  return isLong && !(element("go").hidden && element("sign-in").hidden) && document.documentElement.scrollHeight > innerHeight;
 }
 
 /** The button must not jump away when the sale opens. @param {boolean} isChoosing */
@@ -74,8 +87,10 @@ function holdButtonStill(isChoosing) {
 /** @param {Moment} shown */
 function drawLook({ order, choice }) {
   const around = [page.sku, page.sale?.sale ?? "", page.sale?.top_sale ?? ""];
-  const goods = (order ?? myOrders().find(isLive))?.lines[0]?.sku;
-  const look = (/** @type {keyof Look} */ part) => lookOf(part, [(choice ? chosenGoods()[0]?.sku : goods) ?? "", ...around]);
+  const goods = choice ? chosenGoods() : ((order ?? myOrders().find(isLive))?.lines ?? []);
+  // The price of one kind is not that of a mixed order. A basket has the prices in its rows.
+  const hasOnePrice = choice ? !hasBasket() : goods.length === 1;
+  const look = (/** @type {keyof Look} */ part) => lookOf(part, [((hasOnePrice || part !== "price") && goods[0]?.sku) || "", ...around]);
   const colour = lookOf("colour", around);
   if (colour !== colourInUse) useColour(colour);
   colourInUse = colour;
@@ -85,7 +100,7 @@ function drawLook({ order, choice }) {
   if (source && picture.getAttribute("src") !== source) picture.src = source;
   const isShown = source !== "" && !(picture.complete && picture.naturalWidth === 0);
   show("picture", isShown);
-  picture.parentElement?.classList.toggle("pictured", isShown);
+  main.classList.toggle("pictured", isShown);
 }
 
 /** The small print, and a list if the moment is not about the buyer's only order. @param {Moment} shown */
@@ -97,10 +112,10 @@ function drawOrders({ place, choice, order: hold }) {
     const order = listed[at];
     const content = contentOf(order) || t("units", { count: unitsIn([order]) });
     const head = t(order.status === "held" ? "listedHeld" : "listedConfirmed", { content });
-    write(item, [head, seatsText(order), t("order", { id: order.id })].filter(Boolean).join("\n"));
+    write(item, [head, seatsText(order.lines), t("order", { id: order.id })].filter(Boolean).join("\n"));
   }
   const about = hold ?? (live.length > listed.length && !myPurchase().since ? live[0] : undefined);
-  write(element("my-seats"), about && seatsText(about));
+  write(element("my-seats"), about && seatsText(about.lines));
   const ticket = place && t("ticket", { ticket: String(place.ticket), receipt: place.receipt });
   write(element("small"), ticket || (live.length > listed.length ? t("order", { id: live[0].id }) : ""));
 }

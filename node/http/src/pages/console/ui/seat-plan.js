@@ -4,7 +4,7 @@
 // this module offers a way for the keyboard too.
 
 /** @typedef {{ name: string, seats: string[], at?: number[][] }} PlanRow */
-/** @typedef {PlanRow & { first: number }} LaidRow `first` is the number of its first seat. */
+/** @typedef {PlanRow & { first: number, label: string }} LaidRow `first` is the number of its first seat. */
 /** @typedef {{ fill: string, ink?: string, size?: number, mark?: string }} Tone `fill` and `ink` name CSS variables. */
 
 const ROW_DISTANCE = 1.2;
@@ -34,8 +34,11 @@ export class Layout {
     this.rows = [];
     /** The parts of each row, which aisles separate. @type {Map<string, LaidRow[]>} */
     this.named = new Map();
+    // A zone that all rows share would only take the room of seats.
+    const zones = new Set(plan.rows.map(({ name }) => name.slice(0, name.lastIndexOf("-") + 1)));
+    const [shared = ""] = zones.size === 1 ? zones : [];
     for (const row of plan.rows) {
-      const laid = { ...row, first: this.count };
+      const laid = { ...row, first: this.count, label: row.name.slice(shared.length) || row.name };
       this.rows.push(laid);
       if (!this.named.get(row.name)?.push(laid)) this.named.set(row.name, [laid]);
       this.count += row.seats.length;
@@ -130,7 +133,7 @@ export class Layout {
   }
 }
 
-const labelWidth = (/** @type {PlanRow} */ row) => Math.min((row.name.length + 1) * LETTER_WIDTH, WIDEST_LABEL);
+const labelWidth = (/** @type {LaidRow} */ row) => Math.min((row.label.length + 1) * LETTER_WIDTH, WIDEST_LABEL);
 
 /** A layout on a canvas, whose size comes from CSS. Names of rows have the canvas's `color`. */
 export class PlanView {
@@ -345,10 +348,10 @@ export class PlanView {
       pen.rotate(angle);
       if (at > 0) {
         const toEdges = [left, top].map((pixel, axis) => (way[axis] < 0 ? sides[axis] - pixel : pixel) / Math.abs(way[axis]) || 0);
-        drawTag(pen, row.name, -Math.min(...toEdges), labelWidth(row) * scale, style.getPropertyValue("--card"));
+        drawTag(pen, row.label, -Math.min(...toEdges), labelWidth(row) * scale, style.getPropertyValue("--card"));
       } else if (!visible.some(isInTheWay)) {
         pen.textAlign = "right";
-        pen.fillText(row.name, -scale * 0.65, 0, labelWidth(row) * scale);
+        pen.fillText(row.label, -scale * 0.65, 0, labelWidth(row) * scale);
       }
       pen.restore();
     }

@@ -1,10 +1,12 @@
-// What is known of the plan and its free seats, and what the buyer has chosen.
+// What is known of the plan that is shown and its free seats, and what the buyer has chosen in it.
 
 import { bitsOf, hasSeat, Layout } from "../../console/ui/seat-plan.js";
 import { nextBestTo } from "./advice.js";
+import { about } from "./names.js";
 import { SEAT_TEXTS } from "./texts.js";
+import { chooseIn, journeyIn, seatsIn, travel } from "./wishes.js";
 
-/** @import { Availability, SeatHost, SeatScene } from "../types.js" */
+/** @import { Availability, Journey, SeatHost, Seating, SeatScene } from "../types.js" */
 /** @import { SeatTextName } from "./texts.js" */
 
 /** A plan may have a megabyte, and the buyer a slow connection. */
@@ -18,7 +20,7 @@ export const choice = {
   layout: undefined,
   /** The free seats of the journey. @type {{ free: Uint8Array, available: number, index: number } | undefined} */
   map: undefined,
-  /** Of a train: the stops, and what is left between them. @type {{ from?: string, to?: string }} */
+  /** Of a train: the stops, and what is left between them. @type {Journey} */
   journey: {},
   /** @type {Availability | undefined} */
   left: undefined,
@@ -36,13 +38,10 @@ export const choice = {
 };
 
 /** @type {Map<string, Layout | undefined>} */
-const layouts = new Map();
+export const layouts = new Map();
 
 /** @param {SeatTextName} name @param {Record<string, string | number>} [values] */
 export const say = (name, values) => choice.host.phrase(SEAT_TEXTS, name, values);
-
-/** The values of a text about these seats. @param {number[]} seats */
-export const about = (seats) => ({ count: seats.length, names: seats.map((seat) => choice.layout?.nameOf(seat)).join(", ") });
 
 /** @param {number} seat */
 export function isFree(seat) {
@@ -54,8 +53,18 @@ export function isFree(seat) {
 export const mySeats = () => (choice.scene?.mine ?? []).map((name) => choice.layout?.numberOf(name) ?? -1).filter((seat) => seat >= 0);
 
 /** @param {number[]} seats */
-export function pick(seats) {
-  Object.assign(choice, { picked: seats.sort((a, b) => a - b), lost: [], objection: "" });
+export function pick(seats, isOwn = choice.isOwn) {
+  const { scene, layout } = choice;
+  if (scene) chooseIn(scene.seating, isOwn ? seats.sort((a, b) => a - b).map((seat) => layout?.nameOf(seat) ?? "") : undefined);
+  recall();
+}
+
+/** Finds the chosen seats of the scene's category in its plan. */
+export function recall() {
+  const { scene, layout } = choice;
+  const names = scene && seatsIn(scene.seating);
+  const picked = (layout && names?.map((name) => layout.numberOf(name))) ?? [];
+  Object.assign(choice, { isOwn: names !== undefined, picked, lost: [], objection: "" });
 }
 
 /** Adds a seat to the choice, or takes it out. @param {number} seat */
@@ -64,31 +73,34 @@ export function toggleSeat(seat) {
   const most = scene?.most ?? 1;
   if (picked.includes(seat)) pick(picked.filter((other) => other !== seat));
   else if (!isFree(seat)) choice.objection = say("seatNotFree", { name: about([seat]).names });
-  else if (most > 1 && picked.length >= most) choice.objection = say("mostSeats", { count: most });
-  else {
-    pick(most > 1 ? [...picked, seat] : [seat]);
-    choice.isOwn = true;
-  }
+  else if (most !== 1 && picked.length >= most) choice.objection = most ? say("mostSeats", { count: most }) : say("basketFull");
+  else pick(most > 1 ? [...picked, seat] : [seat], true);
 }
 
-/** @param {{ from?: string, to?: string }} journey */
+/** @param {Seating} seating */
+function startAnew(seating) {
+  Object.assign(choice, { journey: journeyIn(seating), map: undefined, left: undefined, refused: new Map() });
+  recall();
+}
+
+/** @param {Journey} journey */
 export function setJourney(journey) {
-  Object.assign(choice, { journey, map: undefined, left: undefined, refused: new Map() });
-  pick([]);
+  if (!choice.scene) return;
+  travel(choice.scene.seating, journey);
+  startAnew(choice.scene.seating);
 }
 
 /** Follows the page to other goods. Returns whether there is something new to read. @param {SeatScene} [scene] */
 export function setScene(scene) {
-  const before = choice.scene;
+  const { scene: before, layout } = choice;
   if (!scene) return false;
   choice.scene = scene;
   choice.layout = layouts.get(scene.seating.plan);
   if (scene.seating.sku !== before?.seating.sku || scene.seating.plan !== before.seating.plan) {
-    const { stops = [] } = scene.seating;
-    const [from, to] = [choice.journey.from, choice.journey.to].map((stop) => stops.indexOf(stop ?? ""));
-    setJourney(from >= 0 && from < to ? choice.journey : { from: stops[0], to: stops.at(-1) });
+    startAnew(scene.seating);
     return true;
   }
+  if (choice.layout !== layout) recall();
   if (scene.sku !== before.sku) choice.left = undefined;
   return scene.sku !== before.sku || scene.isChoosing !== before.isChoosing;
 }
@@ -102,7 +114,8 @@ export function mendChoice() {
   if (kept.length < picked.length) pick(kept);
   const lost = kept.filter((seat) => !isFree(seat));
   if (!lost.length) return false;
-  Object.assign(choice, { picked: nextBestTo(layout, isFree, kept), lost, lostAt: performance.now(), objection: "" });
+  pick(nextBestTo(layout, isFree, kept));
+  Object.assign(choice, { lost, lostAt: performance.now() });
   return true;
 }
 

@@ -2,6 +2,7 @@
 
 import { write } from "../dom.js";
 import { choice, isFree, say, toggleSeat } from "./choice.js";
+import { rowLabel } from "./names.js";
 import { field, fillSelect, make } from "./parts.js";
 
 /** @import { Layout } from "../../console/ui/seat-plan.js" */
@@ -15,7 +16,7 @@ const rowsFound = make("p", { id: "rows-found" });
 const rowSelect = make("select", { id: "row" });
 const seatSelect = make("select", { id: "seat" });
 
-/** @type {{ layout?: Layout, entries: { name: string, seats: number[] }[] }} */
+/** @type {{ layout?: Layout, entries: { name: string, label: string, seats: number[] }[] }} */
 let listed = { entries: [] };
 
 /** @param {() => void} changed @param {(seat: number) => void} showSeat */
@@ -49,8 +50,9 @@ export function makeList(changed, showSeat) {
 function entriesOf(layout) {
   return Array.from(layout.named).flatMap(([name, parts]) => {
     const numbers = parts.map(({ first, seats }) => seats.map((_, at) => first + at));
-    if (numbers.flat().length <= MOST_LISTED_SEATS) return [{ name, seats: numbers.flat() }];
-    return parts.map(({ seats }, at) => ({ name: `${name}, ${seats[0]}–${seats.at(-1)}`, seats: numbers[at] }));
+    if (numbers.flat().length <= MOST_LISTED_SEATS) return [{ name, label: rowLabel(name), seats: numbers.flat() }];
+    const ranges = parts.map(({ seats }) => `, ${seats[0]}–${seats.at(-1)}`);
+    return ranges.map((range, at) => ({ name: name + range, label: rowLabel(name) + range, seats: numbers[at] }));
   });
 }
 
@@ -60,14 +62,16 @@ export function drawList() {
   if (!layout) return;
   if (listed.layout !== layout) listed = { layout, entries: entriesOf(layout) };
   const sought = rowSearch.value.trim().toLowerCase();
+  // A single letter is the name of a row, and no part of the word "row".
+  const matches = (name = "", label = "") => (sought.length > 1 ? `${name}\n${label}` : name).toLowerCase().includes(sought);
   const rows = listed.entries
-    .map(({ name, seats }, at) => ({ name, at, count: name.toLowerCase().includes(sought) ? seats.filter(isFree).length : 0 }))
+    .map(({ name, label, seats }, at) => ({ name, label, at, count: matches(name, label) ? seats.filter(isFree).length : 0 }))
     .filter(({ count }) => count)
     // The row of exactly this name must not be cut off.
     .sort((a, b) => Number(b.name.toLowerCase() === sought) - Number(a.name.toLowerCase() === sought));
   write(rowsFound, say(rows.length > MOST_LISTED_ROWS ? "rowsCut" : "rowsFound", { count: rows.length, shown: MOST_LISTED_ROWS }));
   if (document.activeElement === seatSelect) return;
-  const options = rows.slice(0, MOST_LISTED_ROWS).map(({ name, at, count }) => [String(at), say("rowOption", { name, count })]);
+  const options = rows.slice(0, MOST_LISTED_ROWS).map(({ label, at, count }) => [String(at), say("rowOption", { name: label, count })]);
   if (document.activeElement !== rowSelect) fillSelect(rowSelect, options);
   const seats = rowSelect.value ? listed.entries[Number(rowSelect.value)].seats : [];
   const open = seats.filter((seat) => isFree(seat) && !picked.includes(seat));

@@ -1,0 +1,71 @@
+// Draws the basket: a row with a counter for each of the goods, and above the button what the order will have.
+
+import { basketLines, changeCount, grouped, hasCategories, isGone, unitsOf } from "./basket.js";
+import { element, resize, show, write } from "./dom.js";
+import { t } from "./language.js";
+import { stateText } from "./picker.js";
+import { allGoods, goodsName, goodsOf, isTrain, ownName } from "./sale.js";
+import { journeyLeft, seatsText } from "./seating.js";
+import { ownLook } from "./settings.js";
+import { page } from "./state.js";
+
+/** @import { Line, Offer } from "./types.js" */
+
+/** @param {() => void} changed */
+export function watchBasket(changed) {
+  element("kinds").addEventListener("click", ({ target }) => {
+    if (!(target instanceof HTMLButtonElement) || target.ariaDisabled === "true") return;
+    const goods = goodsOf(target.value);
+    if (goods) changeCount(goods, target.name === "more" ? 1 : -1);
+    changed();
+  });
+}
+
+/** @param {string} id A template of the page. */
+const copyOf = (id) => /** @type {Element} */ (/** @type {HTMLTemplateElement} */ (element(id)).content.children[0].cloneNode(true));
+
+/** @param {boolean} isShown */
+export function drawBasket(isShown) {
+  show("basket", isShown);
+  const lines = isShown ? basketLines() : [];
+  drawSummary(lines);
+  if (!isShown) return;
+  const groups = grouped(allGoods(), (goods) => goods.sale);
+  for (const [at, group] of resize(element("kinds"), groups.length, () => copyOf("group")).entries()) {
+    const [heading, rows] = Array.from(group.children);
+    const { sale = page.sku } = groups[at][0];
+    write(heading, sale === page.sku ? "" : goodsName(sale));
+    for (const [place, row] of resize(rows, groups[at].length, () => copyOf("kind")).entries()) drawKind(row, groups[at][place], lines);
+  }
+}
+
+/** @param {Element} row @param {Offer} goods @param {Line[]} lines */
+function drawKind(row, goods, lines) {
+  const [name, detail, count] = Array.from(row.querySelectorAll("b, small, span"));
+  const [fewer, more] = Array.from(row.querySelectorAll("button"));
+  const quantity = lines.find((line) => line.sku === goods.sku)?.quantity ?? 0;
+  const price = ownLook("price", goods.sku) || (goods.sale !== page.sku && ownLook("price", goods.sale ?? ""));
+  write(name, ownName(goods.sku));
+  const journey = hasCategories() ? journeyLeft() : undefined;
+  const seatsLeft = journey?.sku === goods.sku && t("leftForJourney", { count: journey.available });
+  write(detail, [price, stateText(goods), seatsLeft].filter(Boolean).join(" · "));
+  write(count, String(quantity));
+  row.classList.toggle("taken", quantity > 0);
+  const left = isTrain(goods) ? Infinity : goods.available;
+  const isFull = isGone(goods) || unitsOf(lines) >= page.most || quantity >= Math.min(goods.per_buyer_limit ?? Infinity, left);
+  for (const [button, text, isBarred] of /** @type {const} */ ([[fewer, "oneFewer", !quantity], [more, "oneMore", isFull]])) {
+    // Unlike `disabled`, this keeps the focus.
+    const wanted = { value: goods.sku, ariaLabel: t(text, { name: goodsName(goods.sku) }), ariaDisabled: String(isBarred) };
+    for (const [key, value] of Object.entries(wanted)) if (Reflect.get(button, key) !== value) Reflect.set(button, key, value);
+  }
+}
+
+/** @param {Line[]} lines */
+function drawSummary(lines) {
+  for (const [at, item] of resize(element("summary"), lines.length, () => copyOf("ticket")).entries()) {
+    const [goods, seats] = Array.from(item.children);
+    const text = seatsText([lines[at]]);
+    write(goods, `${lines[at].quantity} × ${goodsName(lines[at].sku)}`);
+    write(seats, text && `\n${text}`);
+  }
+}
