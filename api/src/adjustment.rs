@@ -20,9 +20,11 @@ pub struct NewAdjustment {
     pub delta: Option<i64>,
     /// The new stock, which includes the units of held and confirmed orders. Not for a SKU with a plan.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    #[schema(nullable = false)]
     pub stock: Option<u64>,
     /// With `stock`: refuse the call unless this is the stock now. Selling never changes a stock.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    #[schema(nullable = false)]
     pub if_stock: Option<u64>,
     /// With `stock`: if orders have more units than that, remove all free units and close the SKU, instead of refusing.
     #[serde(default, skip_serializing_if = "is_false")]

@@ -66,7 +66,7 @@ pub struct NewKeyedOrder<'a> {
     #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<Cow<'a, str>>,
     /// A batch refuses this field and the next three. Without them it would take such an order for a plain one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::order::present")]
     #[schema(ignore, value_type = Option<String>)]
     pub(crate) replaces: Option<Cow<'a, str>>,
     #[serde(default, skip_serializing_if = "is_false")]

@@ -51,8 +51,8 @@ pub struct NewOrder<'a> {
     pub presale: Option<Cow<'a, str>>,
     /// The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed order
     /// needs `confirm`, and a held one must not have it. Not for a buyer's token.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>)]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[schema(value_type = Option<String>, nullable = false)]
     pub replaces: Option<Cow<'a, str>>,
     /// With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`.
     #[serde(default, skip_serializing_if = "is_false")]
@@ -170,9 +170,9 @@ impl<'a> From<ReleaseOrder<'a>> for CancelOrder<'a> {
     }
 }
 
-/// Reads a field that may be absent but not `null`: that would return the whole order.
-pub(crate) fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Vec<T>>, D::Error> {
-    Vec::deserialize(deserializer).map(Some)
+/// Reads a field that may be absent but not `null`: that would return the whole order, or make a second one.
+pub(crate) fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 /// An order, as it was at log index `index`.

@@ -73,6 +73,8 @@ def tell_warehouse(db: sqlite3.Connection, sku: str, event: Any) -> None:
 def sync(db: sqlite3.Connection, sku: str) -> Any:
     path = f"/v1/skus/{quote(sku, safe='')}"
     now = json.load(call(path))
+    if now.get("kind") == "sale":
+        sys.exit(f"{sku} is a sale. Name the goods under it.")
     with db:
         first = (sku, now["stock"] - now["confirmed"], now["confirmed"], now["stock"], now["index"], 65535)
         db.execute("INSERT OR IGNORE INTO goods VALUES (?, ?, ?, ?, ?, ?)", first)
@@ -81,6 +83,8 @@ def sync(db: sqlite3.Connection, sku: str) -> Any:
         for event in news:
             tell_warehouse(db, sku, event)
     wanted, seen = db.execute("SELECT sold + unreserved, stock FROM goods WHERE sku = ?", [sku]).fetchone()
+    if wanted == seen == now["stock"]:
+        return now  # Every call is an entry in the audit log.
     body = {"stock": max(wanted, 0), "if_stock": seen, "close_if_short": True, "reason": "warehouse"}
     return json.load(call(f"{path}/adjustments", body, {"Idempotency-Key": str(uuid.uuid4())}))
 
@@ -99,6 +103,8 @@ def main(sku: str, database: str) -> None:
                 time.sleep(0.1)
             else:
                 print(f"{sku}: stock {done['stock']}, {done['available']} for sale, {done['state']}")
+                if done.get("stopped"):
+                    print(f"{sku} is stopped. If a shortfall did that, settle its orders and run `holdfast sku open`.", file=sys.stderr)
                 return
         sys.exit(f"{sku}: no success in {ATTEMPTS} attempts: {last}")
 

@@ -22,9 +22,13 @@ async function show(call: Call): Promise<Response> {
   return front({ sale, price: PRICE, user, order: has ? has.orders[0] : undefined, refunds, note: call.field("note") });
 }
 
+async function sizes() {
+  return (await holdfast.skus.availability(SALE)).skus ?? [];
+}
+
 /** The shop's key could order any SKU. */
 async function chosenSize(call: Call) {
-  return (await holdfast.skus.availability(SALE)).skus?.find(({ sku }) => sku === call.field("size"));
+  return (await sizes()).find(({ sku }) => sku === call.field("size"));
 }
 
 async function hold(call: Call, user: User): Promise<Response> {
@@ -39,6 +43,9 @@ async function hold(call: Call, user: User): Promise<Response> {
 async function changeSize(old: Order, user: User, call: Call): Promise<Response> {
   const size = await chosenSize(call);
   if (!size) return redirect("/?note=no-size");
+  // Only a pair pays for a pair. A shop with other goods settles the difference here.
+  const [line, ...others] = old.lines;
+  if (others.length > 0 || line?.quantity !== 1 || !(await sizes()).some(({ sku }) => sku === line.sku)) return redirect("/?note=no-size");
   // A repeated form finds the paid order cancelled, and must make the same request. Holdfast refuses any other ended order.
   const confirm = old.status === "confirmed" || old.status === "cancelled";
   const order = { buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }], replaces: old.id, confirm };

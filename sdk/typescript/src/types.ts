@@ -14,11 +14,11 @@ export interface AdjustStock {
   /** Units to add; negative to remove units. Never 0. */
   delta?: number;
   /** With `stock`: refuse the call unless this is the stock now. Selling never changes a stock. */
-  if_stock?: number | null;
+  if_stock?: number;
   /** The operator's own reference, such as a delivery note: at most 200 characters. */
   reference?: string | null;
   /** The new stock, which includes the units of held and confirmed orders. Not for a SKU with a plan. */
-  stock?: number | null;
+  stock?: number;
   /** The full names of blocked seats to put on sale again, all or none. */
   unblock?: string[];
 }
@@ -177,7 +177,7 @@ export interface CreateOrder {
    * The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
    * order needs `confirm`, and a held one must not have it. Not for a buyer's token.
    */
-  replaces?: string | null;
+  replaces?: string;
   /** With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`. */
   restock?: boolean | null;
 }

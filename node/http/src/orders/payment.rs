@@ -40,6 +40,9 @@ pub(super) fn parse(bytes: &[u8]) -> Result<OrderOptions, Reply> {
 pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: Reply) -> Reply {
     let (is_required, detail) = match (refusal.kind.released(), refusal.problem.order_status) {
         (Some(ProblemType::UnknownOrder), _) => (true, "This order does not exist. Refund the buyer if you took a payment."),
+        (Some(ProblemType::OrderState), Some(OrderStatus::Released)) if caller.port.inventory().is_replaced(order) => {
+            (true, "The order was replaced before it was paid. Refund the buyer if you took a payment, and let her pay for the new order.")
+        }
         (Some(ProblemType::OrderState), Some(OrderStatus::Released)) => {
             (true, "The order was released. Refund the buyer if you took a payment.")
         }

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use holdfast_api::{NewLine, optional_whole};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 
 use super::metadata::MetadataText;
 
@@ -24,6 +24,7 @@ pub(super) struct ReceivedOrder<'a> {
     pub(super) reference: Option<String>,
     pub(super) metadata: Option<MetadataText>,
     pub(super) presale: Option<String>,
+    #[serde(default, deserialize_with = "not_null")]
     pub(super) replaces: Option<String>,
     #[serde(default)]
     pub(super) any_age: bool,
@@ -50,6 +51,7 @@ pub(super) struct ReceivedKeyed<'a> {
     metadata: Option<MetadataText>,
     presale: Option<String>,
     /// Read only to be refused with the reason, like the next three.
+    #[serde(default, deserialize_with = "not_null")]
     replaces: Option<String>,
     #[serde(default)]
     house: bool,
@@ -68,4 +70,9 @@ impl<'a> ReceivedKeyed<'a> {
             ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock },
         )
     }
+}
+
+/// An id that is `null` by mistake must not make a second order.
+fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    String::deserialize(deserializer).map(Some)
 }

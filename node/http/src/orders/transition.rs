@@ -242,12 +242,13 @@ async fn settled<P: Port>(
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
     let mut options = said.options.only(|_| !found.order.is_erased());
+    // A release of a replaced order shows the link. Any other return is refused.
+    let link = |whole: &Found| match replace::of_replaced(caller, whole) {
+        Some(replaced) if step == Step::Cancel || returned.is_some() => Err(replaced),
+        _ => Ok(whole.options().replaced_by().map(OrderOption::ReplacedBy)),
+    };
     if matches!(step, Step::Release | Step::Cancel) && may_be_replaced(caller, &found, &answer) {
-        let whole = Box::pin(find::find_whole(caller, found.order.at)).await?;
-        if let Some(replaced) = replace::of_replaced(caller, &whole).filter(|_| step == Step::Cancel || returned.is_some()) {
-            return Err(replaced);
-        }
-        options.extend(whole.options().replaced_by().map(OrderOption::ReplacedBy));
+        options.extend(link(&Box::pin(find::find_whole(caller, found.order.at)).await?)?);
     }
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
@@ -282,6 +283,7 @@ async fn settled<P: Port>(
         Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !said.any_age => {
             // Read again: this node may have been behind when it found the order.
             let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
+            options.extend(link(&found)?);
             let (status, kept) = (found.status, found.options().payment());
             let refusal = match step.on_forgotten(status) {
                 Ok(()) if returned.is_some() => Refusal::OrderState { status },
@@ -311,7 +313,7 @@ async fn settled<P: Port>(
 fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> bool {
     let has_ended = match answer {
         Answer::Transitioned { step, .. } => !step.changed,
-        Answer::Refused { refusal, .. } => matches!(refusal, Refusal::Replaced | Refusal::UnknownOrder | Refusal::OrderState { .. }),
+        Answer::Refused { refusal, .. } => matches!(refusal, Refusal::Replaced | Refusal::OrderState { .. }),
         _ => false,
     };
     has_ended && {

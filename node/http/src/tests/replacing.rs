@@ -155,8 +155,7 @@ async fn a_wrong_change_names_its_field_and_changes_nothing() {
     let old = bought(&shop, "ann", "tee", 1).await;
     for (more, problem, pointer) in [
         (value!({ "replaces": "42" }), "malformed", "/replaces"),
-        (value!({ "replaces": null, "any_age": true }), "malformed", "/any_age"),
-        (value!({ "replaces": null, "confirm": true, "restock": false }), "malformed", "/restock"),
+        (value!({ "replaces": null, "confirm": true }), "malformed", "/replaces"),
         (value!({ "restock": false }), "malformed", "/restock"),
         (value!({ "house": true }), "malformed", "/house"),
         (value!({ "house": true, "confirm": true }), "no-plan", "/lines"),
@@ -164,6 +163,9 @@ async fn a_wrong_change_names_its_field_and_changes_nothing() {
     ] {
         let refused = shop.buy("swap", &cap(&old, &more)).await;
         assert_eq!((refused.problem(), &refused.body["pointer"]), (problem, &value!(pointer)), "{more}");
+    }
+    for (more, pointer) in [(r#""any_age":true"#, "/any_age"), (r#""confirm":true,"restock":false"#, "/restock")] {
+        assert_eq!(shop.buy("swap", &one("bob").replacen('{', &format!("{{{more},"), 1)).await.body["pointer"], pointer);
     }
     let batch = format!(r#"{{"orders":[{}]}}"#, cap(&old, &value!({ "confirm": true, "idempotency_key": "k" })));
     assert_eq!(

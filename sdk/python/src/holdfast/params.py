@@ -17,11 +17,11 @@ class AdjustStock(TypedDict):
     """With `stock`: if orders have more units than that, remove all free units and close the SKU, instead of refusing."""
     delta: NotRequired[int]
     """Units to add; negative to remove units. Never 0."""
-    if_stock: NotRequired[int | None]
+    if_stock: NotRequired[int]
     """With `stock`: refuse the call unless this is the stock now. Selling never changes a stock."""
     reference: NotRequired[str | None]
     """The operator's own reference, such as a delivery note: at most 200 characters."""
-    stock: NotRequired[int | None]
+    stock: NotRequired[int]
     """The new stock, which includes the units of held and confirmed orders. Not for a SKU with a plan."""
     unblock: NotRequired[Sequence[str]]
     """The full names of blocked seats to put on sale again, all or none."""
@@ -97,7 +97,7 @@ class CreateOrder(TypedDict):
     claim `presale` instead."""
     reference: NotRequired[str | None]
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
-    replaces: NotRequired[str | None]
+    replaces: NotRequired[str]
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
     order needs `confirm`, and a held one must not have it. Not for a buyer's token."""
     restock: NotRequired[bool | None]

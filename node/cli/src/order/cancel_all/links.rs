@@ -22,8 +22,8 @@ async fn look_back(client: &Client, entry: &mut Entry) -> Result<(), ClientError
         match read {
             // A hold, as were all orders before it.
             Some(order) if order.status == OrderStatus::Released => {}
-            Some(OrderInfo { reference, payment, replaces, .. }) => {
-                entry.earlier.push(Earlier { order: id, reference, payment, is_unread: false });
+            Some(OrderInfo { reference, payment, replaces, erased, .. }) => {
+                entry.earlier.push(Earlier { order: id, reference, payment, is_unread: erased });
                 next = replaces;
             }
             None => entry.earlier.push(Earlier { order: id, reference: None, payment: None, is_unread: true }),

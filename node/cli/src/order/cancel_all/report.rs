@@ -51,7 +51,7 @@ pub(super) struct Earlier {
     pub(super) order: String,
     pub(super) reference: Option<String>,
     pub(super) payment: Option<String>,
-    /// Whether it could not be read. It may have a payment, and so may the orders before it.
+    /// Whether it is erased or could not be read. It may have a payment, and so may the orders before it.
     #[serde(rename = "unread", skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_unread: bool,
 }
@@ -111,7 +111,7 @@ impl Entry {
 
     fn notes(&self) -> String {
         let earlier = self.earlier.iter().filter_map(|earlier| match earlier {
-            Earlier { is_unread: true, order, .. } => Some(format!("{order} was not read: look for its payment in your shop")),
+            Earlier { is_unread: true, order, .. } => Some(format!("{order} is erased or was not read: look for its payment in your shop")),
             Earlier { payment: Some(payment), order, .. } => Some(format!("{payment} is the payment of {order}")),
             Earlier { reference, order, .. } => reference.as_ref().map(|reference| format!("{reference} is the reference of {order}")),
         });
