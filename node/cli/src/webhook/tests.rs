@@ -150,3 +150,11 @@ async fn a_proxy_is_asked_for_a_tunnel_with_its_password() {
     assert_eq!(head, ["CONNECT receiver.invalid:8443 HTTP/1.1", "Host: receiver.invalid:8443", "Proxy-Authorization: Basic YTpi"]);
     assert!(matches!(answer, receiver::Answer::Failed { fault: receiver::Fault::Down, .. }), "{answer:?}");
 }
+
+#[test]
+fn a_body_has_the_links_of_a_replaced_order() {
+    let event = r#"{"index":9,"position":0,"at":"2026-11-20T12:00:00.000Z","type":"order-cancelled","order":{"id":"b","status":"cancelled",
+        "buyer":"ann","lines":[],"created_at":"2026-11-20T11:00:00.000Z","node":1,"index":9,"replaces":"a","replaced_by":"c"}}"#;
+    let body = receiver::payload(&holdfast_api::FeedEvent::Change(serde_json::from_str(event).unwrap()));
+    assert_eq!([&body["data"]["order"]["replaces"], &body["data"]["order"]["replaced_by"]], ["a", "c"]);
+}

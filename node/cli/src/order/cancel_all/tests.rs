@@ -57,8 +57,14 @@ async fn an_order_that_is_replaced_during_the_run_gets_no_refund_and_its_success
         order if order["replaced_by"].is_null() => Ok(Json(order)),
         _ => Err((StatusCode::CONFLICT, Json(Problem::of_kind(ProblemKind::OrderReplaced, "No.")))),
     };
-    let client =
-        client_of(Router::new().route(paths::ORDER, get(read)).route(paths::RELEASE, post(read)).route(paths::CANCEL, post(cancel))).await;
+    let client = client_of(
+        Router::new()
+            .route(paths::TIME, get(r#"{"now_ms":1767225600000,"error_bound_ms":0}"#))
+            .route(paths::ORDER, get(read))
+            .route(paths::RELEASE, post(read))
+            .route(paths::CANCEL, post(cancel)),
+    )
+    .await;
     let goods = [serde_json::from_str(SKU).unwrap()];
     let job = Job { client: &client, sku: "gig", goods: &goods, retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
     // A node that is behind may list an order beside its successor.
