@@ -110,3 +110,24 @@ async fn a_move_names_the_sale_that_is_left_and_lifts_no_last_limit() -> Result<
     shop.run_all(&[&format!("sku create g1 --sale club --plan {plan} --stops A,B,C"), "sale take-out club g1"]).await?;
     cluster.end().await
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ticket_kinds_of_an_import_share_their_seats_and_their_limit() -> Result<()> {
+    const IMPORT: &str = "plan import list.csv --sale day --per-buyer-limit 2 --hold-ttl-ms 1h --apply --kinds";
+    let (cluster, _) = gala().await?;
+    let shop = Operator(&cluster, "");
+    fs::write(cluster.dir().join("list.csv"), "Row,Seat,Price Level\nA,1,gold\nA,2,gold\nB,1,tin\nB,2,tin\nB,3,tin\n")?;
+    shop.is_refused("plan import old.csv --sale gala --kinds adult,child --apply", "without --kinds").await?;
+    shop.run("sale create day").await?;
+    shop.is_refused(&format!("{IMPORT} adult,adult"), "two SKUs would have the name day-gold-adult").await?;
+    says(&shop, &format!("{IMPORT} adult,child"), "6 SKUs created").await?;
+    says(&shop, &format!("{IMPORT} adult,child"), "All SKUs exist").await?;
+    let order = shop.run("buy day-gold-adult day-gold-child --buyer ann").await?;
+    ensure!(order["lines"][0]["seats"] == json!(["A-1"]) && order["lines"][1]["seats"] == json!(["A-2"]), "{order}");
+    shop.is_refused("buy day-tin-adult:2 day-tin-child --buyer bob", "limit").await?;
+    says(&shop, &format!("{IMPORT} senior"), "2 SKUs created").await?;
+    shop.is_refused("buy day-gold-senior --buyer cy", "sold-out").await?;
+    ensure!(shop.run("sku show day-tin-senior").await?["hold_ttl_ms"] == 3_600_000);
+    are_quiet(&shop, &["sale show day"]).await?;
+    cluster.end().await
+}

@@ -89,9 +89,14 @@ pub(super) fn zone(name: &str) -> Result<Option<String>, String> {
     }
 }
 
+/// The 12 of `12.0`.
+pub(super) fn whole_number(text: &str) -> Option<&str> {
+    text.strip_suffix(".0").or(text.strip_suffix(".00")).filter(|number| is_digits(number))
+}
+
 /// Refuses what a program has made of a number, or of an empty cell.
 fn check_number(name: &str) -> Result<(), String> {
-    match name.strip_suffix(".0").or(name.strip_suffix(".00")).filter(|number| is_digits(number)) {
+    match whole_number(name) {
         Some(number) => Err(format!("{} has decimals: write {number}", shown(name))),
         None if ["NaN", "nan", "inf", "n/a", "N/A", "NULL"].contains(&name) || (name.contains("E+") && name.parse::<f64>().is_ok()) => {
             Err(format!("{} is no name: format the column as text and enter it again", shown(name)))

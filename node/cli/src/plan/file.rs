@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use encoding_rs::Encoding;
 
+use super::header::{Columns, Reading};
 use super::venue::{Draft, Fault, Point, Venue};
 use super::{json, sheet};
 use crate::failure::Failure;
@@ -20,6 +21,15 @@ pub(super) struct PlanFile {
     /// file.
     #[arg(long, value_name = "X,Y", value_parser = read_point, allow_hyphen_values = true)]
     pub(super) focus: Option<Point>,
+    /// In a plan of pretix: a gap of this width or more is an aisle, and the pieces of a row are joined. Default: 1.5 times the usual gap
+    /// of each row.
+    #[arg(long, value_name = "WIDTH", value_parser = read_width)]
+    aisle: Option<f64>,
+    /// Leave out the seats with this category or status. May be repeated.
+    #[arg(long, value_name = "NAME")]
+    off_sale: Vec<String>,
+    #[command(flatten)]
+    columns: Columns,
     /// The sheet of a workbook to read. Required if several have rows and seats.
     #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
@@ -40,28 +50,53 @@ impl PlanFile {
     }
 
     pub(super) fn parse(&self, bytes: &[u8]) -> Result<Venue, String> {
-        let is_plain = self.focus.is_none() && self.sheet.is_none() && self.encoding.is_none();
-        if let Some(saved) = is_plain.then(|| Venue::saved(bytes)).flatten() {
-            return Ok(saved);
-        }
-        let mut draft = Draft::default();
-        let (outcome, text) = match Workbook::open(bytes)? {
+        let mut workbook = match Workbook::open(bytes)? {
             Some(_) if self.encoding.is_some() => return Err("this is a workbook, and --encoding is for text".into()),
-            Some(workbook) => (sheet::read_workbook(workbook, self.sheet.as_deref(), &mut draft), String::new()),
+            Some(workbook) => workbook,
             None if self.sheet.is_some() => return Err("this is text, and --sheet is for workbooks".into()),
-            None => {
-                let decoded = encoding::decode(bytes, self.encoding)?;
-                let outcome = match decoded.guess {
-                    _ if !decoded.text.trim_start().starts_with('{') => sheet::read_text(&decoded, &mut draft),
-                    Some(_) => return Err("this JSON is not UTF-8: name its encoding with --encoding".into()),
-                    None => json::read(&decoded.text, &mut draft).map_err(|fault| vec![fault]),
-                };
-                (outcome, decoded.text)
-            }
+            None => return self.parse_text(bytes),
         };
-        let venue = outcome.and_then(|()| draft.finish(self.focus).map_err(|fault| vec![fault]));
-        venue.map_err(|faults| faults.iter().map(|fault: &Fault| fault.shown(&text)).collect::<Vec<_>>().join("\n"))
+        self.parse_sheet(|reading, draft| sheet::read_workbook(&mut workbook, self.sheet.as_deref(), reading, draft))
     }
+
+    fn parse_text(&self, bytes: &[u8]) -> Result<Venue, String> {
+        let decoded = encoding::decode(bytes, self.encoding)?;
+        if !decoded.text.trim_start().starts_with('{') {
+            return self.parse_sheet(|reading, draft| sheet::read_text(&decoded, reading, draft));
+        }
+        if decoded.guess.is_some() {
+            return Err("this JSON is not UTF-8: name its encoding with --encoding".into());
+        }
+        if self.columns.names_any() {
+            return Err("this is JSON, which has no columns to name".into());
+        }
+        let is_plain = self.focus.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
+        let read = || self.venue(&decoded.text, |draft| json::read(&decoded.text, self.aisle, draft).map_err(|fault| vec![fault]));
+        is_plain.then(|| Venue::saved(decoded.text.as_bytes())).flatten().map_or_else(read, Ok)
+    }
+
+    fn parse_sheet(&self, mut read: impl FnMut(Reading<'_>, &mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
+        if self.aisle.is_some() {
+            return Err("this is a sheet, and --aisle is for plans of pretix: write | at an aisle".into());
+        }
+        let is_plain = !self.columns.names_any() && self.off_sale.is_empty();
+        let basic = is_plain.then(|| self.venue("", |draft| read(Reading::Basic, draft)).ok()).flatten();
+        basic.map_or_else(|| self.venue("", |draft| read(Reading::Full(&self.columns), draft)), Ok)
+    }
+
+    /// `text` has the lines of the faults of a JSON file.
+    fn venue(&self, text: &str, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
+        let mut draft = Draft::new(&self.off_sale);
+        let venue = read(&mut draft).and_then(|()| draft.finish(self.focus).map_err(|fault| vec![fault]));
+        venue.map_err(|faults| faults.iter().map(|fault| fault.shown(text)).collect::<Vec<_>>().join("\n"))
+    }
+}
+
+fn read_width(text: &str) -> Result<f64, String> {
+    text.parse()
+        .ok()
+        .filter(|width: &f64| width.is_finite() && *width > 0.0)
+        .ok_or_else(|| "write a number above 0, in the units of the plan".to_owned())
 }
 
 fn read_point(text: &str) -> Result<Point, String> {

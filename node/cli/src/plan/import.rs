@@ -6,7 +6,7 @@
 use std::collections::HashSet;
 
 use clap::Args;
-use holdfast_api::SkuInfo;
+use holdfast_api::{NewSku, SkuInfo, SkuKind};
 use holdfast_client::Client;
 use holdfast_inventory::{MAX_LEGS, MAX_MAP_WORDS};
 use serde::Serialize;
@@ -35,6 +35,10 @@ pub(super) struct ImportArgs {
     /// Make it a train with these stations, in order and separated by commas.
     #[arg(long, value_name = "STOPS", value_parser = read_names)]
     stops: Vec<Names>,
+    /// Sell the same seats as several ticket kinds, such as adult,child. Each category becomes a sale with the plan, the limit per buyer and
+    /// the hours, and each kind a SKU in it, named SALE-CATEGORY-KIND.
+    #[arg(long, value_name = "KINDS", value_parser = read_names)]
+    kinds: Vec<Names>,
     #[command(flatten)]
     terms: Terms,
     #[command(flatten)]
@@ -53,6 +57,17 @@ struct Entry<'a> {
     category: &'a str,
     plan: &'a str,
     seats: u32,
+    action: Action,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kinds: Vec<Kind>,
+}
+
+/// A ticket kind of a category.
+#[derive(Serialize)]
+struct Kind {
+    sku: String,
+    #[serde(rename = "kind")]
+    name: String,
     action: Action,
 }
 
@@ -83,10 +98,17 @@ impl ImportArgs {
             let which = if sale.sale.is_none() { " with a sale that has no plan" } else { "" };
             return Err(format!("the sale {} has a plan itself, so no SKU in it can have one. {way_out}{which}", sale.sku));
         }
+        if !self.kinds.is_empty() && !target.may_have_sales() {
+            return Err(format!("--kinds makes a sale of each category, and {} is too deep in other sales for that", self.sale));
+        }
         let stops = seats::all(&self.stops);
         check_stops(&stops)?;
         let skus = venue.categories.iter().map(|category| self.entry(category, &stops, existing));
         let mut report = Report { skus: skus.collect::<Result<_, _>>()?, notes: venue.notes.clone() };
+        let mut names = HashSet::new();
+        if let Some((twice, _)) = report.all().find(|(sku, _)| !names.insert(*sku)) {
+            return Err(format!("two SKUs would have the name {twice}"));
+        }
         if let Some(reason) = target.lack_of_room(report.count(Action::New)) {
             return Err(format!("it {reason}"));
         }
@@ -109,16 +131,25 @@ impl ImportArgs {
         };
         let action = match existing.iter().find(|sku| sku.sku == name) {
             None => Action::New,
+            Some(sku) if is_same(sku) && sku.kind == SkuKind::Goods && !self.kinds.is_empty() => {
+                let way_out = format!("If it has sold nothing, first run `holdfast sku remove {}`", word(&name));
+                return Err(format!("{name} was imported without --kinds, and cannot get any. {way_out}"));
+            }
             Some(sku) if is_same(sku) => Action::Exists,
             Some(sku) => {
                 let is_unsold = sku.held + sku.confirmed == 0 && sku.sale.as_ref() == Some(&self.sale);
-                let anew =
-                    if is_unsold { format!(". To begin again, first run `holdfast sku remove {}`", word(&name)) } else { String::new() };
+                let kinds = if sku.kind == SkuKind::Sale { ", after the same for its kinds" } else { "" };
+                let anew = if is_unsold {
+                    format!(". To begin again, first run `holdfast sku remove {}`{kinds}", word(&name))
+                } else {
+                    String::new()
+                };
                 let ways = format!("{}. To drop seats, use `holdfast sku block`{anew}", way_to_add_seats(&self.sale));
                 return Err(format!("{name} exists with other seats, another --focus, other stops or in another sale. {ways}"));
             }
         };
-        Ok(Entry { sku: name, category: &category.name, plan: &category.id, seats: category.seats, action })
+        let kinds = seats::all(&self.kinds).into_iter().map(|kind| Kind::of(&name, kind, existing)).collect::<Result<_, _>>()?;
+        Ok(Entry { sku: name, category: &category.name, plan: &category.id, seats: category.seats, action, kinds })
     }
 
     /// Finds a category that was renamed since an earlier import.
@@ -143,17 +174,34 @@ impl ImportArgs {
                 failure.detail().trim_end_matches('.')
             ))
         };
-        let mut new: Vec<_> = venue.categories.iter().zip(&mut report.skus).filter(|(_, entry)| entry.action == Action::New).collect();
-        for (category, entry) in &new {
+        for (category, entry) in venue.categories.iter().zip(&report.skus).filter(|(_, entry)| entry.action == Action::New) {
             client.add_plan(&category.plan).await.map_err(|error| broken_off(&entry.sku, Failure::of_newer_call(error)))?;
         }
-        for (category, entry) in &mut new {
-            let mut sku = self.terms.of(entry.sku.clone(), None, Some(category.name.clone()), Some(self.sale.clone()));
-            (sku.plan, sku.stops) = (Some(category.id.clone()), seats::all(&self.stops));
-            sku::add_missing(client, &sku).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
-            entry.action = Action::Created;
+        let create = async |sku: NewSku| sku::add_missing(client, &sku).await.map_err(|error| broken_off(&sku.sku, error.into()));
+        for entry in &mut report.skus {
+            if entry.action == Action::New {
+                create(self.sku_of_category(entry)).await?;
+                entry.action = Action::Created;
+            }
+            for kind in entry.kinds.iter_mut().filter(|kind| kind.action == Action::New) {
+                let title = format!("{}, {}", entry.category, kind.name);
+                let mut sku = self.terms.of(kind.sku.clone(), None, Some(title), Some(entry.sku.clone()));
+                // Those of the category count, over all its kinds.
+                (sku.per_buyer_limit, sku.opens_at, sku.closes_at) = (None, None, None);
+                create(sku).await?;
+                kind.action = Action::Created;
+            }
         }
         Ok(())
+    }
+
+    fn sku_of_category(&self, entry: &Entry<'_>) -> NewSku {
+        let mut sku = self.terms.of(entry.sku.clone(), None, Some(entry.category.to_owned()), Some(self.sale.clone()));
+        (sku.plan, sku.stops) = (Some(entry.plan.to_owned()), seats::all(&self.stops));
+        if !entry.kinds.is_empty() {
+            (sku.kind, sku.hold_ttl_ms, sku.max_hold_ttl_ms, sku.late_confirm) = (SkuKind::Sale, None, None, None);
+        }
+        sku
     }
 }
 
@@ -178,7 +226,37 @@ fn check_stops(stops: &[String]) -> Result<(), String> {
     Ok(())
 }
 
+impl Kind {
+    fn of(category: &str, name: String, existing: &[SkuInfo]) -> Result<Self, String> {
+        let sku = cells::name(&format!("{category}-{}", venue::name("kind", &name)?))?;
+        let action = match existing.iter().find(|other| other.sku == sku) {
+            None => Action::New,
+            Some(other) if other.kind == SkuKind::Goods && other.sale.as_deref() == Some(category) => Action::Exists,
+            Some(_) => return Err(format!("{sku} exists, and is no ticket kind of {category}")),
+        };
+        Ok(Self { sku, name, action })
+    }
+}
+
+impl Action {
+    fn word(self) -> String {
+        match self {
+            Self::New => "new",
+            Self::Created => "created",
+            Self::Exists => "exists",
+        }
+        .to_owned()
+    }
+}
+
 impl Report<'_> {
+    /// Each category and each kind.
+    fn all(&self) -> impl Iterator<Item = (&String, Action)> {
+        self.skus
+            .iter()
+            .flat_map(|entry| [(&entry.sku, entry.action)].into_iter().chain(entry.kinds.iter().map(|kind| (&kind.sku, kind.action))))
+    }
+
     /// Each new SKU, with the full names of its seats.
     fn new_seats(&self, venue: &Venue) -> impl Iterator<Item = (String, Vec<String>)> {
         let new = venue.categories.iter().zip(&self.skus).filter(|(_, entry)| entry.action == Action::New);
@@ -188,20 +266,17 @@ impl Report<'_> {
     }
 
     fn count(&self, action: Action) -> u64 {
-        self.skus.iter().filter(|entry| entry.action == action).count() as u64
+        self.all().filter(|(_, its)| *its == action).count() as u64
     }
 
     fn shown(&self, venue: &Venue, is_complete: bool) -> Vec<String> {
         let row = |(category, entry): (&Category, &Entry<'_>)| {
-            let action = match entry.action {
-                Action::New => "new",
-                Action::Created => "created",
-                Action::Exists => "exists",
-            };
             let best = &category.plan.rows[..1];
-            [entry.sku.clone(), entry.seats.to_string(), format!("{}: {}", best[0].name, seats::ends(best)), action.to_owned()]
+            let own = [entry.sku.clone(), entry.seats.to_string(), format!("{}: {}", best[0].name, seats::ends(best)), entry.action.word()];
+            let kinds = entry.kinds.iter().map(|kind| [kind.sku.clone(), "-".into(), "-".into(), kind.action.word()]);
+            [own].into_iter().chain(kinds).collect::<Vec<_>>()
         };
-        let rows: Vec<_> = venue.categories.iter().zip(&self.skus).map(row).collect();
+        let rows: Vec<_> = venue.categories.iter().zip(&self.skus).flat_map(row).collect();
         let summary = match (self.count(Action::New), self.count(Action::Created)) {
             (0, 0) => "All SKUs exist. Their settings stay as they are.".to_owned(),
             (new @ 1.., _) if is_complete => format!("{} to create. Nothing was changed: repeat with --apply.", counted(new, "SKU")),

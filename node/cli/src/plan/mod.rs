@@ -4,20 +4,24 @@
 //!
 //! | step | files |
 //! |---|---|
-//! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `ranges`, `doubts` and `unread` |
+//! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
 //! | runs to a plan for each category | `venue` |
 //! | plans to SKUs | `import` |
 //! | a plan back to a file | `remove` |
 
 mod doubts;
 mod file;
+mod header;
 mod import;
 mod json;
 mod limits;
+mod list;
+mod merged;
 mod pretix;
 mod ranges;
 mod remove;
 mod sheet;
+mod status;
 #[cfg(test)]
 mod tests;
 mod unread;
@@ -35,7 +39,7 @@ use crate::failure::Failure;
 use crate::output::{self, counted};
 use crate::seats;
 
-/// Read plans of seats: pretix's seating JSON, or a CSV or .xlsx sheet with the columns row and seats.
+/// Read plans of seats: pretix's seating JSON, or a CSV or .xlsx sheet with a line for each row or each seat.
 #[derive(Debug, Args)]
 pub(crate) struct PlanArgs {
     #[command(subcommand)]

@@ -3,14 +3,14 @@
 //! Seats are named by zone, row and number, because `seat_guid` repeats even in pretix's own example. An aisle is only a wider gap there.
 //! Areas, colours and labels are for drawing, and are not read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::json::{Json, List};
 use super::limits::{MAX_CATEGORIES, MAX_FILE_SEATS};
-use super::venue::{Draft, Fault, Point, Seat, distance, row_name};
+use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, row_name};
 use crate::sku::import::cells::{shown, shown_list};
 
 /// A gap of this many times the usual one is an aisle.
@@ -82,7 +82,7 @@ struct Placed {
     category: String,
 }
 
-pub(super) fn read(json: Json<'_>, draft: &mut Draft) -> Result<(), Fault> {
+pub(super) fn read(json: Json<'_>, aisle: Option<f64>, draft: &mut Draft) -> Result<(), Fault> {
     let file: File<'_> = json.whole()?;
     if let Some(surplus) = file.categories.0.get(MAX_CATEGORIES) {
         return Err(json.place(surplus).fault(format!("the file has more than {MAX_CATEGORIES} categories")));
@@ -103,6 +103,9 @@ pub(super) fn read(json: Json<'_>, draft: &mut Draft) -> Result<(), Fault> {
             }
         }
     }
+    if aisle.is_some() {
+        rows = joined(rows);
+    }
     let usual = median(rows.iter().flat_map(|row| gaps(row.seats.iter())).collect());
     for placed in rows.iter().flat_map(|row| &row.seats) {
         categories.remove(&placed.category);
@@ -111,9 +114,39 @@ pub(super) fn read(json: Json<'_>, draft: &mut Draft) -> Result<(), Fault> {
     draft.notes.extend((!unused.is_empty()).then(|| format!("Categories without seats: {}.", shown_list(&unused, "; "))));
     let mut names = BTreeSet::new();
     for row in rows.iter().filter(|row| !names.insert(row.name.clone())) {
-        draft.note(format!("The row {} is listed in pieces. A party is not seated across two of them.", shown(&row.name)));
+        let (name, width) = (shown(&row.name), AISLE * usual);
+        let way_out = if width > 0.0 { format!("{width:.1}") } else { "WIDTH".to_owned() };
+        draft.note(format!(
+            "The row {name} is listed in pieces. A party is not seated across two of them, unless you add --aisle {way_out}."
+        ));
     }
-    rows.into_iter().try_for_each(|row| row.cut(usual, draft))
+    rows.into_iter().try_for_each(|row| row.cut(usual, aisle, draft))
+}
+
+/// Makes one row of all with the same name.
+fn joined(pieces: Vec<Row>) -> Vec<Row> {
+    let (mut rows, mut positions) = (Vec::<Row>::new(), HashMap::new());
+    for piece in pieces {
+        let at = *positions.entry(piece.name.clone()).or_insert(rows.len());
+        match rows.get_mut(at) {
+            Some(row) => row.seats.extend(piece.seats),
+            None => rows.push(piece),
+        }
+    }
+    rows.into_iter().map(|row| Row { seats: lined_up(row.seats), ..row }).collect()
+}
+
+/// pretix does not sell a seat without a category. A plan without any categories is still to be sold.
+fn category_of<'a>(json: Json<'a>, text: &'a RawValue, categories: &BTreeSet<String>) -> Result<String, Fault> {
+    if text.get() == "\"\"" {
+        return Ok(if categories.is_empty() { NO_CATEGORY } else { OFF_SALE }.to_owned());
+    }
+    let name = json.name("category", text)?;
+    if categories.contains(&name) {
+        Ok(name)
+    } else {
+        Err(json.place(text).fault(format!("{} is not among the plan's `categories`", shown(&name))))
+    }
 }
 
 impl Row {
@@ -124,10 +157,7 @@ impl Row {
         let mut seats = Vec::new();
         for text in &row.seats.0 {
             let written: WrittenSeat<'_> = json.parse(text)?;
-            let category = json.name("category", written.category)?;
-            if !categories.contains(&category) {
-                return Err(json.place(written.category).fault(format!("{} is not among the plan's `categories`", shown(&category))));
-            }
+            let category = category_of(json, written.category, categories)?;
             let at = [zone.position, row.position, written.position].iter().fold([0.0; 2], |sum, step| [sum[0] + step.x, sum[1] + step.y]);
             let seat = Seat { name: json.name("seat", written.seat_number)?, at: Some(at), place: json.place(written.seat_number) };
             seats.push(Placed { seat, at, category });
@@ -143,15 +173,17 @@ impl Row {
     }
 
     /// Cuts it at its aisles, and where the category changes. A row of two seats is judged by the `usual` gap of the whole plan.
-    fn cut(self, usual: f64, draft: &mut Draft) -> Result<(), Fault> {
+    fn cut(self, usual: f64, aisle: Option<f64>, draft: &mut Draft) -> Result<(), Fault> {
         let usual = if self.seats.len() > 2 { median(gaps(self.seats.iter()).collect()) } else { usual };
-        if gaps(self.seats.iter()).any(|gap| gap > 0.0 && AISLE * gap <= usual) && self.seats.len() > 2 {
-            draft.note(format!("Most gaps in the row {} are wide, so they are not read as aisles.", shown(&self.name)));
+        let narrow = gaps(self.seats.iter()).find(|gap| *gap > 0.0 && AISLE * gap <= usual);
+        if let Some(width) = narrow.filter(|_| self.seats.len() > 2 && aisle.is_none()).map(|gap| AISLE * gap) {
+            let name = shown(&self.name);
+            draft.note(format!("Most gaps in the row {name} are wide, so they are not read as aisles, unless you add --aisle {width:.1}."));
         }
         let (mut seats, mut run) = (self.seats.into_iter().peekable(), Vec::new());
         while let Some(Placed { seat, at, category }) = seats.next() {
             run.push(seat);
-            let is_aisle = |gap: f64| gap > 0.0 && gap >= AISLE * usual;
+            let is_aisle = |gap: f64| gap > 0.0 && gap >= aisle.unwrap_or(AISLE * usual);
             if seats.peek().is_none_or(|next| next.category != category || is_aisle(distance(at, next.at))) {
                 draft.add(&self.name, &category, std::mem::take(&mut run))?;
             }

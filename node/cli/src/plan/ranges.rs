@@ -38,6 +38,30 @@ pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, String> {
     Ok(runs)
 }
 
+/// Like [`seats`]. If the cell is one plain range, only every `step`th seat of it exists. A list must say that itself, by `odd` or `even`.
+pub(super) fn stepped(cell: &str, step: &str) -> Result<Vec<Vec<String>>, String> {
+    let (mut runs, text) = (seats(cell)?, with_hyphens(cell));
+    if step.is_empty() || runs.iter().all(|run| run.len() == 1) {
+        return Ok(runs);
+    }
+    let step = step
+        .parse::<isize>()
+        .map(isize::unsigned_abs)
+        .ok()
+        .filter(|step| *step > 0)
+        .ok_or_else(|| format!("{} is no step: write a number such as 1 or 2", shown(step)))?;
+    let words: Vec<&str> = text.split('|').flat_map(words).collect();
+    if let ([_], [run]) = (&words[..], &mut runs[..]) {
+        if !(run.len() - 1).is_multiple_of(step) {
+            return Err(format!("steps of {step} do not reach the last seat of {}: correct one of them", shown(cell)));
+        }
+        *run = run.iter().step_by(step).cloned().collect();
+    } else if step > 1 && words.iter().filter(|word| word.contains('-')).count() > words.iter().filter(|word| is_parity(word)).count() {
+        return Err(format!("a step counts for one range only: write the ranges of {} like 1..9 odd", shown(cell)));
+    }
+    Ok(runs)
+}
+
 /// The rows of `1..20` or `A to F`. Any other cell is the name of one row.
 pub(super) fn rows(cell: &str) -> Result<Vec<String>, String> {
     let text = with_hyphens(cell);
@@ -80,7 +104,7 @@ pub(super) fn with_hyphens(cell: &str) -> String {
 }
 
 /// A longer word without a digit is a month, or a remark.
-fn is_seat(word: &str) -> bool {
+pub(super) fn is_seat(word: &str) -> bool {
     let has_digit = word.contains(|c: char| c.is_ascii_digit());
     word.chars().all(char::is_alphanumeric) && (has_digit || (1..=2).contains(&word.chars().count()))
 }

@@ -1,55 +1,61 @@
-//! Reads a sheet with a line for each row of seats, best first. No line with a row or with seats is dropped silently.
+//! Reads a sheet with a line for each row of seats, best first, or for each seat. No line with a row or with seats is dropped silently.
 
+use super::header::{CATEGORY, FIRST, Header, LAST, ROW, Reading, SEATS, STATUS, STEP, ZONE};
 use super::limits::MAX_FAULTS;
-use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Seat};
-use super::{doubts, ranges, unread};
+use super::list::SeatList;
+use super::merged::Merged;
+use super::venue::{self, Draft, Fault, NO_CATEGORY, OFF_SALE, Place, Seat};
+use super::{doubts, ranges, status, unread};
+use crate::output::word;
 use crate::sku::import::cells::{FORMULA_ERRORS, shown, shown_list};
 use crate::sku::import::file::encoding::{Decoded, Guess};
 use crate::sku::import::file::text::{self, SEPARATORS};
 use crate::sku::import::file::workbook::Workbook;
 use crate::sku::import::file::{Doubt, Row};
-use crate::sku::import::header::folded;
 use crate::sku::import::limits::{HEADER_WITHIN_ROWS, MAX_SHEET_ROWS};
 
-/// The headings of each column, [`folded`], in the order of [`Header::columns`].
-const HEADINGS: [&[&str]; 6] = [
-    &["row", "rows", "rownumber", "rowname"],
-    &["seats", "seat", "seatnumbers", "seatrange"],
-    &["from", "first", "firstseat", "fromseat"],
-    &["to", "last", "lastseat", "toseat"],
-    &["zone", "section", "block", "coach"],
-    &["category", "pricecategory", "class"],
-];
+/// The columns whose cells may be merged.
+const NAMES: [(usize, &str); 3] = [(ROW, "row"), (ZONE, "zone"), (CATEGORY, "category")];
 
-struct Header {
-    line: u64,
-    headings: Vec<String>,
-    /// Row, seats, first seat, last seat, zone and category.
-    columns: [Option<usize>; 6],
+/// Reads the lines under a header.
+struct Reader<'a> {
+    header: &'a Header,
+    guess: Option<Guess>,
+    draft: &'a mut Draft,
+    /// For each of [`NAMES`].
+    merged: [Merged; 3],
+    /// Whether each line is one seat. The first line decides that.
+    is_list: Option<bool>,
+    list: SeatList,
 }
 
-pub(super) fn read_text(decoded: &Decoded, draft: &mut Draft) -> Result<(), Vec<Fault>> {
+pub(super) fn read_text(decoded: &Decoded, reading: Reading<'_>, draft: &mut Draft) -> Result<(), Vec<Fault>> {
     let rows = |separator: u8| text::rows(&decoded.text, separator);
-    let found = SEPARATORS.into_iter().find_map(|separator| Some((separator, Header::find(rows(separator))?)));
-    let (separator, header) = found.ok_or_else(no_header)?;
+    let found = SEPARATORS.into_iter().find_map(|separator| Some((separator, Header::find(rows(separator), reading)?)));
+    let (separator, header) = found.ok_or_else(|| of_file(reading.no_header()))?;
     draft
         .notes
         .extend(decoded.guess.map(|_| format!("The file is not UTF-8. It was read as {}: check the names.", decoded.encoding.name())));
-    header.read(rows(separator).map(Ok), decoded.guess, draft)
+    Reader::new(&header, decoded.guess, draft).read(rows(separator).map(Ok))
 }
 
-pub(super) fn read_workbook(mut workbook: Workbook<'_>, wanted: Option<&str>, draft: &mut Draft) -> Result<(), Vec<Fault>> {
+pub(super) fn read_workbook(
+    workbook: &mut Workbook<'_>,
+    wanted: Option<&str>,
+    reading: Reading<'_>,
+    draft: &mut Draft,
+) -> Result<(), Vec<Fault>> {
     let mut found = Vec::new();
     for name in workbook.worksheets(wanted).map_err(of_file)? {
         let first: Result<Vec<_>, _> = workbook.rows(&name).map_err(of_file)?.take(HEADER_WITHIN_ROWS).collect();
-        found.extend(Header::find(first.map_err(of_file)?.into_iter()).map(|header| (name, header)));
+        found.extend(Header::find(first.map_err(of_file)?.into_iter(), reading).map(|header| (name, header)));
     }
     match found.as_slice() {
-        [] => Err(no_header()),
+        [] => Err(of_file(reading.no_header())),
         [(name, header)] => {
             let has_hidden_rows = !workbook.hidden_rows(name).is_empty();
             draft.notes.extend(has_hidden_rows.then(|| "Hidden and filtered lines count like the others.".to_owned()));
-            header.read(workbook.rows(name).map_err(of_file)?, None, draft)
+            Reader::new(header, None, draft).read(workbook.rows(name).map_err(of_file)?)
         }
         _ => {
             let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
@@ -62,104 +68,135 @@ fn of_file(reason: String) -> Vec<Fault> {
     vec![reason.into()]
 }
 
-fn no_header() -> Vec<Fault> {
-    of_file(format!("none of the first {HEADER_WITHIN_ROWS} lines has the headings row and seats, or row, from and to"))
-}
-
-impl Header {
-    fn find<'a>(rows: impl Iterator<Item = Row<'a>>) -> Option<Self> {
-        rows.take(HEADER_WITHIN_ROWS).find_map(|row| {
-            let columns = HEADINGS.map(|names| row.cells.iter().position(|cell| names.contains(&folded(cell).as_str())));
-            let is_header = matches!(columns, [Some(_), Some(_), ..] | [Some(_), _, Some(_), Some(_), ..]);
-            is_header.then_some(Self { line: row.line, headings: row.cells, columns })
-        })
+impl<'a> Reader<'a> {
+    fn new(header: &'a Header, guess: Option<Guess>, draft: &'a mut Draft) -> Self {
+        Self { header, guess, draft, merged: Default::default(), is_list: None, list: SeatList::default() }
     }
 
-    fn read<'a>(
-        &self,
-        rows: impl Iterator<Item = Result<Row<'a>, String>>,
-        guess: Option<Guess>,
-        draft: &mut Draft,
-    ) -> Result<(), Vec<Fault>> {
-        draft.notes.extend(self.unread_columns().map_err(|reason| vec![Place::Line(self.line).fault(reason)])?);
+    fn read<'r>(mut self, rows: impl Iterator<Item = Result<Row<'r>, String>>) -> Result<(), Vec<Fault>> {
+        let header = self.header;
+        self.draft.notes.extend(header.unread_columns().map_err(|reason| vec![Place::Line(header.line).fault(reason)])?);
         let mut faults = Vec::new();
         for (number, row) in rows.enumerate() {
             let row = row.map_err(of_file)?;
             if number == MAX_SHEET_ROWS {
                 return Err(of_file(format!("the sheet has more than {MAX_SHEET_ROWS} lines")));
             }
-            let repeats_header = self.used().all(|column| row.cell(column).eq_ignore_ascii_case(&self.headings[column]));
-            if row.line > self.line && !repeats_header {
-                faults.extend(self.read_line(&row, guess, draft).err());
+            let repeats_header = header.used().all(|column| row.cell(column).eq_ignore_ascii_case(&header.headings[column]));
+            if row.line > header.line && !repeats_header {
+                faults.extend(self.read_line(&row).err());
             }
             if faults.len() == MAX_FAULTS {
                 break;
             }
         }
-        if faults.is_empty() { Ok(()) } else { Err(faults) }
-    }
-
-    fn used(&self) -> impl Iterator<Item = usize> {
-        self.columns.into_iter().flatten()
-    }
-
-    /// A note on the columns that mean nothing here. One that could be meant instead of another is refused.
-    fn unread_columns(&self) -> Result<Option<String>, String> {
-        let unread =
-            self.headings.iter().enumerate().filter(|(column, heading)| !heading.is_empty() && self.used().all(|used| used != *column));
-        let unread: Vec<String> = unread.map(|(_, heading)| heading.clone()).collect();
-        if let Some(second) = unread.iter().find(|heading| HEADINGS.concat().contains(&folded(heading).as_str())) {
-            return Err(format!("the column {} means the same as an earlier one: rename one of them", shown(second)));
+        if !faults.is_empty() {
+            return Err(faults);
         }
-        if matches!(self.columns, [_, Some(_), Some(_), ..] | [_, Some(_), _, Some(_), ..]) {
-            return Err("seats are either in the column seats, or in from and to: rename the others".into());
+        for (merged, (_, what)) in self.merged.iter().zip(NAMES) {
+            let note = |line| format!("An empty {what}, as in line {line}, is read as a merged cell: it is that of the line above.");
+            self.draft.notes.extend(merged.first_filled.map(note));
         }
-        Ok((!unread.is_empty()).then(|| format!("Columns that were not read: {}.", shown_list(&unread, "; "))))
+        if self.is_list == Some(true) { self.list.finish(self.draft).map_err(|fault| vec![fault]) } else { Ok(()) }
     }
 
-    fn read_line(&self, row: &Row<'_>, guess: Option<Guess>, draft: &mut Draft) -> Result<(), Fault> {
-        let place = Place::Line(row.line);
+    fn read_line(&mut self, row: &Row<'_>) -> Result<(), Fault> {
+        let (header, place) = (self.header, Place::Line(row.line));
         let wrong = |reason: String| place.fault(reason);
-        let is_line = |line: &str, separator| line.split(separator).count() >= self.headings.len();
-        let mut notes = vec![row.check_quotes(self.used(), is_line).map_err(wrong)?];
-        self.check_shape(row).map_err(wrong)?;
-        if self.used().all(|column| row.cell(column).is_empty()) {
+        let is_line = |line: &str, separator| line.split(separator).count() >= header.headings.len();
+        let mut notes = vec![row.check_quotes(header.used(), is_line).map_err(wrong)?];
+        header.check_shape(row).map_err(wrong)?;
+        if header.used().all(|column| row.cell(column).is_empty()) {
             return Ok(());
         }
-        for column in self.used() {
-            guess.map(|guess| guess.check(row.line, row.cell(column))).transpose()?;
+        for column in header.used() {
+            self.guess.map(|guess| guess.check(row.line, row.cell(column))).transpose()?;
         }
-        let [name, seats, first, last, zone, category] = self.columns;
-        // A merged cell has its text in its first line only, so an empty one is no name.
-        let name_in =
-            |what: &str, column: Option<usize>| column.map(|column| venue::name(what, row.cell(column))).transpose().map_err(wrong);
-        let (zone, category) = (name_in("zone", zone)?.unwrap_or_default(), name_in("category", category)?);
-        let seats =
-            if seats.is_some() { row.cell(seats).to_owned() } else { ranges::between(row.cell(first), row.cell(last)).map_err(wrong)? };
-        let names = ranges::rows(row.cell(name)).map_err(wrong)?;
+        let is_list = *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(header.cell(row, SEATS)));
+        let is_sold = self.is_sold(row);
+        let [name, zone, category] = self.names(row, is_list, is_sold).map_err(wrong)?;
+        let names = ranges::rows(&name).map_err(wrong)?;
         notes.extend([doubts::zone(&zone).map_err(wrong)?, doubts::row(&names[0]).map_err(wrong)?]);
-        let runs = ranges::seats(&seats).map_err(wrong)?;
-        notes.push(doubts::seats(&seats).map_err(wrong)?);
-        for (column, (heading, cell)) in self.headings.iter().zip(&row.cells).enumerate() {
-            if !cell.is_empty() && self.used().all(|used| used != column) {
+        let (runs, note) = header.runs(row, is_list).map_err(wrong)?;
+        notes.push(note);
+        for (column, (heading, cell)) in header.headings.iter().zip(&row.cells).enumerate() {
+            if is_sold && !cell.is_empty() && header.used().all(|used| used != column) {
                 unread::check(heading, cell, &runs, names.len()).map_err(wrong)?;
             }
         }
-        if runs.concat().len() == 1 && draft.ends_with_lone_seat(&venue::row_name(&zone, &names[0]).map_err(wrong)?) {
+        if runs.concat().len() == 1 && self.draft.ends_with_lone_seat(&venue::row_name(&zone, &names[0]).map_err(wrong)?) {
             notes.push(Some("this seat is not beside that of the line before: write neighbours in one line".into()));
         }
-        notes.push(draft.twin_of_zone(&zone).map(|twin| format!("{} and {} are read as two zones", shown(&twin), shown(&zone))));
+        notes.push(self.draft.twin_of_zone(&zone).map(|twin| format!("{} and {} are read as two zones", shown(&twin), shown(&zone))));
         for note in notes.into_iter().flatten() {
-            draft.note(format!("Line {}: {note}.", row.line));
+            self.draft.note(format!("Line {}: {note}.", row.line));
         }
         for name in names {
             let name = venue::row_name(&zone, &name).map_err(wrong)?;
             for run in &runs {
                 let seats = run.iter().map(|seat| venue::name("seat", seat).map(|name| Seat { name, at: None, place }));
-                draft.add(&name, category.as_deref().unwrap_or(NO_CATEGORY), seats.collect::<Result<_, _>>().map_err(wrong)?)?;
+                let seats: Vec<Seat> = seats.collect::<Result<_, _>>().map_err(wrong)?;
+                if is_list {
+                    seats.into_iter().try_for_each(|seat| self.list.add(&name, &category, seat))?;
+                } else {
+                    self.draft.add(&name, &category, seats)?;
+                }
             }
         }
         Ok(())
+    }
+
+    fn is_sold(&mut self, row: &Row<'_>) -> bool {
+        let cell = self.header.cell(row, STATUS);
+        if self.draft.is_named_off_sale(cell) {
+            return false;
+        }
+        status::is_sold(self.header.heading(STATUS), cell).unwrap_or_else(|| {
+            let note = format!("Seats with the status {} are sold. To leave them out, add --off-sale {}.", shown(cell), word(cell));
+            if !self.draft.notes.contains(&note) {
+                self.draft.note(note);
+            }
+            true
+        })
+    }
+
+    /// The row, the zone and the category. The zone is empty without its column.
+    fn names(&mut self, row: &Row<'_>, is_list: bool, is_sold: bool) -> Result<[String; 3], String> {
+        let (header, mut names) = (self.header, ["", "", NO_CATEGORY].map(String::from));
+        for ((name, merged), (part, what)) in names.iter_mut().zip(&mut self.merged).zip(NAMES) {
+            let cell = header.cell(row, part);
+            if header.columns[part].is_none() || (part == CATEGORY && !is_sold && cell.is_empty()) {
+                continue;
+            }
+            let text = if header.is_full && (part != ROW || is_list) { merged.fill(what, cell, row.line)? } else { cell.to_owned() };
+            // That of a row may be a range.
+            *name = if part == ROW { text } else { venue::name(what, &text)? };
+        }
+        if !is_sold {
+            // Its category may be named too.
+            self.draft.is_named_off_sale(&names[2]);
+            OFF_SALE.clone_into(&mut names[2]);
+        }
+        Ok(names)
+    }
+}
+
+impl Header {
+    /// A program that exports numbers may write 12 as `12.0`.
+    fn cell<'r>(&self, row: &'r Row<'_>, part: usize) -> &'r str {
+        let cell = row.cell(self.columns[part]);
+        doubts::whole_number(cell).filter(|_| self.is_full && part != CATEGORY).unwrap_or(cell)
+    }
+
+    /// The seats of a line, with a note on them.
+    fn runs(&self, row: &Row<'_>, is_list: bool) -> Result<(Vec<Vec<String>>, Option<String>), String> {
+        let [seats, first, last, step] = [SEATS, FIRST, LAST, STEP].map(|part| self.cell(row, part));
+        if is_list {
+            let other = || format!("{} is not one seat, as on the first line: give each seat a line, or each line a list", shown(seats));
+            return if ranges::is_seat(seats) { Ok((vec![vec![seats.to_owned()]], None)) } else { Err(other()) };
+        }
+        let seats = if self.columns[SEATS].is_some() { seats.to_owned() } else { ranges::between(first, last)? };
+        Ok((ranges::stepped(&seats, step)?, doubts::seats(&seats)?))
     }
 
     /// Refuses a line whose cells may not be under their headings, or may not be what somebody entered.
@@ -174,12 +211,14 @@ impl Header {
                 _ if ["\"", "''", "〃", "”", "ditto"].contains(&row.cell(column)) => {
                     return Err("write the value in place of a ditto mark".into());
                 }
-                Some(Doubt::NumberAsName) if Some(column) != self.columns[5] => return Err(format!("format the number {cell} as text")),
+                Some(Doubt::NumberAsName) if !self.columns[CATEGORY..].contains(&Some(column)) => {
+                    return Err(format!("format the number {cell} as text"));
+                }
                 _ => {}
             }
         }
         let Some(written) = row.written else { return Ok(()) };
-        let behind_seats = row.cell(self.columns[1].map(|seats| seats + 1).filter(|next| Some(*next) != self.columns[0]));
+        let behind_seats = row.cell(self.columns[SEATS].map(|seats| seats + 1).filter(|next| Some(*next) != self.columns[ROW]));
         let is_split = behind_seats.contains(['-', '.']) && ranges::seats(behind_seats).is_ok();
         let advice = || format!("put a cell that contains {:?} in quotation marks", char::from(written.separator));
         if row.is_too_wide || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {

@@ -1,5 +1,6 @@
 //! Refuses a line of a sheet if a column that is not read contradicts its seats: a step, a count, an exception or a status.
 
+use super::header::is_among;
 use super::ranges::numbered;
 use crate::sku::import::cells::shown;
 use crate::sku::import::header::folded;
@@ -12,10 +13,6 @@ const STATES: &str = "status state seatstatus availability available forsale ons
 const NO: &str = "no n false 0 none -";
 const NOT_OPEN: &str = "closed blocked hold held sold inactive unavailable gesperrt";
 const OFF_SALE: &str = "kill killed removed notforsale notonsale offsale nosale donotsell";
-
-fn is_among(words: &str, text: &str) -> bool {
-    words.split(' ').any(|word| word == text)
-}
 
 /// Whether a status or a category says that its seats are not sold.
 pub(super) fn is_off_sale(text: &str) -> bool {
@@ -38,7 +35,7 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
         || (is_among("odd odds oddonly ungerade impair impar", &word) && has_parity(0))
         || (is_among("even evens evenonly gerade", &word) && has_parity(1))
     {
-        "write them in a column seats, such as 1..9 odd"
+        "write them in a column seats, such as 1..9 odd, or name a step with --step-column"
     } else if (is_among(COUNTS, &column) && number.is_some_and(|number| number != count && number != count * rows))
         // A row may go on in another line.
         || (column == "seatsperrow" && number.is_some_and(|number| number < count))
@@ -47,7 +44,7 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
     } else if (is_among(EXCEPTIONS, &column) || is_among(OFF_SALE, &column) || column == "blocked") && is_yes {
         "list only the seats that are sold, such as 1..12 14..20, and empty this cell"
     } else if is_among(OFF_SALE, &word) || (is_among(STATES, &column) && (is_off_sale(cell) || is_among("no n false 0", &word))) {
-        "delete the line, or empty this cell and use `holdfast sku block` before the sale opens"
+        "name it with --status-column, or delete the line"
     } else {
         return Ok(());
     };

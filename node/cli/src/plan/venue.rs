@@ -9,11 +9,15 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES, MAX_SAVED_BYTES};
 use super::unread::is_off_sale;
+use crate::output::{counted, word};
 use crate::sku::import::cells::{shown, shown_list};
 use crate::sku::import::file::encoding::is_decoded_twice;
 
 /// The category of a file that has none.
 pub(super) const NO_CATEGORY: &str = "seats";
+
+/// In place of a category: the seats are in no plan. No name is empty.
+pub(super) const OFF_SALE: &str = "";
 
 pub(super) type Point = [f64; 2];
 
@@ -57,6 +61,8 @@ pub(super) struct Draft {
     places: HashMap<String, Place>,
     /// The last spelling of each zone, by its [`plain`] name.
     zones: HashMap<String, String>,
+    /// The categories and statuses of `--off-sale`, and whether the file has each.
+    off_sale: Vec<(String, bool)>,
     pub(super) notes: Vec<String>,
 }
 
@@ -143,6 +149,16 @@ pub(super) fn distance(one: Point, other: Point) -> f64 {
 }
 
 impl Draft {
+    pub(super) fn new(off_sale: &[String]) -> Self {
+        Self { off_sale: off_sale.iter().map(|name| (name.clone(), false)).collect(), ..Self::default() }
+    }
+
+    /// Whether `--off-sale` names this category or status. Remembers that the file has it.
+    pub(super) fn is_named_off_sale(&mut self, text: &str) -> bool {
+        let named = self.off_sale.iter_mut().filter(|(name, _)| !text.is_empty() && plain(name) == plain(text));
+        named.map(|(_, is_found)| *is_found = true).count() > 0
+    }
+
     /// Adds one of possibly many notes.
     pub(super) fn note(&mut self, note: String) {
         match self.notes.len() {
@@ -176,6 +192,7 @@ impl Draft {
             }
             self.places.insert(full_name, seat.place);
         }
+        let category = if self.is_named_off_sale(category) { OFF_SALE } else { category };
         let mut seats = seats.into_iter();
         for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS)).rev() {
             let length = seats.len().div_ceil(parts);
@@ -184,7 +201,21 @@ impl Draft {
         Ok(())
     }
 
+    /// A mistyped `--off-sale` would sell the seats that it means.
+    fn leave_out_unsold(&mut self) -> Result<(), Fault> {
+        if let Some((name, _)) = self.off_sale.iter().find(|(_, is_found)| !is_found) {
+            return Err(format!("no seat has the category or status {} of --off-sale", shown(name)).into());
+        }
+        let unsold: Vec<Run> = self.runs.extract_if(.., |run| run.category == OFF_SALE).collect();
+        if let Some(first) = unsold.first() {
+            let seats = counted(unsold.iter().map(|run| run.seats.len() as u64).sum(), "seat");
+            self.notes.push(format!("Not for sale, and in no plan: {seats}, such as {}-{}.", first.row, first.seats[0].name));
+        }
+        if self.runs.is_empty() && !unsold.is_empty() { Err("none of its seats is for sale".to_owned().into()) } else { Ok(()) }
+    }
+
     pub(super) fn finish(mut self, focus: Option<Point>) -> Result<Venue, Fault> {
+        self.leave_out_unsold()?;
         let without_position = self.runs.iter().flat_map(|run| &run.seats).find(|seat| seat.at.is_none());
         match (focus, without_position) {
             (Some(_), Some(seat)) => {
@@ -234,7 +265,8 @@ impl Category {
         let name = shown(&self.name);
         if is_off_sale(&self.name) {
             return Some(format!(
-                "An import sells the category {name} like any other. To keep its seats off sale, delete them in the file."
+                "An import sells the category {name} like any other. To leave it out, add --off-sale {}.",
+                word(&self.name)
             ));
         }
         let twin = earlier.iter().find(|other| plain(&other.name) == plain(&self.name))?;

@@ -58,6 +58,11 @@ impl<'a> Target<'a> {
         format!("New SKUs go into the sale {}, which {when}.", self.sale.sku)
     }
 
+    /// Whether it may have a further sale with goods in it.
+    pub(crate) fn may_have_sales(&self) -> bool {
+        self.path(self.sale).count() + 2 <= MAX_PATH
+    }
+
     /// The sale, or the one above it, that has a plan of seats.
     pub(crate) fn seated(&self) -> Option<&'a SkuInfo> {
         self.path(self.sale).find(|sale| sale.seating.is_some())

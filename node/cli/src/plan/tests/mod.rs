@@ -1,5 +1,7 @@
 //! What the readers make of files, and where they say that one is wrong.
 
+mod venues;
+
 use proptest::prelude::*;
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook};
 use serde_json::{Value, json};
@@ -154,14 +156,15 @@ fn a_line_that_would_make_seats_that_do_not_exist_is_refused() {
     for rows in ["BB to DD", "BB-DD", "BB..DD", "BB…DD", "A bis F", "A À F", "1 a 9", "A, B", "A & B", "Row A to F", "1~9", "1至9"] {
         is_refused("row;seats", &format!("{rows};1..4"), "give each row a line");
     }
-    let counts = [("Step", "2"), ("Side", "Odd"), ("Seat count", "4"), ("Seats per row", "6"), ("Except", "3")];
-    for (column, cell) in counts.into_iter().chain([("Status", "Blocked"), ("Available", "0"), ("Note", "killed")]) {
+    let counts = [("By", "2"), ("Side", "Odd"), ("Seat count", "4"), ("Seats per row", "6"), ("Except", "3")];
+    for (column, cell) in counts.into_iter().chain([("Blocked", "yes"), ("Note", "killed")]) {
         is_refused(&format!("row;from;to;{column}"), &format!("A;1;7;{cell}"), "all 7 seats would be sold");
     }
     is_refused("row;from;to", "A;2,101;2,108", "is not one seat");
     is_refused("row;seats", "Summe;1..80", "is a sum");
-    is_refused("row;seats", "3.0;1..8", "write 3");
-    is_refused("coach;row;seats", "2.0;1;A-D", "write 2");
+    is_refused("Reihe;Plätze;Schritt", "A;1..3 7..9;2", "a step counts for one range only");
+    is_refused("row;from;to;step", "A;1;8;2", "do not reach the last seat");
+    is_refused("row;from;to;step", "A;1;9;odd", "is no step");
     is_refused("row;seats", "2E+00;1..8", "is no name");
     is_refused("coach;row;seats", "1..8;1;A-D", "range of zones");
     is_refused("zone;row;seats", "〃;1;A-D", "ditto");
@@ -206,8 +209,8 @@ fn what_has_two_likely_meanings_gets_a_note() {
 #[test]
 fn files_keep_the_ids_that_release_0_3_0_gave_them() {
     for (file, id) in [
-        (include_str!("../../../../examples/plans/hall.json"), "658ed1102fa414efb3b4b191061a2093"),
-        (include_str!("../../../../examples/plans/train.csv"), "901e9fedea1a88e4cd1e1eb1155f1bdf"),
+        (include_str!("../../../../../examples/plans/hall.json"), "658ed1102fa414efb3b4b191061a2093"),
+        (include_str!("../../../../../examples/plans/train.csv"), "901e9fedea1a88e4cd1e1eb1155f1bdf"),
         ("zone;row;seats\nL & R;A to C;9-1 odd, 02..10 even | W1 WC", "6b667aa0a241af4b8f06bbfb39b98247"),
     ] {
         assert_eq!(parse(file, None).unwrap().categories[0].id, id);

@@ -1,0 +1,194 @@
+//! Finds the columns of a sheet of seats: by the options, then by the basic headings, then by other usual ones.
+
+use clap::Args;
+
+use crate::output::word;
+use crate::sku::import::cells::{shown, shown_list};
+use crate::sku::import::file::Row;
+use crate::sku::import::header::folded;
+use crate::sku::import::limits::HEADER_WITHIN_ROWS;
+
+// The positions in `Header::columns`, and in the tables below.
+pub(super) const ROW: usize = 0;
+pub(super) const SEATS: usize = 1;
+pub(super) const FIRST: usize = 2;
+pub(super) const LAST: usize = 3;
+pub(super) const ZONE: usize = 4;
+pub(super) const CATEGORY: usize = 5;
+pub(super) const STEP: usize = 6;
+pub(super) const STATUS: usize = 7;
+
+const OPTIONS: [&str; 8] = ["row", "seat", "from", "to", "zone", "category", "step", "status"];
+
+/// [`folded`], with a space between two. A new word here would change the plans of files that release 0.3.0 has read.
+const BASIC: [&str; 8] = [
+    "row rows rownumber rowname",
+    "seats seat seatnumbers seatrange",
+    "from first firstseat fromseat",
+    "to last lastseat toseat",
+    "zone section block coach",
+    "category pricecategory class",
+    "",
+    "",
+];
+/// In English, German and Chinese, as the pages are. Of two in one sheet the earlier word counts.
+const USUAL: [&str; 8] = [
+    "rowno rownr rowlabel reihe reihen reihennummer 排 排号 排数 行 行号 table tables tisch 桌 桌号",
+    "seatnumber seatno seatnr seatnum seatname seatlabel platz platznummer platznr sitz sitzplatz sitznummer 座 座号 座位 座位号 plätze sitze sitzplätze",
+    "seatfrom startseat seatstart lowseat firstseatnumber start von vonplatz platzvon ersterplatz 起始座位 起始座号 起始号 开始座号",
+    "seatto endseat seatend highseat lastseatnumber end bis bisplatz platzbis letzterplatz 结束座位 结束座号 结束号 终止座号",
+    "sectionname area sector carriage car bereich sektor abschnitt wagen 区域 区 分区 车厢",
+    "pricelevel pricezone priceband pricetier pricegroup pricecode pricescale kategorie preiskategorie preisgruppe preisstufe platzgruppe \
+     klasse 票档 价位 价格等级 票价等级 类别 席别",
+    "step stepsize seatstep increment incrementby seatincrement inc incr interval countby schritt schrittweite 步长 间隔",
+    "status seatstatus state availability available forsale onsale sellable active verfügbar 状态 座位状态 可售",
+];
+/// Under these headings a number may be a count.
+const PLURALS: &str = "seats seatnumbers seatrange plätze sitze sitzplätze";
+
+// The headings that a user names.
+#[derive(Debug, Default, Args)]
+#[allow(clippy::struct_field_names, reason = "they are the names of the options")]
+pub(super) struct Columns {
+    /// Heading of the column with the rows.
+    #[arg(long, value_name = "HEADING")]
+    row_column: Option<String>,
+    /// Heading of the column with the seats: one on each line, or lists such as 1..12.
+    #[arg(long, value_name = "HEADING", conflicts_with_all = ["from_column", "to_column"])]
+    seat_column: Option<String>,
+    /// Heading of the column with the first seat of each line.
+    #[arg(long, value_name = "HEADING")]
+    from_column: Option<String>,
+    /// Heading of the column with the last seat of each line.
+    #[arg(long, value_name = "HEADING")]
+    to_column: Option<String>,
+    /// Heading of the column with the zones, sections or coaches.
+    #[arg(long, value_name = "HEADING")]
+    zone_column: Option<String>,
+    /// Heading of the column with the categories or price levels.
+    #[arg(long, value_name = "HEADING")]
+    category_column: Option<String>,
+    /// Heading of the column with the step from one seat's number to the next, such as 2.
+    #[arg(long, value_name = "HEADING")]
+    step_column: Option<String>,
+    /// Heading of the column that says which seats are not for sale.
+    #[arg(long, value_name = "HEADING")]
+    status_column: Option<String>,
+}
+
+/// How much is made of a sheet. A file keeps the ids of its plans, so one that is right in the basic reading gets no other.
+#[derive(Clone, Copy)]
+pub(super) enum Reading<'a> {
+    /// That of release 0.3.0: a line for each row, under the basic headings.
+    Basic,
+    Full(&'a Columns),
+}
+
+pub(super) struct Header {
+    pub(super) line: u64,
+    pub(super) headings: Vec<String>,
+    pub(super) columns: [Option<usize>; 8],
+    pub(super) is_full: bool,
+    /// Which columns an option has named.
+    is_named: [bool; 8],
+}
+
+impl Columns {
+    fn all(&self) -> [Option<&String>; 8] {
+        let Self { row_column, seat_column, from_column, to_column, zone_column, category_column, step_column, status_column } = self;
+        [row_column, seat_column, from_column, to_column, zone_column, category_column, step_column, status_column].map(Option::as_ref)
+    }
+
+    pub(super) fn names_any(&self) -> bool {
+        self.all().iter().any(Option::is_some)
+    }
+}
+
+impl<'a> Reading<'a> {
+    fn named(self) -> [Option<&'a String>; 8] {
+        if let Self::Full(columns) = self { columns.all() } else { [None; 8] }
+    }
+
+    pub(super) fn no_header(self) -> String {
+        let named: Vec<String> = self.named().into_iter().flatten().cloned().collect();
+        let also = if named.is_empty() { String::new() } else { format!(", together with {}", shown_list(&named, "; ")) };
+        format!(
+            "none of the first {HEADER_WITHIN_ROWS} lines has the headings row and seats, or row, from and to{also}: name other headings \
+             with --row-column and --seat-column"
+        )
+    }
+}
+
+pub(super) fn is_among(words: &str, text: &str) -> bool {
+    words.split_whitespace().any(|word| word == text)
+}
+
+impl Header {
+    pub(super) fn find<'a>(rows: impl Iterator<Item = Row<'a>>, reading: Reading<'_>) -> Option<Self> {
+        rows.take(HEADER_WITHIN_ROWS).find_map(|row| Self::of(row, reading))
+    }
+
+    fn of(row: Row<'_>, reading: Reading<'_>) -> Option<Self> {
+        let (named, is_full) = (reading.named(), matches!(reading, Reading::Full(_)));
+        let cells: Vec<String> = row.cells.iter().map(|cell| folded(cell)).collect();
+        let free =
+            |columns: &[Option<usize>; 8], word: &str| (0..cells.len()).find(|at| cells[*at] == word && !columns.contains(&Some(*at)));
+        let mut columns = [None; 8];
+        for (part, name) in named.iter().enumerate().filter_map(|(part, name)| Some((part, (*name)?))) {
+            columns[part] = Some(free(&columns, &folded(name))?);
+        }
+        for table in [BASIC, USUAL].into_iter().take(if is_full { 2 } else { 1 }) {
+            // Seats are in a list or between two ends. What an option or a basic heading has chosen rules out the other form.
+            let before = columns;
+            for part in [ROW, FIRST, LAST, SEATS, ZONE, CATEGORY, STEP, STATUS] {
+                let has_other_form = match part {
+                    SEATS => before[FIRST].or(before[LAST]).is_some() || (table == USUAL && columns[FIRST].and(columns[LAST]).is_some()),
+                    FIRST | LAST => before[SEATS].is_some(),
+                    _ => false,
+                };
+                if columns[part].is_none() && !has_other_form {
+                    columns[part] = table[part].split_whitespace().find_map(|word| free(&columns, word));
+                }
+            }
+        }
+        let is_header = matches!(columns, [Some(_), Some(_), ..] | [Some(_), _, Some(_), Some(_), ..]);
+        is_header.then(|| Self { line: row.line, headings: row.cells, columns, is_full, is_named: named.map(|name| name.is_some()) })
+    }
+
+    pub(super) fn used(&self) -> impl Iterator<Item = usize> {
+        self.columns.into_iter().flatten()
+    }
+
+    pub(super) fn heading(&self, part: usize) -> &str {
+        self.columns[part].map_or("", |column| &self.headings[column])
+    }
+
+    /// Whether a name alone among the seats may be one seat.
+    pub(super) fn may_list_seats(&self) -> bool {
+        self.is_full && self.columns[SEATS].is_some() && (self.is_named[SEATS] || !is_among(PLURALS, &folded(self.heading(SEATS))))
+    }
+
+    /// Notes on the columns that mean nothing here. One that could be meant instead of another is refused, unless options have chosen.
+    pub(super) fn unread_columns(&self) -> Result<Vec<String>, String> {
+        let unread =
+            self.headings.iter().enumerate().filter(|(column, heading)| !heading.is_empty() && self.used().all(|used| used != *column));
+        let unread: Vec<String> = unread.map(|(_, heading)| heading.clone()).collect();
+        let part_of = |table: [&str; 8], heading: &str| table.iter().position(|words| is_among(words, &folded(heading)));
+        let is_chosen =
+            |part: usize| if (SEATS..=LAST).contains(&part) { self.is_named[SEATS..=LAST].contains(&true) } else { self.is_named[part] };
+        if let Some((second, part)) =
+            unread.iter().find_map(|heading| Some((heading, part_of(BASIC, heading).filter(|part| !is_chosen(*part))?)))
+        {
+            return Err(format!("the column {} means the same as another one: choose with --{}-column", shown(second), OPTIONS[part]));
+        }
+        if matches!(self.columns, [_, Some(_), Some(_), ..] | [_, Some(_), _, Some(_), ..]) {
+            return Err("seats are either in the column seats, or in from and to: choose with --seat-column or --from-column".into());
+        }
+        let offers = unread.iter().filter_map(|heading| {
+            let part = part_of(USUAL, heading).filter(|part| *part >= ZONE && self.columns[*part].is_none())?;
+            Some(format!("To read the {0} from {1}, add --{0}-column {2}.", OPTIONS[part], shown(heading), word(heading)))
+        });
+        let all = (!unread.is_empty()).then(|| format!("Columns that were not read: {}.", shown_list(&unread, "; ")));
+        Ok(all.into_iter().chain(offers.take(OPTIONS.len())).collect())
+    }
+}

@@ -1,0 +1,109 @@
+//! Files as venues keep them, and the options that explain them.
+
+use clap::{Args as _, FromArgMatches as _};
+
+use super::{pretix, read, refused, row, runs};
+use crate::plan::file::PlanFile;
+use crate::plan::venue::Venue;
+
+fn with(options: &str, file: &str) -> Result<Venue, String> {
+    let words = ["plan", "-"].into_iter().chain(options.split_whitespace());
+    let matches = PlanFile::augment_args(clap::Command::new("plan")).try_get_matches_from(words).unwrap();
+    PlanFile::from_arg_matches(&matches).unwrap().parse(file.as_bytes())
+}
+
+fn has_note(venue: &Venue, text: &str) -> bool {
+    venue.notes.iter().any(|note| note.contains(text))
+}
+
+#[test]
+fn seats_on_lines_of_their_own_are_side_by_side_where_their_numbers_follow_each_other() {
+    for (listed, expected) in [
+        ("1 2 3 5 6", "1 2 3|5 6"),
+        ("5 3 1 2 4 6", "5 3 1 2 4 6"),
+        ("1 3 5 2 4 6", "1 3 5|2 4 6"),
+        ("10 11 7 8 9", "7 8 9 10 11"),
+        ("4 1 5 2 6 3", "1 2 3 4 5 6"),
+        ("A C D F", "A|C D|F"),
+        ("1 2 W1 W2 3a", "1 2|W1 W2|3a"),
+    ] {
+        let file = format!("Row,Seat\nK,{}", listed.replace(' ', "\nK,"));
+        assert_eq!(read(file).join("|").replace("seats/K:", ""), expected, "{listed}");
+    }
+    let mixed = "Block;Reihe;Platz;Preisgruppe;Status\nN;1;1;I;frei\nN;2;1;II;\nN;1;2;I;\nN;1;3;;gesperrt\nN;1;4;I;\nN;1;5;II;";
+    assert_eq!(read(mixed), ["I/N-1:1 2", "I/N-1:4", "II/N-1:5", "II/N-2:1"]);
+}
+
+#[test]
+fn a_list_of_seats_that_may_mean_something_else_is_refused() {
+    for (file, reason) in [
+        ("row,seat\nA,12\nB,14", "line 2: \"12\" may be a seat, a number of seats"),
+        ("row,seats\nA,4\nA,6", "a number of seats"),
+        ("row,seat\nA,2\nA,3..5", "line 3: \"3..5\" is not one seat"),
+        ("row,seat\nA,1..2\nB,46034", "line 3: \"46034\" may be a seat"),
+        ("row,seat,status\nA,2,open\nA,2,killed", "there twice, first in line 2"),
+        ("row,seat,class\nA,2,x\nA,3,x\nA,4,", "line 4: the category is missing"),
+        ("row,seat,class\nA,2,x\nA,3,\nA,4,y\nA,5,y", "line 5: this line repeats its category, so the empty one in line 3"),
+    ] {
+        assert!(refused(file).contains(reason), "{file}: {}", refused(file));
+    }
+    assert_eq!(runs(&with("--seat-column seats", "row,seats\nA,4\nA,5").unwrap()), ["seats/A:4 5"]);
+}
+
+#[test]
+fn steps_decimals_merged_cells_and_usual_headings_are_read() {
+    for headings in ["Area,Row,Start Seat,End Seat,Step", "Bereich,Reihe,von,bis,Schrittweite", "区域,排,起始座号,结束座号,步长"]
+    {
+        assert_eq!(read(format!("{headings}\nL,3.0,7.0,3.0,2.0\n,4,2,4,")), ["seats/L-3:7 5 3", "seats/L-4:2 3 4"], "{headings}");
+    }
+    assert_eq!(read("Table,Seats\n5..6,1..2"), ["seats/5:1 2", "seats/6:1 2"]);
+    let merged = with("", "zone,row,seat,class\nPit,A,1,x\n,,2,\n,B,1,\nBox,A,1,x").unwrap();
+    assert_eq!(runs(&merged), ["x/Pit-A:1 2", "x/Pit-B:1", "x/Box-A:1"]);
+    assert!(has_note(&merged, "An empty zone, as in line 3"));
+}
+
+#[test]
+fn seats_that_are_not_for_sale_are_in_no_plan() {
+    let file = "Row,Seats,Price Level,Status\nA,1..2,gold,open\nB,1..2,tin,Killed\nC,1..2,tin,press\nD,1..2,Crew,";
+    let venue = with("", file).unwrap();
+    assert_eq!(runs(&venue), ["gold/A:1 2", "tin/C:1 2", "Crew/D:1 2"]);
+    assert!(has_note(&venue, "in no plan: 2 seats, such as B-1") && has_note(&venue, "add --off-sale press"), "{:?}", venue.notes);
+    assert_eq!(runs(&with("--off-sale press --off-sale crew", file).unwrap()), ["gold/A:1 2"]);
+    assert!(with("--off-sale pres", file).unwrap_err().contains("no seat has the category or status \"pres\""));
+    assert_eq!(runs(&with("--status-column blocked", "row,seats,Blocked\nA,1..2,yes\nB,1..2,no").unwrap()), ["seats/B:1 2"]);
+    assert_eq!(refused("row,seats,available\nA,1..2,0"), "none of its seats is for sale");
+}
+
+#[test]
+fn options_name_the_columns() {
+    let file = "Fila,Butaca,Zona,Tarifa,class\n1,2,Patio,A,x\n1,4,Patio,A,y";
+    let options = "--row-column fila --seat-column butaca --zone-column zona --category-column tarifa";
+    assert_eq!(runs(&with(options, file).unwrap()), ["A/Patio-1:2 4"]);
+    assert!(with(&options.replace("zona", "sona"), file).unwrap_err().contains("together with \"fila; butaca; sona; tarifa\""));
+    assert_eq!(runs(&with("--from-column lo --to-column hi --step-column by", "row,seats,lo,hi,by\nA,2,1,4,3").unwrap()), ["seats/A:1 4"]);
+    assert!(with("--row-column a", &pretix(&[])).unwrap_err().contains("no columns"));
+}
+
+#[test]
+fn a_file_that_was_read_before_keeps_its_plan_until_an_option_is_given() {
+    let file = "Area,Row,Seats,Price Level\nPit,A,1..2,gold\nPit,B,1..2,tin";
+    let venue = with("", file).unwrap();
+    assert_eq!(runs(&venue), ["seats/A:1 2", "seats/B:1 2"]);
+    assert!(has_note(&venue, "add --category-column 'Price Level'"), "{:?}", venue.notes);
+    assert_eq!(runs(&with("--category-column pricelevel", file).unwrap()), ["gold/Pit-A:1 2", "tin/Pit-B:1 2"]);
+
+    let wide = row("1", 0, &[("A", 0.0, "a"), ("C", 90.0, "a"), ("D", 120.0, "a"), ("F", 210.0, "a")]);
+    let file = pretix(&[wide, row("2", 40, &[("3", 60.0, "a")]), row("2", 40, &[("1", 0.0, "a"), ("2", 30.0, "a")])]);
+    let venue = with("", &file).unwrap();
+    assert_eq!(runs(&venue), ["a/Z-1:A C D F", "a/Z-2:3", "a/Z-2:1 2"]);
+    assert!(has_note(&venue, "as aisles, unless you add --aisle 45.0"), "{:?}", venue.notes);
+    assert_eq!(runs(&with("--aisle 45.0", &file).unwrap()), ["a/Z-1:A", "a/Z-1:C D", "a/Z-1:F", "a/Z-2:1 2 3"]);
+}
+
+#[test]
+fn a_seat_of_pretix_without_a_category_is_sold_only_if_the_plan_has_none() {
+    assert_eq!(read(pretix(&[row("1", 0, &[("1", 0.0, "a"), ("2", 30.0, ""), ("3", 60.0, "a")])])), ["a/Z-1:1", "a/Z-1:3"]);
+    let mut file: serde_json::Value = serde_json::from_str(&pretix(&[row("1", 0, &[("1", 0.0, ""), ("2", 30.0, "")])])).unwrap();
+    file["categories"] = serde_json::json!([]);
+    assert_eq!(read(file.to_string()), ["seats/Z-1:1 2"]);
+}
