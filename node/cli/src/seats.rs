@@ -1,7 +1,7 @@
 //! Seats and journeys as several commands read and show them.
 
 use clap::Args;
-use holdfast_client::api::{LineInfo, NewSku, PlanRow, Seating};
+use holdfast_client::api::{LineInfo, NewSku, PlanRow, Seating, SkuInfo};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::failure::Failure;
@@ -92,6 +92,12 @@ pub(crate) fn ends(rows: &[PlanRow]) -> String {
 /// The id of a plan, and its seats.
 pub(crate) fn plan(seating: &Seating) -> String {
     format!("{} with {}, {} blocked", seating.plan, counted(seating.seats.into(), "seat"), seating.blocked)
+}
+
+/// Names the plans of SKUs that have ended: no later output has their ids.
+pub(crate) fn left_plans<'a>(ended: impl IntoIterator<Item = &'a SkuInfo>) -> Vec<String> {
+    let seated = ended.into_iter().filter_map(|sku| Some((&sku.sku, &sku.seating.as_ref()?.plan)));
+    seated.map(|(sku, plan)| format!("The plan of {sku} stays until `holdfast plan remove {plan}`.")).collect()
 }
 
 /// The stops of a train.

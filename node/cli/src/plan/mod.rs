@@ -32,7 +32,6 @@ use clap::{Args, Subcommand};
 use self::file::PlanFile;
 use self::import::ImportArgs;
 use self::remove::RemoveArgs;
-pub(crate) use self::remove::left_plans;
 use self::venue::Venue;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;

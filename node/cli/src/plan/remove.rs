@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use holdfast_client::Client;
-use holdfast_client::api::{RemovePlanQuery, SkuInfo};
+use holdfast_client::api::RemovePlanQuery;
 use holdfast_node_process::bounded_file;
 use serde_json::json;
 
@@ -71,10 +71,4 @@ fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
         }
         written => written,
     }
-}
-
-/// Names the plans of SKUs that have ended: no later output has their ids.
-pub(crate) fn left_plans<'a>(ended: impl IntoIterator<Item = &'a SkuInfo>) -> Vec<String> {
-    let seated = ended.into_iter().filter_map(|sku| Some((&sku.sku, &sku.seating.as_ref()?.plan)));
-    seated.map(|(sku, plan)| format!("The plan of {sku} stays until `holdfast plan remove {plan}`.")).collect()
 }

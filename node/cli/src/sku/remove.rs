@@ -6,7 +6,7 @@ use holdfast_client::api::ProblemType;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::{output, plan};
+use crate::{output, seats};
 
 #[derive(Debug, Args)]
 pub(super) struct RemoveSkuArgs {
@@ -38,7 +38,7 @@ impl RemoveSkuArgs {
         if self.endpoints.json {
             Ok(())
         } else {
-            output::lines(&[vec![format!("{} was removed", self.sku)], plan::left_plans(&before)].concat())
+            output::lines(&[vec![format!("{} was removed", self.sku)], seats::left_plans(&before)].concat())
         }
     }
 }

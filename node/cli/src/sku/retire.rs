@@ -10,8 +10,8 @@ use holdfast_client::{Client, ClientError};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted, units, word};
-use crate::plan::left_plans;
 use crate::progress::Progress;
+use crate::seats::left_plans;
 
 #[derive(Debug, Args)]
 pub(crate) struct RetireArgs {
