@@ -67,7 +67,7 @@ impl<'a> ReceivedKeyed<'a> {
             self;
         (
             idempotency_key,
-            ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock },
+            ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, any_age, restock, house },
         )
     }
 }
