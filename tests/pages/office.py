@@ -89,9 +89,10 @@ def exported(page: Page, separator: str = ",") -> list[dict[str, str]]:
 
 
 def agrees_with_command(stage: Stage, row: dict[str, str], sku: str) -> bool:
-    """Whether `holdfast order export` has this row, in all of its columns and in their order."""
+    """Whether `holdfast order export` has this row, with the same columns but for the time in the zone."""
     theirs = csv.DictReader(io.StringIO(stage.run("order", "export", "--sku", sku).removeprefix("\ufeff"), newline=""))
-    return any(list(other.items()) == [cell for cell in row.items() if cell[0] in other] for other in theirs)
+    ours = [cell for cell in row.items() if not cell[0].startswith("created in ")]
+    return any(list(other.items()) == ours for other in theirs)
 
 
 def lose_the_answer(route: Route) -> None:
