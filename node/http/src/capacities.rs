@@ -56,7 +56,7 @@ capacities! {
     };
     PLANS = Capacity {
         name: "plans", counts: "bytes of seating plans", refuses: "new plans", stops_sales: false,
-        way_out: "run `holdfast plan remove`, or `holdfast settings set max_plans_bytes=NUMBER`",
+        way_out: "run `holdfast settings set max_plans_bytes=NUMBER`, or `holdfast plan remove ID`",
         fill: |read| read.state.plans,
     };
     MAPS = Capacity {
