@@ -184,8 +184,10 @@ impl Steward {
             Some(session) if now >= since.after(has_time) => plan.take(node, change, Step::CloseSession(session)),
             Some(_) => plan.wait(node, change, Wait::Orders),
             // While it votes, the change of its vote says what it waits for.
-            None if is_leaving && !membership.votes(node) => plan.take(node, change, Step::Drop(node)),
-            None => {}
+            None if !is_leaving || membership.votes(node) => {}
+            // It was elected while it lost its vote. If it dropped itself, nobody would lead until the voters noticed.
+            None if node == view.leader => self.hand_over(view, (node, change), membership.voters(), plan),
+            None => plan.take(node, change, Step::Drop(node)),
         }
     }
 }

@@ -73,7 +73,7 @@ impl Steward {
         self.may_vote(view, node, &remaining).err().filter(Wait::is_blocked)
     }
 
-    fn hand_over(&self, view: &View<'_>, (node, change): (NodeId, Change), among: &[NodeId], plan: &mut Plan) {
+    pub(super) fn hand_over(&self, view: &View<'_>, (node, change): (NodeId, Change), among: &[NodeId], plan: &mut Plan) {
         match self.next_leader(view, among) {
             Some(next) => plan.take(node, change, Step::HandOver(next)),
             None => plan.wait(node, change, Wait::NextLeader),
