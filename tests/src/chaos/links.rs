@@ -4,7 +4,7 @@
 //! configuration lacks it use the door too. The traffic is encrypted, so the source address of a connection tells which link it is: a
 //! preloaded library gives each node its own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -39,6 +39,8 @@ struct Directions {
     all: Mutex<BTreeMap<(u64, u64), Arc<Direction>>>,
     /// Encrypted and plain ones.
     connections: [AtomicU64; 2],
+    /// The nodes that have made a plain one.
+    plain_callers: Mutex<BTreeSet<u64>>,
 }
 
 impl Directions {
@@ -114,6 +116,11 @@ impl Links {
         self.directions.connections.each_ref().map(|count| count.load(Ordering::Relaxed))
     }
 
+    /// The nodes that have made a plain connection since the last call.
+    pub fn take_plain_callers(&self) -> BTreeSet<u64> {
+        std::mem::take(&mut self.directions.plain_callers.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
     /// Number of pieces held, delayed, broken off and changed on all links since the start.
     pub fn touched(&self) -> [u64; 4] {
         let mut sum = [0; 4];
@@ -131,7 +138,9 @@ async fn let_in(near: TcpStream, target: SocketAddr, to: u64, directions: Arc<Di
     let Some(from) = near.peer_addr().ok().and_then(|caller| cluster::caller(caller.ip())) else { return };
     let mut first = [0];
     if near.peek(&mut first).await.is_ok_and(|read| read > 0) {
-        directions.connections[usize::from(first != [TLS_HANDSHAKE])].fetch_add(1, Ordering::Relaxed);
+        let is_plain = first != [TLS_HANDSHAKE];
+        directions.connections[usize::from(is_plain)].fetch_add(1, Ordering::Relaxed);
+        directions.plain_callers.lock().unwrap_or_else(PoisonError::into_inner).extend(is_plain.then_some(from));
         pass_on(near, target, directions.between(from, to), directions.between(to, from)).await;
     }
 }

@@ -84,22 +84,23 @@ impl Round<'_> {
         }
     }
 
-    /// A new cluster with a secret neither makes nor takes a plain connection once it is founded. Before that it is at level 0, where a
-    /// founder that finds another not listening yet tries again without TLS.
-    async fn check_traffic(&self, site: &Site, plain_at_founding: u64, tally: &mut Tally) -> Result<()> {
+    /// A new cluster with a secret neither makes nor takes a plain connection once it is founded. A founder before that, and a new
+    /// node before its admission, know no level yet: if a peer does not answer, they try again without TLS.
+    async fn check_traffic(&self, site: &Site, tally: &mut Tally) -> Result<()> {
         let ([encrypted, plain], is_closed) = (site.links.connections(), operator::peers_encrypted(site.nodes.pick().admin).await?);
         tally.connections = [tally.connections[0] + encrypted, tally.connections[1] + plain];
         tally.rounds[usize::from(!is_closed)] += 1;
-        let plain = plain - plain_at_founding;
-        if self.plan.has_secret() && !self.plan.begins_at_level_0() && (plain > 0 || !is_closed) {
-            tally.violations.push(format!("a new cluster with a secret takes plain connections, or made one of {plain}"));
+        let mut callers = site.links.take_plain_callers();
+        callers.retain(|id| !missed_a_peer_before_admission(&std::fs::read_to_string(site.cluster.log(*id)).unwrap_or_default()));
+        if self.plan.has_secret() && !self.plan.begins_at_level_0() && (!callers.is_empty() || !is_closed) {
+            tally.violations.push(format!("a new cluster with a secret takes plain connections, or these nodes made one: {callers:?}"));
         }
         Ok(())
     }
 
     async fn play_at(&self, site: &mut Site, nemesis: &mut Nemesis, tally: &mut Tally) -> Result<()> {
         site.open(self.plan).await?;
-        let [_, plain_at_founding] = site.links.connections();
+        site.links.take_plain_callers();
         let crowd = Crowd::new(Arc::clone(&site.nodes), Some(self.plan), self.seed);
         let (recorder, stop) = (&crowd.recorder, &crowd.wires.stop);
         let mut routines = Box::pin(Routines::open(self.plan, site, &crowd)).await?;
@@ -135,7 +136,7 @@ impl Round<'_> {
         tally.violations.extend(revisit::look_again(&crowd, self.seed).await.err().map(|wrong| format!("{wrong:#}")));
         routines.settle().await;
         let (feeds, closing) = closing::close(&crowd, &whole).await?;
-        self.check_traffic(site, plain_at_founding, tally).await?;
+        self.check_traffic(site, tally).await?;
         let ledger = &feeds.first().context("no ledger")?.1.ledger;
         let sold = stops::sold_meanwhile(&stops, ledger, recorder.name(SHUT));
         println!("{} stops of a sale, {} orders meanwhile", stops.len(), sold.len());
@@ -204,4 +205,10 @@ fn write_down(dir: &Path, book: &Book, ledger: &Ledger, judgement: &Judgement) -
     std::fs::write(dir.join("ledger.txt"), entries)?;
     std::fs::write(dir.join("judgement.txt"), judgement.to_string())?;
     Ok(())
+}
+
+/// Whether a node's log says that it joined, and that a peer did not answer before it was admitted.
+fn missed_a_peer_before_admission(log: &str) -> bool {
+    let mut lines = log.lines().take_while(|line| !line.contains("this node is admitted") && !line.contains("serving node="));
+    lines.any(|line| line.contains("no connection to a peer"))
 }
