@@ -149,10 +149,10 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.confirm("o-1", payment=None),
         lambda: holdfast.orders.create(**ORDER, idempotency_key=""),
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], metadata={"price": float("nan")}),
-        lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces=None),
-        lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "replaces": None}]),
+        lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces=None),  # type: ignore[arg-type]
+        lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "replaces": None}]),  # type: ignore[typeddict-item]
         lambda: holdfast.orders.cancel("o-1", restock=NOTHING),
-        lambda: holdfast.skus.adjust("tee", stock=3, if_stock=None, reason="count"),
+        lambda: holdfast.skus.adjust("tee", stock=3, if_stock=None, reason="count"),  # type: ignore[arg-type]
         lambda: holdfast.orders.create_many({"buyer": "ann", "lines": []} for _ in range(8193)),
         lambda: holdfast.skus.update("tee", 1, closes_at=datetime.fromisoformat("2040-05-01T10:00")),
         lambda: holdfast.skus.update("tee", NOTHING, title="Tee"),
