@@ -97,6 +97,9 @@ pub struct AvailabilityInfo {
     /// Its seats, if it or a sale above it has a plan.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seating: Option<Seating>,
+    /// The id of a plan with all seats of the venue: its own picture, or that of the nearest sale above it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<String>,
     /// Of a train: the stop where the journey begins that the numbers are about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
@@ -155,13 +158,16 @@ pub struct SkuAvailability {
     /// Its seats, if it or a sale above it has a plan.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seating: Option<Seating>,
+    /// The id of a plan with all seats of the venue: its own picture, or that of the nearest sale above it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<String>,
 }
 
 impl From<AvailabilityInfo> for SkuAvailability {
     /// The entry of a SKU in the availability of a sale above it.
     fn from(whole: AvailabilityInfo) -> Self {
         let AvailabilityInfo { sku, kind, sale, title, available, unlimited, held, sold_out, is_final, state, .. } = whole;
-        let AvailabilityInfo { opens_at, closes_at, stopped, per_buyer_limit, hold_ttl_ms, seating, .. } = whole;
+        let AvailabilityInfo { opens_at, closes_at, stopped, per_buyer_limit, hold_ttl_ms, seating, picture, .. } = whole;
         Self {
             sku,
             kind,
@@ -179,6 +185,7 @@ impl From<AvailabilityInfo> for SkuAvailability {
             per_buyer_limit,
             hold_ttl_ms,
             seating,
+            picture,
         }
     }
 }

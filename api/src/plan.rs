@@ -11,6 +11,44 @@ pub struct NewPlan {
     /// The rows, best first, with at most 65,536 seats together.
     #[schema(min_items = 1)]
     pub rows: Vec<PlanRow>,
+    /// Texts that pages show with it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<PlanLabel>,
+}
+
+/// A text that pages show with a plan. Orders keep the names of rows and seats.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PlanLabel {
+    /// What it names.
+    pub kind: LabelKind,
+    /// Visible text of 1–128 bytes. A stage without one gets the page's own word.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+    /// Of a stage or a section: its position, like that of a seat.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<i32>>, min_items = 2, max_items = 2)]
+    pub at: Option<[i32; 2]>,
+    /// Of the other kinds: the name of the row.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub row: Option<String>,
+}
+
+/// What a label names.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum LabelKind {
+    /// The stage.
+    #[default]
+    Stage,
+    /// A section or a coach.
+    Section,
+    /// A row: buyers read the text instead of its name.
+    Row,
+    /// The seats of a row: buyers read the text, with the seat's own name for `%s`.
+    Seats,
 }
 
 /// Seats that count as side by side. An aisle cuts a row in two, which may share their name.
@@ -50,6 +88,9 @@ pub struct Plan {
     pub id: String,
     /// The rows, best first.
     pub rows: Vec<PlanRow>,
+    /// Texts that pages show with it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<PlanLabel>,
 }
 
 /// Query of `DELETE /v1/plans/{id}`.
@@ -83,7 +124,7 @@ pub struct Seating {
 impl NewPlan {
     /// A plan of these rows.
     pub fn new(rows: Vec<PlanRow>) -> Self {
-        Self { rows }
+        Self { rows, labels: Vec::new() }
     }
 }
 

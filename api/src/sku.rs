@@ -69,6 +69,9 @@ pub struct NewSku {
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "stops")]
     #[schema(value_type = Option<Vec<String>>, min_items = 2, max_items = 65)]
     pub stops: Vec<String>,
+    /// The id of a plan with all seats of the venue. Pages draw it, and find the seats of each category in it by their full names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<String>,
 }
 
 /// Body of `PATCH /v1/skus/{sku}`. An absent field leaves the setting unchanged; `null` removes it.
@@ -116,6 +119,10 @@ pub struct SkuPatch {
     /// Allows a new presale outside mode `keys`, where anybody can order in it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_name: bool,
+    /// The id of a plan with all seats of the venue, which pages draw.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[schema(value_type = Option<String>)]
+    pub picture: Option<Option<String>>,
 }
 
 impl NewSku {
@@ -210,6 +217,9 @@ pub struct SkuInfo {
     /// Its seats, if it has a plan itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seating: Option<Seating>,
+    /// The id of its own picture: a plan with all seats of the venue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<String>,
 }
 
 /// A page of SKUs, in order of creation.

@@ -198,6 +198,7 @@ impl From<Sku> for SkuInfo {
             stopped: false,
             presales: Vec::new(),
             seating: None,
+            picture: None,
         }
     }
 }

@@ -145,6 +145,7 @@ impl From<Availability> for AvailabilityInfo {
             stopped: false,
             presales: Vec::new(),
             seating: None,
+            picture: None,
             from: None,
             to: None,
             skus: Vec::new(),

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::words::{of_member, of_params, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
 use crate::{
-    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Level, LineCommand, LogIndex, MemberCommand, MoreParamsPatch,
-    MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Version, codec,
+    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Label, Level, LineCommand, LogIndex, MemberCommand,
+    MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Version,
 };
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
@@ -113,6 +113,13 @@ pub enum OperatorCommand {
         /// Also if a removed or retired SKU had it. History then lacks the names of these seats.
         forget_names: bool,
     },
+    /// Make a plan with labels known.
+    AddLabelledPlan {
+        /// Its rows.
+        rows: Arc<[Row]>,
+        /// Its labels.
+        labels: Arc<[Label]>,
+    },
 }
 
 impl OperatorCommand {
@@ -134,7 +141,11 @@ impl OperatorCommand {
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
             Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::YEARS,
             Self::AddPlan(_) | Self::Block(_) => Level::SEATS,
-            Self::EraseBuyer(_) | Self::SetParamsWith { .. } | Self::SetStock(_) | Self::RemovePlan { .. } => Level::CHANGES,
+            Self::EraseBuyer(_)
+            | Self::SetParamsWith { .. }
+            | Self::SetStock(_)
+            | Self::RemovePlan { .. }
+            | Self::AddLabelledPlan { .. } => Level::CHANGES,
         }
     }
 
@@ -148,6 +159,10 @@ impl OperatorCommand {
         };
         let patched = |patch: &PatchSku, options: &SkuOptions| {
             Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, options, &name).join(", "))
+        };
+        let added = |rows: &[Row], labels: &[Label]| {
+            let seats: usize = rows.iter().map(|row| row.seats.len()).sum();
+            Deed::new("plan add", &PlanId::of(&crate::seat::written(rows, labels)).to_string(), &format!("seats={seats}"))
         };
         match self {
             Self::CreateSku { create, more } => created(create, &(*more).into()),
@@ -177,10 +192,8 @@ impl OperatorCommand {
                 Deed::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
             }
             Self::NoteBackup { index } => Deed::new("backup", "", &format!("index={}", index.0)),
-            Self::AddPlan(rows) => {
-                let seats: usize = rows.iter().map(|row| row.seats.len()).sum();
-                Deed::new("plan add", &PlanId::of(&codec::encode(rows)).to_string(), &format!("seats={seats}"))
-            }
+            Self::AddPlan(rows) => added(rows, &[]),
+            Self::AddLabelledPlan { rows, labels } => added(rows, labels),
             Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {
                 let closing = if *close_if_short { ", close_if_short=true" } else { "" };
                 Deed::new("sku set", &name(*sku), &format!("stock={stock}{closing}, {reason}"))

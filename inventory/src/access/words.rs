@@ -81,6 +81,7 @@ fn of_option(option: &SkuOption, name: impl Fn(SkuId) -> String) -> (&'static st
         SkuOption::IsSale => ("kind", Some("sale".into())),
         SkuOption::InSale(sale) => ("sale", sale.map(name)),
         SkuOption::Plan(id) => ("plan", Some(id.to_string())),
+        SkuOption::Picture(id) => ("picture", id.map(|id| id.to_string())),
         SkuOption::Stops(stops) => ("stops", Some(format!("[{}]", stops.join("; ")))),
         SkuOption::Presales(presales) => {
             ("presales", Some(format!("[{}]", presales.iter().take(MAX_PRESALES).map(of_presale).collect::<Vec<_>>().join("; "))))

@@ -22,6 +22,8 @@ pub enum SkuOption {
     Plan(PlanId),
     /// The stops of a train: 2 or more. Only at its creation, and with a plan.
     Stops(Stops),
+    /// The plan that pages draw for the whole venue. It has no map.
+    Picture(Option<PlanId>),
 }
 
 /// The options of a SKU, or changes of them.
@@ -43,6 +45,7 @@ impl Optional for SkuOption {
             Self::Presales(_) => 3,
             Self::Plan(_) => 4,
             Self::Stops(_) => 5,
+            Self::Picture(_) => 6,
         }
     }
 
@@ -51,13 +54,14 @@ impl Optional for SkuOption {
             Self::MaxHoldTtl(_) => Level::SHOPS,
             Self::IsSale | Self::InSale(_) | Self::Presales(_) => Level::SALES,
             Self::Plan(_) | Self::Stops(_) => Level::SEATS,
+            Self::Picture(_) => Level::CHANGES,
         }
     }
 
     fn is_in_bounds(&self) -> bool {
         match self {
             // Only the state can judge these.
-            Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) | Self::Plan(_) => true,
+            Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) | Self::Plan(_) | Self::Picture(_) => true,
             Self::Stops(stops) => are_stops_in_bounds(stops),
             Self::Presales(presales) => are_presales_in_bounds(presales),
         }
@@ -70,6 +74,7 @@ impl SkuOption {
             Self::MaxHoldTtl(ttl) => ttl.is_none(),
             Self::IsSale | Self::Plan(_) | Self::Stops(_) => false,
             Self::InSale(sale) => sale.is_none(),
+            Self::Picture(plan) => plan.is_none(),
             Self::Presales(presales) => presales.is_empty(),
         }
     }
@@ -108,6 +113,11 @@ impl SkuOptions {
     /// See [`SkuOption::Stops`]. Empty without that option.
     pub fn stops(&self) -> &[Box<str>] {
         self.iter().find_map(|option| if let SkuOption::Stops(stops) = option { Some(&**stops) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`SkuOption::Picture`].
+    pub fn picture(&self) -> Option<PlanId> {
+        self.iter().find_map(|option| if let SkuOption::Picture(id) = option { *id } else { None })
     }
 
     /// These settings after `changes`.

@@ -6,6 +6,9 @@ pub const MAX_ROW_SEATS: usize = 64;
 /// Longest name of a row, a seat or a stop, in bytes.
 pub const MAX_SEAT_NAME_BYTES: usize = 64;
 
+/// Longest text of a label, in bytes.
+pub const MAX_LABEL_BYTES: usize = 128;
+
 /// Most seats that one order gets of one map.
 pub const MAX_PARTY: u32 = 16;
 

@@ -12,12 +12,14 @@
 //! | file | holds |
 //! |---|---|
 //! | `plan`, `plan_id` | rows of seats, their names and their bits; the hash of a plan |
+//! | `label` | the stage and other texts of a plan that is the *picture* of a venue |
 //! | `seating` | turns names of seats and stops into numbers, and back |
 //! | `seated` | what an order asks for, and what it gets |
 //! | `seat_map` | a copy of a map for one journey |
 //! | `refusal` | why a request or a command is refused |
 //! | `limits` | the bounds |
 
+mod label;
 mod limits;
 mod plan;
 mod plan_id;
@@ -30,6 +32,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+pub use label::*;
 pub use limits::*;
 pub use plan::*;
 pub use plan_id::*;

@@ -3,6 +3,7 @@
 //! Rows are packed into words in their order. A row that does not fit the rest of a word begins the next one, so the search for seats side
 //! by side never looks across words.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 use thiserror::Error;
 
-use super::{MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_BYTES, Seat, check_seat_name};
+use super::{Label, MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_BYTES, Seat, check_seat_name};
 use crate::planted::{self, Planted};
 use crate::{Command, NameError, OperatorCommand, codec};
 
@@ -29,6 +30,7 @@ pub struct Row {
 pub struct Plan {
     id: PlanId,
     rows: Arc<[Row]>,
+    labels: Arc<[Label]>,
     written_bytes: usize,
     /// The first seat of each row, and then the number of seats.
     firsts: Vec<u32>,
@@ -55,6 +57,8 @@ pub struct PlanError {
     pub row: Option<usize>,
     /// The seat in that row, from 0.
     pub seat: Option<usize>,
+    /// The label, from 0.
+    pub label: Option<usize>,
     /// What is wrong.
     pub fault: PlanFault,
 }
@@ -77,6 +81,9 @@ pub enum PlanFault {
     /// Two seats have one full name.
     #[error("an earlier seat has the same full name")]
     SameName,
+    /// A label is for a row that the plan lacks.
+    #[error("the plan has no such row")]
+    UnknownRow,
     /// It exceeds [`MAX_PLAN_SEATS`] or [`MAX_PLAN_BYTES`].
     #[error("the plan is too large: it may have 65,536 seats, and 1 MB of names and positions")]
     TooLarge,
@@ -84,10 +91,11 @@ pub enum PlanFault {
 
 impl fmt::Display for PlanError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.row, self.seat) {
-            (Some(row), Some(seat)) => write!(f, "rows[{row}].seats[{seat}]: {}", self.fault),
-            (Some(row), None) => write!(f, "rows[{row}]: {}", self.fault),
-            (None, _) => self.fault.fmt(f),
+        match (self.row, self.seat, self.label) {
+            (Some(row), Some(seat), _) => write!(f, "rows[{row}].seats[{seat}]: {}", self.fault),
+            (Some(row), None, _) => write!(f, "rows[{row}]: {}", self.fault),
+            (None, _, Some(label)) => write!(f, "labels[{label}]: {}", self.fault),
+            (None, _, None) => self.fault.fmt(f),
         }
     }
 }
@@ -95,26 +103,34 @@ impl fmt::Display for PlanError {
 impl Plan {
     /// Checks the rows and indexes their names.
     pub fn new(rows: impl Into<Arc<[Row]>>) -> Result<Self, PlanError> {
-        let rows: Arc<[Row]> = rows.into();
-        let of_all = |fault| PlanError { row: None, seat: None, fault };
+        Self::labelled(rows.into(), Arc::new([]))
+    }
+
+    /// Like [`new`](Self::new). Labels need [`Level::CHANGES`](crate::Level::CHANGES).
+    pub fn labelled(rows: Arc<[Row]>, labels: Arc<[Label]>) -> Result<Self, PlanError> {
+        let of_all = |fault| PlanError { row: None, seat: None, label: None, fault };
         if rows.is_empty() {
             return Err(of_all(PlanFault::NoRows));
         }
         rows.iter().enumerate().try_for_each(|(at, row)| row.check(at))?;
-        let ((firsts, words), written) = (pack(&rows), codec::encode(&rows));
+        let named: BTreeSet<&str> = rows.iter().filter(|_| !labels.is_empty()).map(|row| &*row.name).collect();
+        for (at, label) in labels.iter().enumerate() {
+            label.check(|row| named.contains(row)).map_err(|fault| PlanError { label: Some(at), ..of_all(fault) })?;
+        }
+        let ((firsts, words), written) = (pack(&rows), written(&rows, &labels));
         if rows.iter().map(|row| row.seats.len()).sum::<usize>() > MAX_PLAN_SEATS || written.len() > MAX_PLAN_BYTES {
             return Err(of_all(PlanFault::TooLarge));
         }
-        let plan = Self { id: PlanId::of(&written), names: index(&rows), written_bytes: written.len(), rows, firsts, words };
+        let plan = Self { id: PlanId::of(&written), names: index(&rows), written_bytes: written.len(), rows, labels, firsts, words };
         match plan.first_namesake().and_then(|seat| plan.row_of(seat)) {
-            Some((row, seat)) => Err(PlanError { row: Some(row), seat: Some(seat), fault: PlanFault::SameName }),
+            Some((row, seat)) => Err(PlanError { row: Some(row), seat: Some(seat), ..of_all(PlanFault::SameName) }),
             None => Ok(plan),
         }
     }
 
     /// What is left of a removed plan: its id, and no seat.
     pub(crate) fn removed(id: PlanId) -> Self {
-        Self { id, rows: Arc::new([]), written_bytes: 0, firsts: vec![0], words: Vec::new(), names: Vec::new() }
+        Self { id, rows: Arc::new([]), labels: Arc::new([]), written_bytes: 0, firsts: vec![0], words: Vec::new(), names: Vec::new() }
     }
 
     /// Whether it stands for a plan that was removed. It knows no seat then.
@@ -122,7 +138,7 @@ impl Plan {
         self.rows.is_empty()
     }
 
-    /// The hash of its rows.
+    /// The hash of its rows and labels.
     pub fn id(&self) -> PlanId {
         self.id
     }
@@ -130,6 +146,11 @@ impl Plan {
     /// Its rows, best first.
     pub fn rows(&self) -> &Arc<[Row]> {
         &self.rows
+    }
+
+    /// Its labels.
+    pub fn labels(&self) -> &Arc<[Label]> {
+        &self.labels
     }
 
     /// The number of its seats.
@@ -162,7 +183,13 @@ impl Plan {
 
     /// The command that adds it to a cluster.
     pub fn command(&self) -> Command<'static> {
-        Command::Operate(Box::new(OperatorCommand::AddPlan(Arc::clone(&self.rows))))
+        Command::Operate(Box::new(self.addition()))
+    }
+
+    /// The same without its frame. Only a plan with labels needs more than [`Level::SEATS`](crate::Level::SEATS).
+    pub fn addition(&self) -> OperatorCommand {
+        let (rows, labels) = (Arc::clone(&self.rows), Arc::clone(&self.labels));
+        if labels.is_empty() { OperatorCommand::AddPlan(rows) } else { OperatorCommand::AddLabelledPlan { rows, labels } }
     }
 
     /// What it counts as. This is equal on all replicas, unlike the memory that it really takes.
@@ -206,7 +233,7 @@ impl fmt::Debug for Plan {
 
 impl Row {
     fn check(&self, row: usize) -> Result<(), PlanError> {
-        let error = |seat, fault| PlanError { row: Some(row), seat, fault };
+        let error = |seat, fault| PlanError { row: Some(row), seat, label: None, fault };
         check_seat_name(&self.name).map_err(|why| error(None, PlanFault::Name(why)))?;
         if !(1..=MAX_ROW_SEATS).contains(&self.seats.len()) {
             return Err(error(None, PlanFault::RowLength));
@@ -216,6 +243,11 @@ impl Row {
         }
         self.seats.iter().enumerate().try_for_each(|(at, seat)| check_seat_name(seat).map_err(|why| error(Some(at), PlanFault::Name(why))))
     }
+}
+
+/// The bytes of which the id is the hash. A plan without labels has those of release 0.3.0.
+pub(crate) fn written(rows: &[Row], labels: &[Label]) -> Vec<u8> {
+    if labels.is_empty() { codec::encode(&rows) } else { codec::encode(&(rows, labels)) }
 }
 
 /// The first seat of each checked row and the number of seats; the words.

@@ -189,6 +189,7 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&offer, inventory));
     (shown.closes_at, shown.stopped) = (offer.closes_at.map(|stamp| Time(stamp.0)), offer.stopped);
+    shown.picture = inventory.picture(sku.id).map(|id| id.to_string());
     if let Some((journey, seats)) = seats {
         (shown.seating, shown.unlimited) = (Some(seating::to_api(&seats, inventory)), false);
         (shown.from, shown.to) = seats.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();

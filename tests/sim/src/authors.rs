@@ -72,6 +72,7 @@ pub(super) fn unsigned(command: Command<'_>) -> Command<'_> {
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::SetStock(_)
         | OperatorCommand::AddPlan(_)
+        | OperatorCommand::AddLabelledPlan { .. }
         | OperatorCommand::RemovePlan { .. }
         | OperatorCommand::Block(_)) => Command::Operate(Box::new(inner)),
         _ => command,
@@ -170,7 +171,7 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::Block(block) if block.blocked => "sku block",
         OperatorCommand::Block(_) => "sku unblock",
         OperatorCommand::SetStock(_) => "sku set",
-        OperatorCommand::AddPlan(_) => "plan add",
+        OperatorCommand::AddPlan(_) | OperatorCommand::AddLabelledPlan { .. } => "plan add",
         OperatorCommand::RemovePlan { .. } => "plan remove",
         _ => "sku change",
     }

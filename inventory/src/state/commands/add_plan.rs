@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use crate::state::Inventory;
-use crate::{Plan, Row, UpkeepDone, UpkeepRefusal};
+use crate::{Label, Plan, Row, UpkeepDone, UpkeepRefusal};
 
 impl Inventory {
-    pub(in crate::state) fn add_plan(&mut self, rows: &Arc<[Row]>) -> Result<UpkeepDone, UpkeepRefusal> {
-        let plan = Plan::new(Arc::clone(rows)).map_err(|_| UpkeepRefusal::BadPlan)?;
+    pub(in crate::state) fn add_plan(&mut self, rows: &Arc<[Row]>, labels: Arc<[Label]>) -> Result<UpkeepDone, UpkeepRefusal> {
+        let plan = Plan::labelled(Arc::clone(rows), labels).map_err(|_| UpkeepRefusal::BadPlan)?;
         if self.plan(plan.id()).is_none() && self.maps.plans_bytes() + plan.bytes() as u64 > self.more_params.max_plans_bytes {
             return Err(UpkeepRefusal::PlansFull);
         }

@@ -78,7 +78,8 @@ impl Inventory {
             OperatorCommand::Erase(erasure) => CommandOutcome::Upkeep(self.erase_and_forget(cx, erasure)),
             OperatorCommand::EraseBuyer(erasure) => CommandOutcome::Upkeep(self.erase_buyer(cx, erasure)),
             OperatorCommand::NoteBackup { index } => CommandOutcome::Upkeep(self.note_backup(cx, *index)),
-            OperatorCommand::AddPlan(rows) => CommandOutcome::Upkeep(self.add_plan(rows)),
+            OperatorCommand::AddPlan(rows) => CommandOutcome::Upkeep(self.add_plan(rows, [].into())),
+            OperatorCommand::AddLabelledPlan { rows, labels } => CommandOutcome::Upkeep(self.add_plan(rows, labels.clone())),
             OperatorCommand::Block(block) => CommandOutcome::Sku(self.block(cx, block)),
             OperatorCommand::SetStock(set) => CommandOutcome::Sku(self.set_stock(cx, set)),
             OperatorCommand::RemovePlan { plan, forget_names } => CommandOutcome::Upkeep(self.remove_plan(*plan, *forget_names)),
@@ -125,6 +126,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::NoteBackup { .. }
         | OperatorCommand::RemovePlan { .. }
+        | OperatorCommand::AddLabelledPlan { .. }
         | OperatorCommand::AddPlan(_) => CommandOutcome::Upkeep(Err(UpkeepRefusal::Level)),
     }
 }

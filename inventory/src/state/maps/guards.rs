@@ -9,6 +9,7 @@ use crate::{Journey, MAX_MAP_WORDS, MapRefusal, SkuOptions};
 impl Inventory {
     /// The map and the stock of a new SKU with these options; none without a plan.
     pub(in crate::state) fn judge_new_map(&self, stock: u64, options: &SkuOptions) -> Result<Option<(Map, u64)>, MapRefusal> {
+        self.judge_picture(options)?;
         let stops = options.stops().len();
         let Some(id) = options.plan() else { return if stops > 0 { Err(MapRefusal::StopsWithoutPlan) } else { Ok(None) } };
         let plan = self.plan(id).ok_or(MapRefusal::UnknownPlan)?;
@@ -34,12 +35,17 @@ impl Inventory {
         if (before.plan(), before.stops()) != (after.plan(), after.stops()) {
             return Err(MapRefusal::Fixed);
         }
+        self.judge_picture(after)?;
         if sku.has_plan() { self.judge_path(after) } else { Ok(()) }
     }
 
     /// Judges a line for a SKU.
     pub(in crate::state) fn judge_line_by_maps(&self, sku: &Sku) -> Result<(), MapRefusal> {
         if sku.is_train() || self.under(sku.id).any(Sku::is_train) { Err(MapRefusal::LineOnTrain) } else { Ok(()) }
+    }
+
+    fn judge_picture(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
+        options.picture().map_or(Ok(()), |id| self.plan(id).map(drop).ok_or(MapRefusal::UnknownPlan))
     }
 
     /// Judges the sales above a SKU with a plan. Nothing lies under one that is new or moves.

@@ -26,6 +26,11 @@ impl Inventory {
         Some(Seating { map: sku.id, plan: Arc::clone(self.maps.plan_or_removed(options.plan()?)?), stops: stops.unwrap_or_default() })
     }
 
+    /// The picture of a SKU, or of the nearest sale above it that has one.
+    pub fn picture(&self, sku: SkuId) -> Option<PlanId> {
+        std::iter::successors(self.skus.get(sku), |sku| self.skus.get(sku.sale()?)).find_map(|sku| sku.settings.options.picture())
+    }
+
     /// The map on a SKU's path, for one journey. None if there is no such map or journey.
     pub fn seat_map(&self, sku: SkuId, journey: Journey) -> Option<SeatMap> {
         let (_, map) = self.map_of(sku).filter(|(_, map)| map.has_journey(journey))?;

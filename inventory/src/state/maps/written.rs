@@ -10,7 +10,7 @@ use super::search::ones;
 use crate::planted::{self, Planted};
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Sku};
-use crate::{Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seats, SkuId};
+use crate::{Label, Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seats, SkuId};
 
 /// A part of a snapshot. Written as it is: append variants, never fields.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +19,7 @@ pub(in crate::state) enum SeatPart {
     Map { sku: SkuId, free: Vec<u64>, blocked: Vec<u64> },
     Holds { first: u64, seats: Vec<(u64, Seats)> },
     RemovedPlan(PlanId),
+    LabelledPlan(Arc<[Row]>, Arc<[Label]>),
 }
 
 /// A part that is still to be written.
@@ -38,7 +39,10 @@ impl Maps {
     pub(in crate::state) fn part(&self, place: &SeatPlace) -> Option<SeatPart> {
         Some(match *place {
             SeatPlace::Plan(id) if self.removed.contains_key(&id) => SeatPart::RemovedPlan(id),
-            SeatPlace::Plan(id) => SeatPart::Plan(Arc::clone(self.plans.get(&id)?.rows())),
+            SeatPlace::Plan(id) => match self.plans.get(&id)? {
+                plan if plan.labels().is_empty() => SeatPart::Plan(Arc::clone(plan.rows())),
+                plan => SeatPart::LabelledPlan(Arc::clone(plan.rows()), Arc::clone(plan.labels())),
+            },
             SeatPlace::Map(sku) => self.get(sku).map(|map| SeatPart::Map { sku, free: map.free.clone(), blocked: map.blocked.clone() })?,
             SeatPlace::Holds(first) => {
                 SeatPart::Holds { first: first.0, seats: self.holds.page(first)?.iter().map(|(at, seats)| (at.0, seats.clone())).collect() }
@@ -59,6 +63,9 @@ impl Inventory {
         match part {
             _ if self.level < Level::SEATS => false,
             SeatPart::Plan(rows) => Plan::new(rows).is_ok_and(|plan| self.maps.add_plan(plan)),
+            SeatPart::LabelledPlan(rows, labels) => {
+                self.level >= Level::CHANGES && Plan::labelled(rows, labels).is_ok_and(|plan| self.maps.add_plan(plan))
+            }
             SeatPart::RemovedPlan(id) => self.level >= Level::CHANGES && self.maps.note_removed(id),
             SeatPart::Map { sku, free, blocked } => {
                 let is_new = self.maps.get(sku).is_none() && free.len() <= MAX_MAP_WORDS;

@@ -32,7 +32,7 @@ pub(crate) fn plan_removed(sku: &str, plan: PlanId, pointer: &str) -> Reply {
 
 pub(crate) fn plan_in_use(sku: &str, is_live: bool) -> Reply {
     let (rule, detail) = if is_live {
-        ("live", format!("{sku} has this plan. Retire or remove the SKU first."))
+        ("live", format!("{sku} has this plan, for its seats or as its picture. Retire or remove the SKU first, or change its picture."))
     } else {
         ("names", format!("{sku} had this plan, and without it its orders lose the names of their seats. Save it, and send forget_names."))
     };

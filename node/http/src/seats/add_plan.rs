@@ -1,11 +1,9 @@
 //! `POST /v1/plans`: adds a seating plan. Its id is a hash of its rows, so a repetition needs no key and writes nothing.
 
-use std::sync::Arc;
-
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::{NewPlan, PlanRow, PlanSummary, ProblemType};
-use holdfast_inventory::{OperatorCommand, Plan, PlanError, PlanFault, Row, codec};
+use holdfast_api::{LabelKind, NewPlan, PlanLabel, PlanRow, PlanSummary, ProblemType};
+use holdfast_inventory::{Label, OperatorCommand, Plan, PlanError, PlanFault, Row, codec};
 use http::StatusCode;
 
 use crate::gate::Caller;
@@ -32,7 +30,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummar
         caller.port.linearize().await.map_err(of_unavailable)?;
     }
     if !is_known() {
-        let add = OperatorCommand::AddPlan(Arc::clone(plan.rows()));
+        let add = plan.addition();
         check_fits_entry(caller, &add)?;
         caller.upkeep(add).await?;
     }
@@ -44,17 +42,33 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummar
 
 /// Parses and checks a body. Pure.
 pub(crate) fn parse(body: &[u8]) -> Result<Plan, Reply> {
-    let NewPlan { rows, .. } = json::parse_long(body, MAX_PLAN_ENTRIES)?;
+    let NewPlan { rows, labels, .. } = json::parse_long(body, MAX_PLAN_ENTRIES)?;
     let row = |PlanRow { name, seats, at, .. }| {
         let seats = seats.iter().map(|seat: &String| normalized(seat).into()).collect();
         Row { name: normalized(&name).into(), seats, at }
     };
-    Plan::new(rows.into_iter().map(row).collect::<Vec<_>>()).map_err(|error| wrong(&error))
+    let label = |(place, label)| {
+        let detail = "A stage or a section takes `at`, and a label of a row or its seats takes `row`. Only a stage may lack `text`.";
+        read_label(label).ok_or_else(|| Reply::malformed_at(format!("/labels/{place}"), detail))
+    };
+    let labels = labels.into_iter().enumerate().map(label).collect::<Result<_, _>>()?;
+    Plan::labelled(rows.into_iter().map(row).collect(), labels).map_err(|error| wrong(&error))
+}
+
+fn read_label(PlanLabel { kind, text, at, row, .. }: PlanLabel) -> Option<Label> {
+    let [text, row] = [text, row].map(|name| name.map(|name| normalized(&name).into()));
+    Some(match (kind, at, row) {
+        (LabelKind::Stage, Some(at), None) => Label::Stage { text, at },
+        (LabelKind::Section, Some(at), None) => Label::Section { text: text?, at },
+        (LabelKind::Row, None, Some(row)) => Label::Row { text: text?, row },
+        (LabelKind::Seats, None, Some(row)) => Label::Seats { text: text?, row },
+        _ => return None,
+    })
 }
 
 fn wrong(error: &PlanError) -> Reply {
     let pointer = match (error.row, error.seat, &error.fault) {
-        (None, ..) => "/rows".to_owned(),
+        (None, ..) => error.label.map_or_else(|| "/rows".to_owned(), |label| format!("/labels/{label}")),
         (Some(row), Some(seat), _) => format!("/rows/{row}/seats/{seat}"),
         (Some(row), None, PlanFault::Name(_)) => format!("/rows/{row}/name"),
         (Some(row), None, PlanFault::Positions) => format!("/rows/{row}/at"),

@@ -2,8 +2,8 @@
 
 use axum::response::Response;
 use bytes::Bytes;
-use holdfast_api::PlanRow;
-use holdfast_inventory::{Plan, Row};
+use holdfast_api::{LabelKind, PlanLabel, PlanRow};
+use holdfast_inventory::{Label, Plan, Row};
 use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 
@@ -38,6 +38,19 @@ fn write(plan: &Plan) -> Bytes {
     };
     let mut shown = holdfast_api::Plan::default();
     (shown.id, shown.rows) = (plan.id().to_string(), plan.rows().iter().map(row).collect());
+    shown.labels = plan.labels().iter().map(label).collect();
     // Serializing the contract's structs into memory does not fail.
     serde_json::to_vec(&shown).unwrap_or_default().into()
+}
+
+fn label(label: &Label) -> PlanLabel {
+    let (kind, text, at, row) = match label {
+        Label::Stage { text, at } => (LabelKind::Stage, text.as_ref(), Some(*at), None),
+        Label::Section { text, at } => (LabelKind::Section, Some(text), Some(*at), None),
+        Label::Row { text, row } => (LabelKind::Row, Some(text), None, Some(row)),
+        Label::Seats { text, row } => (LabelKind::Seats, Some(text), None, Some(row)),
+    };
+    let mut shown = PlanLabel::default();
+    (shown.kind, shown.text, shown.at, shown.row) = (kind, text.map(ToString::to_string), at, row.map(ToString::to_string));
+    shown
 }

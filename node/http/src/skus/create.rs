@@ -35,6 +35,9 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     settings::check_longest(settings.hold_ttl.unwrap_or(default_hold_ttl), more.max_hold_ttl())?;
     more.extend(in_sale::of_new(caller, &body).await?);
     more.extend(seating::of_new(caller, &body).await?);
+    if let Some(id) = &body.picture {
+        more.extend(seating::of_picture(caller, Some(id)).await?);
+    }
     caller.drop_standing(name.as_str()).await?;
     let sale = more.sale();
     let create = Command::create_sku(CreateSku { name, stock, settings }, more);

@@ -89,6 +89,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&own, inventory));
     (shown.stopped, shown.seating) = (own.stopped, seating::own(sku, inventory));
+    shown.picture = settings.options.picture().map(|id| id.to_string());
     shown.presales = settings.options.presales().iter().map(presales::to_api).collect();
     shown
 }

@@ -1,9 +1,9 @@
-//! The seats of a SKU: the plan and the stops that it is created with, and how answers show them.
+//! The seats of a SKU: the plan and the stops that it is created with, its picture, and how answers show them.
 
 use std::sync::Arc;
 
 use holdfast_api::NewSku;
-use holdfast_inventory::{Inventory, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops, check_seat_name};
+use holdfast_inventory::{Inventory, Level, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops, check_seat_name};
 
 use super::name_of;
 use crate::app::App;
@@ -18,6 +18,15 @@ pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<S
         Some(id) => Ok([SkuOption::Plan(known_plan(app, id, "/plan").await?.id())].into_iter().chain(stops).collect()),
         None if stops.is_some() => Err(seat_problems::of_command(MapRefusal::StopsWithoutPlan, &body.sku, |_| String::new())),
         None => Ok(Vec::new()),
+    }
+}
+
+/// The option that sets or removes a picture. Below its level there is none to remove, and so no reason to raise the level.
+pub(super) async fn of_picture<P: Port>(app: &App<P>, id: Option<&str>) -> Result<Option<SkuOption>, Reply> {
+    match id {
+        Some(id) => Ok(Some(SkuOption::Picture(Some(known_plan(app, id, "/picture").await?.id())))),
+        None if app.port.inventory().level() >= Level::CHANGES => Ok(Some(SkuOption::Picture(None))),
+        None => Ok(None),
     }
 }
 

@@ -13,7 +13,10 @@ impl Model {
             OperatorCommand::NoteBackup { index: last } => return self.at_years(|model| model.note_backup(index, last)),
             OperatorCommand::RetireSku { sku, .. } => return CommandOutcome::Sku(self.retire(index, sku)),
             OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
-            OperatorCommand::AddPlan(_) | OperatorCommand::RemovePlan { .. } | OperatorCommand::Block(_) => {
+            OperatorCommand::AddPlan(_)
+            | OperatorCommand::AddLabelledPlan { .. }
+            | OperatorCommand::RemovePlan { .. }
+            | OperatorCommand::Block(_) => {
                 unreachable!("seats have a model of their own")
             }
             OperatorCommand::SetStock(_) => unreachable!("changes have a model of their own"),

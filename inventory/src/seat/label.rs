@@ -1,0 +1,55 @@
+//! The texts that pages show with a plan. `apply` only keeps them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{MAX_LABEL_BYTES, PlanFault};
+use crate::{NameError, check_sku_text};
+
+/// A text of a plan. Written as it is: append variants, never fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Label {
+    /// The stage. Without a text, pages use their own word.
+    Stage {
+        /// Its name.
+        text: Option<Box<str>>,
+        /// Its middle.
+        at: [i32; 2],
+    },
+    /// The name of a section or a coach.
+    Section {
+        /// The name.
+        text: Box<str>,
+        /// Where it is written.
+        at: [i32; 2],
+    },
+    /// What buyers read instead of the name of a row.
+    Row {
+        /// The text.
+        text: Box<str>,
+        /// The name of the row.
+        row: Box<str>,
+    },
+    /// What buyers read for each seat of a row.
+    Seats {
+        /// The text, with `%s` for the name of the seat.
+        text: Box<str>,
+        /// The name of the row.
+        row: Box<str>,
+    },
+}
+
+impl Label {
+    pub(super) fn check(&self, has_row: impl Fn(&str) -> bool) -> Result<(), PlanFault> {
+        let text = match self {
+            Self::Row { row, .. } | Self::Seats { row, .. } if !has_row(row) => return Err(PlanFault::UnknownRow),
+            Self::Stage { text: None, .. } => return Ok(()),
+            Self::Stage { text: Some(text), .. } | Self::Section { text, .. } | Self::Row { text, .. } | Self::Seats { text, .. } => text,
+        };
+        check_label(text).map_err(PlanFault::Name)
+    }
+}
+
+/// Checks the text of a label: visible text of at most [`MAX_LABEL_BYTES`].
+pub fn check_label(text: &str) -> Result<(), NameError> {
+    if text.len() > MAX_LABEL_BYTES { Err(NameError::TooManyBytes(MAX_LABEL_BYTES)) } else { check_sku_text(text) }
+}
