@@ -22,6 +22,7 @@
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
+//! | `upload`, `export` | the files that it reads and writes |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
 //! | `erasure` | erasing a buyer |
@@ -52,6 +53,7 @@ mod compat;
 mod credential;
 mod erasure;
 mod event;
+mod export;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod gap;
@@ -87,6 +89,7 @@ mod settings;
 mod sku;
 mod sku_table;
 mod time;
+mod upload;
 mod whole;
 
 pub use access::*;
@@ -105,6 +108,7 @@ pub use compat::*;
 pub use credential::*;
 pub use erasure::*;
 pub use event::*;
+pub use export::*;
 pub use gap::*;
 pub use health::*;
 pub use idempotency_key::*;
@@ -133,4 +137,5 @@ pub use settings::*;
 pub use sku::*;
 pub use sku_table::*;
 pub use time::*;
+pub use upload::*;
 pub use whole::whole_digits;

@@ -40,6 +40,12 @@ pub const MAX_ROW_SEATS: usize = 64;
 pub const MAX_PLAN_SEATS: usize = 65_536;
 /// Longest body with a plan, in bytes.
 pub const MAX_PLAN_BYTES: usize = 4 << 20;
+/// Largest file of an upload, in bytes.
+pub const MAX_UPLOAD_BYTES: usize = 4 << 20;
+/// Longest body of an upload, in bytes: its file in base64, and its options.
+pub const MAX_UPLOAD_BODY_BYTES: usize = MAX_UPLOAD_BYTES.div_ceil(3) * 4 + (16 << 10);
+/// Most rows of an uploaded list of items.
+pub const MAX_UPLOAD_ROWS: usize = 10_000;
 /// Most stops of a train; the fewest is 2.
 pub const MAX_STOPS: usize = 65;
 /// Most seats that one adjustment blocks or unblocks.

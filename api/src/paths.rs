@@ -62,6 +62,16 @@ pub const TIME: &str = "/v1/time";
 pub const OVERVIEW: &str = "/v1/overview";
 /// SKUs and sales with their totals, sorted and paged.
 pub const SKU_TABLE: &str = "/v1/overview/skus";
+/// Read a spreadsheet or a list of items.
+pub const ITEMS_PREVIEW: &str = "/v1/previews/items";
+/// Read a file of seats.
+pub const PLAN_PREVIEW: &str = "/v1/previews/plan";
+/// Orders as CSV.
+pub const ORDERS_EXPORT: &str = "/v1/exports/orders";
+/// Stock as CSV.
+pub const STOCK_EXPORT: &str = "/v1/exports/stock";
+/// The places of a line as CSV.
+pub const PLACES_EXPORT: &str = "/v1/exports/places";
 /// Who asks, and which calls that caller may make.
 pub const ME: &str = "/v1/me";
 /// What the buyer of a token has of a SKU.

@@ -29,6 +29,9 @@ pub struct ClusterSettings {
     /// Most bytes of all maps of seats together. Absent from an older build.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_maps_bytes: Option<u64>,
+    /// The level of the cluster, which `POST /v1/cluster/level` raises. Absent from an older build.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level: Option<u16>,
     /// Most orders whose buyer is erased. Absent from an older build.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_erased_orders: Option<u64>,

@@ -42,6 +42,7 @@ mod settings;
 pub mod sku;
 mod spreadsheet;
 mod status;
+pub mod upload;
 mod values;
 pub mod verify;
 pub mod webhook;

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use holdfast_client::api::{LineInfo, NewSku, PlanRow, Seating, SkuInfo};
+pub(crate) use holdfast_node_export::name_list as list;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::failure::Failure;
@@ -54,11 +55,6 @@ pub(crate) fn read_names(text: &str) -> Result<Names, String> {
 /// The names of a flag that may be repeated.
 pub(crate) fn all(flags: &[Names]) -> Vec<String> {
     flags.iter().flat_map(|names| names.0.clone()).collect()
-}
-
-/// Names as [`read_names`] takes them.
-pub(crate) fn list(names: &[String]) -> String {
-    names.iter().map(|name| name.replace(',', "\\,")).collect::<Vec<_>>().join(", ")
 }
 
 /// Gives seats to lines in turn, one for each unit. The only line needs no units.

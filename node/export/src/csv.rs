@@ -3,15 +3,23 @@
 //! Buyers choose some of the texts, and a spreadsheet runs a cell that begins like a formula. Quotation marks do not prevent that: to a reader
 //! that splits at semicolons, `"x","a;=1+1;"` has the cell `=1+1`. So an apostrophe goes wherever some reader may see such a cell begin.
 
-use super::Cell;
+use crate::Cell;
+
+/// Without it Excel does not read a file as UTF-8.
+pub const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// What a reader may take for the end of a cell, besides a space.
 const SEPARATORS: [char; 6] = [',', ';', '\t', '|', '\n', '\r'];
 /// What begins a formula. In East Asian locales the wide forms do too.
 const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
+/// Appends the first row.
+pub fn headings(out: &mut String, headings: &[impl AsRef<str>], separator: u8) {
+    row(out, &headings.iter().map(|heading| Cell::text(heading.as_ref())).collect::<Vec<_>>(), separator);
+}
+
 /// Appends a row with every cell in quotation marks.
-pub(super) fn row(out: &mut Vec<u8>, cells: &[Cell<'_>], separator: u8) {
+pub fn row(out: &mut String, cells: &[Cell<'_>], separator: u8) {
     for (column, cell) in cells.iter().enumerate() {
         let text = match cell {
             Cell::Text(text) => guarded(text).replace('"', "\"\""),
@@ -19,14 +27,13 @@ pub(super) fn row(out: &mut Vec<u8>, cells: &[Cell<'_>], separator: u8) {
             Cell::Time(time) => time.to_string(),
             Cell::Empty => String::new(),
         };
-        out.push(b'"');
-        out.extend(text.bytes());
-        out.extend([b'"', if column + 1 == cells.len() { b'\n' } else { separator }]);
+        out.extend(["\"", &text, "\""]);
+        out.push(if column + 1 == cells.len() { '\n' } else { separator.into() });
     }
 }
 
 /// The text with an apostrophe at each start of a cell that could be a formula.
-pub(super) fn guarded(text: &str) -> String {
+pub fn guarded(text: &str) -> String {
     let mut guarded = String::with_capacity(text.len());
     let mut previous = None;
     for (at, c) in text.char_indices() {

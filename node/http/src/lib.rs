@@ -17,6 +17,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `cors`, `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
+//! | `sheets` | the files of the console: uploads, and lists as CSV |
 //! | `orders`, `skus`, `availability`, `seats`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
 //! | `readers` | how all reads give way to orders |
 //! | `pages` | the console and the shop page |
@@ -53,6 +54,7 @@ mod reply;
 mod request;
 mod router;
 mod seats;
+mod sheets;
 mod skus;
 mod spec;
 mod starting;

@@ -21,6 +21,8 @@ pub const MAX_BODY_TEXT_BYTES: usize = 8 << 10;
 pub const MAX_BODY_ENTRIES: usize = 16_384;
 /// Most entries of all lists and objects in a plan: the name and two coordinates of each seat, also if each has a row of its own.
 pub const MAX_PLAN_ENTRIES: usize = 6 * MAX_PLAN_SEATS;
+/// Longest time that an upload waits for the one before it.
+pub const UPLOAD_WAIT: Duration = Duration::from_secs(5);
 /// Plans whose JSON a node keeps.
 pub const MAX_PLAN_BODIES: usize = 32;
 /// Most tags in `If-Match`. No more fit into a head of the default length.

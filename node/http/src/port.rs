@@ -104,6 +104,9 @@ pub trait Port: Send + Sync + 'static {
     /// Raises the cluster to `level` if it is lower, and returns its level. `by`, here and below: the operator, for the log of acts.
     fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send;
 
+    /// The program `holdfast`, which reads uploads in a child process.
+    fn program(&self) -> std::io::Result<std::path::PathBuf>;
+
     /// The counters of the members that answer in time.
     fn counters(&self) -> impl Future<Output = Vec<NodeCounters>> + Send;
 

@@ -8,9 +8,11 @@
 //! |---|---|
 //! | `exit`, `leave`, `stay_down`, `locks` | exit codes; ending after a fault, or waiting instead; locks whose poisoning ends the process |
 //! | `log`, `terminal`, `stop` | the log on standard error; escaping what could manipulate a terminal; signals |
+//! | `confined` | a child process with limits on memory and time |
 //! | `bounded_file`, `platform` | reading small files; the limit on open files |
 
 pub mod bounded_file;
+pub mod confined;
 pub mod exit;
 mod leave;
 pub mod limits;

@@ -16,3 +16,12 @@ pub const LAST_WORD_WITHIN: Duration = Duration::from_secs(1);
 
 /// Open files that a process asks for on other systems than Linux. macOS grants this many (`OPEN_MAX`).
 pub const PORTABLE_OPEN_FILES: u64 = 10_240;
+
+/// Most memory of the process that reads an upload.
+pub const CONFINED_MEMORY_BYTES: u64 = 160 << 20;
+/// Most processor time of that process.
+pub const CONFINED_CPU_SECONDS: u64 = 10;
+/// It is killed after this long. It has the lowest priority, so on a busy machine it mostly waits.
+pub const CONFINED_WITHIN: Duration = Duration::from_secs(30);
+/// Most bytes that it may write.
+pub const CONFINED_OUTPUT_BYTES: usize = 16 << 20;

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 use holdfast_node_cli::failure::Failure;
-use holdfast_node_cli::{arguments, output};
+use holdfast_node_cli::{arguments, output, upload};
 use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
@@ -43,6 +43,8 @@ enum Command {
     Scrub(scrub::ScrubArgs),
     Completions(shell_help::CompletionsArgs),
     Man(shell_help::ManArgs),
+    #[command(hide = true)]
+    ReadUpload(upload::UploadArgs),
 }
 
 /// Runs the program with the arguments of this process.
@@ -56,6 +58,9 @@ pub fn main_on(disk: Disk) -> ExitCode {
         Ok(cli) => cli,
         Err(error) => return print_usage(&error).into(),
     };
+    if let Command::ReadUpload(args) = &cli.command {
+        return upload::run(args).unwrap_or(Exit::Failed).into();
+    }
     let json = cli.command.json();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let ended = match &runtime {
@@ -75,7 +80,9 @@ pub fn main_on(disk: Disk) -> ExitCode {
 impl Command {
     fn json(&self) -> bool {
         match self {
-            Self::Dev(_) | Self::Init(_) | Self::Enroll(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) => false,
+            Self::Dev(_) | Self::Init(_) | Self::Enroll(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) | Self::ReadUpload(_) => {
+                false
+            }
             Self::Call(command) => command.json(),
             Self::Deploy(args) => args.json(),
             Self::Backup(args) => args.json(),
@@ -98,6 +105,7 @@ impl Command {
             Self::Scrub(args) => scrub::run(&args, disk),
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),
+            Self::ReadUpload(_) => unreachable!("it runs without threads"),
             Self::Verify(args) => Box::pin(verify::run(args)).await,
         }
     }

@@ -97,7 +97,7 @@ fn usage(command: &Command) -> String {
 }
 
 fn commands(command: &Command) -> impl Iterator<Item = &Command> {
-    command.get_subcommands().filter(|subcommand| subcommand.get_name() != "help")
+    command.get_subcommands().filter(|subcommand| subcommand.get_name() != "help" && !subcommand.is_hide_set())
 }
 
 /// Whether the command, or any of its subcommands, takes the addresses of nodes.

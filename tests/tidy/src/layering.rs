@@ -4,7 +4,7 @@ use crate::manifests::{dependencies, packages};
 use crate::repository::{Page, code, none, pages_ending};
 
 /// Folder of a package and the packages of this workspace that it may use.
-const ALLOWED: [(&str, &[&str]); 18] = [
+const ALLOWED: [(&str, &[&str]); 19] = [
     ("inventory", &[]),
     ("api", &[]),
     ("storage", &["inventory"]),
@@ -12,9 +12,10 @@ const ALLOWED: [(&str, &[&str]); 18] = [
     ("client", &["api"]),
     ("node/process", &[]),
     ("node/access", &["inventory", "api", "node-process"]),
+    ("node/export", &["api"]),
     ("node/listen", &["api", "node-process"]),
-    ("node/cli", &["inventory", "api", "client", "node-process", "node-access"]),
-    ("node/http", &["inventory", "storage", "raft", "api", "node-process", "node-access", "node-listen"]),
+    ("node/cli", &["inventory", "api", "client", "node-process", "node-access", "node-export"]),
+    ("node/http", &["inventory", "storage", "raft", "api", "node-process", "node-access", "node-export", "node-listen"]),
     ("node/server", &["inventory", "storage", "raft", "api", "node-process", "node-access", "node-listen", "node-http"]),
     (
         "node",

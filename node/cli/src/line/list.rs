@@ -3,19 +3,16 @@
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery, TicketFate};
+use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery};
+use holdfast_node_export::places;
 
 use super::show::{choices, status};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_PLACES;
 use crate::output::{self, or_dash};
-use crate::seats;
-use crate::spreadsheet::{Cell, Target};
+use crate::spreadsheet::Target;
 use crate::values::read_word;
-
-const HEADINGS: [&str; 14] =
-    ["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "result", "choices", "goods", "seats"];
 
 #[derive(Debug, Args)]
 struct Which {
@@ -97,40 +94,15 @@ impl ListArgs {
 
 impl ExportArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let (mut export, mut query) = (self.target.begin(&HEADINGS, self.endpoints.json)?, PlacesQuery::default());
+        let (mut export, mut query) = (self.target.begin(&places::HEADINGS, self.endpoints.json)?, PlacesQuery::default());
         loop {
             for shown in self.which.page(client, &mut query, MAX_PAGE).await? {
-                let (place, status) = (&shown.place, shown.place.status.to_string());
-                let (fate, by) = (shown.fate.map(|fate| fate.to_string()), shown.by.map(|by| by.to_string()));
-                let choices = (!shown.choices.is_empty()).then(|| shown.choices.join(", "));
-                let seats = (!shown.seats.is_empty()).then(|| seats::list(&shown.seats));
-                let [fate, by, order, choices, goods, seats] = [&fate, &by, &shown.order_id, &choices, &shown.goods, &seats]
-                    .map(|text| text.as_deref().map_or(Cell::Empty, Cell::Text));
-                let [id, status, buyer, sku] = [&place.id, &status, &place.buyer, &place.sku].map(|text| Cell::Text(text));
-                let numbers = [Some(place.quantity), Some(place.ticket), place.rank];
-                let [units, ticket, rank] = numbers.map(|number| number.map_or(Cell::Empty, |number| Cell::Number(number.into())));
-                export.record(
-                    &shown,
-                    [[id, status, buyer, sku, units, ticket, rank, fate, by, order, Cell::Text(result(&shown)), choices, goods, seats]],
-                )?;
+                export.record(&shown, [places::row(&shown)])?;
             }
             if query.from.is_none() || export.is_unread() {
                 return export.finish("place");
             }
         }
-    }
-}
-
-/// What the shop's mail should tell the buyer.
-fn result(shown: &LinePlace) -> &'static str {
-    match shown.place.status {
-        _ if shown.erased => "erased",
-        PlaceStatus::Served if shown.fate == Some(TicketFate::Expired) => "expired",
-        PlaceStatus::Served if shown.fate == Some(TicketFate::Returned) => "returned",
-        PlaceStatus::Served => "won",
-        PlaceStatus::Waiting if !shown.is_final => "waiting",
-        PlaceStatus::Waiting | PlaceStatus::OverLimit => "lost",
-        PlaceStatus::Left => "left",
     }
 }
 
@@ -143,7 +115,8 @@ mod tests {
         const PLACE: &str =
             r#""id":"p","status":"served","sku":"cap","buyer":"ann","quantity":1,"confirm":false,"ticket":0,"receipt":"","index":1"#;
         for (fate, said) in [("held", "won"), ("paid", "won"), ("served", "won"), ("expired", "expired"), ("returned", "returned")] {
-            assert_eq!(result(&serde_json::from_str(&format!(r#"{{{PLACE},"fate":"{fate}"}}"#)).unwrap()), said);
+            let place = serde_json::from_str(&format!(r#"{{{PLACE},"fate":"{fate}"}}"#)).unwrap();
+            assert!(matches!(&places::row(&place)[10], holdfast_node_export::Cell::Text(result) if result == said), "{fate}");
         }
     }
 }

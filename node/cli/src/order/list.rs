@@ -3,6 +3,7 @@
 use clap::Args;
 use holdfast_client::api::{LineInfo, OrderInfo, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
 use holdfast_client::{Client, IdempotencyKey};
+use holdfast_node_export::orders::UNKNOWN;
 
 use super::show::{lines, links, marked_lines, seated};
 use crate::endpoints::Endpoints;
@@ -10,9 +11,6 @@ use crate::failure::Failure;
 use crate::limits::MAX_LISTED_ORDERS;
 use crate::values::read_key;
 use crate::{history, output};
-
-/// The status of an order that may have changed in an accepted gap.
-pub(super) const UNKNOWN: &str = "unknown";
 
 #[derive(Debug, Args)]
 #[allow(missing_docs, reason = "clap would show them as help")]

@@ -7,20 +7,23 @@ use encoding_rs::Encoding;
 
 use super::header::{Columns, Reading};
 use super::venue::{Draft, Fault, Point, Venue};
-use super::{json, sheet};
+use super::{json, picture, sheet};
 use crate::failure::Failure;
 use crate::sku::import::file::encoding;
 use crate::sku::import::file::workbook::Workbook;
 use crate::sku::import::read_file;
 
 #[derive(Debug, Default, Args)]
-pub(super) struct PlanFile {
+pub(crate) struct PlanFile {
     /// The JSON, CSV or .xlsx file, or - for standard input.
     file: PathBuf,
     /// The best place in a JSON plan, such as the middle of the stage: rows are sold by their distance from it. Default: in the order of the
     /// file.
     #[arg(long, value_name = "X,Y", value_parser = read_point, allow_hyphen_values = true)]
     pub(super) focus: Option<Point>,
+    /// What the picture calls the stage, such as Screen or Pitch, or `none`. Default: Stage, and none in a train.
+    #[arg(long, value_name = "TEXT", value_parser = read_stage)]
+    pub(super) stage: Option<String>,
     /// In a plan of pretix: a gap of this width or more is an aisle, and the pieces of a row are joined. Default: 1.5 times the usual gap
     /// of each row.
     #[arg(long, value_name = "WIDTH", value_parser = read_width)]
@@ -32,10 +35,10 @@ pub(super) struct PlanFile {
     columns: Columns,
     /// The sheet of a workbook to read. Required if several have rows and seats.
     #[arg(long, value_name = "NAME")]
-    sheet: Option<String>,
+    pub(super) sheet: Option<String>,
     /// Encoding of a file without a byte-order mark, such as windows-1251 or gbk. Default: detected.
     #[arg(long, value_name = "NAME", value_parser = encoding::named)]
-    encoding: Option<&'static Encoding>,
+    pub(super) encoding: Option<&'static Encoding>,
 }
 
 impl PlanFile {
@@ -70,7 +73,7 @@ impl PlanFile {
         if self.columns.names_any() {
             return Err("this is JSON, which has no columns to name".into());
         }
-        let is_plain = self.focus.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
+        let is_plain = self.focus.is_none() && self.stage.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
         let read = || self.venue(&decoded.text, |draft| json::read(&decoded.text, self.aisle, draft).map_err(|fault| vec![fault]));
         is_plain.then(|| Venue::saved(decoded.text.as_bytes())).flatten().map_or_else(read, Ok)
     }
@@ -87,9 +90,13 @@ impl PlanFile {
     /// `text` has the lines of the faults of a JSON file.
     fn venue(&self, text: &str, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
         let mut draft = Draft::new(&self.off_sale);
-        let venue = read(&mut draft).and_then(|()| draft.finish(self.focus).map_err(|fault| vec![fault]));
+        let venue = read(&mut draft).and_then(|()| draft.finish(self.focus, self.stage.as_deref()).map_err(|fault| vec![fault]));
         venue.map_err(|faults| faults.iter().map(|fault| fault.shown(text)).collect::<Vec<_>>().join("\n"))
     }
+}
+
+fn read_stage(text: &str) -> Result<String, String> {
+    picture::text(text).ok_or_else(|| "write a short name, or none".to_owned())
 }
 
 fn read_width(text: &str) -> Result<f64, String> {

@@ -163,6 +163,10 @@ impl Header {
         self.columns[part].map_or("", |column| &self.headings[column])
     }
 
+    pub(super) fn has_coaches(&self) -> bool {
+        is_among("coach carriage car wagen 车厢", &folded(self.heading(ZONE)))
+    }
+
     /// Whether a name alone among the seats may be one seat.
     pub(super) fn may_list_seats(&self) -> bool {
         self.is_full && self.columns[SEATS].is_some() && (self.is_named[SEATS] || !is_among(PLURALS, &folded(self.heading(SEATS))))

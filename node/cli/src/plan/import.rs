@@ -12,6 +12,8 @@ use holdfast_inventory::{MAX_LEGS, MAX_MAP_WORDS};
 use serde::Serialize;
 
 use super::file::PlanFile;
+use super::picture::NO_STAGE;
+use super::sale_picture;
 use super::venue::{self, Category, Venue};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -48,6 +50,9 @@ pub(super) struct ImportArgs {
 #[derive(Serialize)]
 struct Report<'a> {
     skus: Vec<Entry<'a>>,
+    /// The picture that the sale gets, if that changes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    picture: Option<&'a str>,
     notes: Vec<String>,
 }
 
@@ -80,7 +85,10 @@ enum Action {
 }
 
 impl ImportArgs {
-    pub(super) async fn run(&self) -> Result<(), Failure> {
+    pub(super) async fn run(mut self) -> Result<(), Failure> {
+        if !self.stops.is_empty() {
+            self.file.stage.get_or_insert_with(|| NO_STAGE.to_owned());
+        }
         let (venue, client) = (self.file.read()?, self.endpoints.admin_client()?);
         let existing = sku::all(&client).await?;
         let target = Target::find(&self.sale, &existing).map_err(Failure::Failed)?;
@@ -88,8 +96,13 @@ impl ImportArgs {
         self.refuse_sold_seats(&client, &venue, &report, &existing).await?;
         let warnings = warnings(&client, target.sale, &venue, &report).await?;
         report.notes.extend(warnings.iter().map(|warning| format!("Warning: {warning}")));
+        let imported: Vec<&String> = report.skus.iter().map(|entry| &entry.sku).collect();
+        match sale_picture::wanted(&client, &venue, target.sale, &existing, &imported).await {
+            Ok(picture) => report.picture = picture.map(|picture| picture.id.as_str()),
+            Err(note) => report.notes.push(note),
+        }
         let outcome = if self.apply { self.carry_out(&client, &venue, &mut report).await } else { Ok(()) };
-        if self.endpoints.json { output::json(&report) } else { output::lines(&report.shown(&venue, outcome.is_ok())) }.and(outcome)
+        if self.endpoints.json { output::json(&report) } else { output::lines(&report.shown(&venue, !self.apply)) }.and(outcome)
     }
 
     fn report<'a>(&self, venue: &'a Venue, target: &Target<'_>, existing: &[SkuInfo]) -> Result<Report<'a>, String> {
@@ -104,7 +117,7 @@ impl ImportArgs {
         let stops = seats::all(&self.stops);
         check_stops(&stops)?;
         let skus = venue.categories.iter().map(|category| self.entry(category, &stops, existing));
-        let mut report = Report { skus: skus.collect::<Result<_, _>>()?, notes: venue.notes.clone() };
+        let mut report = Report { skus: skus.collect::<Result<_, _>>()?, picture: None, notes: venue.notes.clone() };
         let mut names = HashSet::new();
         if let Some((twice, _)) = report.all().find(|(sku, _)| !names.insert(*sku)) {
             return Err(format!("two SKUs would have the name {twice}"));
@@ -192,6 +205,16 @@ impl ImportArgs {
                 kind.action = Action::Created;
             }
         }
+        if let Some(picture) = venue.picture.as_ref().filter(|_| report.picture.is_some())
+            && let Err(failure) = sale_picture::set(client, &self.sale, picture).await
+        {
+            report.picture = None;
+            report.notes.push(format!(
+                "Warning: {} has no new picture: {}. Repeat the command.",
+                self.sale,
+                failure.detail().trim_end_matches('.')
+            ));
+        }
         Ok(())
     }
 
@@ -269,7 +292,7 @@ impl Report<'_> {
         self.all().filter(|(_, its)| *its == action).count() as u64
     }
 
-    fn shown(&self, venue: &Venue, is_complete: bool) -> Vec<String> {
+    fn shown(&self, venue: &Venue, is_preview: bool) -> Vec<String> {
         let row = |(category, entry): (&Category, &Entry<'_>)| {
             let best = &category.plan.rows[..1];
             let own = [entry.sku.clone(), entry.seats.to_string(), format!("{}: {}", best[0].name, seats::ends(best)), entry.action.word()];
@@ -278,8 +301,12 @@ impl Report<'_> {
         };
         let rows: Vec<_> = venue.categories.iter().zip(&self.skus).flat_map(row).collect();
         let summary = match (self.count(Action::New), self.count(Action::Created)) {
+            (0, 0) if self.picture.is_some() && is_preview => {
+                "All SKUs exist, and the sale would get a new picture. Nothing was changed: repeat with --apply.".to_owned()
+            }
+            (0, 0) if self.picture.is_some() => "All SKUs exist. The sale has a new picture.".to_owned(),
             (0, 0) => "All SKUs exist. Their settings stay as they are.".to_owned(),
-            (new @ 1.., _) if is_complete => format!("{} to create. Nothing was changed: repeat with --apply.", counted(new, "SKU")),
+            (new @ 1.., _) if is_preview => format!("{} to create. Nothing was changed: repeat with --apply.", counted(new, "SKU")),
             (_, created) => format!("{} created.", counted(created, "SKU")),
         };
         [output::table_lines(["SKU", "SEATS", "BEST ROW", "ACTION"], &rows), self.notes.clone(), vec![summary]].concat()

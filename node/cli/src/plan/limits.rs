@@ -6,6 +6,9 @@ pub(super) const MAX_FILE_SEATS: usize = 250_000;
 pub(super) const MAX_SAVED_BYTES: usize = 8 << 20;
 /// Most categories of a file.
 pub(super) const MAX_CATEGORIES: usize = 256;
+/// Most texts of a plan of pretix that its picture shows.
+pub(super) const MAX_SIGNS: usize = 256;
+
 /// Most seats of one cell, and most rows of one range.
 pub(super) const MAX_RANGE: usize = 1_000;
 /// Largest coordinate of a seat, in either direction.

@@ -58,7 +58,7 @@ impl SeatList {
 }
 
 /// The number of `W7` with its letters, or a letter as a number.
-fn rank(name: &str) -> Option<(&str, u32)> {
+pub(super) fn rank(name: &str) -> Option<(&str, u32)> {
     match name.as_bytes() {
         [letter] if letter.is_ascii_alphabetic() => Some(("letter ", u32::from(*letter))),
         _ => numbered(name).map(|(prefix, number, _)| (prefix, number)),

@@ -6,7 +6,9 @@
 //! |---|---|
 //! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
 //! | runs to a plan for each category | `venue` |
-//! | plans to SKUs | `import` |
+//! | runs to the picture of all categories | `picture`, `layout` |
+//! | plans to SKUs | `import`, `sale_picture` |
+//! | the same reading for the console | `preview` |
 //! | a plan back to a file | `remove` |
 
 mod doubts;
@@ -14,12 +16,16 @@ mod file;
 mod header;
 mod import;
 mod json;
+mod layout;
 mod limits;
 mod list;
 mod merged;
+mod picture;
 mod pretix;
+pub(crate) mod preview;
 mod ranges;
 mod remove;
+mod sale_picture;
 mod sheet;
 mod status;
 #[cfg(test)]
@@ -73,6 +79,9 @@ struct AddArgs {
     /// Take only the seats of this category. Required if the file has several.
     #[arg(long, value_name = "NAME")]
     category: Option<String>,
+    /// Store the picture of all categories instead, for `holdfast sale set --picture`.
+    #[arg(long, conflicts_with = "category")]
+    picture: bool,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -102,7 +111,9 @@ impl AddArgs {
     /// Standard output has only the id, for `$(holdfast plan add FILE)`.
     async fn run(self) -> Result<(), Failure> {
         let venue = self.file.read()?;
-        let category = venue.one(self.category.as_deref()).map_err(|reason| self.file.wrong(&reason))?;
+        let picture = || venue.picture.as_ref().ok_or_else(|| "the hall is too large for one picture".to_owned());
+        let category = if self.picture { picture() } else { venue.one(self.category.as_deref()) };
+        let category = category.map_err(|reason| self.file.wrong(&reason))?;
         let added = self.endpoints.client()?.add_plan(&category.plan).await;
         let added = added.map_err(|error| Failure::of_newer_change(error, "Repeat the command: a plan is stored only once"))?;
         for note in &venue.notes {

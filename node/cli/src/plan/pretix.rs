@@ -1,16 +1,18 @@
 //! Reads a seating plan of pretix.
 //!
 //! Seats are named by zone, row and number, because `seat_guid` repeats even in pretix's own example. An aisle is only a wider gap there.
-//! Areas, colours and labels are for drawing, and are not read.
+//! Labels and the texts of areas go into the picture. Shapes and colours are not read.
 
 use std::collections::{BTreeSet, HashMap};
 
+use holdfast_api::LabelKind;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::json::{Json, List};
 use super::limits::{MAX_CATEGORIES, MAX_FILE_SEATS};
-use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, row_name};
+use super::picture::Signs;
+use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, median, row_name};
 use crate::sku::import::cells::{shown, shown_list};
 
 /// A gap of this many times the usual one is an aisle.
@@ -39,6 +41,24 @@ struct Zone<'a> {
     position: Position,
     #[serde(borrow)]
     rows: List<'a>,
+    #[serde(borrow)]
+    areas: Option<&'a RawValue>,
+}
+
+#[derive(Deserialize)]
+struct Area {
+    position: Position,
+    /// In degrees, around `position`.
+    #[serde(default)]
+    rotation: f64,
+    text: AreaText,
+}
+
+#[derive(Deserialize)]
+struct AreaText {
+    text: String,
+    #[serde(default)]
+    position: Position,
 }
 
 #[derive(Deserialize)]
@@ -50,6 +70,10 @@ struct WrittenRow<'a> {
     position: Position,
     #[serde(borrow)]
     seats: List<'a>,
+    #[serde(borrow)]
+    row_label: Option<&'a RawValue>,
+    #[serde(borrow)]
+    seat_label: Option<&'a RawValue>,
 }
 
 #[derive(Deserialize)]
@@ -92,6 +116,7 @@ pub(super) fn read(json: Json<'_>, aisle: Option<f64>, draft: &mut Draft) -> Res
     let (mut rows, mut count) = (Vec::new(), 0);
     for zone in file.zones.0 {
         let zone: Zone<'_> = json.parse(zone)?;
+        zone.note_areas(json, &mut draft.signs);
         for text in &zone.rows.0 {
             let row: WrittenRow<'_> = json.parse(text)?;
             count += row.seats.0.len();
@@ -99,7 +124,7 @@ pub(super) fn read(json: Json<'_>, aisle: Option<f64>, draft: &mut Draft) -> Res
                 return Err(json.place(text).fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
             }
             if !row.seats.0.is_empty() {
-                rows.push(Row::read(json, &zone, &row, &categories)?);
+                rows.push(Row::read(json, &zone, &row, &categories, &mut draft.signs)?);
             }
         }
     }
@@ -149,11 +174,36 @@ fn category_of<'a>(json: Json<'a>, text: &'a RawValue, categories: &BTreeSet<Str
     }
 }
 
+impl<'a> Zone<'a> {
+    /// Most areas have no text. None is a reason to refuse a file.
+    fn note_areas(&self, json: Json<'a>, signs: &mut Signs) {
+        let List(areas) = self.areas.and_then(|areas| json.parse(areas).ok()).unwrap_or_default();
+        for Area { position, rotation, text } in areas.into_iter().filter_map(|area| serde_json::from_str(area.get()).ok()) {
+            let ((sin, cos), Position { x, y }) = (f64::to_radians(rotation).sin_cos(), text.position);
+            signs.note_text(
+                &text.text,
+                [self.position.x + position.x + x * cos - y * sin, self.position.y + position.y + x * sin + y * cos],
+            );
+        }
+    }
+}
+
 impl Row {
-    fn read<'a>(json: Json<'a>, zone: &Zone<'_>, row: &WrittenRow<'a>, categories: &BTreeSet<String>) -> Result<Self, Fault> {
+    fn read<'a>(
+        json: Json<'a>,
+        zone: &Zone<'_>,
+        row: &WrittenRow<'a>,
+        categories: &BTreeSet<String>,
+        signs: &mut Signs,
+    ) -> Result<Self, Fault> {
         let number = json.name("row", row.row_number)?;
         let name =
             row_name(zone.name.as_deref().unwrap_or_default(), &number).map_err(|reason| json.place(row.row_number).fault(reason))?;
+        signs.note_zone(&name, zone.name.as_deref().unwrap_or_default());
+        let [of_row, of_seats] =
+            [row.row_label, row.seat_label].map(|label| label.and_then(|label| json.text(label).ok()).unwrap_or_default());
+        signs.note_label(LabelKind::Row, &name, &of_row.replace("%s", &number));
+        signs.note_label(LabelKind::Seats, &name, &of_seats);
         let mut seats = Vec::new();
         for text in &row.seats.0 {
             let written: WrittenSeat<'_> = json.parse(text)?;
@@ -209,10 +259,4 @@ fn lined_up(mut seats: Vec<Placed>) -> Vec<Placed> {
 
 fn gaps<'a>(seats: impl Iterator<Item = &'a Placed> + Clone) -> impl Iterator<Item = f64> {
     seats.clone().zip(seats.skip(1)).map(|(one, next)| distance(one.at, next.at))
-}
-
-/// Of two in the middle the smaller one, because the larger may be an aisle.
-fn median(mut gaps: Vec<f64>) -> f64 {
-    gaps.sort_by(f64::total_cmp);
-    gaps.get(gaps.len().saturating_sub(1) / 2).copied().unwrap_or(0.0)
 }

@@ -76,6 +76,7 @@ impl<'a> Reader<'a> {
     fn read<'r>(mut self, rows: impl Iterator<Item = Result<Row<'r>, String>>) -> Result<(), Vec<Fault>> {
         let header = self.header;
         self.draft.notes.extend(header.unread_columns().map_err(|reason| vec![Place::Line(header.line).fault(reason)])?);
+        self.draft.signs.has_coaches = header.has_coaches();
         let mut faults = Vec::new();
         for (number, row) in rows.enumerate() {
             let row = row.map_err(of_file)?;
@@ -133,6 +134,7 @@ impl<'a> Reader<'a> {
         }
         for name in names {
             let name = venue::row_name(&zone, &name).map_err(wrong)?;
+            self.draft.signs.note_zone(&name, &zone);
             for run in &runs {
                 let seats = run.iter().map(|seat| venue::name("seat", seat).map(|name| Seat { name, at: None, place }));
                 let seats: Vec<Seat> = seats.collect::<Result<_, _>>().map_err(wrong)?;

@@ -2,12 +2,13 @@
 
 use std::collections::HashMap;
 
-use holdfast_api::{NewPlan, PlanRow};
-use holdfast_inventory::{MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, PlanError, Row, check_sku_text};
+use holdfast_api::{LabelKind, NewPlan, PlanLabel, PlanRow};
+use holdfast_inventory::{Label, MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, PlanError, Row, check_sku_text};
 use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES, MAX_SAVED_BYTES};
+use super::picture::Signs;
 use super::unread::is_off_sale;
 use crate::output::{counted, word};
 use crate::sku::import::cells::{shown, shown_list};
@@ -47,10 +48,12 @@ pub(super) struct Seat {
 
 /// Seats side by side.
 #[derive(Debug)]
-struct Run {
-    row: String,
-    category: String,
-    seats: Vec<Seat>,
+pub(super) struct Run {
+    pub(super) row: String,
+    pub(super) category: String,
+    pub(super) seats: Vec<Seat>,
+    /// The next run goes on without a gap: together they are longer than a row may be.
+    pub(super) is_cut: bool,
 }
 
 /// What has been read of a file.
@@ -63,6 +66,7 @@ pub(super) struct Draft {
     zones: HashMap<String, String>,
     /// The categories and statuses of `--off-sale`, and whether the file has each.
     off_sale: Vec<(String, bool)>,
+    pub(super) signs: Signs,
     pub(super) notes: Vec<String>,
 }
 
@@ -71,6 +75,9 @@ pub(super) struct Draft {
 pub(super) struct Venue {
     /// That of the best row first.
     pub(super) categories: Vec<Category>,
+    /// All their seats as pages draw them, unless they are too many for one plan.
+    #[serde(skip)]
+    pub(super) picture: Option<Category>,
     /// What the user may not expect.
     pub(super) notes: Vec<String>,
 }
@@ -148,6 +155,17 @@ pub(super) fn distance(one: Point, other: Point) -> f64 {
     (one[0] - other[0]).hypot(one[1] - other[1])
 }
 
+/// Of two in the middle the smaller one, because the larger may be an aisle.
+pub(super) fn median(mut gaps: Vec<f64>) -> f64 {
+    gaps.sort_by(f64::total_cmp);
+    gaps.get(gaps.len().saturating_sub(1) / 2).copied().unwrap_or(0.0)
+}
+
+#[allow(clippy::cast_possible_truncation, reason = "it saturates, and the positions of seats are bounded")]
+pub(super) fn rounded(at: Point) -> [i32; 2] {
+    at.map(|coordinate| coordinate.round() as i32)
+}
+
 impl Draft {
     pub(super) fn new(off_sale: &[String]) -> Self {
         Self { off_sale: off_sale.iter().map(|name| (name.clone(), false)).collect(), ..Self::default() }
@@ -196,7 +214,8 @@ impl Draft {
         let mut seats = seats.into_iter();
         for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS)).rev() {
             let length = seats.len().div_ceil(parts);
-            self.runs.push(Run { row: row.to_owned(), category: category.to_owned(), seats: seats.by_ref().take(length).collect() });
+            let seats = seats.by_ref().take(length).collect();
+            self.runs.push(Run { row: row.to_owned(), category: category.to_owned(), seats, is_cut: parts > 1 });
         }
         Ok(())
     }
@@ -214,7 +233,8 @@ impl Draft {
         if self.runs.is_empty() && !unsold.is_empty() { Err("none of its seats is for sale".to_owned().into()) } else { Ok(()) }
     }
 
-    pub(super) fn finish(mut self, focus: Option<Point>) -> Result<Venue, Fault> {
+    pub(super) fn finish(mut self, focus: Option<Point>, stage: Option<&str>) -> Result<Venue, Fault> {
+        let picture = self.signs.picture(&self.runs, focus, stage).and_then(|plan| Category::new("picture", plan).ok());
         self.leave_out_unsold()?;
         let without_position = self.runs.iter().flat_map(|run| &run.seats).find(|seat| seat.at.is_none());
         match (focus, without_position) {
@@ -240,7 +260,7 @@ impl Draft {
         if categories.is_empty() {
             Err(Fault::from("the file has no seats".to_owned()))
         } else {
-            Ok(Venue { categories, notes: self.notes })
+            Ok(Venue { categories, picture, notes: self.notes })
         }
     }
 }
@@ -251,10 +271,9 @@ impl Run {
         self.seats.iter().filter_map(|seat| seat.at).map(|at| distance(at, focus)).sum::<f64>() / self.seats.len() as f64
     }
 
-    #[allow(clippy::cast_possible_truncation, reason = "`add` has bounded the coordinates")]
-    fn row(&self) -> PlanRow {
+    pub(super) fn row(&self, positions: &[Point]) -> PlanRow {
         let mut row = PlanRow::new(self.row.as_str(), self.seats.iter().map(|seat| seat.name.clone()).collect());
-        row.at = self.seats.iter().filter_map(|seat| seat.at).map(|at| at.map(|coordinate| coordinate.round() as i32)).collect();
+        row.at = positions.iter().copied().map(rounded).collect();
         row
     }
 }
@@ -275,7 +294,8 @@ impl Category {
 
     fn of(runs: &[Run]) -> Result<Self, Fault> {
         let name = &runs[0].category;
-        Self::new(name, NewPlan::new(runs.iter().map(Run::row).collect())).map_err(|error| {
+        let row = |run: &Run| run.row(&run.seats.iter().filter_map(|seat| seat.at).collect::<Vec<_>>());
+        Self::new(name, NewPlan::new(runs.iter().map(row).collect())).map_err(|error| {
             let seat = runs.get(error.row.unwrap_or(0)).and_then(|run| run.seats.get(error.seat.unwrap_or(0)));
             Fault { place: seat.map(|seat| seat.place), reason: format!("in the category {}, {}", shown(name), error.fault), first: None }
         })
@@ -287,17 +307,31 @@ impl Category {
             seats: row.seats.iter().map(|seat| seat.as_str().into()).collect(),
             at: row.at.clone(),
         };
-        let checked = Plan::new(plan.rows.iter().map(written).collect::<Vec<_>>())?;
+        let checked = Plan::labelled(plan.rows.iter().map(written).collect(), plan.labels.iter().filter_map(written_label).collect())?;
         Ok(Self { name: name.to_owned(), id: checked.id().to_string(), seats: checked.seat_count(), plan, checked })
     }
+}
+
+/// The cluster refuses a label that has no written form.
+fn written_label(label: &PlanLabel) -> Option<Label> {
+    let [text, row] = [&label.text, &label.row].map(|name| name.as_deref().map(Box::from));
+    Some(match label.kind {
+        LabelKind::Stage => Label::Stage { text, at: label.at? },
+        LabelKind::Section => Label::Section { text: text?, at: label.at? },
+        LabelKind::Row => Label::Row { text: text?, row: row? },
+        _ => Label::Seats { text: text?, row: row? },
+    })
 }
 
 impl Venue {
     /// A plan as the API answers it, if its rows still have its id. Its names are taken as they are: tidied, they would have another id.
     pub(super) fn saved(bytes: &[u8]) -> Option<Self> {
         let plan: holdfast_api::Plan = serde_json::from_slice(Some(bytes).filter(|bytes| bytes.len() <= MAX_SAVED_BYTES)?).ok()?;
-        let category = Category::new(NO_CATEGORY, NewPlan::new(plan.rows)).ok().filter(|category| category.id == plan.id)?;
-        Some(Self { categories: vec![category], notes: Vec::new() })
+        let mut new = NewPlan::new(plan.rows);
+        new.labels = plan.labels;
+        let category = Category::new(NO_CATEGORY, new).ok().filter(|category| category.id == plan.id)?;
+        let picture = Category::new("picture", category.plan.clone()).ok();
+        Some(Self { categories: vec![category], picture, notes: Vec::new() })
     }
 
     /// The `wanted` category, or the only one.

@@ -77,6 +77,7 @@ pub(super) fn fields(sale: &SkuInfo, availability: Option<&AvailabilityInfo>) ->
     let mut fields = vec![("sale", sale.sku.clone()), ("title", or_dash(sale.title.as_ref()))];
     fields.extend(sale.sale.clone().map(|above| ("in sale", above)));
     fields.extend(seats::fields(sale.seating.as_ref()));
+    fields.extend(sale.picture.clone().map(|id| ("picture", id)));
     fields.extend([("state", sku::state(sale)), ("capacity", units(sale.stock, sale.unlimited))]);
     if let Some(now) = availability {
         fields.push(("available", units(now.available, now.unlimited)));

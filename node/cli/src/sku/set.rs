@@ -59,6 +59,9 @@ pub(crate) struct Rules {
     /// End of the sale, or `none`.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| or_none(text, read_time))]
     closes_at: Option<OrNone<Time>>,
+    /// The plan that pages draw for the whole venue, or `none`. `holdfast plan add --picture` prints the id.
+    #[arg(long, value_name = "ID", value_parser = |text: &str| or_none(text, |id| Ok(id.to_owned())))]
+    picture: Option<OrNone<String>>,
 }
 
 /// A new stock, new settings, or both.
@@ -176,6 +179,7 @@ impl From<Rules> for Change {
         settings.title = rules.title.map(|title| Some(title).filter(|title| !title.is_empty()));
         settings.per_buyer_limit = rules.per_buyer_limit.map(|limit| limit.0);
         (settings.opens_at, settings.closes_at) = (rules.opens_at.map(|time| time.0), rules.closes_at.map(|time| time.0));
+        settings.picture = rules.picture.map(|id| id.0);
         Self { stock: rules.stock, if_stock: rules.if_stock, close_if_short: rules.close_if_short, settings }
     }
 }

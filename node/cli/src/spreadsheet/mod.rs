@@ -1,13 +1,9 @@
 //! Writes an export: CSV, a workbook or lines of JSON, to a file or to standard output. It keeps no rows in memory.
 //!
-//! | file | purpose |
-//! |---|---|
-//! | `text` | CSV in which no cell is a formula |
-//! | `workbook` | `.xlsx`, in which text stays text |
+//! `holdfast-node-export` makes the rows and their CSV. `workbook` writes `.xlsx`, in which text stays text.
 
 #[cfg(test)]
 mod tests;
-mod text;
 mod workbook;
 
 use std::fs::File;
@@ -15,7 +11,8 @@ use std::io::{self, BufWriter, IsTerminal as _, Read as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use holdfast_api::Time;
+use holdfast_node_export::Cell;
+use holdfast_node_export::csv::{self, BYTE_ORDER_MARK};
 use holdfast_node_process::terminal;
 use serde::Serialize;
 
@@ -25,9 +22,6 @@ use crate::limits::{EXPORT_BUFFER_BYTES, EXPORT_START_BYTES};
 use crate::output::{self, counted};
 use crate::progress::Progress;
 use crate::whole_file::{WholeFile, folder_of};
-
-/// Without it Excel does not read a file as UTF-8.
-const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 // Where an export goes.
 #[derive(Debug, Default, Args)]
@@ -40,22 +34,13 @@ pub(crate) struct Target {
     separator: Option<u8>,
 }
 
-/// A value in a row.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Cell<'a> {
-    Text(&'a str),
-    Number(u64),
-    Time(Time),
-    Empty,
-}
-
-/// An export with `N` columns that is being written. Dropping it leaves no file.
-pub(crate) struct Export<'a, const N: usize> {
+/// An export that is being written. Dropping it leaves no file.
+pub(crate) struct Export<'a> {
     format: Format,
     /// `None` for standard output.
     file: Option<(&'a Path, WholeFile<'a>)>,
     /// Text that is not written yet. The header waits here, so that an export whose first request fails prints nothing.
-    pending: Vec<u8>,
+    pending: String,
     records: u64,
     is_unread: bool,
     progress: Progress,
@@ -74,12 +59,12 @@ impl Target {
     }
 
     /// Begins an export. With `json` it has one JSON value on each line.
-    pub(crate) fn begin<const N: usize>(&self, headings: &[&'static str; N], json: bool) -> Result<Export<'_, N>, Failure> {
+    pub(crate) fn begin(&self, headings: &[impl AsRef<str>], json: bool) -> Result<Export<'_>, Failure> {
         let out = self.out.as_deref();
         self.open(headings, json).map_err(|error| unwritable(out, error))
     }
 
-    fn open<const N: usize>(&self, headings: &[&'static str; N], json: bool) -> io::Result<Export<'_, N>> {
+    fn open(&self, headings: &[impl AsRef<str>], json: bool) -> io::Result<Export<'_>> {
         let file = self.out.as_deref().map(|path| WholeFile::create(path).map(|whole| (path, whole))).transpose()?;
         let ends_with = |end: &str| self.out.as_deref().and_then(Path::extension).is_some_and(|found| found.eq_ignore_ascii_case(end));
         let format = match &self.out {
@@ -91,13 +76,13 @@ impl Target {
             _ if json => Format::Json,
             _ => Format::Csv { separator: self.separator.unwrap_or(b',') },
         };
-        let mut pending = Vec::new();
+        let mut pending = String::new();
         if let Some(path) = &self.out {
-            refuse_other_file(path, headings[0])?;
+            refuse_other_file(path, headings[0].as_ref())?;
         }
         if let Format::Csv { separator } = format {
-            pending.extend(if file.is_some() { BYTE_ORDER_MARK } else { "" }.bytes());
-            text::row(&mut pending, &headings.map(Cell::Text), separator);
+            pending.extend(file.is_some().then_some(BYTE_ORDER_MARK));
+            csv::headings(&mut pending, headings, separator);
         }
         let fills_terminal = file.is_none() && io::stdout().is_terminal();
         let progress = if fills_terminal { Progress::hidden() } else { Progress::of_items("exporting", None) };
@@ -105,18 +90,18 @@ impl Target {
     }
 }
 
-impl<const N: usize> Export<'_, N> {
+impl Export<'_> {
     /// Writes `value` as a line of JSON, or `rows` into the sheet.
-    pub(crate) fn record<'c>(&mut self, value: &impl Serialize, rows: impl IntoIterator<Item = [Cell<'c>; N]>) -> Result<(), Failure> {
+    pub(crate) fn record<'c>(&mut self, value: &impl Serialize, rows: impl IntoIterator<Item = Vec<Cell<'c>>>) -> Result<(), Failure> {
         self.records += 1;
         self.progress.add(1);
         let mut rows = rows.into_iter();
         let added = match &mut self.format {
             Format::Json => serde_json::to_string(value).map_err(io::Error::from).map(|json| {
-                self.pending.extend(terminal::one_line(&json).bytes().chain(*b"\n"));
+                self.pending.extend([&terminal::one_line(&json), "\n"]);
             }),
             Format::Csv { separator } => {
-                rows.for_each(|row| text::row(&mut self.pending, &row, *separator));
+                rows.for_each(|row| csv::row(&mut self.pending, &row, *separator));
                 Ok(())
             }
             Format::Workbook(workbook) => rows.try_for_each(|row| workbook.row(&row)),
@@ -154,10 +139,10 @@ impl<const N: usize> Export<'_, N> {
     fn flush(&mut self) -> io::Result<()> {
         let pending = std::mem::take(&mut self.pending);
         let written = match &mut self.file {
-            Some((_, whole)) => return whole.file().write_all(&pending),
+            Some((_, whole)) => return whole.file().write_all(pending.as_bytes()),
             // Only there: a program or a spreadsheet must get the text unchanged.
-            None if io::stdout().is_terminal() => io::stdout().write_all(terminal::lines(&String::from_utf8_lossy(&pending)).as_bytes()),
-            None => io::stdout().write_all(&pending),
+            None if io::stdout().is_terminal() => io::stdout().write_all(terminal::lines(&pending).as_bytes()),
+            None => io::stdout().write_all(pending.as_bytes()),
         };
         self.is_unread |= written.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::BrokenPipe);
         if self.is_unread { Ok(()) } else { written }

@@ -4,6 +4,7 @@ use std::fs;
 use std::io::Cursor;
 
 use calamine::{Data, Reader as _, Xlsx};
+use holdfast_api::Time;
 use proptest::prelude::*;
 
 use super::*;
@@ -14,7 +15,8 @@ fn export(path: &Path, texts: &[&str], json: bool) -> Result<(), Failure> {
     let target = Target::file(path);
     let mut export = target.begin(&HEADINGS, json)?;
     for text in texts {
-        export.record(&serde_json::json!({ "id": text }), [[Cell::Text(text), Cell::Number(2), Cell::Time(Time(1_000_000_000_123))]])?;
+        export
+            .record(&serde_json::json!({ "id": text }), [vec![Cell::text(*text), Cell::Number(2), Cell::Time(Time(1_000_000_000_123))]])?;
     }
     export.finish("order")
 }
@@ -22,13 +24,13 @@ fn export(path: &Path, texts: &[&str], json: bool) -> Result<(), Failure> {
 #[test]
 fn text_that_could_begin_a_formula_gets_an_apostrophe() {
     for formula in ["=SUM(A1)", "+1", "-1", "@a", "\ta", "\ra", "＝1"] {
-        assert_eq!(text::guarded(formula), format!("'{formula}"));
+        assert_eq!(csv::guarded(formula), format!("'{formula}"));
     }
     for (text, guarded) in [("a;=1+1;", "a;'=1+1;"), ("a,\"=1\"", "a,'\"=1\""), ("a =1|@b", "a '=1|'@b"), (" =1", "' '=1")] {
-        assert_eq!(text::guarded(text), guarded);
+        assert_eq!(csv::guarded(text), guarded);
     }
     for plain in ["", "tee-m", "a@b", "00123", "Tee - M", "a;b", "x=1"] {
-        assert_eq!(text::guarded(plain), plain);
+        assert_eq!(csv::guarded(plain), plain);
     }
 }
 
@@ -82,10 +84,10 @@ fn only_an_earlier_export_is_replaced() {
 proptest! {
     #[test]
     fn no_reader_finds_a_formula(texts in prop::collection::vec("[a1=+@,;|\t\r\n\" -]{0,8}", 1..4), written in 0..3_usize) {
-        let mut file = Vec::new();
-        text::row(&mut file, &texts.iter().map(|text| Cell::Text(text)).collect::<Vec<_>>(), b",;\t"[written]);
+        let mut file = String::new();
+        csv::row(&mut file, &texts.iter().map(Cell::text).collect::<Vec<_>>(), b",;\t"[written]);
         for (assumed, quoting) in b",;\t|".iter().flat_map(|assumed| [(assumed, true), (assumed, false)]) {
-            let reader = csv::ReaderBuilder::new().delimiter(*assumed).quoting(quoting).has_headers(false).flexible(true).from_reader(&*file);
+            let reader = ::csv::ReaderBuilder::new().delimiter(*assumed).quoting(quoting).has_headers(false).flexible(true).from_reader(file.as_bytes());
             for record in reader.into_records() {
                 prop_assert!(!record.unwrap().iter().any(|cell| cell.trim_start().starts_with(['=', '+', '-', '@'])), "{:?}", char::from(*assumed));
             }

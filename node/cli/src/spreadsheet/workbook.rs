@@ -20,7 +20,7 @@ const COLUMN_WIDTH: u8 = 29;
 /// A workbook whose rows wait in temporary files. When a worksheet is full, the rows continue on another one.
 pub(super) struct Workbook {
     book: rust_xlsxwriter::Workbook,
-    headings: Vec<&'static str>,
+    headings: Vec<String>,
     /// The last row that is written on the last worksheet. The header is row 0.
     last_row: u32,
     rows_per_worksheet: u32,
@@ -31,16 +31,16 @@ pub(super) struct Workbook {
 
 impl Workbook {
     /// Keeps its temporary files in `folder`: the system's own folder may be in memory.
-    pub(super) fn new(headings: &[&'static str], folder: &Path) -> io::Result<Self> {
+    pub(super) fn new(headings: &[impl AsRef<str>], folder: &Path) -> io::Result<Self> {
         let mut workbook = Self {
             book: rust_xlsxwriter::Workbook::new(),
-            headings: headings.to_vec(),
+            headings: headings.iter().map(|heading| heading.as_ref().to_owned()).collect(),
             last_row: 0,
             rows_per_worksheet: MAX_WORKSHEET_ROWS,
             text: Format::new().set_num_format("@"),
             time: Format::new().set_num_format("yyyy-mm-dd hh:mm:ss.000 \"UTC\""),
         };
-        workbook.book.set_properties(&DocProperties::new().set_author(author(headings[0])));
+        workbook.book.set_properties(&DocProperties::new().set_author(author(headings[0].as_ref())));
         without_panic(|| {
             workbook.book.set_tempdir(folder)?;
             workbook.add_worksheet()
@@ -62,9 +62,9 @@ impl Workbook {
             let last = self.book.worksheets_mut().len() - 1;
             let (sheet, row) = (self.book.worksheet_from_index(last)?, self.last_row);
             for (column, cell) in (0..).zip(cells) {
-                match *cell {
-                    Cell::Text(text) => sheet.write_string_with_format(row, column, text, &self.text)?,
-                    Cell::Number(number) => sheet.write_number(row, column, number as f64)?,
+                match cell {
+                    Cell::Text(text) => sheet.write_string_with_format(row, column, &**text, &self.text)?,
+                    Cell::Number(number) => sheet.write_number(row, column, *number as f64)?,
                     Cell::Time(time) => sheet.write_number_with_format(row, column, EPOCH_DAYS + time.0 as f64 / DAY_MS, &self.time)?,
                     Cell::Empty => continue,
                 };
@@ -82,7 +82,7 @@ impl Workbook {
         let sheet = self.book.add_worksheet_with_constant_memory()?;
         sheet.set_freeze_panes(1, 0)?;
         for (column, heading) in (0..).zip(&self.headings) {
-            sheet.set_column_width(column, COLUMN_WIDTH)?.write_string_with_format(0, column, *heading, &Format::new().set_bold())?;
+            sheet.set_column_width(column, COLUMN_WIDTH)?.write_string_with_format(0, column, heading, &Format::new().set_bold())?;
         }
         self.last_row = 0;
         Ok(())

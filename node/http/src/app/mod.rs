@@ -19,7 +19,7 @@ use std::sync::{Arc, OnceLock};
 use axum::response::Response;
 use futures_util::{FutureExt, TryFutureExt};
 use holdfast_api::ProblemType;
-use holdfast_api::limits::MAX_PLAN_BYTES;
+use holdfast_api::limits::{MAX_PLAN_BYTES, MAX_UPLOAD_BODY_BYTES};
 use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
 use tokio::sync::{Mutex, Semaphore};
 
@@ -74,6 +74,11 @@ impl HttpLimits {
     pub(crate) fn max_plan_bytes(&self) -> usize {
         MAX_PLAN_BYTES.min(self.max_batch_body_bytes)
     }
+
+    /// The same for an upload.
+    pub(crate) fn max_upload_bytes(&self) -> usize {
+        MAX_UPLOAD_BODY_BYTES.min(self.max_batch_body_bytes)
+    }
 }
 
 /// The node as the handlers see it. They get it from their `Caller`.
@@ -90,6 +95,8 @@ pub(crate) struct App<P> {
     pub(crate) feeds: Feeds,
     /// A permit for each backup that is being sent.
     pub(crate) backups: Arc<Semaphore>,
+    /// Held while an upload is read.
+    pub(crate) uploads: Mutex<()>,
     /// Room for requests that wait for a place's turn.
     pub(crate) polls: Arc<Semaphore>,
     /// Held by the request that raises the cluster's level.
@@ -162,6 +169,7 @@ impl<P: Port> App<P> {
             lists: Lane::new(LISTS_AT_ONCE * workers, workers),
             feeds: Feeds::new(&limits),
             backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
+            uploads: Mutex::default(),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
             level_raise: Mutex::default(),
             seal: OnceLock::new(),

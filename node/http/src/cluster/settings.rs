@@ -74,6 +74,7 @@ fn to_api(inventory: &Inventory) -> ClusterSettings {
     let more = inventory.more_params();
     (shown.max_plans_bytes, shown.max_maps_bytes) = (Some(more.max_plans_bytes), Some(more.max_maps_bytes));
     shown.max_erased_orders = Some(more.max_erased_orders);
+    shown.level = Some(inventory.level().0);
     shown.fixed = fixed(params).into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
     (shown.remembered_orders, shown.skus, shown.index) =
         (records.keys + records.keyless_orders, inventory.sku_numbers().into(), inventory.last_index().0);

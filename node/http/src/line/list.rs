@@ -50,10 +50,16 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
     if query.buyer.is_some() || !lists_all {
         named_buyer(query.buyer.as_deref())?;
     }
+    let (page, stamp) = page(caller, name.text()?, query).await?;
+    Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
+}
+
+/// A page of the list, and the time of its state.
+pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQuery) -> Result<(PlacePage, Stamp), Reply> {
     let limit = page_limit(query.limit)?;
     caller.admit_list()?;
     caller.require_fresh().await?;
-    let sku = with_line(caller, name.text()?).await?;
+    let sku = with_line(caller, name).await?;
     // The ranks of a page take up to ninety thousand hashes.
     let app: Arc<App<P>> = Arc::clone(caller);
     let Listed { mut page, seated, stamp } =
@@ -66,7 +72,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
             Err(reply) => return Err(reply),
         }
     }
-    Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
+    Ok((page, stamp))
 }
 
 fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Listed, Reply> {

@@ -8,7 +8,7 @@ pub(crate) mod board;
 mod change;
 mod choices;
 mod join;
-mod list;
+pub(crate) mod list;
 mod operate;
 pub(crate) mod place;
 mod record;

@@ -6,9 +6,10 @@
 
 use std::sync::Arc;
 
+use axum::body::to_bytes;
 use axum::extract::Request;
 use axum::response::Response;
-use bytes::{BufMut, BytesMut};
+use bytes::{BufMut, Bytes, BytesMut};
 use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::{HistoryGap, OrderInfo, OrderQuery, OrderStatus, ProblemType, check_key, paths};
 use holdfast_inventory::{LogIndex, Order, OrderOption, OrderOptions, OrderRef, SkuId, Stamp, Status, check_visible};
@@ -58,6 +59,11 @@ pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderQue
     };
     let outcome = outcome.await;
     caller.respond(outcome)
+}
+
+/// A page of all buyers' orders, as the JSON of an [`OrderPage`](holdfast_api::OrderPage).
+pub(crate) async fn json<P: Port>(caller: &Caller<P>, asked: OrderQuery) -> Result<Bytes, Reply> {
+    to_bytes(run(caller, asked, Listed::Readable).await?.into_body(), usize::MAX).await.map_err(|_| Reply::internal())
 }
 
 async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed) -> Result<Response, Reply> {

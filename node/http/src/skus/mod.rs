@@ -9,7 +9,7 @@ pub(crate) mod if_match;
 mod in_sale;
 mod patch;
 mod presales;
-mod read;
+pub(crate) mod read;
 mod remove;
 pub(crate) mod reply;
 mod retire;
@@ -53,7 +53,7 @@ endpoints! {
         may: Permission::Manage,
         headers: &[Header::IfMatch], body: takes::<SkuPatch>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
         problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::LineFixed, P::SkuInUse, P::OlderMember],
-        newer_problems: &[K::SaleRule],
+        newer_problems: &[K::SaleRule, K::UnknownPlan],
     }
     /// Removes a SKU of which no order has units, and for which nobody waits in line. Its name is free again.
     REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {

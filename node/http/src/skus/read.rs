@@ -3,7 +3,7 @@
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
 use holdfast_api::{SkuPage, SkuQuery, paths};
-use holdfast_inventory::SkuId;
+use holdfast_inventory::{SkuId, Stamp};
 use http::header::LINK;
 use http::{HeaderValue, StatusCode};
 
@@ -26,11 +26,22 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam) -> Respons
 /// Lists SKUs in the order of their creation.
 pub(crate) async fn list<P: Port>(caller: Caller<P>, query: QueryOf<SkuQuery>) -> Response {
     caller.port.await_notice().await;
-    let outcome = async { page(&caller, &query.get()?).await }.await;
+    let outcome = async { answer(&caller, &query.get()?).await }.await;
     caller.respond(outcome)
 }
 
-async fn page<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<Response, Reply> {
+async fn answer<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<Response, Reply> {
+    let (limit, (page, stamp)) = (page_limit(query.limit)?, page(app, query).await?);
+    let mut response = json_answer(StatusCode::OK, &page);
+    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
+    if let Some(link) = page.next.and_then(|next| HeaderValue::try_from(next_link(query, limit, &next)).ok()) {
+        response.headers_mut().insert(LINK, link);
+    }
+    Ok(response)
+}
+
+/// A page of the list, and the time of its state.
+pub(crate) async fn page<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<(SkuPage, Stamp), Reply> {
     let limit = page_limit(query.limit)?;
     let first = query.cursor.as_deref().map_or(Ok(0), str::parse::<u32>);
     let first = first.map_err(|_| bad_cursor())?;
@@ -50,12 +61,7 @@ async fn page<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<Response, Reply
         page.skus = found.into_iter().filter_map(|id| inventory.sku(id)).map(|sku| reply::to_api(sku, &inventory, now)).collect();
         inventory.clock()
     };
-    let mut response = json_answer(StatusCode::OK, &page);
-    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
-    if let Some(link) = page.next.and_then(|next| HeaderValue::try_from(next_link(query, limit, &next)).ok()) {
-        response.headers_mut().insert(LINK, link);
-    }
-    Ok(response)
+    Ok((page, stamp))
 }
 
 /// The first `most` of these SKUs that exist and have the kind of the query. Reads them in groups, so that no apply waits long for the lock.

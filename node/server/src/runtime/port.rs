@@ -40,6 +40,10 @@ impl Port for Serving {
         receiver.await.unwrap_or_else(|_| Answer::OutcomeUnknown.into())
     }
 
+    fn program(&self) -> std::io::Result<std::path::PathBuf> {
+        holdfast_node_process::confined::own_program()
+    }
+
     async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answered> {
         let count = asks.len();
         if count == 0 {

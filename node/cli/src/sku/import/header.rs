@@ -10,7 +10,7 @@ use super::limits::MAX_COLUMNS;
 use super::source::{Headings, Rule, Source};
 
 /// The header, and the positions of the columns that [`Layout`](super::source::Layout) explains.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Header {
     pub(super) line: u64,
     pub(super) headings: Vec<String>,
@@ -20,6 +20,8 @@ pub(super) struct Header {
     pub(super) separator: Option<u8>,
     pub(super) source: Source,
     pub(super) sku: usize,
+    /// A plain list has no SKUs, so that is the column of its titles.
+    pub(super) is_named_by_title: bool,
     pub(super) stock: usize,
     pub(super) title: Option<usize>,
     pub(super) options: Vec<usize>,
@@ -33,7 +35,7 @@ pub(super) struct Header {
 }
 
 /// A rule whose column the sheet has.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct PlacedRule {
     pub(super) rule: &'static Rule,
     pub(super) column: usize,
@@ -73,10 +75,19 @@ pub(super) fn find<'a>(rows: impl Iterator<Item = Row<'a>>, hints: &Hints) -> Re
     Err(closest)
 }
 
+/// What has written a sheet with this header.
+pub(super) fn source(row: &Row<'_>) -> Source {
+    Columns::of(row).source().unwrap_or(Source::Own)
+}
+
 /// The headings of a row, [`folded`].
 struct Columns(Vec<String>);
 
 impl Columns {
+    fn of(row: &Row<'_>) -> Self {
+        Self(row.cells.iter().map(|cell| folded(cell)).collect())
+    }
+
     fn all(&self, names: &[&str]) -> Vec<usize> {
         let names: Vec<String> = names.iter().map(|name| folded(name)).collect();
         (0..self.0.len()).filter(|column| names.contains(&self.0[*column])).collect()
@@ -122,7 +133,7 @@ impl Columns {
 }
 
 fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
-    let columns = Columns(row.cells.iter().map(|cell| folded(cell)).collect());
+    let columns = Columns::of(&row);
     let source = hints.source.or_else(|| columns.source()).unwrap_or(Source::Own);
     let layout = source.layout();
     let (location, product) = (columns.first(layout.location), columns.first(layout.product));
@@ -161,6 +172,7 @@ fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
         headings: row.cells,
         source,
         sku,
+        is_named_by_title: false,
         stock,
         title,
         options: columns.all(layout.options),

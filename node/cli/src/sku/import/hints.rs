@@ -5,6 +5,7 @@ use encoding_rs::Encoding;
 
 use super::cells::DecimalMark;
 use super::file::encoding;
+use super::list::Form;
 use super::source::Source;
 
 #[derive(Debug, Default, Args)]
@@ -40,4 +41,7 @@ pub(super) struct Hints {
     /// Also import what the shop marks as not for sale, such as drafts.
     #[arg(long)]
     pub(super) include_off_sale: bool,
+    /// Only of the console. With it the file may be a plain list.
+    #[arg(skip)]
+    pub(super) form: Option<Form>,
 }

@@ -14,6 +14,12 @@ pub(super) const MAX_PLAN_TEXT_BYTES: usize = 128 << 20;
 pub(crate) const HEADER_WITHIN_ROWS: usize = 20;
 /// Most characters of a cell, or of a list of cells, that a message repeats.
 pub(super) const MAX_SHOWN_CHARS: usize = 200;
+/// Most columns, sheets or locations that the console offers.
+pub(super) const MAX_OUTLINE_ENTRIES: usize = 256;
+
+/// Most characters of each of them.
+pub(super) const MAX_OUTLINE_CHARS: usize = 200;
+
 /// Most bytes of all parts of a workbook when they are unpacked, and of the rows of its sheet.
 pub(super) const MAX_UNPACKED_BYTES: u64 = 256 << 20;
 /// Most parts of a workbook. Each picture is one.

@@ -8,6 +8,7 @@
 //! | bytes to rows | `file` |
 //! | the columns, and the program that wrote them | `header`, `source`, `hints` |
 //! | rows to entries, led by `sheet` | `shape`, `draft` and `cells` for one row; `settle` and `sums` across rows |
+//! | the same reading for the console, which also takes plain lists | `preview`, `list` |
 //! | entries to changes | `plan`, `into_sale`, `apply` |
 
 mod apply;
@@ -20,7 +21,9 @@ pub(crate) mod header;
 mod hints;
 pub(crate) mod into_sale;
 pub(crate) mod limits;
+mod list;
 mod plan;
+pub(crate) mod preview;
 mod settle;
 mod shape;
 mod sheet;

@@ -5,16 +5,22 @@ use std::collections::HashMap;
 use super::cells::{self, DecimalMark};
 use super::draft::Draft;
 use super::file::encoding::is_decoded_twice;
+use super::header::Header;
+use super::hints::Hints;
 use super::plan::{Action, Entry};
 use super::source::Source;
 use super::sums;
 
-pub(super) fn entries(mut drafts: Vec<Draft>, source: Source, mark: Option<DecimalMark>) -> Vec<Entry> {
-    let mark = mark.or_else(|| DecimalMark::of_column(drafts.iter().map(|draft| draft.units.as_str())));
+pub(super) fn entries(mut drafts: Vec<Draft>, header: &Header, hints: &Hints) -> Vec<Entry> {
+    let source = header.source;
+    let mark = hints.decimal_mark.or_else(|| DecimalMark::of_column(drafts.iter().map(|draft| draft.units.as_str())));
     sums::find(&mut drafts, source, mark);
+    hints.form.as_ref().filter(|_| header.is_named_by_title).inspect(|form| form.name_by_title(&mut drafts));
     add_events(&mut drafts);
+    let may_lack_units = hints.form.as_ref().is_some_and(|form| form.units_optional);
     let candidates: Vec<usize> = (0..drafts.len()).filter(|at| drafts[*at].entry.action == Action::New).collect();
-    let mut entries: Vec<Entry> = drafts.into_iter().map(|draft| with_units(draft, source, mark)).collect();
+    let entry = |draft: Draft| if may_lack_units && draft.units.is_empty() { draft.entry } else { with_units(draft, source, mark) };
+    let mut entries: Vec<Entry> = drafts.into_iter().map(entry).collect();
     for rows in repeats(candidates.into_iter().map(|at| (at, entries[at].sku.as_str()))) {
         settle_repeats(&mut entries, &rows, source);
     }

@@ -2,28 +2,41 @@
 
 use std::collections::BTreeSet;
 
+use holdfast_api::limits::MAX_UPLOAD_ROWS;
+
 use super::cells::{self, shown, shown_list};
 use super::draft::Drafts;
 use super::file::text::{self, SEPARATORS};
 use super::file::workbook::Workbook;
-use super::file::{Row, encoding};
+use super::file::{Row, encoding, sample};
 use super::header::{self, Header, Mismatch};
 use super::hints::Hints;
 use super::limits::{HEADER_WITHIN_ROWS, MAX_PLAN_TEXT_BYTES, MAX_SHEET_ROWS};
 use super::plan::{Action, Entry, Plan};
-use super::{settle, shape};
+use super::{list, settle, shape};
+
+/// What is known of a file, also if it is refused later.
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) header: Option<Header>,
+    pub(super) locations: BTreeSet<String>,
+}
 
 /// The plan for a cluster without SKUs. An error concerns the whole file.
 pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
+    read_finding(bytes, hints, &mut Found::default())
+}
+
+pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, String> {
     match Workbook::open(bytes)? {
         Some(_) if hints.encoding.is_some() => Err("this is a workbook, and --encoding is for CSV".into()),
-        Some(workbook) => read_workbook(workbook, hints),
+        Some(workbook) => read_workbook(workbook, hints, found),
         None if hints.sheet.is_some() => Err("this is CSV, and --sheet is for workbooks".into()),
-        None => read_text(bytes, hints),
+        None => read_text(bytes, hints, found),
     }
 }
 
-fn read_text(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
+fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, String> {
     let decoded = encoding::decode(bytes, hints.encoding)?;
     let mut candidates = SEPARATORS.map(|separator| text::rows(&decoded.text, separator).take(HEADER_WITHIN_ROWS).peekable());
     // In the order of their lines, and few at a time: each may be as large as the file.
@@ -31,9 +44,16 @@ fn read_text(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
         let lines = candidates.iter_mut().filter_map(|rows| Some((rows.peek()?.line, rows)));
         lines.min_by_key(|(line, _)| *line)?.1.next()
     });
-    let header = header::find(by_line, hints).map_err(|mismatch| mismatch.reason)?;
+    let usual = header::find(by_line, hints);
     drop(candidates);
-    let mut plan = plan(text::rows(&decoded.text, header.separator.unwrap_or(b',')).map(Ok), &header, hints)?;
+    let header = usual.or_else(|mismatch| {
+        let of_list = hints.form.as_ref().and_then(|_| {
+            let separator = sample::separator(&decoded.text);
+            list::header(&text::rows(&decoded.text, separator).take(MAX_UPLOAD_ROWS).collect::<Vec<_>>(), Some(separator), hints)
+        });
+        of_list.unwrap_or(Err(mismatch.reason))
+    })?;
+    let mut plan = plan(text::rows(&decoded.text, header.separator.unwrap_or(b',')).map(Ok), &header, hints, found)?;
     if let Some(guess) = decoded.guess {
         for entry in plan.entries.iter_mut().filter(|entry| entry.action == Action::New) {
             guess.check(entry.line, &entry.sku)?.inspect(|note| entry.add_note(note));
@@ -42,13 +62,14 @@ fn read_text(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
     Ok(Plan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.guess.is_some(), ..plan })
 }
 
-fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints) -> Result<Plan, String> {
-    let (mut found, mut closest) = (Vec::new(), Mismatch { closeness: (0, 0), reason: "the workbook is empty".into() });
-    for name in workbook.worksheets(hints.sheet.as_deref())? {
+fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -> Result<Plan, String> {
+    let (mut sheets, mut closest) = (Vec::new(), Mismatch { closeness: (0, 0), reason: "the workbook is empty".into() });
+    let names = workbook.worksheets(hints.sheet.as_deref())?;
+    for name in names.iter().cloned() {
         let mut damage = None;
         let rows = workbook.rows(&name)?.take(HEADER_WITHIN_ROWS).map_while(|row| row.map_err(|reason| damage = Some(reason)).ok());
         match header::find(rows, hints) {
-            Ok(header) => found.push((name, header)),
+            Ok(header) => sheets.push((name, header)),
             Err(Mismatch { closeness, reason }) if closeness > closest.closeness => {
                 closest = Mismatch { closeness, reason: format!("in the sheet {}, {reason}", shown(&name)) };
             }
@@ -56,22 +77,33 @@ fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints) -> Result<Plan, Stri
         }
         damage.map_or(Ok(()), Err)?;
     }
-    match found.as_slice() {
+    if sheets.is_empty() && hints.form.is_some() {
+        let [name] = &names[..] else { return Err("choose the sheet with the items with --sheet".into()) };
+        let rows: Vec<Row<'_>> = workbook.rows(name)?.take(MAX_UPLOAD_ROWS).collect::<Result<_, _>>()?;
+        sheets.extend(list::header(&rows, None, hints).transpose()?.map(|header| (name.clone(), header)));
+    }
+    match sheets.as_slice() {
         [] => Err(closest.reason),
         [(name, header)] => {
-            let (hidden, mut plan) = (workbook.hidden_rows(name), plan(workbook.rows(name)?, header, hints)?);
+            let (hidden, mut plan) = (workbook.hidden_rows(name), plan(workbook.rows(name)?, header, hints, found)?);
             plan.entries.iter_mut().for_each(|entry| entry.is_hidden = hidden.contains(&entry.line));
             Ok(Plan { sheet: Some(name.clone()), ..plan })
         }
         _ => {
-            let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
+            let names: Vec<String> = sheets.into_iter().map(|(name, _)| name).collect();
             Err(format!("several sheets have SKUs and units: choose one with --sheet. They are {}", shown_list(&names, "; ")))
         }
     }
 }
 
-fn plan<'a>(rows: impl Iterator<Item = Result<Row<'a>, String>>, header: &Header, hints: &Hints) -> Result<Plan, String> {
-    let (mut drafts, mut locations) = (Drafts::new(header, hints), BTreeSet::new());
+fn plan<'a>(
+    rows: impl Iterator<Item = Result<Row<'a>, String>>,
+    header: &Header,
+    hints: &Hints,
+    found: &mut Found,
+) -> Result<Plan, String> {
+    found.header = Some(header.clone());
+    let (mut drafts, locations) = (Drafts::new(header, hints), &mut found.locations);
     let is_data = |row: &Row<'_>| row.line > header.line && !header.is_repeated_in(row);
     for (number, row) in rows.filter(|row| row.as_ref().map_or(true, is_data)).enumerate() {
         let row = row?;
@@ -104,7 +136,7 @@ fn plan<'a>(rows: impl Iterator<Item = Result<Row<'a>, String>>, header: &Header
         }
     }
     check_locations(locations, header, hints)?;
-    let entries = settle::entries(drafts.finish(), header.source, hints.decimal_mark);
+    let entries = settle::entries(drafts.finish(), header, hints);
     if entries.is_empty() {
         return Err(format!("there is no SKU below the header in line {}", header.line));
     }
@@ -116,8 +148,8 @@ fn is_same(one: &str, other: &str) -> bool {
     cells::title(&one.to_lowercase()) == cells::title(&other.to_lowercase())
 }
 
-fn check_locations(locations: BTreeSet<String>, header: &Header, hints: &Hints) -> Result<(), String> {
-    let locations: Vec<String> = locations.into_iter().filter(|location| !location.is_empty()).collect();
+fn check_locations(locations: &BTreeSet<String>, header: &Header, hints: &Hints) -> Result<(), String> {
+    let locations: Vec<String> = locations.iter().filter(|location| !location.is_empty()).cloned().collect();
     let all = shown_list(&locations, "; ");
     match &hints.location {
         Some(wanted) if header.location.is_some() && !locations.iter().any(|location| is_same(wanted, location)) => {

@@ -70,7 +70,8 @@ pub(super) fn find(drafts: &mut [Draft], source: Source, mark: Option<DecimalMar
             since_last = 0;
             continue;
         }
-        let is_bare_word = !entry.sku.contains(|c: char| c.is_ascii_digit() || "-_/".contains(c)) && entry.title.is_none();
+        let is_bare_word = !entry.sku.contains(|c: char| c.is_ascii_digit() || "-_/".contains(c))
+            && entry.title.as_ref().is_none_or(|title| *title == entry.sku);
         let may_be_sum = has_label || (at == last && adds_up && is_bare_word && (rows > 2 || (rows == 2 && has_titles)));
         if may_be_sum && entry.action == Action::New {
             entry.add_note("if this row is a sum, delete it");

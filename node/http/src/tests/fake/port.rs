@@ -23,6 +23,11 @@ impl Port for Arc<Fake> {
         self.judge(ask)
     }
 
+    /// One that always fails. The tests of the whole system have the real one.
+    fn program(&self) -> std::io::Result<std::path::PathBuf> {
+        Ok("/bin/false".into())
+    }
+
     async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answered> {
         asks.into_iter().map(|ask| self.judge(ask)).collect()
     }

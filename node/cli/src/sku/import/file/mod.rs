@@ -3,6 +3,7 @@
 //! | file | purpose |
 //! |---|---|
 //! | `encoding`, `text` | decodes a text file, and splits it |
+//! | `sample` | the first rows of any file |
 //! | `quotes` | tells a cell of several lines from rows that quotation marks have joined |
 //! | `archive`, `workbook`, `hidden` | bounds an `.xlsx` file, reads its cells, and finds its hidden rows |
 
@@ -10,6 +11,7 @@ mod archive;
 pub(crate) mod encoding;
 mod hidden;
 mod quotes;
+pub(crate) mod sample;
 pub(crate) mod text;
 pub(crate) mod workbook;
 

@@ -1,0 +1,138 @@
+//! The picture of a venue: one more plan, with the seats of all categories, their positions, the stage and the names of the sections.
+//!
+//! It is only drawn. So it may have what the plans of the categories must not, because their ids are released.
+
+use std::collections::{HashMap, HashSet};
+
+use holdfast_api::{LabelKind, NewPlan, PlanLabel};
+use holdfast_inventory::{MAX_PLAN_SEATS, check_label};
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::header::is_among;
+use super::layout;
+use super::limits::MAX_SIGNS;
+use super::venue::{OFF_SALE, Point, Run, distance, median, rounded};
+use crate::sku::import::header::folded;
+
+/// The value of `--stage` that leaves the stage out.
+pub(super) const NO_STAGE: &str = "none";
+
+/// What a plan may write where its buyers look, [`folded`].
+const STAGES: &str = "stage screen pitch bühne leinwand podium scène escenario palco 舞台 银幕";
+
+/// What a file says about its picture, besides the seats.
+#[derive(Debug, Default)]
+pub(super) struct Signs {
+    /// By the name of a row.
+    zones: HashMap<String, String>,
+    labels: Vec<PlanLabel>,
+    /// Texts at a position, of which one may be the stage.
+    written: Vec<PlanLabel>,
+    pub(super) has_coaches: bool,
+}
+
+/// A rectangle around points.
+#[derive(Clone, Copy)]
+struct Bounds {
+    least: Point,
+    most: Point,
+}
+
+impl Signs {
+    pub(super) fn note_zone(&mut self, row: &str, zone: &str) {
+        if let Some(zone) = text(zone).filter(|_| !self.zones.contains_key(row)) {
+            self.zones.insert(row.to_owned(), zone);
+        }
+    }
+
+    /// Notes how a row or its seats are called. A file that imports without its labels is never refused for one.
+    pub(super) fn note_label(&mut self, kind: LabelKind, row: &str, written: &str) {
+        if let Some(text) = text(written).filter(|_| self.labels.len() < MAX_PLAN_SEATS) {
+            let mut label = label(kind, Some(text), None);
+            label.row = Some(row.to_owned());
+            self.labels.push(label);
+        }
+    }
+
+    pub(super) fn note_text(&mut self, written: &str, at: Point) {
+        if let Some(text) = text(written).filter(|_| self.written.len() < MAX_SIGNS) {
+            let is_stage = is_among(STAGES, &folded(&text)) && self.written.iter().all(|other| other.kind != LabelKind::Stage);
+            self.written.push(label(if is_stage { LabelKind::Stage } else { LabelKind::Section }, Some(text), Some(at)));
+        }
+    }
+
+    /// The picture of these runs, which are in the order of the file. `None` if they are too many for one plan.
+    pub(super) fn picture(&self, runs: &[Run], focus: Option<Point>, stage: Option<&str>) -> Option<NewPlan> {
+        let is_sold = |run: &Run| run.category != OFF_SALE;
+        if runs.iter().filter(|run| is_sold(run)).map(|run| run.seats.len()).sum::<usize>() > MAX_PLAN_SEATS {
+            return None;
+        }
+        let given: Option<Vec<Vec<Point>>> = runs.iter().map(|run| run.seats.iter().map(|seat| seat.at).collect()).collect();
+        let positions = given.unwrap_or_else(|| layout::invent(runs, |run| self.zone(run)));
+        let sold: Vec<(&Run, &[Point])> =
+            runs.iter().zip(&positions).filter(|(run, _)| is_sold(run)).map(|(run, at)| (run, &**at)).collect();
+        let gaps = sold.iter().flat_map(|(_, at)| at.windows(2).map(|pair| distance(pair[0], pair[1]))).filter(|gap| *gap > 0.0);
+        let pitch = Some(median(gaps.collect())).filter(|pitch| *pitch > 0.0).unwrap_or(layout::PITCH);
+
+        let mut plan = NewPlan::new(sold.iter().map(|(run, at)| run.row(at)).collect());
+        let seats = || sold.iter().flat_map(|(_, at)| at.iter().copied());
+        // The best place may be a seat in the middle of the hall.
+        let focus = focus.filter(|focus| seats().all(|seat| distance(seat, *focus) > 1.5 * pitch));
+        plan.labels.extend(self.stage(focus.unwrap_or(Bounds::of(seats())?.above(4.0 * pitch)), stage));
+        plan.labels.extend(self.sections(&sold, pitch));
+        let rows: HashSet<&String> = sold.iter().map(|(run, _)| &run.row).collect();
+        plan.labels.extend(self.labels.iter().filter(|label| label.row.as_ref().is_some_and(|row| rows.contains(row))).cloned());
+        Some(plan)
+    }
+
+    fn zone(&self, run: &Run) -> &str {
+        self.zones.get(&run.row).map_or("", String::as_str)
+    }
+
+    /// Where the file has it, or else at `usual`.
+    fn stage(&self, usual: Point, named: Option<&str>) -> Option<PlanLabel> {
+        if named.map_or(self.has_coaches, |name| name == NO_STAGE) {
+            return None;
+        }
+        let written = self.written.iter().find(|label| label.kind == LabelKind::Stage).cloned();
+        let mut stage = written.unwrap_or_else(|| label(LabelKind::Stage, None, Some(usual)));
+        stage.text = named.map(str::to_owned).or(stage.text);
+        Some(stage)
+    }
+
+    /// The texts of the file, and above each zone its name, unless that is among them.
+    fn sections(&self, runs: &[(&Run, &[Point])], pitch: f64) -> Vec<PlanLabel> {
+        let mut labels: Vec<PlanLabel> = self.written.iter().filter(|label| label.kind == LabelKind::Section).cloned().collect();
+        for (zone, runs) in layout::grouped(runs.iter(), |(run, _)| self.zone(run)) {
+            let is_written = self.written.iter().any(|label| label.text.as_deref() == Some(zone));
+            let bounds = Bounds::of(runs.iter().flat_map(|(_, at)| at.iter().copied())).filter(|_| !zone.is_empty() && !is_written);
+            labels.extend(bounds.map(|bounds| label(LabelKind::Section, Some(zone.to_owned()), Some(bounds.above(1.5 * pitch)))));
+        }
+        labels
+    }
+}
+
+impl Bounds {
+    fn of(points: impl Iterator<Item = Point>) -> Option<Self> {
+        points.map(|at| Self { least: at, most: at }).reduce(|one, other| Self {
+            least: [0, 1].map(|axis| one.least[axis].min(other.least[axis])),
+            most: [0, 1].map(|axis| one.most[axis].max(other.most[axis])),
+        })
+    }
+
+    fn above(self, by: f64) -> Point {
+        [f64::midpoint(self.least[0], self.most[0]), self.least[1] - by]
+    }
+}
+
+/// The text of a label on one line, if the cluster takes it.
+pub(super) fn text(written: &str) -> Option<String> {
+    let text: String = written.split_whitespace().collect::<Vec<_>>().join(" ").nfc().collect();
+    check_label(&text).is_ok().then_some(text)
+}
+
+fn label(kind: LabelKind, text: Option<String>, at: Option<Point>) -> PlanLabel {
+    let mut label = PlanLabel::default();
+    (label.kind, label.text, label.at) = (kind, text, at.map(rounded));
+    label
+}

@@ -1,0 +1,123 @@
+//! Finds the columns of a plain list, as people type or paste it into the console: without SKUs, under other headings, or without any.
+//!
+//! Without headings a row is `title, units` or `SKU, title, units`. If a column may be a price, the user must name that of the units.
+
+use super::cells::{self, is_digits, is_number};
+use super::draft::Draft;
+use super::file::{Row, sample};
+use super::header::{self, Header, folded};
+use super::hints::Hints;
+use super::limits::HEADER_WITHIN_ROWS;
+use super::plan::Action;
+
+/// [`folded`], with a space between two.
+const SKUS: &str = "sku artikelnummer";
+const TITLES: &str = "title name itemname item size ticket kind titel größe";
+const UNITS: &str = "stock units quantity qty available bestand menge anzahl";
+
+const CURRENCIES: [&str; 9] = ["€", "$", "£", "¥", "₹", "EUR", "USD", "GBP", "CHF"];
+
+/// What the form around a list says.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(super) struct Form {
+    /// Begins the SKU of an item that has only a title.
+    #[arg(long, default_value = "")]
+    prefix: String,
+    /// The capacity of a sale bounds the items.
+    #[arg(long)]
+    pub(super) units_optional: bool,
+}
+
+/// The position of the row with the headings, among the first ones. A first row of words has no units, so it is one.
+pub(super) fn find_header(rows: &[Row<'_>], hints: &Hints) -> Option<usize> {
+    let names_units = |cell: &String| has(UNITS, cell) || hints.stock_column.as_deref().is_some_and(|named| folded(named) == folded(cell));
+    let known = rows.iter().take(HEADER_WITHIN_ROWS).position(|row| row.cells.len() > 1 && row.cells.iter().any(names_units));
+    let top = &rows.first()?.cells;
+    let is_words = top.len() > 1 && !top.concat().contains(|c: char| c.is_ascii_digit()) && top.last().is_some_and(|cell| !cell.is_empty());
+    known.or(is_words.then_some(0))
+}
+
+/// The header of a list with these rows, which `separator` has split unless they are a workbook's. `None` for an export of a shop.
+pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> Option<Result<Header, String>> {
+    let (line, headings, usual) = match find_header(rows, hints).map(|at| &rows[at]) {
+        Some(row) if header::source(row).is_shop() => return None,
+        Some(row) => {
+            let all = |words| row.cells.iter().filter(move |cell| has(words, cell)).cloned();
+            let only = |words| all(words).next().filter(|_| all(words).count() == 1);
+            (row.line, row.cells.clone(), [only(SKUS), all(TITLES).next(), only(UNITS)])
+        }
+        None => {
+            let width = width(rows.first()?, separator);
+            let name = |column: usize| sample::numbered(width).into_iter().nth(column);
+            let is_doubtful = width > 3 || rows.iter().any(|row| may_have_price(&row.cells, width));
+            let usual = match width {
+                _ if is_doubtful => [None, name(0), None],
+                2 => [None, name(0), name(1)],
+                _ => [name(0), name(1), name(2)],
+            };
+            (0, sample::numbered(width), usual)
+        }
+    };
+    Some(with_columns(Row { line, cells: headings, ..Row::default() }, usual, hints).map(|header| Header { separator, ..header }))
+}
+
+/// An option outranks the `usual` headings of SKUs, titles and units. An empty one means that there is no such column.
+fn with_columns(row: Row<'_>, [sku, title, units]: [Option<String>; 3], hints: &Hints) -> Result<Header, String> {
+    let chosen = |named: &Option<String>, usual| named.clone().or(usual).filter(|heading| !heading.is_empty());
+    let (sku, title) = (chosen(&hints.sku_column, sku), chosen(&hints.title_column, title));
+    let doubt = if row.line == 0 { "a column may be a price" } else { "no heading shows the units" };
+    let units = chosen(&hints.stock_column, units).ok_or_else(|| format!("{doubt}: choose the column of the units with --stock-column"))?;
+    let names = sku.clone().or_else(|| title.clone()).ok_or("choose the column of the titles with --title-column")?;
+    if [&sku, &title].into_iter().flatten().any(|other| folded(other) == folded(&units)) {
+        return Err("the units need a column of their own: choose another --stock-column or --title-column".into());
+    }
+    let resolved = Hints { sku_column: Some(names), stock_column: Some(units), title_column: title, ..Hints::default() };
+    let header = header::find([row].into_iter(), &resolved).map_err(|mismatch| mismatch.reason)?;
+    Ok(Header { is_named_by_title: sku.is_none(), ..header })
+}
+
+fn has(words: &str, heading: &str) -> bool {
+    words.split(' ').any(|word| word == folded(heading))
+}
+
+/// Between commas two whole numbers may be one, so they are no two columns.
+fn width(top: &Row<'_>, separator: Option<u8>) -> usize {
+    let used = top.cells.iter().rposition(|cell| !cell.is_empty()).unwrap_or(0) + 1;
+    match &top.cells[..] {
+        [_, one, other] if separator == Some(b',') && is_digits(one) && is_digits(other) => 2,
+        [_, title, _] if used == 2 && !is_number(title) => 3,
+        _ => used.max(2),
+    }
+}
+
+/// Whether a cell looks like money, or a second number could be the units.
+fn may_have_price(cells: &[String], width: usize) -> bool {
+    let is_money = |cell: &String| {
+        let bare = CURRENCIES.iter().fold(cell.clone(), |rest, sign| rest.replace(sign, ""));
+        let has_cents = bare.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2 || cents.starts_with('-'));
+        is_number(&bare) && (bare != *cell || has_cents)
+    };
+    cells.iter().any(is_money) || (width == 3 && cells.len() == 3 && cells[1..].iter().all(|cell| is_number(cell)))
+}
+
+impl Form {
+    /// Makes the SKUs of entries that have their titles there.
+    pub(super) fn name_by_title(&self, drafts: &mut [Draft]) {
+        for Draft { entry, .. } in drafts.iter_mut().filter(|draft| draft.entry.action == Action::New) {
+            let title = entry.sku.to_lowercase();
+            let words: Vec<&str> = title.split(|c: char| !is_kept(c)).filter(|word| !word.is_empty()).collect();
+            let own = words.join("-").trim_matches(['-', '.']).to_owned();
+            let name = if self.prefix.is_empty() { own.clone() } else { format!("{}-{own}", self.prefix) };
+            match cells::name(&name) {
+                _ if own.is_empty() => entry.leave_out(Action::Wrong, "the title has no letter or digit"),
+                Ok(name) => entry.sku = name,
+                Err(reason) => entry.leave_out(Action::Wrong, reason),
+            }
+        }
+    }
+}
+
+/// Sizes differ by signs such as `.`, `+` and `½`.
+fn is_kept(c: char) -> bool {
+    c.is_alphanumeric() || ".+".contains(c) || unicode_normalization::char::is_combining_mark(c)
+}

@@ -1,0 +1,61 @@
+//! `holdfast read-upload`: the child process in which a node reads a file for the console. It is not for people.
+//!
+//! Standard input has an [`Upload`], and standard output gets its preview. A wrong request gets one sentence there, and exit code 2.
+
+use std::io::{self, Write as _};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use clap::{Args, ValueEnum};
+use holdfast_api::Upload;
+use holdfast_api::limits::{MAX_UPLOAD_BODY_BYTES, MAX_UPLOAD_BYTES};
+use holdfast_node_process::exit::Exit;
+use holdfast_node_process::{bounded_file, confined};
+
+use crate::sku::import::cells::shown;
+use crate::{plan, sku};
+
+/// Read an upload of the console from standard input.
+#[derive(Debug, Args)]
+pub struct UploadArgs {
+    kind: Kind,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Kind {
+    Items,
+    Plan,
+}
+
+/// Limits this process, and answers. It starts no thread, whose stack would count as memory.
+pub fn run(args: &UploadArgs) -> io::Result<Exit> {
+    confined::enter()?;
+    let (written, exit) = match preview(args.kind, bounded_file::read_from(io::stdin(), MAX_UPLOAD_BODY_BYTES)?) {
+        Ok(json) => (json?, Exit::Done),
+        Err(sentence) => (sentence.into_bytes(), Exit::Usage),
+    };
+    io::stdout().write_all(&written).and_then(|()| io::stdout().flush()).map(|()| exit)
+}
+
+fn preview(kind: Kind, body: Vec<u8>) -> Result<serde_json::Result<Vec<u8>>, String> {
+    let upload: Upload = serde_json::from_slice(&body).map_err(|error| format!("The body is not valid: {}.", shown(&error.to_string())))?;
+    drop(body);
+    let file = STANDARD.decode(upload.file).map_err(|_| "/file is not valid base64.")?;
+    if file.len() > MAX_UPLOAD_BYTES {
+        return Err(format!("/file has more than {} MiB. Import it on the command line.", MAX_UPLOAD_BYTES >> 20));
+    }
+    Ok(match kind {
+        Kind::Items => serde_json::to_vec(&sku::import::preview::of(&file, options(&upload.options, &[])?)),
+        Kind::Plan => serde_json::to_vec(&plan::preview::of(&file, &options(&upload.options, &["--", "-"])?)),
+    })
+}
+
+/// `rest` are the arguments that the command needs besides.
+fn options<T: Args>(options: &[String], rest: &[&str]) -> Result<T, String> {
+    let command = T::augment_args(clap::Command::new("options").no_binary_name(true).disable_help_flag(true));
+    let matches = command.try_get_matches_from(options.iter().map(String::as_str).chain(rest.iter().copied()));
+    matches.and_then(|matches| T::from_arg_matches(&matches)).map_err(|error| {
+        let said = error.to_string();
+        format!("/options is not valid: {}.", shown(said.lines().next().unwrap_or_default().trim_start_matches("error: ")))
+    })
+}

@@ -1,0 +1,48 @@
+//! The rows of exports. The command line and the admin listener both write them, so a file of the console equals that of a command.
+//!
+//! Promise: no cell of CSV is a formula, whichever separator a spreadsheet assumes.
+//!
+//! The crate calls no cluster and writes no file. It turns pages of the API into cells.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `orders`, `places`, `stock` | the headings and rows of each export |
+//! | `csv` | cells as text |
+
+pub mod csv;
+pub mod orders;
+pub mod places;
+pub mod stock;
+
+use std::borrow::Cow;
+
+use holdfast_api::Time;
+
+/// A value in a row.
+#[derive(Clone, Debug)]
+pub enum Cell<'a> {
+    /// Stays text, whatever it looks like.
+    Text(Cow<'a, str>),
+    /// A count.
+    Number(u64),
+    /// An instant, which is written in UTC.
+    Time(Time),
+    /// No value.
+    Empty,
+}
+
+impl<'a> Cell<'a> {
+    /// A cell with this text.
+    pub fn text(text: impl Into<Cow<'a, str>>) -> Self {
+        Self::Text(text.into())
+    }
+
+    fn optional(text: Option<impl Into<Cow<'a, str>>>) -> Self {
+        text.map_or(Self::Empty, Self::text)
+    }
+}
+
+/// Names between commas, as `--seats` takes them. A name's own comma is written `\,`.
+pub fn name_list(names: &[String]) -> String {
+    names.iter().map(|name| name.replace(',', "\\,")).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,106 @@
+//! `GET /v1/exports/…`: a page of a list as CSV. An export costs what its list costs, and a caller can repeat any page.
+
+use axum::response::Response;
+use holdfast_api::limits::MAX_PAGE;
+use holdfast_api::{ExportPage, ExportQuery, OrderExportQuery, OrderPage, OrderQuery, PlacesQuery, Separator, SkuQuery};
+use holdfast_node_export::orders::{Export, Zone};
+use holdfast_node_export::{Cell, csv, places, stock};
+use http::StatusCode;
+
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::{Reply, json_answer};
+use crate::request::paging::bad_cursor;
+use crate::request::params::QueryOf;
+use crate::{line, orders, skus};
+
+/// Exports orders.
+pub(crate) async fn orders<P: Port>(caller: Caller<P>, query: QueryOf<OrderExportQuery>) -> Response {
+    caller.respond(async { of_orders(&caller, query.get()?).await }.await)
+}
+
+/// Exports stock.
+pub(crate) async fn stock<P: Port>(caller: Caller<P>, query: QueryOf<ExportQuery>) -> Response {
+    caller.respond(async { of_stock(&caller, query.get()?).await }.await)
+}
+
+/// Exports the places of a line.
+pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<ExportQuery>) -> Response {
+    caller.respond(async { of_places(&caller, query.get()?).await }.await)
+}
+
+async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Result<Response, Reply> {
+    let OrderExportQuery { sku, status, since, until, time_zone, separator, cursor, .. } = query;
+    if since.zip(until).is_some_and(|(since, until)| since >= until) {
+        return Err(Reply::malformed_at("query/until", "The period must end after it begins. Correct one of the two times."));
+    }
+    let is_first = cursor.is_none();
+    let listed = orders::list::json(caller, OrderQuery { sku, status, cursor, limit: Some(MAX_PAGE), ..OrderQuery::default() }).await?;
+    written(move || {
+        let zone = time_zone.as_deref().map(Zone::named).transpose();
+        let zone = zone.map_err(|way_out| Reply::malformed_at("query/time_zone", format!("This time zone is unknown: {way_out}.")))?;
+        let (export, listed) =
+            (Export { since, until, zone }, serde_json::from_slice::<OrderPage>(&listed).map_err(|_| Reply::internal())?);
+        let mut page = page(is_first.then_some(&export.headings()), export.records(&listed).flat_map(|(_, rows)| rows), separator);
+        page.next = listed.next.clone().filter(|_| !export.ends_with(&listed));
+        page.gaps = listed.gaps;
+        Ok(page)
+    })
+    .await
+}
+
+async fn of_stock<P: Port>(caller: &Caller<P>, ExportQuery { sku, separator, cursor, .. }: ExportQuery) -> Result<Response, Reply> {
+    caller.port.await_notice().await;
+    let (is_first, mut query) = (cursor.is_none(), SkuQuery::default());
+    let named = match &sku {
+        Some(name) => Some(skus::known_sku(caller, name, "query/sku").await?),
+        None => None,
+    };
+    let goods = {
+        let inventory = caller.port.inventory();
+        let goods = named.and_then(|sku| inventory.sku(sku)).filter(|sku| !sku.is_sale());
+        goods.map(|sku| skus::reply::to_api(sku, &inventory, inventory.clock()))
+    };
+    (query.sale, query.cursor, query.limit) = (sku, cursor, Some(MAX_PAGE));
+    let (listed, next) = match goods {
+        Some(goods) => (vec![goods], None),
+        None => skus::read::page(caller, &query).await.map(|(page, _)| (page.skus, page.next))?,
+    };
+    written(move || {
+        let mut page = page(is_first.then_some(&stock::HEADINGS), listed.iter().filter_map(stock::row), separator);
+        page.next = next;
+        Ok(page)
+    })
+    .await
+}
+
+async fn of_places<P: Port>(caller: &Caller<P>, ExportQuery { sku, separator, cursor, .. }: ExportQuery) -> Result<Response, Reply> {
+    let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The SKU that has the line is missing. Add ?sku=… to the URL."))?;
+    let mut query = PlacesQuery::default();
+    (query.from, query.limit) = (cursor.as_deref().map(str::parse).transpose().map_err(|_| bad_cursor())?, Some(MAX_PAGE));
+    let (listed, _) = line::list::page(caller, &sku, query).await?;
+    written(move || {
+        let mut page = page(cursor.is_none().then_some(&places::HEADINGS), listed.places.iter().map(places::row), separator);
+        page.next = listed.next.map(|ticket| ticket.to_string());
+        Ok(page)
+    })
+    .await
+}
+
+/// A thousand rows take milliseconds, which would delay the other requests of a worker.
+async fn written(write: impl FnOnce() -> Result<ExportPage, Reply> + Send + 'static) -> Result<Response, Reply> {
+    holdfast_raft::blocking(move || Ok(json_answer(StatusCode::OK, &write()?))).await.map_err(|_| Reply::internal())?
+}
+
+fn page<'a>(headings: Option<&[impl AsRef<str>]>, rows: impl Iterator<Item = Vec<Cell<'a>>>, separator: Option<Separator>) -> ExportPage {
+    let (mut page, separator) = (ExportPage::default(), separator.unwrap_or_default().byte());
+    if let Some(headings) = headings {
+        page.csv.push(csv::BYTE_ORDER_MARK);
+        csv::headings(&mut page.csv, headings, separator);
+    }
+    for row in rows {
+        csv::row(&mut page.csv, &row, separator);
+        page.rows += 1;
+    }
+    page
+}

@@ -1,0 +1,31 @@
+//! Files for the console: previews of uploads, and exports. Both come from the code of the command line.
+
+mod export;
+mod preview;
+
+use holdfast_api::{ExportPage, ExportQuery, ItemsPreview, OrderExportQuery, PlanPreview, ProblemType as P, Upload};
+
+use crate::gate::endpoints;
+use crate::spec::Permission::{Manage, ReadSales};
+use crate::spec::{json, query, takes};
+
+endpoints! {
+    /// Reads a spreadsheet or a plain list of items, and shows what it says. It changes nothing.
+    PREVIEW_ITEMS = "previewItems" POST ITEMS_PREVIEW => preview::items { may: Manage, body: takes::<Upload>(), answer: json::<ItemsPreview>() }
+    /// Reads a file of seats, and returns the plan of each category and their picture. It changes nothing.
+    PREVIEW_PLAN = "previewPlan" POST PLAN_PREVIEW => preview::plan { may: Manage, body: takes::<Upload>(), answer: json::<PlanPreview>() }
+    /// Exports orders as CSV, newest first, a page at a time.
+    EXPORT_ORDERS = "exportOrders" GET ORDERS_EXPORT => export::orders {
+        may: ReadSales, query: query::<OrderExportQuery>(), answer: json::<ExportPage>(),
+        problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining],
+    }
+    /// Exports the stock of goods as CSV, a page at a time.
+    EXPORT_STOCK = "exportStock" GET STOCK_EXPORT => export::stock {
+        may: ReadSales, query: query::<ExportQuery>(), answer: json::<ExportPage>(), problems: &[P::UnknownSku],
+    }
+    /// Exports the places of a line as CSV, a page at a time.
+    EXPORT_PLACES = "exportPlaces" GET PLACES_EXPORT => export::places {
+        may: ReadSales, query: query::<ExportQuery>(), answer: json::<ExportPage>(),
+        problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
+    }
+}

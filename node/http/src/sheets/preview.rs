@@ -1,0 +1,53 @@
+//! `POST /v1/previews/…`: has a child process read an upload, one at a time.
+//!
+//! The node parses nothing of the body. It passes it to `holdfast read-upload`, and passes on what that writes. So a file can cost the node
+//! only the memory of its body and its answer, and no time of a worker.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::ProblemType;
+use holdfast_node_process::confined::{self, Ended};
+use holdfast_node_process::exit::Exit;
+use http::StatusCode;
+use tokio::time::timeout;
+
+use crate::gate::Caller;
+use crate::limits::UPLOAD_WAIT;
+use crate::port::Port;
+use crate::reply::{Reply, json_bytes};
+use crate::request::body;
+
+const BUSY: &str = "This node is reading another file. Repeat the request in a moment.";
+
+/// Reads a list of items.
+pub(crate) async fn items<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    caller.respond(run(&caller, request, "items", "sku import").await)
+}
+
+/// Reads a file of seats.
+pub(crate) async fn plan<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    caller.respond(run(&caller, request, "plan", "plan import").await)
+}
+
+/// `command` reads such a file without these limits.
+async fn run<P: Port>(caller: &Caller<P>, request: Request, kind: &str, command: &str) -> Result<Response, Reply> {
+    let too_large = |what: &str| format!("This file {what}. Import it on the command line, with `holdfast {command}`.");
+    // Before the body is read, so that waiting uploads take no memory.
+    let _turn = timeout(UPLOAD_WAIT, caller.uploads.lock()).await.map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
+    let (_, bytes) = body::receive(request, caller.limits.max_upload_bytes()).await.map_err(|reply| match reply.kind {
+        kind if kind == ProblemType::TooLarge => reply.with(|problem| problem.detail = too_large("is too large for an upload").into()),
+        _ => reply,
+    })?;
+    let ended = async { confined::run(&caller.port.program()?, &["read-upload", kind], &bytes).await };
+    match ended.await {
+        Ok(Some(Ended { code: 0, output })) => Ok(json_bytes(StatusCode::OK, output)),
+        Ok(Some(Ended { code, output })) if Exit::from_code(code) == Exit::Usage => {
+            Err(Reply::malformed_at("", String::from_utf8_lossy(&output).trim_end().to_owned()))
+        }
+        Ok(_) => Err(Reply::new(ProblemType::TooLarge, too_large("needs more memory or time than an upload gets"))),
+        Err(error) => {
+            tracing::error!(%error, "cannot start the process that reads an upload");
+            Err(Reply::internal())
+        }
+    }
+}
