@@ -17,6 +17,12 @@ pub(crate) const DEV_NODES: u64 = 3;
 pub(crate) const DEV_BASE_PORT: u16 = 7_100;
 /// Stock of the demo SKU.
 pub(crate) const DEV_STOCK: u64 = 10_000;
+/// Time from the creation of a draw of `dev --demo` to the draw.
+pub(crate) const DEMO_DRAW_AFTER: Duration = Duration::from_secs(45);
+/// A later visitor of the demo gets a new draw.
+pub(crate) const DEMO_DRAW_JOINED_WITHIN: Duration = Duration::from_secs(20);
+/// Others who join each draw of the demo.
+pub(crate) const DEMO_RIVALS: u32 = 12;
 /// Pause between two checks of `dev` whether a node is ready.
 pub(crate) const DEV_READY_PAUSE: Duration = Duration::from_millis(50);
 /// Longest wait for the answer to such a check.

@@ -26,6 +26,7 @@ const ACCESS_SECRET: &str = "access.secret";
 pub(super) struct Layout {
     dir: PathBuf,
     members: Vec<Member>,
+    base_port: u16,
     past: Past,
     temporary: Option<TempDir>,
 }
@@ -58,12 +59,17 @@ impl Layout {
             return Err(Failure::Failed(format!("{}: `holdfast dev` calls its nodes by plain HTTP: {way_out}", file.display())));
         }
         let members = config.members.iter().filter(|member| !past.is_gone(member.id)).cloned().collect();
-        Ok(Self { dir, members, past, temporary })
+        Ok(Self { dir, members, base_port: base_of(&config), past, temporary })
     }
 
     /// The nodes to run: every configured member that was not removed.
     pub(super) fn members(&self) -> &[Member] {
         &self.members
+    }
+
+    /// The port from which those of the nodes are counted. No node has it.
+    pub(super) fn base_port(&self) -> u16 {
+        self.base_port
     }
 
     /// The nodes that will be ready for orders.

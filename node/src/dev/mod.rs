@@ -10,6 +10,7 @@ mod greeting;
 mod layout;
 mod past;
 mod ready;
+mod showcase;
 
 use std::path::PathBuf;
 use std::pin::pin;
@@ -20,15 +21,20 @@ use holdfast_node_cli::output;
 use holdfast_node_process::exit::Exit;
 use holdfast_node_process::stop;
 use holdfast_node_server::limits::MAX_VOTERS;
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use self::child::{Children, Ended, Started};
 use self::layout::Layout;
+use self::showcase::Showcase;
 use crate::limits::DEV_PATIENCE;
 
 /// Run a cluster on this machine to try Holdfast out.
 #[derive(Debug, Args)]
 pub(crate) struct DevArgs {
+    /// Put a drop, a draw, a theatre and a train on sale, with a start page and a stand-in payment at the base port.
+    #[arg(long)]
+    demo: bool,
     /// Number of nodes. Default: 3, or that of the cluster in --data. If that has fewer, new ones join it.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MAX_VOTERS as u64))]
     nodes: Option<u64>,
@@ -47,9 +53,10 @@ pub(crate) struct DevArgs {
 pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     let stop = stop::on_signal()?;
     let layout = Layout::prepare(args.data.as_deref(), args.nodes, args.base_port)?;
+    let showcase = if args.demo { Some(Showcase::bind(&layout).await?) } else { None };
     print_nodes(&layout)?;
     let mut children = Children::new(&layout)?;
-    let served = watch(&layout, &mut children, &stop, args.restart).await;
+    let served = watch(&layout, &mut children, &stop, args.restart, showcase).await;
     let stopped = children.stop().await;
     layout.close()?;
     served?;
@@ -57,8 +64,16 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
 }
 
 /// Watches the nodes until a signal arrives or a node cannot start.
-async fn watch(layout: &Layout, children: &mut Children<'_>, stop: &CancellationToken, restart: bool) -> Result<(), Failure> {
-    let mut opening = pin!(open(layout, children.started()));
+async fn watch(
+    layout: &Layout,
+    children: &mut Children<'_>,
+    stop: &CancellationToken,
+    restart: bool,
+    showcase: Option<Showcase>,
+) -> Result<(), Failure> {
+    let mut opening = pin!(open(layout, children.started(), showcase));
+    // Dropping it ends the server of the demo.
+    let mut _serving = JoinSet::new();
     let mut is_open = false;
     loop {
         tokio::select! {
@@ -76,7 +91,7 @@ async fn watch(layout: &Layout, children: &mut Children<'_>, stop: &Cancellation
                 }
             }
             opened = opening.as_mut(), if !is_open => {
-                opened?;
+                _serving = opened?;
                 is_open = true;
             }
         }
@@ -90,11 +105,17 @@ fn has_ended(ended: &Ended, is_open: bool) -> Failure {
     Failure::Node { sentence, exit }
 }
 
-/// Waits until every node is ready, then creates the demo SKU.
-async fn open(layout: &Layout, started: Started) -> Result<(), Failure> {
+/// Waits until every node is ready, then creates the demo SKU and the sales of `--demo`. Returns the task that serves these.
+async fn open(layout: &Layout, started: Started, showcase: Option<Showcase>) -> Result<JoinSet<std::io::Result<()>>, Failure> {
     // Another cluster may already use these addresses: only answers of this cluster's processes count.
     ready::wait(&layout.sellers(), DEV_PATIENCE, |node| started.has_bound(layout, node)).await?;
     let sku = demo::put_on_sale(layout.members(), layout.operator_key()).await?;
+    let (mut serving, mut start_page) = (JoinSet::new(), None);
+    if let Some(showcase) = showcase {
+        let (address, server) = showcase.open(layout).await?;
+        serving.spawn(server);
+        start_page = Some(address);
+    }
     let members = layout.members();
     let first = members.first().map_or("", |member| member.api.as_str());
     output::line(&format!(
@@ -110,7 +131,9 @@ async fn open(layout: &Layout, started: Started) -> Result<(), Failure> {
         output::line(&format!("Ctrl-C stops the cluster; its data stays in {}", layout.dir().display()))?;
     }
     let program = std::env::args_os().next().unwrap_or_else(|| "holdfast".into());
-    output::lines(&greeting::what_next(layout, &program.to_string_lossy(), &sku.sku))
+    output::lines(&greeting::what_next(layout, &program.to_string_lossy(), &sku.sku))?;
+    start_page.map_or(Ok(()), |address| output::line(&format!("\nOpen the demo at {address}")))?;
+    Ok(serving)
 }
 
 fn print_nodes(layout: &Layout) -> Result<(), Failure> {

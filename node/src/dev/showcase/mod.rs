@@ -1,0 +1,45 @@
+//! `holdfast dev --demo`: four invented sales, and a stand-in for the shop around them.
+//!
+//! The stand-in is a small web server in this process. It does what a real shop and its nginx do: it serves a start page and the prices, passes
+//! the shop page and its calls on to the nodes, and has a checkout. So the nodes have no code for the demo, and no stand-in payment.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `sales`, `theatre` | what is on sale |
+//! | `site`, `pages` | the pages of the stand-in |
+//! | `proxy` | its way to the nodes |
+
+mod proxy;
+mod sales;
+mod site;
+mod theatre;
+
+use std::net::Ipv4Addr;
+
+use holdfast_node_cli::failure::Failure;
+use tokio::net::TcpListener;
+
+use self::sales::Sales;
+use super::layout::Layout;
+
+/// The stand-in shop before it serves.
+pub(super) struct Showcase(TcpListener);
+
+impl Showcase {
+    /// Takes the base port, so that a port in use is reported before a node starts.
+    pub(super) async fn bind(layout: &Layout) -> Result<Self, Failure> {
+        let port = layout.base_port();
+        let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
+        bound
+            .map(Self)
+            .map_err(|error| Failure::Failed(format!("the demo cannot listen on port {port}: {error}. Choose another --base-port")))
+    }
+
+    /// Puts everything on sale that the cluster lacks. Returns the address of the start page, and the server.
+    pub(super) async fn open(self, layout: &Layout) -> Result<(String, impl Future<Output = std::io::Result<()>> + use<>), Failure> {
+        let sales = Sales::new(layout)?;
+        sales.put_on_sale().await?;
+        let address = format!("http://{}", self.0.local_addr()?);
+        Ok((address, axum::serve(self.0, site::router(layout.members(), sales)).into_future()))
+    }
+}
