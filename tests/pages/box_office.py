@@ -14,7 +14,7 @@ from trade import key_of, merchant
 MARKUP = '<img src=x onerror="throw 1">, B'
 HALL = [{"name": name, "seats": list("12345")} for name in ("A", MARKUP, "C")]
 # The colours of the plan, in the light scheme.
-TAKEN, BLOCKED = [0x0F, 0x76, 0x6E], [0xB4, 0x23, 0x18]
+TAKEN, BLOCKED = [0xB9, 0xBC, 0xBD], [0x4B, 0x4F, 0x57]
 PIXELS = """(canvas, colour) => canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data
     .filter((_, at, all) => at % 4 === 0 && colour.every((part, offset) => all[at + offset] === part)).length"""
 

@@ -144,6 +144,7 @@ export interface Sku extends Settings {
   late_confirm?: string;
   held: number;
   confirmed: number;
+  picture?: string;
   seating?: Seating;
 }
 

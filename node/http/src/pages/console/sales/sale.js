@@ -21,10 +21,10 @@ import { readTable, skuTable } from "./table.js";
 
 /** @import { Row, Sku, Tab, View } from "../types.js" */
 
-/** @type {{part: string, name: string, has: (row: Row) => boolean, open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]} */
+/** @type {{part: string, name: string, has: (row: Row, sku: Sku) => boolean, open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]} */
 const TABS = [
   { part: "", name: "Overview", has: () => true, open: overviewTab },
-  { part: "seats", name: "Seats", has: (row) => row.seating !== undefined && may("readMap", "readPlan"), open: seatsTab },
+  { part: "seats", name: "Seats", has: (row, sku) => Boolean(row.seating ?? sku.picture) && may("readMap", "readPlan"), open: seatsTab },
   { part: "add", name: "Add items", has: (row) => row.is_sale && may("createSku"), open: addTab },
   { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
   { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
@@ -36,7 +36,7 @@ const TABS = [
 export async function saleView(name, part = "") {
   const readRow = async () => (await readTable({ sku: name })).skus[0];
   const [first, sku] = await Promise.all([readRow(), readSku(name)]);
-  const tabs = TABS.filter(({ has }) => has(first));
+  const tabs = TABS.filter(({ has }) => has(first, sku));
   const chosen = tabs.find((tab) => tab.part === part);
   if (!chosen) return messageView("No such page", "This sale has no such page, or your key does not allow it.");
   const tab = await chosen.open(first, sku);

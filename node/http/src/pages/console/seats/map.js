@@ -5,16 +5,11 @@ import { bitsOf, hasSeat } from "../ui/seat-plan.js";
 
 /** @import { Journey, Plan, SeatMap } from "../types.js" */
 
-/** `PARTLY` is free for the journey and taken on another leg, so it cannot be blocked. A map does not tell held from sold. */
-export const [FREE, PARTLY, TAKEN, BLOCKED] = [0, 1, 2, 3];
+/** `PARTLY` is free for the journey and taken on another leg, so it cannot be blocked. A map does not tell `HELD` from `TAKEN`. */
+export const [FREE, PARTLY, TAKEN, BLOCKED, HELD, UNSOLD] = [0, 1, 2, 3, 4, 5];
 
-/** For each state: its word on a button, its words in the legend, and how the plan draws it. */
-export const STATES = [
-  { word: "free", words: "free", fill: "--pool", ink: "--ink" },
-  { word: "partly taken", words: "free, but taken on another leg", fill: "--slice", ink: "--ink" },
-  { word: "taken", words: "held or sold", fill: "--sold", ink: "--on-brand" },
-  { word: "blocked", words: "blocked", fill: "--bad", ink: "--card", mark: "×" },
-];
+/** The word on the button of a seat, for each state. */
+export const STATE_WORDS = ["free", "partly taken", "taken", "blocked", "held", "not sold here"];
 
 /** The full names of the seats, by their numbers. @param {Plan} plan */
 export const namesOf = (plan) => plan.rows.flatMap((row) => row.seats.map((seat) => `${row.name}-${seat}`));

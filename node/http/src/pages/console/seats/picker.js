@@ -8,15 +8,16 @@ import { ask } from "../ui/acts.js";
 import { h, patch, say } from "../ui/dom.js";
 import { selectField } from "../ui/forms.js";
 import { card, link } from "../ui/parts.js";
+import { TONES } from "../ui/seat-tones.js";
 import { counted, number, seatsText } from "../ui/words.js";
 import { blocking } from "./block.js";
-import { BLOCKED, FREE, PARTLY, STATES, TAKEN } from "./map.js";
+import { BLOCKED, FREE, HELD, PARTLY, STATE_WORDS, TAKEN, UNSOLD } from "./map.js";
 
-/** @import { Row } from "../types.js" */
-/** @import { Layout } from "../ui/seat-plan.js" */
+/** @import { Hall } from "./hall.js" */
 
-/** @param {Row} row @param {Layout} layout @param {{repaint: () => void, showSeat: (seat: number) => void}} picture */
-export function seatPicker(row, layout, picture) {
+/** @param {Hall} hall @param {{repaint: () => void, showSeat: (seat: number) => void}} picture */
+export function seatPicker({ venue, stops }, picture) {
+  const { layout, categoryAt } = venue;
   const mayChoose = may("adjustStock");
   /** With the state that each had when it was chosen. @type {Map<number, number>} */
   const chosen = new Map();
@@ -34,6 +35,14 @@ export function seatPicker(row, layout, picture) {
   const seatsOfRow = () => shownRow().seats.map((_, offset) => shownRow().first + offset);
   const namesOf = (/** @type {number[]} */ seats) => [...seats].sort((a, b) => a - b).map((seat) => layout.nameOf(seat));
   const canChoose = (/** @type {number} */ seat) => mayChoose && [FREE, BLOCKED].includes(states[seat]);
+
+  /** @param {number} seat */
+  function stateTone(seat) {
+    const [category, state] = [categoryAt[seat], states[seat]];
+    if (!category) return TONES.unsold;
+    if (state === FREE || state === PARTLY) return state === FREE ? category.tone : category.partlyTone;
+    return state === BLOCKED ? TONES.blocked : state === HELD ? TONES.held : TONES.taken;
+  }
 
   /** @param {number[]} seats */
   function choose(seats) {
@@ -54,16 +63,18 @@ export function seatPicker(row, layout, picture) {
   /** @param {number} seat */
   function toggle(seat) {
     rows.control.value = `${layout.rowAt[seat]}`;
-    const [name, isTaken] = [layout.nameOf(seat), [PARTLY, TAKEN].includes(states[seat])];
-    patch(holder, isTaken && may("listOrders") && link(address(["orders"], { sku: row.sku, seat: name }), `Who has ${name}?`));
+    const [name, isTaken] = [layout.nameOf(seat), [PARTLY, TAKEN, HELD].includes(states[seat])];
+    const sku = categoryAt[seat]?.sku;
+    patch(holder, isTaken && may("listOrders") && link(address(["orders"], { sku, seat: name }), `Who has ${name}?`));
     if (chosen.has(seat)) return drop([seat]);
     choose([seat]);
-    if (mayChoose && !canChoose(seat)) say(note, `${name} cannot be blocked: an order has it.`);
+    const why = states[seat] === UNSOLD ? "it is not sold here" : "an order has it";
+    if (mayChoose && !canChoose(seat)) say(note, `${name} cannot be blocked: ${why}.`);
   }
 
   /** @param {number} seat @param {number} offset in its row */
   function seatButton(seat, offset) {
-    const { word, fill } = STATES[states[seat]];
+    const [word, { fill }] = [STATE_WORDS[states[seat]], stateTone(seat)];
     const marks = { "aria-pressed": mayChoose && `${chosen.has(seat)}`, "aria-disabled": !canChoose(seat) && "true" };
     const attributes = { type: "button", style: `--tone: var(${fill})`, onclick: () => toggle(seat), ...marks };
     return h("button", attributes, h("bdi", {}, shownRow().seats[offset]), " ", h("span", {}, word));
@@ -76,7 +87,12 @@ export function seatPicker(row, layout, picture) {
   /** @param {string} text @param {"block" | "unblock"} step @param {number} state of the chosen seats that it is for */
   function stepButton(text, step, state) {
     const seats = [...chosen.keys()].filter((seat) => chosen.get(seat) === state);
-    return action(text, seats, () => ask(blocking(row, step, namesOf(seats), () => drop(seats))));
+    const parts = () =>
+      [...venue.covered.keys()].flatMap((category) => {
+        const own = seats.filter((seat) => categoryAt[seat] === category);
+        return own.length > 0 ? [{ sku: category.sku, names: namesOf(own), done: () => drop(own) }] : [];
+      });
+    return action(text, seats, () => ask(blocking(parts(), step, stops !== undefined)));
   }
 
   function draw() {
@@ -104,7 +120,6 @@ export function seatPicker(row, layout, picture) {
   };
   const choosing = mayChoose && [tools, summary, actions, note];
   const element = card(mayChoose ? "Block or unblock" : "Row by row", rows.element, list, choosing, holder);
-  /** A chosen seat has the tone after those of the states. */
-  const toneOf = (/** @type {number} */ seat) => (chosen.has(seat) ? STATES.length : states[seat]);
+  const toneOf = (/** @type {number} */ seat) => (chosen.has(seat) ? TONES.chosen : stateTone(seat));
   return { element, follow, toggle, toneOf };
 }

@@ -1,64 +1,75 @@
-// The seats of a sale or item: its plan as it fills, and for a train the journey that the plan is about.
+// The seats of a sale or item: its venue as it fills, and for a train the journey that the picture is about.
 
-import { go, refresh as redraw } from "../address.js";
-import { call } from "../api.js";
-import { isTrain } from "../sales/state.js";
+import { go, refresh as redraw, saleAddress } from "../address.js";
 import { h, patch } from "../ui/dom.js";
 import { pair, selectField } from "../ui/forms.js";
-import { figures } from "../ui/parts.js";
-import { Layout, PlanView } from "../ui/seat-plan.js";
+import { figures, link, notice } from "../ui/parts.js";
+import { TONES } from "../ui/seat-tones.js";
 import { journeyText, number } from "../ui/words.js";
-import { BLOCKED, FREE, PARTLY, STATES, TAKEN, readStates } from "./map.js";
+import { readHall, readHallStates } from "./hall.js";
+import { heldSeatsOf } from "./holds.js";
+import { BLOCKED, FREE, HELD, PARTLY, TAKEN, UNSOLD } from "./map.js";
 import { seatPicker } from "./picker.js";
+import { venueFigure } from "./venue.js";
 
-/** @import { Journey, Plan, Row, Tab } from "../types.js" */
-
-const CHOSEN = { words: "chosen", fill: "--blue", ink: "--card", mark: "✓" };
-const ZOOM = 1.6;
-
-/** @param {Row} row */
-const routeOf = ({ seating }) => JSON.stringify([seating?.plan, seating?.stops]);
+/** @import { Journey, Row, Tab } from "../types.js" */
+/** @import { Hall } from "./hall.js" */
 
 /** @param {Row} first @returns {Promise<Tab>} */
 export async function seatsTab(first) {
-  const layout = new Layout(/** @type {Plan} */ (await call(`/v1/plans/${first.seating?.plan}`)));
-  const canvas = h("canvas", { class: "plan live", role: "img", "aria-label": "The seating plan. The field Row lists its seats." });
+  const { hall, isOutdated } = await readHall(first.sku);
+  if (!hall) {
+    const element = h("p", "card soft", "No item of this sale has seats yet.");
+    return { element, refresh: async (row) => void ((await isOutdated(row)) && go()) };
+  }
   const top = h("div", "live");
-  const journey = first.seating?.stops && journeyFields(first.seating.stops);
-  /** Made when there is a map to show: a tab that fails before that is never ended. @type {PlanView | undefined} */
-  let view;
-  const picker = seatPicker(first, layout, { repaint: () => view?.paint(picker.toneOf), showSeat: (seat) => view?.showSeat(seat) });
+  const journey = hall.stops && journeyFields(hall.stops);
+  const about = "The seating plan. The field Row lists its seats.";
+  const { view, canvas, tools, legend, explain } = venueFigure(hall.venue, about, Boolean(journey), (seat) => picker.toggle(seat));
+  const picker = seatPicker(hall, { repaint: () => view.paint(picker.toneOf), showSeat: (seat) => view.showSeat(seat) });
+  const readHeld = heldSeatsOf(first.sku, hall);
 
   /** @param {Row} row */
-  async function refresh(row) {
-    // Another SKU has taken the name.
-    if (routeOf(row) !== routeOf(first)) return void go();
-    const map = await readStates(first.sku, layout.count, journey?.read() ?? {});
-    const counts = STATES.map(() => 0);
-    for (const state of map.states) counts[state]++;
+  const refresh = async (row) => {
+    if (await isOutdated(row)) return void go();
+    const map = await readHallStates(hall, journey?.read() ?? {});
+    const held = await readHeld(row, map);
+    for (const seat of held ?? []) if (map.states[seat] === TAKEN) map.states[seat] = HELD;
+    const count = (/** @type {number[]} */ ...wanted) => map.states.reduce((sum, state) => sum + Number(wanted.includes(state)), 0);
     patch(
       top,
       figures(
-        [number(counts[FREE] + counts[PARTLY]), `free${journeyText(map)}`, "free"],
-        [number(counts[TAKEN]), `held or sold${map.from ? " on some leg of it" : ""}`, "taken"],
-        [number(counts[BLOCKED]), "blocked", "blocked"],
+        [number(count(FREE, PARTLY)), `free${journeyText(map)}`, "free"],
+        [number(count(TAKEN, HELD)), `held or sold${map.from ? " on some leg of it" : ""}`, "taken"],
+        [number(count(BLOCKED)), "blocked", "blocked"],
       ),
     );
-    view ??= new PlanView(canvas, layout, [...STATES, CHOSEN], picker.toggle);
+    explain(...legendOf(hall, map.states, held && count(HELD)));
     picker.follow(map.states);
-  }
+  };
 
-  const tool = (/** @type {string} */ text, /** @type {() => void} */ onclick) => h("button", { type: "button", onclick }, text);
-  const tools = [
-    tool("Zoom in", () => view?.zoom(ZOOM)),
-    tool("Zoom out", () => view?.zoom(1 / ZOOM)),
-    tool("Whole plan", () => view?.showAll()),
+  const links = hall.apart.map(({ sku, name }) => [" ", link(saleAddress(sku, "seats"), name)]);
+  const apart = links.length > 0 && notice("info", h("p", {}, "Not in this picture:", links));
+  const plan = h("section", "card stack", h("div", "top", h("h2", {}, "Plan"), tools), journey?.element, canvas, legend);
+  return { element: h("div", "stack", top, apart, h("div", "columns with-side", plan, picker.element)), refresh, end: () => view.end() };
+}
+
+/** @param {Hall} hall @param {Uint8Array} states @param {number} [held] seats, if they are known */
+function legendOf({ venue, stops }, states, held) {
+  const categories = Array.from(venue.covered, ([{ tone, name }, seats]) => {
+    const free = seats.filter((seat) => states[seat] === FREE || states[seat] === PARTLY).length;
+    return { tone, name, detail: `${number(free)} of ${number(seats.length)} free` };
+  });
+  const [{ partlyTone }] = venue.covered.keys();
+  const others = [
+    stops && { tone: partlyTone, name: "free, but taken on another leg" },
+    held !== undefined && { tone: TONES.held, name: `${number(held)} held` },
+    { tone: TONES.taken, name: held === undefined ? "held or sold" : "sold" },
+    { tone: TONES.blocked, name: "blocked" },
+    states.includes(UNSOLD) && { tone: TONES.unsold, name: "not sold here" },
+    { tone: TONES.chosen, name: "chosen" },
   ];
-  const tones = [...STATES.filter((_, state) => state !== PARTLY || isTrain(first)), CHOSEN];
-  const legend = tones.map(({ words, fill }) => h("span", { style: `--tone: var(${fill})` }, words));
-  const head = h("div", "top", h("h2", {}, "Plan"), h("div", "buttons", tools));
-  const plan = h("section", "card stack", head, journey?.element, canvas, h("p", "legend", legend));
-  return { element: h("div", "stack", top, h("div", "columns with-side", plan, picker.element)), refresh, end: () => view?.end() };
+  return [categories, others.flatMap((key) => key || [])];
 }
 
 /** Two stops that always make a journey: one that passes the other pushes it along. @param {string[]} stops */

@@ -1,6 +1,6 @@
 // The picture of the plan, with its legend and its buttons for the zoom.
 
-import { PlanView } from "../../console/ui/seat-plan.js";
+import { PlanView } from "../../console/ui/seat-view.js";
 import { show } from "../dom.js";
 import { choice, isFree, mySeats, say, toggleSeat } from "./choice.js";
 import { make } from "./parts.js";
@@ -54,10 +54,10 @@ export function drawPicture(isChoosing) {
   if (!layout) return;
   if (view?.layout !== layout) {
     view?.end();
-    view = new PlanView(canvas, layout, TONES, tapSeat);
+    view = new PlanView(canvas, layout, { stage: "", zone: String, hasCoaches: false }, () => "", tapSeat);
   }
   canvas.ariaLabel = isChoosing ? say("planOfFree", { count: map?.available ?? 0, all: layout.count }) : say("planOfMine");
   const marked = new Map(mine.filter((seat) => !isChoosing || !isFree(seat)).map((seat) => [seat, MINE]));
   if (isChoosing) for (const seat of picked) marked.set(seat, CHOSEN);
-  view.paint((seat) => marked.get(seat) ?? (isChoosing && map ? (isFree(seat) ? FREE : GONE) : PLAIN));
+  view.paint((seat) => TONES[marked.get(seat) ?? (isChoosing && map ? (isFree(seat) ? FREE : GONE) : PLAIN)]);
 }
