@@ -1,5 +1,6 @@
 //! One call: asks one node after another until an answer is final or time runs out.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,7 +20,7 @@ use crate::subject::foreign_field;
 use crate::successes::Identity;
 use crate::transport::{Fault, NodeRequest, Reply};
 use crate::verdict::{AnswerContext, Verdict};
-use crate::{Client, ClientError};
+use crate::{Client, ClientError, puzzle};
 
 /// A call of the interface.
 #[derive(Clone, Debug)]
@@ -79,24 +80,29 @@ impl Call {
 impl Client {
     /// Makes `call` and parses its answer.
     pub(crate) async fn answer<T: DeserializeOwned>(&self, call: &Call) -> Result<T, ClientError> {
-        read_body(&self.reply(call, &mut Fate::default()).await?)
+        let mut tracked = self.identity(call).map(|identity| self.shared.open_steps.track(identity));
+        read_body(&self.reply(call, tracked.as_mut().map_or(&mut Fate::Settled, |tracked| &mut tracked.fate)).await?)
+    }
+
+    /// What repetitions of a call with a deadline have in common.
+    fn identity(&self, call: &Call) -> Option<Identity> {
+        let same_request = || self.shared.successes.identify((&call.request.method, &call.request.target, &call.key, &call.request.body));
+        call.identity.or_else(|| (call.effect == Effect::Bounded).then(same_request))
     }
 
     /// Makes `call` until an answer is final. On entry `fate` says which attempts of earlier calls with the same key are still open. On
     /// return, or if the call is dropped, it includes those of this one.
     pub(crate) async fn reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
         let mut pace = Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait);
-        let (successes, request) = (&self.shared.successes, &call.request);
-        let same_request = || successes.identify((&request.method, &request.target, &call.key, &request.body));
-        let identity = call.identity.or_else(|| (call.effect == Effect::Bounded).then(same_request));
+        let (successes, identity, mut call) = (&self.shared.successes, self.identity(call), Cow::Borrowed(call));
         let (mut succeeded_at, mut reasons, mut recheck) = (None, Reasons::default(), Recheck::default());
         loop {
             let before = *fate;
-            let attempt = self.attempt(call, &pace, recheck.deadline(before), |effect, until| fate.note_sent(effect, until)).await?;
+            let attempt = self.attempt(&call, &pace, recheck.deadline(before), |effect, until| fate.note_sent(effect, until)).await?;
             succeeded_at = succeeded_at.max(identity.and_then(|identity| successes.index_of(identity)));
-            let (wait, problem, detail) = match attempt.answer {
+            let (mut wait, problem, detail) = match attempt.answer {
                 Ok(reply) if reply.status.is_success() => {
-                    check_subject(call, &reply)?;
+                    check_subject(&call, &reply)?;
                     *fate = Fate::Settled;
                     if let Some(identity) = identity
                         && let Ok(Indexed { index }) = serde_json::from_slice(&reply.body)
@@ -133,8 +139,17 @@ impl Client {
             } else {
                 reasons.failed(attempt.place, detail);
             }
+            let offered = problem.as_ref().and_then(|problem| problem.puzzle.as_ref());
+            if let Some(puzzle) = offered.filter(|puzzle| (1..=self.max_puzzle_bits).contains(&puzzle.bits))
+                && let Some(solution) = puzzle::solve(puzzle, || !pace.left().is_zero()).await
+            {
+                let headers = &mut call.to_mut().request.headers;
+                headers.retain(|(name, _)| *name != headers::HOLDFAST_SOLUTION);
+                headers.push((headers::HOLDFAST_SOLUTION, solution));
+                (wait, recheck) = (None, Recheck::default());
+            }
             if !pace.pause_before(wait, recheck.deadline(*fate).is_some()).await {
-                return Err(give_up(call, *fate, succeeded_at, problem, reasons.into_detail()));
+                return Err(give_up(&call, *fate, succeeded_at, problem, reasons.into_detail()));
             }
         }
     }
@@ -163,7 +178,7 @@ impl Client {
         let apply_before = match self.apply_before(call.effect, node, deadline).await {
             Ok(apply_before) => repeated_deadline.or(apply_before),
             Err(fault) => {
-                endpoints.fail_over(place);
+                endpoints.leave(place, Instant::now() >= deadline);
                 return Ok(Attempt { place, apply_before: None, answer: Err(fault) });
             }
         };
@@ -179,7 +194,7 @@ impl Client {
                     endpoints.fail_over(place);
                 }
             }
-            Err(_) => endpoints.fail_over(place),
+            Err(_) => endpoints.leave(place, Instant::now() >= deadline),
         }
         Ok(Attempt { place, apply_before, answer })
     }

@@ -7,17 +7,21 @@ use http::HeaderValue;
 
 use crate::cluster_clock::ClusterClock;
 use crate::endpoints::{Endpoints, Listener};
+use crate::open_steps::OpenSteps;
 use crate::pace::RetryBudget;
 use crate::successes::Successes;
 use crate::transport::Transport;
 use crate::{ClientConfig, ClientError, Trust};
 
 /// Calls the nodes of one cluster. Clones share everything. Needs a tokio runtime with time and IO.
+///
+/// A shop uses [`Holdfast`](crate::Holdfast) instead. Some methods here return the types of the first release, which have no seats.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
     /// Its `Debug` output hides it.
     pub(crate) authorization: Option<HeaderValue>,
+    pub(crate) max_puzzle_bits: u32,
 }
 
 #[derive(Debug)]
@@ -27,6 +31,7 @@ pub(crate) struct Shared {
     pub(crate) clock: ClusterClock,
     pub(crate) budget: RetryBudget,
     pub(crate) successes: Successes,
+    pub(crate) open_steps: OpenSteps,
     api: Endpoints,
     admin: Endpoints,
 }
@@ -44,6 +49,7 @@ impl Client {
         let trust = if api.has_tls() || admin.has_tls() { config.trust.clone() } else { Trust::nobody() };
         let shared = Shared {
             successes: Successes::default(),
+            open_steps: OpenSteps::default(),
             transport: Transport::new(&config, trust.settings()?),
             clock: ClusterClock::default(),
             budget: RetryBudget::new(&config),
@@ -51,12 +57,12 @@ impl Client {
             admin,
             config,
         };
-        Ok(Self { shared: Arc::new(shared), authorization })
+        Ok(Self { shared: Arc::new(shared), authorization, max_puzzle_bits: 0 })
     }
 
     /// This client with another key or token, such as a buyer's next one. It shares connections, cluster time and retries with this one.
     pub fn with_credential(&self, credential: &Credential) -> Result<Self, ClientError> {
-        Ok(Self { shared: Arc::clone(&self.shared), authorization: Some(authorization(credential)?) })
+        Ok(Self { authorization: Some(authorization(credential)?), ..self.clone() })
     }
 }
 

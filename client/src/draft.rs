@@ -96,8 +96,7 @@ impl OrderDraft {
         self.with_line(NewLine::new(sku, quantity))
     }
 
-    /// Adds a line that may name seats or a journey, or accept seats apart. [`Client::place_info`](crate::Client::place_info) returns the
-    /// seats.
+    /// Adds a line that may name seats or a journey, or accept seats apart.
     #[must_use]
     pub fn with_line(mut self, line: NewLine<'static>) -> Self {
         self.lines.push(line);

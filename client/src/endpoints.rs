@@ -2,10 +2,13 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
 
 use http::Uri;
+use tokio::time::Instant;
 
 use crate::ClientError;
+use crate::limits::SILENT_AVOIDED;
 
 /// Which listener of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,13 +45,15 @@ impl fmt::Display for Authority {
 pub(crate) struct Endpoints {
     nodes: Vec<Authority>,
     current: AtomicUsize,
+    /// When each node last failed by not answering in time.
+    silent_at: Mutex<Vec<Option<Instant>>>,
 }
 
 impl Endpoints {
     /// Parses addresses like `https://host:port`, `http://host:port` or `host:port`, which is plain too.
     pub(crate) fn parse(addresses: &[String]) -> Result<Self, ClientError> {
         let nodes = addresses.iter().map(|address| authority(address)).collect::<Result<_, _>>()?;
-        Ok(Self { nodes, current: AtomicUsize::new(0) })
+        Ok(Self { nodes, current: AtomicUsize::new(0), silent_at: Mutex::new(vec![None; addresses.len()]) })
     }
 
     /// Whether any node is called with TLS.
@@ -64,7 +69,16 @@ impl Endpoints {
 
     /// Moves on from the node at `place`, which did not serve. Does nothing if another call has already moved on.
     pub(crate) fn fail_over(&self, place: usize) {
-        let next = (place + 1).checked_rem(self.nodes.len()).unwrap_or(0);
+        self.leave(place, false);
+    }
+
+    /// Like [`fail_over`](Self::fail_over). A silent node is passed over for a while, so that it costs one timeout and not one in each round.
+    pub(crate) fn leave(&self, place: usize, was_silent: bool) {
+        let mut silent_at = self.silent_at.lock().unwrap_or_else(PoisonError::into_inner);
+        silent_at[place] = was_silent.then(Instant::now);
+        let mut in_turn = (1..=silent_at.len()).map(|step| (place + step) % silent_at.len());
+        let next = in_turn.find(|other| silent_at[*other].is_none_or(|at| at.elapsed() >= SILENT_AVOIDED));
+        let next = next.unwrap_or((place + 1) % silent_at.len());
         self.current.compare_exchange(place, next, Ordering::Relaxed, Ordering::Relaxed).ok();
     }
 }

@@ -24,20 +24,6 @@ use crate::{Client, ClientError};
 ///
 /// The stream does not know whether your work on an event has failed. So keep the id of the last event that you have handled, and begin a new
 /// stream [`after`](Self::after) it:
-///
-/// ```no_run
-/// # use holdfast_client::{Client, api::{EventId, EventQuery, FeedEvent}};
-/// # async fn handle(_: &FeedEvent) -> std::io::Result<()> { Ok(()) }
-/// /// Call it again after an error. Store `handled` together with your work.
-/// async fn follow(client: &Client, handled: &mut Option<EventId>) -> Result<(), Box<dyn std::error::Error>> {
-///     let mut feed = client.events(&EventQuery { from: Some(0), buyer: None }).after(*handled);
-///     loop {
-///         let event = feed.next_or_gap().await?;
-///         handle(&event).await?;
-///         *handled = Some(event.id());
-///     }
-/// }
-/// ```
 #[derive(Debug)]
 pub struct EventStream {
     client: Client,

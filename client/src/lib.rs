@@ -1,24 +1,24 @@
 //! Typed client of Holdfast: places, confirms and lists orders, and follows the change feed.
 //!
-//! Place an order, take the payment, confirm:
+//! [`Holdfast`] has the groups and names of the SDKs. Place an order, take the payment, confirm:
 //!
 //! ```no_run
-//! # use holdfast_client::api::Order;
-//! # async fn take_payment(_: &Order) -> Result<String, Box<dyn std::error::Error>> { Ok(String::new()) }
+//! # use holdfast_client::api::OrderInfo;
+//! # async fn take_payment(_: &OrderInfo) -> Result<String, Box<dyn std::error::Error>> { Ok(String::new()) }
 //! # async fn refund(_: &str) {}
 //! # async fn buy() -> Result<(), Box<dyn std::error::Error>> {
-//! use holdfast_client::{Client, ClientConfig, ClientError, OrderDraft};
+//! use holdfast_client::{ClientConfig, ClientError, Holdfast, OrderDraft};
 //!
-//! let client = Client::new(ClientConfig::with_api(["http://127.0.0.1:7110", "http://127.0.0.1:7120"]))?;
+//! let holdfast = Holdfast::new(ClientConfig::with_api(["http://127.0.0.1:7110", "http://127.0.0.1:7120"]))?;
 //! let mut draft = OrderDraft::new("buyer-17").line("tee-m", 1);
 //! let order = loop {
-//!     match client.place(&mut draft).await {
+//!     match holdfast.orders().create(&mut draft).await {
 //!         Err(ClientError::Unknown { .. }) => {} // Place the same draft again: it never buys twice.
 //!         placed => break placed?.order,
 //!     }
 //! };
 //! let payment = take_payment(&order).await?; // The units are held until `order.expires_at`.
-//! match client.confirm_payment(&order.id, &payment).await {
+//! match holdfast.orders().confirm(&order.id, Some(&payment)).await {
 //!     Err(error) if error.refund_required() => refund(&payment).await,
 //!     confirmed => drop(confirmed?), // After any other error, confirm again.
 //! }
@@ -26,7 +26,7 @@
 //! # }
 //! ```
 //!
-//! If the payment fails, call [`Client::release`] or let the hold expire. If the hold expires before the payment is done, the confirm is
+//! If the payment fails, call [`Orders::release`] or let the hold expire. If the hold expires before the payment is done, the confirm is
 //! refused with `hold-expired`. For a SKU with `late_confirm: reacquire` it buys the units again if there are any left.
 //!
 //! # When the answer is unknown
@@ -51,29 +51,29 @@
 //! If the cluster asks for keys, the client sends one with every request:
 //!
 //! ```no_run
-//! # fn client() -> Result<holdfast_client::Client, Box<dyn std::error::Error>> {
-//! use holdfast_client::{Client, ClientConfig, api::Credential};
+//! # fn client() -> Result<holdfast_client::Holdfast, Box<dyn std::error::Error>> {
+//! use holdfast_client::{ClientConfig, Holdfast, api::Credential};
 //!
 //! let key = Credential::new(&std::env::var("HOLDFAST_KEY")?);
-//! let client = Client::new(ClientConfig::with_api(["http://127.0.0.1:7110"]).and_credential(key))?;
-//! # Ok(client)
+//! let holdfast = Holdfast::new(ClientConfig::with_api(["http://127.0.0.1:7110"]).and_credential(key))?;
+//! # Ok(holdfast)
 //! # }
 //! ```
 //!
 //! `unauthorized` and `forbidden` are refusals. They say nothing about earlier attempts, so after an unanswered one the error is
-//! [`Unknown`](ClientError::Unknown): make the call again with a valid key. [`Client::with_credential`] replaces a token that has expired.
+//! [`Unknown`](ClientError::Unknown): make the call again with a valid key. [`Holdfast::with_credential`] replaces a token that has expired.
 //!
 //! # TLS
 //!
 //! Addresses with `https://` use TLS. The client trusts the certificate authorities of the operating system, or only your own:
 //!
 //! ```no_run
-//! # fn client() -> Result<holdfast_client::Client, Box<dyn std::error::Error>> {
-//! use holdfast_client::{Client, ClientConfig, Trust};
+//! # fn client() -> Result<holdfast_client::Holdfast, Box<dyn std::error::Error>> {
+//! use holdfast_client::{ClientConfig, Holdfast, Trust};
 //!
 //! let trust = Trust::from_pem(&std::fs::read("ca.pem")?)?;
-//! let client = Client::new(ClientConfig::with_api(["https://n1.internal:7110"]).and_trust(trust))?;
-//! # Ok(client)
+//! let holdfast = Holdfast::new(ClientConfig::with_api(["https://n1.internal:7110"]).and_trust(trust))?;
+//! # Ok(holdfast)
 //! # }
 //! ```
 //!
@@ -102,8 +102,9 @@
 //! | module | holds |
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
-//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
-//! | `call`, `verdict`, `copies`, `subject`, `fate`, `successes`, `pace` | one call over many attempts: judge an answer, track open attempts, pause |
+//! | `holdfast` | the calls as the SDKs name them |
+//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls, with the types of each release |
+//! | `call`, `verdict`, `copies`, `subject`, `fate`, `open_steps`, `successes`, `pace`, `puzzle` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
 //! | `line`, `draw` | the calls of lines; recomputes a draw |
@@ -126,9 +127,11 @@ mod endpoints;
 mod error;
 mod events;
 mod fate;
+mod holdfast;
 mod json;
 pub mod limits;
 mod line;
+mod open_steps;
 #[cfg(feature = "oracle")]
 pub mod oracle;
 mod order_limits;
@@ -136,6 +139,7 @@ mod orders;
 mod pace;
 mod place;
 mod place_many;
+mod puzzle;
 mod reasons;
 mod sales;
 mod seats;
@@ -154,6 +158,7 @@ pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::ClientError;
 pub use events::EventStream;
+pub use holdfast::{CancelOptions, Feed, Holdfast, Lines, List, Orders, Places, Plans, Skus, WaitOptions};
 pub use place::{Placed, PlacedInfo};
 pub use trust::Trust;
 

@@ -34,3 +34,15 @@ pub(crate) const MAX_SUCCESSES: usize = 1 << 20;
 
 /// A backup fails if its node sends nothing for this long.
 pub const BACKUP_SILENCE: Duration = Duration::from_mins(1);
+
+/// How long a node that did not answer in time is passed over, while there are others.
+pub(crate) const SILENT_AVOIDED: Duration = Duration::from_secs(10);
+
+/// Most confirms and other steps whose open attempts are remembered. With this many, the older half is forgotten.
+pub(crate) const MAX_OPEN_STEPS: usize = 100_000;
+
+/// Pause between two reads that wait for a place, in case a node answers at once.
+pub(crate) const POLL_PAUSE: Duration = Duration::from_millis(100);
+
+/// Hashes of a puzzle between which other tasks run.
+pub(crate) const PUZZLE_ROUND: u64 = 512;

@@ -41,9 +41,7 @@ impl Client {
 
     /// Ends a line for ever, and forgets its places and its roll. Its orders stay, and the SKU takes direct orders again.
     pub async fn end_line(&self, sku: &str) -> Result<Board, ClientError> {
-        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::LINE, sku));
-        call.request.method = Method::DELETE;
-        self.answer(&call).await
+        self.answer(&ending(sku)).await
     }
 
     /// The public board of a line.
@@ -133,4 +131,11 @@ impl Client {
         call.request.method = Method::DELETE;
         self.answer(&call).await
     }
+}
+
+/// The call that ends a line.
+pub(crate) fn ending(sku: &str) -> Call {
+    let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::LINE, sku));
+    call.request.method = Method::DELETE;
+    call
 }

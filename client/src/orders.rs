@@ -23,8 +23,8 @@ impl Client {
 
     /// Sells a held order. If the order is confirmed already, returns it unchanged; the three calls below do the same for their status.
     ///
-    /// After [`ClientError::Unknown`] call again. A refusal before its `until_ms` is not final, because an earlier attempt may still
-    /// succeed.
+    /// After [`ClientError::Unknown`] call again. This client remembers the open attempt. For another one a refusal before `until_ms` is
+    /// not final.
     pub async fn confirm(&self, id: &str) -> Result<Order, ClientError> {
         self.confirm_info(id).await.map(Order::from)
     }

@@ -15,20 +15,6 @@ use crate::{Client, ClientError, IdempotencyKey, seats};
 
 impl Client {
     /// Like [`create_sku`](Self::create_sku), and also creates a sale, goods in a sale, or a SKU with presales.
-    ///
-    /// ```no_run
-    /// # async fn create(client: holdfast_client::Client) -> Result<(), holdfast_client::ClientError> {
-    /// use holdfast_client::api::NewSku;
-    ///
-    /// let mut sale = NewSku::sale("runner");
-    /// sale.per_buyer_limit = Some(1);
-    /// client.add_sku(&sale).await?;
-    /// let mut size = NewSku::goods("runner-42");
-    /// (size.sale, size.stock) = (Some("runner".into()), Some(800));
-    /// client.add_sku(&size).await?;
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn add_sku(&self, sku: &NewSku) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::SKUS.to_owned()).with_body(sku)?).await
     }

@@ -17,24 +17,6 @@ use crate::{Client, ClientError, IdempotencyKey};
 impl Client {
     /// Stores a plan, whose id [`add_sku`](Self::add_sku) then takes instead of a stock. The same rows always get the same id, so after
     /// [`ClientError::Unknown`] call again.
-    ///
-    /// ```no_run
-    /// # async fn sell(client: holdfast_client::Client, rows: holdfast_client::api::NewPlan) -> Result<(), holdfast_client::ClientError> {
-    /// use holdfast_client::OrderDraft;
-    /// use holdfast_client::api::{NewLine, NewSku};
-    ///
-    /// let mut train = NewSku::goods("g1");
-    /// train.plan = Some(client.add_plan(&rows).await?.id);
-    /// train.stops = vec!["Beijing".into(), "Jinan".into(), "Nanjing".into()];
-    /// client.add_sku(&train).await?;
-    ///
-    /// let mut line = NewLine::new("g1", 2);
-    /// line.from = Some("Jinan".into());
-    /// let placed = client.place_info(&mut OrderDraft::new("ann").with_line(line)).await?;
-    /// println!("{:?}", placed.order.lines[0].seats);
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn add_plan(&self, plan: &NewPlan) -> Result<PlanSummary, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::PLANS.to_owned()).with_body(plan)?).await
     }

@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use holdfast_client::api::{
-    CancelOrder, Consistency, Credential, EraseBuyer, EventQuery, JoinLine, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlan,
-    OrderQuery, PlaceStatus, RemovePlanQuery, RetireSku, ReturnLine, SeatBits,
+    Consistency, Credential, EraseBuyer, EventQuery, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlace, NewPlan, OrderQuery,
+    RemovePlanQuery, RetireSku, ReturnLine, SeatBits,
 };
-use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey, OrderDraft};
+use holdfast_client::{CancelOptions, ClientConfig, ClientError, Holdfast, IdempotencyKey, OrderDraft, WaitOptions};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::net::TcpSocket;
@@ -19,7 +19,7 @@ use crate::script::{NOW_MS, Node, Seen, Step};
 async fn the_scenarios_of_all_clients_hold() {
     let file: Value = serde_json::from_str(include_str!("../../../sdk/scenarios.json")).unwrap();
     let mut runs = JoinSet::new();
-    for scenario in list(&file["scenarios"]).iter().filter(|scenario| scenario["not_rust"].is_null()) {
+    for scenario in list(&file["scenarios"]) {
         runs.spawn(run(scenario.clone(), file["answers"].clone()));
     }
     assert!(!runs.join_all().await.is_empty());
@@ -48,7 +48,8 @@ async fn run(scenario: Value, answers: Value) {
         retry_burst: settings["retry_burst"].as_u64().unwrap_or(20).try_into().unwrap(),
         ..ClientConfig::with_api(urls.clone()).and_admin(urls).and_credential(settings["key"].as_str().map(Credential::new))
     };
-    let (client, mut drafts) = (Client::new(config).unwrap(), HashMap::new());
+    let bits = settings["max_puzzle_bits"].as_u64().unwrap_or(0).try_into().unwrap();
+    let (client, mut drafts) = (Holdfast::new(config).unwrap().with_max_puzzle_bits(bits), HashMap::new());
     for call in list(&scenario["calls"]) {
         let began = Instant::now();
         let got = outcome(perform(&client, call, &mut drafts).await);
@@ -64,77 +65,77 @@ async fn run(scenario: Value, answers: Value) {
 }
 
 /// `drafts` keeps the draft of each key from call to call.
-async fn perform(client: &Client, call: &Value, drafts: &mut HashMap<String, OrderDraft>) -> Result<Value, ClientError> {
+async fn perform(client: &Holdfast, call: &Value, drafts: &mut HashMap<String, OrderDraft>) -> Result<Value, ClientError> {
     let key = |key: &Value| IdempotencyKey::new(text(key)).unwrap();
     let mut take = |name: &Value| drafts.remove(text(name)).unwrap_or_else(|| new_draft(&call["with"]).under(key(name)));
     let (id, sku) = (call["id"].as_str().unwrap_or_default(), call["sku"].as_str().unwrap_or_default());
+    let (orders, skus, one) = (client.orders(), client.skus(), vec![ReturnLine::new("tee", 1)]);
     Ok(match text(&call["call"]) {
         "place" => {
             let mut draft = take(&call["key"]);
-            let placed = client.place(&mut draft).await;
+            let placed = orders.create(&mut draft).await;
             drafts.insert(draft.key().to_string(), draft);
             placed.map(|placed| json!({ "id": placed.order.id, "replayed": placed.replayed }))?
         }
         "place_many" => {
             let mut batch: Vec<_> = list(&call["keys"]).iter().map(take).collect();
-            let results = client.place_many(&mut batch).await?;
+            let results = orders.create_many(&mut batch).await?;
             drafts.extend(batch.into_iter().map(|draft| (draft.key().to_string(), draft)));
             results.into_iter().map(outcome).collect()
         }
-        "confirm" => json!(client.confirm_payment(id, text(&call["payment"])).await?),
-        "release" => json!(client.release(id).await?),
-        "cancel" => json!(client.cancel(id).await?),
-        "extend" => json!(client.extend(id).await?),
-        "cancel_units" => json!(client.cancel_units(id, &key(&call["key"]), &[("tee", 1)]).await?),
-        "cancel_any_age" => json!(client.cancel_any_age(id).await?),
-        "cancel_units_any_age" => json!(client.cancel_units_any_age(id, &key(&call["key"]), &[("tee", 1)]).await?),
-        "write_off" => json!(client.cancel_order(id, None, &write_off(None, false)).await?),
-        "write_off_units" => {
-            let body = write_off(Some(vec![ReturnLine::new("tee", 1)]), true);
-            json!(client.cancel_order(id, Some(&key(&call["key"])), &body).await?)
-        }
-        "get" => json!(client.order_info(id).await?),
-        "adjust" => json!(client.adjust(sku, &key(&call["key"]), &NewAdjustment::deserialize(&call["adjustment"]).unwrap()).await?),
+        "confirm" => json!(orders.confirm(id, Some(text(&call["payment"]))).await?),
+        "release" => json!(orders.release(id).await?),
+        "cancel" => json!(orders.cancel(id, cancel(false, true)).await?),
+        "extend" => json!(orders.extend(id).await?),
+        "cancel_units" => json!(orders.cancel_units(id, &key(&call["key"]), one, cancel(false, true)).await?),
+        "cancel_any_age" => json!(orders.cancel(id, cancel(true, true)).await?),
+        "cancel_units_any_age" => json!(orders.cancel_units(id, &key(&call["key"]), one, cancel(true, true)).await?),
+        "write_off" => json!(orders.cancel(id, cancel(false, false)).await?),
+        "write_off_units" => json!(orders.cancel_units(id, &key(&call["key"]), one, cancel(true, false)).await?),
+        "get" => json!(orders.get(id).await?),
+        "adjust" => json!(skus.adjust(sku, &key(&call["key"]), &NewAdjustment::deserialize(&call["adjustment"]).unwrap()).await?),
         "remove_plan" => {
             let mut query = RemovePlanQuery::default();
             query.forget_names = call["forget_names"] == true;
-            client.remove_plan(id, &query).await.map(|()| Value::Null)?
+            client.plans().remove(id, &query).await.map(|()| Value::Null)?
         }
-        "retire" => json!(client.retire_sku(sku, &RetireSku::default()).await?),
+        "retire" => json!(skus.retire(sku, &RetireSku::default()).await?),
         "erase" => json!(client.erase_buyer(&EraseBuyer::new(text(&call["buyer"]))).await?),
-        "create_sku" => json!(client.create_sku(&serde_json::from_value(json!({ "sku": sku, "stock": 1 })).unwrap()).await?),
-        "availability" => json!(client.availability(sku, Consistency::Linearizable).await?),
+        "create_sku" => json!(skus.create(&serde_json::from_value(json!({ "sku": sku, "stock": 1 })).unwrap()).await?),
+        "availability" => {
+            let mut query = JourneyQuery::default();
+            query.consistency = Consistency::Linearizable;
+            json!(skus.availability(sku, &query).await?)
+        }
         "place_line" => {
             let mut draft = OrderDraft::new("ann").with_line(new_line(&call["line"])).under(key(&call["key"]));
-            json!(client.place_info(&mut draft).await?.order)
+            json!(orders.create(&mut draft).await?.order)
         }
         "cancel_line" => {
             let line = ReturnLine::deserialize(&call["line"]).unwrap();
-            json!(client.cancel_lines(id, &key(&call["key"]), vec![line], false).await?)
+            json!(orders.cancel_units(id, &key(&call["key"]), vec![line], cancel(false, true)).await?)
         }
-        "add_plan" => json!(client.add_plan(&NewPlan::new(Vec::deserialize(&call["rows"]).unwrap())).await?),
+        "add_plan" => json!(client.plans().add(&NewPlan::new(Vec::deserialize(&call["rows"]).unwrap())).await?),
         "seats" => seat_names(client, sku, &call["journey"]).await?,
         "journey" => {
             let mut query = JourneyQuery::default();
             (query.from, query.to) = Deserialize::deserialize(&call["journey"]).unwrap();
-            json!(client.journey_availability(sku, &query).await?)
+            json!(skus.availability(sku, &query).await?)
         }
         "block" => {
             let block = NewAdjustment::block(Vec::deserialize(&call["seats"]).unwrap(), "press");
-            json!(client.adjust(sku, &key(&call["key"]), &block).await?)
+            json!(skus.adjust(sku, &key(&call["key"]), &block).await?)
         }
-        "join" => json!(client.join_line(sku, &JoinLine::new("ann")).await?),
-        "wait" => loop {
-            let place = client.line_place(id, Duration::MAX).await?;
-            if place.status != PlaceStatus::Waiting {
-                break json!(place);
-            }
-        },
-        "list" => json!(order_ids(client, text(&call["buyer"])).await?),
+        "join" => json!(client.lines().join(sku, &NewPlace::new("ann")).await?),
+        "wait" => json!(client.places().wait(id, WaitOptions::default()).await?),
+        "list" => {
+            let query = OrderQuery { buyer: Some(text(&call["buyer"]).to_owned()), ..OrderQuery::default() };
+            orders.list(query).collect().await?.into_iter().map(|order| order.id).collect()
+        }
         "events" => {
             let (mut feed, mut ids) = (client.events(&EventQuery { from: call["from"].as_u64(), buyer: None }), Vec::new());
             for _ in 0..call["count"].as_u64().unwrap() {
-                ids.push(feed.next_or_gap().await?.id().to_string());
+                ids.push(feed.next().await?.id().to_string());
             }
             json!(ids)
         }
@@ -155,10 +156,10 @@ fn new_draft(fields: &Value) -> OrderDraft {
     })
 }
 
-fn write_off(lines: Option<Vec<ReturnLine<'_>>>, any_age: bool) -> CancelOrder<'_> {
-    let mut body = CancelOrder::any_age(lines);
-    (body.any_age, body.restock) = (any_age, Some(false));
-    body
+fn cancel(any_age: bool, restock: bool) -> CancelOptions {
+    let mut options = CancelOptions::default();
+    (options.any_age, options.restock) = (any_age, restock);
+    options
 }
 
 /// A draft owns its lines.
@@ -171,26 +172,14 @@ fn new_line(json: &Value) -> NewLine<'static> {
     line
 }
 
-async fn seat_names(client: &Client, sku: &str, journey: &Value) -> Result<Value, ClientError> {
+async fn seat_names(client: &Holdfast, sku: &str, journey: &Value) -> Result<Value, ClientError> {
     let mut query = MapQuery::default();
     (query.from, query.to) = Deserialize::deserialize(journey).unwrap();
     query.blocked = true;
-    let map = client.seat_map(sku, &query).await?;
-    let names: Vec<String> = client.plan(&map.plan).await?.seat_names().collect();
+    let map = client.skus().map(sku, &query).await?;
+    let names: Vec<String> = client.plans().get(&map.plan).await?.seat_names().collect();
     let of = |bits: &SeatBits| bits.iter().map(|seat| names[seat].clone()).collect::<Vec<_>>();
     Ok(json!({ "free": of(&map.free), "blocked": map.blocked.as_ref().map(of) }))
-}
-
-async fn order_ids(client: &Client, buyer: &str) -> Result<Vec<String>, ClientError> {
-    let (mut query, mut ids) = (OrderQuery { buyer: Some(buyer.to_owned()), ..OrderQuery::default() }, Vec::new());
-    loop {
-        let page = client.orders(&query).await?;
-        ids.extend(page.orders.into_iter().map(|order| order.id));
-        query.cursor = page.next;
-        if query.cursor.is_none() {
-            return Ok(ids);
-        }
-    }
 }
 
 fn outcome(result: Result<impl Serialize, ClientError>) -> Value {
@@ -214,6 +203,7 @@ fn request(seen: &Seen, first: &Seen, attempt_ms: u64) -> Value {
         "line": format!("{} {}", seen.method, seen.target),
         "key": header("idempotency-key"),
         "authorization": header("authorization"),
+        "solution": header("holdfast-solution"),
         "last_event_id": header("last-event-id"),
         "first_deadline": seen.header("apply-before") == first.header("apply-before"),
         "bounded": seen.header("apply-before").parse().is_ok_and(|ms| (NOW_MS + attempt_ms..NOW_MS + 60_000).contains(&ms)),

@@ -1,0 +1,114 @@
+//! The calls of lines, and of places in them.
+
+use std::time::Duration;
+
+use holdfast_api::{LineBoard, LinePlace, LineSettings, NewPlace, PlacePage, PlaceStatus, PlacesQuery, RollPage};
+use tokio::time::{Instant, sleep};
+
+use super::List;
+use crate::limits::POLL_PAUSE;
+use crate::{Client, ClientError, line};
+
+/// The calls of lines and draws. [`set`](Self::set), [`draw`](Self::draw) and [`end`](Self::end) need the admin listener.
+#[derive(Clone, Copy, Debug)]
+pub struct Lines<'a>(pub(super) &'a Client);
+
+/// The calls of places in a line.
+#[derive(Clone, Copy, Debug)]
+pub struct Places<'a>(pub(super) &'a Client);
+
+/// How long to wait for a place.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WaitOptions {
+    /// Default: no limit.
+    pub timeout: Option<Duration>,
+    /// Go on when the place is final, for a cancellation or new stock.
+    pub past_final: bool,
+}
+
+impl Lines<'_> {
+    /// Joins the line of a SKU, or with choices that of a sale. It can be repeated: a buyer who has a place gets that place.
+    pub async fn join(self, sku: &str, place: &NewPlace) -> Result<LinePlace, ClientError> {
+        self.0.take_place(sku, place).await
+    }
+
+    /// The public board.
+    pub async fn board(self, sku: &str) -> Result<LineBoard, ClientError> {
+        self.0.line_board(sku).await
+    }
+
+    /// One page of the public roll. Begin at 0, and go on from its `next`.
+    pub async fn roll(self, sku: &str, from: u32) -> Result<RollPage, ClientError> {
+        self.0.roll_page(sku, from).await
+    }
+
+    /// Gives a SKU a line, or replaces the settings of its line.
+    pub async fn set(self, sku: &str, settings: &LineSettings) -> Result<LineBoard, ClientError> {
+        self.0.put_line(sku, settings).await
+    }
+
+    /// Draws a line with the public number that its beacon names.
+    pub async fn draw(self, sku: &str, beacon: &str) -> Result<LineBoard, ClientError> {
+        self.0.enter_number(sku, beacon).await
+    }
+
+    /// Ends a line for ever, and forgets its places. Its orders stay.
+    pub async fn end(self, sku: &str) -> Result<LineBoard, ClientError> {
+        self.0.answer(&line::ending(sku)).await
+    }
+}
+
+impl<'a> Places<'a> {
+    /// A place as it is now.
+    pub async fn get(self, id: &str) -> Result<LinePlace, ClientError> {
+        self.0.read_place(id, Duration::ZERO).await
+    }
+
+    /// The place when it waits no more or is final, or as it is after the timeout. For a few buyers: a crowd reads the board instead.
+    pub async fn wait(self, id: &str, options: WaitOptions) -> Result<LinePlace, ClientError> {
+        let began = Instant::now();
+        let left = || options.timeout.map_or(Duration::MAX, |timeout| timeout.saturating_sub(began.elapsed()));
+        // A node would delay its answer for a place that is final already.
+        let mut shown = self.get(id).await?;
+        while shown.place.status == PlaceStatus::Waiting && (options.past_final || !shown.is_final) && !left().is_zero() {
+            sleep(POLL_PAUSE.min(left())).await;
+            shown = self.0.read_place(id, left()).await?;
+        }
+        Ok(shown)
+    }
+
+    /// Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead.
+    pub async fn leave(self, id: &str) -> Result<LinePlace, ClientError> {
+        self.0.leave_place(id).await
+    }
+
+    /// Lowers the quantity of a waiting place, which keeps its turn.
+    pub async fn lower(self, id: &str, quantity: u32) -> Result<LinePlace, ClientError> {
+        self.0.lower_place(id, quantity).await
+    }
+
+    /// A buyer's latest place in the line of a SKU, if there is one.
+    pub async fn find(self, sku: &str, buyer: &str) -> Result<Option<LinePlace>, ClientError> {
+        self.0.place_of(sku, buyer).await
+    }
+
+    /// Removes a buyer's place for good, which the public record shows.
+    pub async fn remove(self, sku: &str, buyer: &str) -> Result<LinePlace, ClientError> {
+        self.0.remove_place(sku, buyer).await
+    }
+
+    /// One page of the places of a line, by ticket. Without a buyer it needs the admin listener.
+    pub async fn page(self, sku: &str, query: &PlacesQuery) -> Result<PlacePage, ClientError> {
+        self.0.places(sku, query).await
+    }
+
+    /// The places of all pages.
+    pub fn list(self, sku: &'a str, query: PlacesQuery) -> List<'a, LinePlace> {
+        List::new(query.from.map(|from| from.to_string()), move |cursor| {
+            let mut query = query.clone();
+            query.from = cursor.and_then(|from| from.parse().ok());
+            async move { self.page(sku, &query).await.map(|page| (page.places, page.next.map(|from| from.to_string()))) }
+        })
+    }
+}

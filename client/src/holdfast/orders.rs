@@ -1,0 +1,116 @@
+//! The calls of orders.
+
+use holdfast_api::{CancelOrder, OrderHistory, OrderInfo, OrderPage, OrderQuery, ReturnLine};
+
+use super::List;
+use crate::{Client, ClientError, IdempotencyKey, OrderDraft, PlacedInfo};
+
+/// The calls of orders. After [`ClientError::Unknown`] make the same call again: none of them happens twice.
+#[derive(Clone, Copy, Debug)]
+pub struct Orders<'a>(pub(super) &'a Client);
+
+/// How to cancel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CancelOptions {
+    /// Also cancel an order that is older than the cluster's cancel window, which is refused as [too old](ClientError::is_too_old) otherwise.
+    pub any_age: bool,
+    /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`.
+    pub restock: bool,
+}
+
+impl<'a> Orders<'a> {
+    /// Holds units, or buys them: all lines or none, and at most once for a draft. The answer has the seats.
+    ///
+    /// It is refused only if no attempt of this draft can still take effect. After a dropped call too, pass the same draft again.
+    pub async fn create(self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
+        self.0.place_info(draft).await
+    }
+
+    /// Places up to 8,192 independent orders. Returns for each the order, or the error that [`create`](Self::create) would.
+    pub async fn create_many(self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<OrderInfo, ClientError>>, ClientError> {
+        self.0.place_many_info(drafts).await
+    }
+
+    /// An order as it is now.
+    pub async fn get(self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.0.order_info(id).await
+    }
+
+    /// What happened to an order, oldest first. It needs the admin listener.
+    pub async fn history(self, id: &str) -> Result<OrderHistory, ClientError> {
+        self.0.order_history(id).await
+    }
+
+    /// One page of orders, newest first. Without a buyer it needs the admin listener.
+    pub async fn page(self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
+        self.0.order_page(query).await
+    }
+
+    /// The orders of all pages. Only [`page`](Self::page) names accepted gaps in history, and has the orders of unknown status.
+    pub fn list(self, query: OrderQuery) -> List<'a, OrderInfo> {
+        List::new(query.cursor.clone(), move |cursor| {
+            let query = OrderQuery { cursor, ..query.clone() };
+            async move { self.page(&query).await.map(|page| (page.orders, page.next)) }
+        })
+    }
+
+    /// Sells a held order. It keeps its first payment and refuses any other. Refund a payment if, and only if, the error says
+    /// [`refund_required`](ClientError::refund_required).
+    pub async fn confirm(self, id: &str, payment: Option<&str>) -> Result<OrderInfo, ClientError> {
+        match payment {
+            Some(payment) => self.0.confirm_payment(id, payment).await,
+            None => self.0.confirm_info(id).await,
+        }
+    }
+
+    /// Extends a hold, once.
+    pub async fn extend(self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.0.extend_info(id).await
+    }
+
+    /// Gives up a held order. Its units go back on sale.
+    pub async fn release(self, id: &str) -> Result<OrderInfo, ClientError> {
+        self.0.release_info(id).await
+    }
+
+    /// Cancels a confirmed order. After the refusal `order-replaced` the buyer has other goods: do not refund.
+    pub async fn cancel(self, id: &str, options: CancelOptions) -> Result<OrderInfo, ClientError> {
+        // Older nodes refuse a body.
+        if options == CancelOptions::default() {
+            self.0.cancel_info(id).await
+        } else {
+            self.0.cancel_order(id, None, &options.body(None)).await
+        }
+    }
+
+    /// Returns some units or named seats of a held order, at most once for a key. The order goes on with the rest.
+    pub async fn release_units(self, id: &str, key: &IdempotencyKey, lines: Vec<ReturnLine<'_>>) -> Result<OrderInfo, ClientError> {
+        self.0.release_lines(id, key, lines).await
+    }
+
+    /// The same for a confirmed order.
+    pub async fn cancel_units(
+        self,
+        id: &str,
+        key: &IdempotencyKey,
+        lines: Vec<ReturnLine<'_>>,
+        options: CancelOptions,
+    ) -> Result<OrderInfo, ClientError> {
+        self.0.cancel_order(id, Some(key), &options.body(Some(lines))).await
+    }
+}
+
+impl CancelOptions {
+    fn body(self, lines: Option<Vec<ReturnLine<'_>>>) -> CancelOrder<'_> {
+        let mut body = CancelOrder::any_age(lines);
+        (body.any_age, body.restock) = (self.any_age, (!self.restock).then_some(false));
+        body
+    }
+}
+
+impl Default for CancelOptions {
+    fn default() -> Self {
+        Self { any_age: false, restock: true }
+    }
+}
