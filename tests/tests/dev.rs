@@ -1,6 +1,7 @@
 //! `holdfast dev` as users run it.
 
 use anyhow::{Context, Result, ensure};
+use holdfast_client::api::paths;
 use holdfast_tests::command_line::{self, holdfast};
 use holdfast_tests::dev::Dev;
 use holdfast_tests::http::{self, Call};
@@ -30,6 +31,32 @@ async fn dev_prints_ready_sells_and_finds_its_data_on_other_ports() -> Result<()
     for id in 1..=3 {
         ensure!(!data.join(format!("node-{id}.pid")).exists(), "node {id} did not remove its PID file");
     }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart() -> Result<()> {
+    let turn = Turn::share().await?;
+    let room = tempfile::tempdir()?;
+    let mut left = Vec::new();
+    for run in ["first", "second"] {
+        let mut dev = Dev::start_with(&turn, program!(), &room.path().join("cluster"), ports::free_base(3)?, &["--demo"]).await?;
+        let shop = dev.said("Open the demo at").await?.rsplit("//").next().unwrap_or_default().parse()?;
+        let read = async |path: &str| http::call(shop, &Call::get(path)).await?.expect(200);
+        let (theatre, prices) = (read("/v1/skus/theatre/availability").await?, read("/shop/page/settings.json").await?);
+        ensure!(theatre["picture"].is_string(), "{theatre}");
+        left.push(theatre["available"].as_u64().context("no seats")?);
+        for sku in prices["skus"].as_object().context("no prices")?.keys() {
+            read(&paths::fill(paths::AVAILABILITY, sku)).await?;
+        }
+        let at_node = http::call(dev.api(2), &Call::get("/demo/pay")).await?;
+        ensure!(at_node.status == 404, "a node has the stand-in payment");
+        send(Signal::KILL, dev.pid(1)?)?;
+        let order = json!({ "buyer": "ann", "lines": [{ "sku": "theatre-Front-Adult", "quantity": 2 }] });
+        http::definite(shop, &Call::post(paths::ORDERS, &order).key(run), limits::READY_WITHIN).await?.expect(201)?;
+        ensure!(dev.interrupt().await?.is_some(), "Ctrl-C must end `dev`");
+    }
+    ensure!(left[0] == left[1] + 2, "the theatre had {left:?} seats");
     Ok(())
 }
 

@@ -58,6 +58,7 @@ mod power_off;
 mod refused_start;
 mod released_data;
 mod replacing;
+mod rust_client;
 mod sales;
 mod seat_advice;
 mod seats;
@@ -68,6 +69,7 @@ mod starting_node;
 mod stay_down;
 mod successor;
 mod unread_log;
+mod uploads;
 mod verify_data;
 mod warehouse;
 

@@ -18,6 +18,7 @@ use crate::{plan, sku};
 /// Read an upload of the console from standard input.
 #[derive(Debug, Args)]
 pub struct UploadArgs {
+    /// What the file has.
     kind: Kind,
 }
 
@@ -51,7 +52,7 @@ fn preview(kind: Kind, body: Vec<u8>) -> Result<serde_json::Result<Vec<u8>>, Str
 }
 
 /// `rest` are the arguments that the command needs besides.
-fn options<T: Args>(options: &[String], rest: &[&str]) -> Result<T, String> {
+pub(crate) fn options<T: Args>(options: &[String], rest: &[&str]) -> Result<T, String> {
     let command = T::augment_args(clap::Command::new("options").no_binary_name(true).disable_help_flag(true));
     let matches = command.try_get_matches_from(options.iter().map(String::as_str).chain(rest.iter().copied()));
     matches.and_then(|matches| T::from_arg_matches(&matches)).map_err(|error| {

@@ -56,6 +56,8 @@ export interface Availability {
   opens_at?: Time | null;
   /** Most units that one buyer may have, if there is a limit. */
   per_buyer_limit?: number | null;
+  /** The id of a plan with all seats of the venue: its own picture, or that of the nearest sale above it. */
+  picture?: string | null;
   /** Earlier openings for entitled buyers. `state` is `not_open` while one of them runs. */
   presales?: PresaleAvailability[];
   /** The sale directly above it. */
@@ -217,6 +219,8 @@ export interface CreateSku {
   opens_at?: Time | Date | null;
   /** Maximum number of units per buyer, held and confirmed together. Default: no limit. */
   per_buyer_limit?: number | null;
+  /** The id of a plan with all seats of the venue. Pages draw it, and find the seats of each category in it by their full names. */
+  picture?: string | null;
   /**
    * The id of its seating plan, for good. Each unit is then a seat. The SKUs under a sale with a plan share its seats, and have no
    * plan.
@@ -694,6 +698,9 @@ export interface KeyedOrder {
   reference?: string | null;
 }
 
+/** What a label names. */
+export type LabelKind = "stage" | "section" | "row" | "seats";
+
 /** What confirming an expired hold does. */
 export type LateConfirm = "refuse" | "reacquire";
 
@@ -871,6 +878,8 @@ export type Mode = "sliced" | "pooled";
 export interface NewPlan {
   /** The rows, best first, with at most 65,536 seats together. */
   rows: PlanRow[];
+  /** Texts that pages show with it. */
+  labels?: PlanLabel[];
 }
 
 /** An order, as it was at log index `index`. */
@@ -952,6 +961,8 @@ export interface PatchSku {
   opens_at?: Time | Date | null;
   /** Maximum number of units per buyer, held and confirmed together. */
   per_buyer_limit?: number | null;
+  /** The id of a plan with all seats of the venue, which pages draw. */
+  picture?: string | null;
   /** All presales: the list replaces the present one. */
   presales?: Presale[] | null;
   /** The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves. */
@@ -977,6 +988,20 @@ export interface Plan {
   id: string;
   /** The rows, best first. */
   rows: PlanRow[];
+  /** Texts that pages show with it. */
+  labels?: PlanLabel[];
+}
+
+/** A text that pages show with a plan. Orders keep the names of rows and seats. */
+export interface PlanLabel {
+  /** What it names. */
+  kind: LabelKind;
+  /** Of a stage or a section: its position, like that of a seat. */
+  at?: number[];
+  /** Of the other kinds: the name of the row. */
+  row?: string | null;
+  /** Visible text of 1–128 bytes. A stage without one gets the page's own word. */
+  text?: string | null;
 }
 
 /** Seats that count as side by side. An aisle cuts a row in two, which may share their name. */
@@ -1361,6 +1386,8 @@ export interface Sku {
   opens_at?: Time | null;
   /** Maximum number of units per buyer, held and confirmed together. */
   per_buyer_limit?: number | null;
+  /** The id of its own picture: a plan with all seats of the venue. */
+  picture?: string | null;
   /** Earlier openings for entitled buyers. */
   presales?: PresaleInfo[];
   /** The sale directly above it. */
@@ -1404,6 +1431,8 @@ export interface SkuAvailability {
   opens_at?: Time | null;
   /** Most units that one buyer may have, if there is a limit. */
   per_buyer_limit?: number | null;
+  /** The id of a plan with all seats of the venue: its own picture, or that of the nearest sale above it. */
+  picture?: string | null;
   /** Its seats, if it or a sale above it has a plan. */
   seating?: Seating | null;
   /** Whether an operator has closed the SKU or a sale above it. */

@@ -46,7 +46,8 @@ pub fn free_base(nodes: u16) -> Result<u16> {
 fn bound_base(nodes: u16) -> Result<(u16, Vec<TcpListener>)> {
     for _ in 0..TRIES {
         let base = rand::random_range(RANGE) / 100 * 100;
-        let wanted = (1..=nodes).flat_map(|n| (0..3).map(move |part| base + 10 * n + part));
+        // `dev --demo` takes the base itself.
+        let wanted = (1..=nodes).flat_map(|n| (0..3).map(move |part| base + 10 * n + part)).chain([base]);
         if let Some(kept) = claim(&wanted.collect::<Vec<_>>()) {
             return Ok((base, kept));
         }

@@ -9,6 +9,7 @@ mod exchanges;
 mod house;
 mod lines;
 mod model;
+pub(crate) mod pictures;
 mod plans;
 mod replacing;
 mod stock;
@@ -84,7 +85,7 @@ impl Draft {
 }
 
 impl Venue {
-    fn raised(mut self) -> Self {
+    pub(crate) fn raised(mut self) -> Self {
         self.apply(Command::RaiseLevel { to: Level::CHANGES });
         self
     }
@@ -225,7 +226,7 @@ impl Venue {
         result
     }
 
-    fn keep_up(&mut self, command: OperatorCommand) -> Result<(), UpkeepRefusal> {
+    pub(crate) fn keep_up(&mut self, command: OperatorCommand) -> Result<(), UpkeepRefusal> {
         let CommandOutcome::Upkeep(result) = self.apply(Command::Operate(Box::new(command)).by(Some(Who::anyone()))) else {
             panic!("no upkeep")
         };

@@ -44,6 +44,7 @@ fn all() -> Vec<Written> {
         more_params(),
         values(),
         state(),
+        picture(),
     ]
     .concat()
 }
@@ -136,6 +137,24 @@ fn state() -> Vec<Written> {
     (0..5).for_each(|_| venue.pass(0));
     note("a hash of the state", &venue);
     [written, run::parts("changed ", &through_bytes(venue.state()))].concat()
+}
+
+/// The commands for a picture, the digest after them, and its parts of a snapshot.
+fn picture() -> Vec<Written> {
+    let (mut venue, plan) = (Venue::new().raised(), crate::changes::pictures::picture());
+    let options = [SkuOption::Picture(Some(plan.id())), SkuOption::Picture(None)];
+    venue.keep_up(plan.addition()).unwrap();
+    venue.create("gala", 9, &options[..1]).unwrap();
+    (0..5).for_each(|_| venue.pass(0));
+    let is_new = |(name, _): &Written| [19, 22].iter().any(|kind| name.ends_with(&format!("of kind {kind}")));
+    let parts = run::parts("picture ", venue.state()).into_iter().filter(is_new).collect();
+    let singles = vec![
+        ("labelled plan".into(), codec::encode(&plan.command())),
+        ("id of a labelled plan".into(), plan.id().0.to_vec()),
+        ("picture options".into(), codec::encode(&options)),
+        ("digest after a picture".into(), venue.state().digest().to_be_bytes().to_vec()),
+    ];
+    [singles, parts].concat()
 }
 
 #[test]

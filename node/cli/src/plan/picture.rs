@@ -71,11 +71,11 @@ impl Signs {
         let positions = given.unwrap_or_else(|| layout::invent(runs, |run| self.zone(run)));
         let sold: Vec<(&Run, &[Point])> =
             runs.iter().zip(&positions).filter(|(run, _)| is_sold(run)).map(|(run, at)| (run, &**at)).collect();
-        let gaps = sold.iter().flat_map(|(_, at)| at.windows(2).map(|pair| distance(pair[0], pair[1]))).filter(|gap| *gap > 0.0);
+        let seats = || sold.iter().flat_map(|(_, at)| at.iter().copied());
+        let gaps = seats().zip(seats().skip(1)).map(|(one, next)| distance(one, next)).filter(|gap| *gap > 0.0);
         let pitch = Some(median(gaps.collect())).filter(|pitch| *pitch > 0.0).unwrap_or(layout::PITCH);
 
         let mut plan = NewPlan::new(sold.iter().map(|(run, at)| run.row(at)).collect());
-        let seats = || sold.iter().flat_map(|(_, at)| at.iter().copied());
         // The best place may be a seat in the middle of the hall.
         let focus = focus.filter(|focus| seats().all(|seat| distance(seat, *focus) > 1.5 * pitch));
         plan.labels.extend(self.stage(focus.unwrap_or(Bounds::of(seats())?.above(4.0 * pitch)), stage));

@@ -78,6 +78,8 @@ class SkuAvailability(Model):
     """When the sale starts or started."""
     per_buyer_limit: int | None = None
     """Most units that one buyer may have, if there is a limit."""
+    picture: str | None = None
+    """The id of a plan with all seats of the venue: its own picture, or that of the nearest sale above it."""
     seating: Seating | None = None
     """Its seats, if it or a sale above it has a plan."""
     stopped: bool | None = None
@@ -121,6 +123,8 @@ class Availability(Model):
     """When the sale starts or started."""
     per_buyer_limit: int | None = None
     """Most units that one buyer may have, if there is a limit."""
+    picture: str | None = None
+    """The id of a plan with all seats of the venue: its own picture, or that of the nearest sale above it."""
     presales: list[PresaleAvailability] = field(default_factory=list)
     """Earlier openings for entitled buyers. `state` is `not_open` while one of them runs."""
     sale: str | None = None
@@ -883,6 +887,24 @@ class PlacePage(Model):
     """`from` of the next page. Absent on the last page."""
 
 
+LabelKind: TypeAlias = Literal["stage", "section", "row", "seats"]
+"""What a label names."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class PlanLabel(Model):
+    """A text that pages show with a plan. Orders keep the names of rows and seats."""
+
+    kind: LabelKind
+    """What it names."""
+    at: list[int] = field(default_factory=list)
+    """Of a stage or a section: its position, like that of a seat."""
+    row: str | None = None
+    """Of the other kinds: the name of the row."""
+    text: str | None = None
+    """Visible text of 1–128 bytes. A stage without one gets the page's own word."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class PlanRow(Model):
     """Seats that count as side by side. An aisle cuts a row in two, which may share their name."""
@@ -903,6 +925,8 @@ class Plan(Model):
     """The plan's id."""
     rows: list[PlanRow]
     """The rows, best first."""
+    labels: list[PlanLabel] = field(default_factory=list)
+    """Texts that pages show with it."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1071,6 +1095,8 @@ class Sku(Model):
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: int | None = None
     """Maximum number of units per buyer, held and confirmed together."""
+    picture: str | None = None
+    """The id of its own picture: a plan with all seats of the venue."""
     presales: list[PresaleInfo] = field(default_factory=list)
     """Earlier openings for entitled buyers."""
     sale: str | None = None

@@ -181,6 +181,8 @@ class CreateSku(TypedDict):
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]
     """Maximum number of units per buyer, held and confirmed together. Default: no limit."""
+    picture: NotRequired[str | None]
+    """The id of a plan with all seats of the venue. Pages draw it, and find the seats of each category in it by their full names."""
     plan: NotRequired[str | None]
     """The id of its seating plan, for good. Each unit is then a seat. The SKUs under a sale with a plan share its seats, and have no
     plan."""
@@ -296,6 +298,23 @@ class LowerPlace(TypedDict):
     """The new number of units, at most the old one. The place keeps its turn."""
 
 
+LabelKind: TypeAlias = Literal["stage", "section", "row", "seats"]
+"""What a label names."""
+
+
+class PlanLabel(TypedDict):
+    """A text that pages show with a plan. Orders keep the names of rows and seats."""
+
+    kind: LabelKind
+    """What it names."""
+    at: NotRequired[Sequence[int]]
+    """Of a stage or a section: its position, like that of a seat."""
+    row: NotRequired[str | None]
+    """Of the other kinds: the name of the row."""
+    text: NotRequired[str | None]
+    """Visible text of 1–128 bytes. A stage without one gets the page's own word."""
+
+
 class PlanRow(TypedDict):
     """Seats that count as side by side. An aisle cuts a row in two, which may share their name."""
 
@@ -312,6 +331,8 @@ class NewPlan(TypedDict):
 
     rows: Sequence[PlanRow]
     """The rows, best first, with at most 65,536 seats together."""
+    labels: NotRequired[Sequence[PlanLabel]]
+    """Texts that pages show with it."""
 
 
 class PatchSku(TypedDict):
@@ -331,6 +352,8 @@ class PatchSku(TypedDict):
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]
     """Maximum number of units per buyer, held and confirmed together."""
+    picture: NotRequired[str | None]
+    """The id of a plan with all seats of the venue, which pages draw."""
     presales: NotRequired[Sequence[Presale] | None]
     """All presales: the list replaces the present one."""
     sale: NotRequired[str | None]

@@ -1,6 +1,8 @@
-//! Removes seating plans and adds them again, and checks each outcome. The ledger reads a snapshot after every such change.
+//! Removes seating plans, adds them again, makes them pictures, and checks each outcome. The ledger reads a snapshot after every such change.
 
-use holdfast_inventory::{Inventory, Millis, Moment, OperatorCommand, Plan, Row, SkuId, UpkeepDone, UpkeepRefusal};
+use holdfast_inventory::{
+    Inventory, Label, Millis, Moment, OperatorCommand, Plan, Row, SettingsPatch, SkuId, SkuOption, UpkeepDone, UpkeepRefusal,
+};
 
 use crate::World;
 use crate::ledger::Ledger;
@@ -10,14 +12,19 @@ use crate::violation::{Checked, hold};
 impl World {
     /// Takes the plan of all maps, or one that no SKU ever has. In the second half of a run it retires the SKUs with a map too.
     pub(super) fn change_plans(&mut self) {
-        let spare = Plan::new([Row { name: "spare".into(), seats: vec!["1".into()], at: Vec::new() }]).expect("a plain plan");
+        let row = Row { name: "spare".into(), seats: vec!["1".into()], at: Vec::new() };
+        let spare = Plan::labelled([row].into(), [Label::Stage { text: None, at: [0, 0] }].into()).expect("a plain plan");
         let plan = self.plan.seat_plan().filter(|_| self.random.chance(750)).unwrap_or(spare);
         if self.now.since(Moment(0)) >= Millis(self.plan.lasts.0 / 2) {
             for map in self.head.skus().filter(|sku| sku.has_plan()).map(|sku| sku.id).collect::<Vec<_>>() {
                 self.retire_from(map, true);
             }
         }
-        if self.random.chance(if self.head.plan(plan.id()).is_some() { 100 } else { 600 }) {
+        if self.random.chance(200) {
+            let pictured = self.head.skus().find(|sku| sku.settings.options.picture().is_some()).map(|sku| sku.id);
+            let (sku, picture) = pictured.map_or_else(|| (self.any_goods(), Some(plan.id())), |sku| (sku, None));
+            self.set(Operation::ChangePlans, sku, SettingsPatch::default(), SkuOption::Picture(picture));
+        } else if self.random.chance(if self.head.plan(plan.id()).is_some() { 100 } else { 600 }) {
             self.command(Operation::ChangePlans, &plan.command());
         } else {
             let forget_names = self.random.chance(700);
@@ -39,7 +46,8 @@ impl Ledger {
         let due = match *command {
             OperatorCommand::RemovePlan { plan, forget_names } => {
                 let users: Vec<SkuId> = self.maps.skus().filter(|_| used == Some(plan)).collect();
-                match (users.iter().find(|sku| shop.get(**sku).is_some()), users.first()) {
+                let pictured = shop.all().find(|(_, offer)| offer.settings.options.picture() == Some(plan)).map(|(sku, _)| sku);
+                match (pictured.as_ref().or_else(|| users.iter().find(|sku| shop.get(**sku).is_some())), users.first()) {
                     _ if !plans.contains(&plan) => Err(UpkeepRefusal::UnknownPlan),
                     (Some(&sku), _) => Err(UpkeepRefusal::PlanInUse { sku }),
                     (_, Some(&sku)) if !forget_names => Err(UpkeepRefusal::PlanHasNames { sku }),
@@ -49,8 +57,9 @@ impl Ledger {
                     }
                 }
             }
-            OperatorCommand::AddPlan(ref rows) => {
-                let plan = Plan::new(rows.to_vec()).expect("a plain plan").id();
+            OperatorCommand::AddPlan(ref rows) | OperatorCommand::AddLabelledPlan { ref rows, .. } => {
+                let labels = if let OperatorCommand::AddLabelledPlan { labels, .. } = command { labels.clone() } else { [].into() };
+                let plan = Plan::labelled(rows.clone(), labels).expect("a plain plan").id();
                 if !plans.contains(&plan) && head.more_params().max_plans_bytes == 1 {
                     Err(UpkeepRefusal::PlansFull)
                 } else {

@@ -114,7 +114,7 @@ impl World {
         self.set(Operation::WrongCommand, sku, SettingsPatch::default(), option);
     }
 
-    fn set(&mut self, operation: Operation, sku: SkuId, settings: SettingsPatch, option: SkuOption) {
+    pub(super) fn set(&mut self, operation: Operation, sku: SkuId, settings: SettingsPatch, option: SkuOption) {
         let Some(if_version) = self.head.sku(sku).map(|sku| sku.version) else { return };
         self.command(operation, &Command::patch_sku(PatchSku { sku, if_version, settings }, option));
     }

@@ -115,6 +115,10 @@ impl Change<'_> {
         let presales = self.presales().or(was.map(Offer::presales)).unwrap_or_default();
         let is_done = (now.is_sale(), now.sale(), now.presales()) == (is_sale, sale, presales) && (is_sale || !self.options.is_sale());
         hold!(SaleShape, is_done, "{:?} turn {was:?} into {now:?}", self.options);
+        let named = self.options.iter().find_map(|option| if let SkuOption::Picture(id) = option { Some(*id) } else { None });
+        let picture = named.unwrap_or(was.and_then(|was| was.settings.options.picture()));
+        let is_kept = now.settings.options.picture() == picture && picture.is_none_or(|id| self.head.plan(id).is_some());
+        hold!(PlansKept, is_kept, "{:?} turn the picture of {was:?} into that of {now:?}", self.options);
         Ok(())
     }
 

@@ -1,8 +1,9 @@
 //! A plan is removed after its SKU was retired. Its order loses the names of its seats, can still be cancelled in part, and has the other
-//! name again when the plan is back. Every second plan stays removed, so that snapshots and backups have such plans.
+//! name again when the plan is back. Every second plan stays removed, so that snapshots and backups have such plans. The plan has a label, and is
+//! the picture of its SKU too.
 
 use anyhow::{Context, Result, ensure};
-use holdfast_client::api::{NewPlan, OrderInfo, PlanRow, PlanSummary, paths};
+use holdfast_client::api::{AvailabilityInfo, OrderInfo, Plan, PlanRow, PlanSummary, paths};
 use holdfast_client::oracle::Step;
 use serde_json::json;
 
@@ -24,14 +25,17 @@ pub(super) async fn come_and_go(actor: &Actor) -> Result<()> {
 /// Ends early after a call with a lost attempt: that may still arrive, and undo a later step.
 async fn remove_and_add(actor: &Actor, sku: &str, number: u32) -> Result<()> {
     let row = PlanRow::new(format!("Stage {number}"), vec!["1".into(), "2".into()]);
-    let add = Request::post(paths::PLANS, &json!(NewPlan::new(vec![row]))).admin();
+    let add = Request::post(paths::PLANS, &json!({ "rows": [row], "labels": [{ "kind": "stage", "at": [0, number] }] })).admin();
     let added = actor.insist(&add).await?;
     let plan = added.expect::<PlanSummary>(200)?.id;
-    let created = actor.insist(&Request::post("/v1/skus", &json!({ "sku": sku, "plan": plan })).admin()).await?;
+    let created = actor.insist(&Request::post("/v1/skus", &json!({ "sku": sku, "plan": plan, "picture": plan })).admin()).await?;
     if !added.is_first || !created.is_first {
         return Ok(());
     }
     ensure!(created.is_ok(), "it is not created: {created:?}");
+    let offer: AvailabilityInfo = actor.get(&Request::get(paths::fill(paths::AVAILABILITY, sku))).await?;
+    let picture: Plan = actor.get(&Request::get(paths::fill(paths::PLAN, &offer.picture.context("it has no picture")?))).await?;
+    ensure!(picture.id == plan && picture.labels.len() == 1, "its picture is {picture:?}");
     let body = json!({ "buyer": sku, "lines": [{ "sku": sku, "quantity": 2 }], "confirm": true });
     let Some(sold) = actor.repeat(&actor.with_new_key(Request::post("/v1/orders", &body), sku), false).await? else { return Ok(()) };
     let order: OrderInfo = sold.expect(201)?;

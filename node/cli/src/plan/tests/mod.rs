@@ -1,5 +1,6 @@
 //! What the readers make of files, and where they say that one is wrong.
 
+mod pictures;
 mod venues;
 
 use proptest::prelude::*;

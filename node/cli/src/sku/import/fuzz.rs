@@ -10,6 +10,7 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 use super::hints::Hints;
+use super::list::Form;
 use super::plan::Action;
 use super::sheet;
 
@@ -35,9 +36,13 @@ pub(super) const PARTS: [(&str, &str); 6] = [
 /// Random changes break the checksums of an archive. So bytes that begin with `<` are the parts of a workbook, with a NUL between them.
 pub fn sheet(bytes: &[u8]) {
     let packed = bytes.starts_with(b"<").then(|| workbook(bytes.split(|byte| *byte == 0)));
-    for hints in
-        [Hints::default(), Hints { name_by_handle: true, ..Hints::default() }, Hints { location: Some("hall".into()), ..Hints::default() }]
-    {
+    let list = Hints { form: Some(Form::default()), ..Hints::default() };
+    for hints in [
+        Hints::default(),
+        list,
+        Hints { name_by_handle: true, ..Hints::default() },
+        Hints { location: Some("hall".into()), ..Hints::default() },
+    ] {
         let Ok(plan) = sheet::read(packed.as_deref().unwrap_or(bytes), &hints) else { continue };
         assert!(plan.entries.is_sorted_by(|one, next| one.line < next.line));
         let mut names = HashSet::new();

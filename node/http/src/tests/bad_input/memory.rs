@@ -37,7 +37,7 @@ impl Scale {
     }
 
     fn of(shop: Shop) -> Self {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
         let order_id = runtime.block_on(shop.buy("first", &one("bob"))).body["id"].as_str().unwrap_or("none").to_owned();
         Self { runtime, shop, order_id }
     }

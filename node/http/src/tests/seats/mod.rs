@@ -2,6 +2,7 @@
 
 mod changing;
 pub(super) mod ordering;
+mod pictures;
 mod plans;
 mod returning;
 mod showing;

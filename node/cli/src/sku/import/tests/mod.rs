@@ -3,6 +3,7 @@
 mod applying;
 mod encodings;
 mod into_sale;
+mod lists;
 mod shops;
 mod slips;
 mod workbooks;
