@@ -42,11 +42,13 @@ def nginx_shows_each_buyer_her_own_and_caches_nothing_of_it(stage: Stage) -> Non
 
 def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     set_up_shop(stage, **SHOP, colour="#c2410c", skus={"run": {"picture": "/runner.svg", "price": "€180"}})
-    url = sell_sizes(stage, "run", {str(size): {41: 1, 42: 1, 43: 7}.get(size, 400) for size in range(38, 50)}, per_buyer_limit=2)
+    sizes = [38, 39, 40, 41, *range(43, 50), 42, 40.5]
+    url = sell_sizes(stage, "run", {str(size): {"41": 1, "42": 1, "43": 7}.get(str(size), 400) for size in sizes}, per_buyer_limit=2)
     stage.run("buy", "run-41", "--buyer", "zoe", "--confirm")
     ann, bob = device(stage, url, "ann"), device(stage, url, "bob")
     says(ann, "€180")
     says(ann, "41\nSold out")
+    expect(ann.locator(".kind b")).to_have_text([str(size) for size in sorted(sizes)])
     expect(ann.get_by_role("button", name="One more: 41")).to_be_disabled()
     expect(ann.get_by_role("button", name="Choose first")).to_be_disabled()
     tab = ann.context.new_page()
@@ -147,6 +149,7 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     stage.look(phone, "buyer-won")
     stage.run("order", "confirm", place_of(stage, "raffle", winner)["order"]["id"])
     says(lost, "All your choices are gone.")
+    says(lost, "Still available: 49. To choose again, leave the line and join at its end.")
     expect(lost.get_by_role("heading", name="You were not drawn", exact=True)).to_be_visible()
     assert not [url for url in asked if "/v1/places/" in url or "/v1/me/" in url], "a loser's page asked a node"
     assert not [text for text in lost.evaluate("[...told]") if "your turn" in text.lower()]
@@ -160,6 +163,12 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     choose(lost, "Compute it in this browser")
     says(lost, "The public data do not agree")
     says(device(stage, url, loser), "All your choices are gone.")
+    give_up(lost, "Leave the line")
+    for size in ("43", "42", "41"):
+        lost.get_by_role("checkbox", name=size).uncheck()
+    pick(lost, "49")
+    choose(lost, "Join the line")
+    says(lost, "It is yours, for now")
 
 
 def an_offer_in_a_hidden_tab_is_announced_and_extended(stage: Stage) -> None:

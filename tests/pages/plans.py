@@ -1,11 +1,11 @@
-"""Seating plans for the shop page, and what its canvas shows of them."""
+"""Seating plans for the pages, and what its canvas shows of them."""
 
 import math
 from typing import Any
 
 from playwright.sync_api import Locator, Page, expect
 
-# The middles of the round seats of one colour in the canvas, row after row, as pixels of the window, with their widths.
+# The middles of the seats of one colour in the canvas, row after row, as pixels of the window, with their widths.
 SEATS_DRAWN = """(colour) => {
   const canvas = document.querySelector("canvas"), { width, height } = canvas, box = canvas.getBoundingClientRect();
   const pen = new OffscreenCanvas(1, 1).getContext("2d");
@@ -29,7 +29,7 @@ SEATS_DRAWN = """(colour) => {
 NOTE_WRITING = """() => {
   const pens = CanvasRenderingContext2D.prototype, { fillText } = pens;
   window.written = [];
-  pens.fillText = function (...given) { written.push(given[0]); fillText.apply(this, given) };
+  pens.fillText = function (...given) { written.push(given.slice(0, 2)); fillText.apply(this, given) };
 }"""
 
 
@@ -54,14 +54,20 @@ def stadium() -> list[dict[str, Any]]:
     return [row(f"B{block + 1}-{ring + 1}", 40, at=[place(ring, block, seat) for seat in range(40)]) for ring, block in rings]
 
 
+def opera() -> str:
+    """A sheet with 1,000 seats in five categories. The first two share their rows."""
+    lines = ["Stalls,A..H,11..30,Gold", "Stalls,A..H,1..10 | 31..40,Silver", "Stalls,J..P,1..10 | 11..30 | 31..40,Bronze"]
+    return "\n".join(["zone,row,seats,category", *lines, "Circle,A..F,1..20 | 21..40,Circle", "Gallery,A..D,1..20 | 21..40,Gallery"])
+
+
 def plan_with(page: Page, text: str) -> Locator:
     plan = page.get_by_role("img", name=text)
     expect(plan).to_be_visible()
     return plan
 
 
-def drawn(page: Page, colour: str = "--readable") -> list[dict[str, float]]:
-    """The seats that the picture shows as free, or in another colour."""
+def drawn(page: Page, colour: str = "--seat-1") -> list[dict[str, float]]:
+    """The free seats of the first category, or those of another colour."""
     page.locator("canvas").evaluate("canvas => canvas.scrollIntoView({ block: 'center' })")
     page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
     return list(page.evaluate(SEATS_DRAWN, colour))

@@ -187,7 +187,9 @@ def sixty_thousand_seats_by_finger_and_by_keyboard(stage: Stage) -> None:
     ann.evaluate(NOTE_WRITING)
     plan.tap(position={"x": 178, "y": 30})
     near = drawn(ann)
-    assert len({text for text in ann.evaluate("written") if text.startswith("B19-")}) >= 5, "rows have names far from their ends too"
+    written = ann.evaluate("written")
+    assert "Section B19" in [text for text, _ in written]
+    assert len({text for text, x in written if x == 13}) >= 5, "rows have names far from their ends too, in a strip beside the seats"
     assert max(seat["width"] for seat in near) >= 34, "a tap on tiny seats zooms in"
     expect(ann.get_by_label("Best available")).to_be_checked()
     fingers = ann.context.new_cdp_session(ann)

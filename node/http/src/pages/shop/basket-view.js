@@ -1,12 +1,11 @@
 // Draws the basket: a row with a counter for each of the goods, and above the button what the order will have.
 
-import { basketLines, changeCount, grouped, hasCategories, isGone, unitsOf } from "./basket.js";
+import { basketLines, categoryOf, changeCount, grouped, hasCategories, isGone, unitsOf } from "./basket.js";
 import { element, resize, show, write } from "./dom.js";
 import { t } from "./language.js";
 import { stateText } from "./picker.js";
-import { allGoods, goodsName, goodsOf, isTrain, ownName } from "./sale.js";
-import { journeyLeft, seatsText } from "./seating.js";
-import { ownLook } from "./settings.js";
+import { allGoods, goodsName, goodsOf, isTrain, ownName, priceOf } from "./sale.js";
+import { journeyLeft, seatPicker, seatsText } from "./seating.js";
 import { page } from "./state.js";
 
 /** @import { Line, Offer } from "./types.js" */
@@ -31,11 +30,19 @@ export function drawBasket(isShown) {
   drawSummary(lines);
   if (!isShown) return;
   const groups = grouped(allGoods(), (goods) => goods.sale);
+  // A counter that was used stays, or the next one would move under the finger.
+  const used = allGoods().filter(({ sku }) => page.counts.has(sku) || lines.some((line) => line.sku === sku));
+  const folded = seatPicker?.folded?.().filter((category) => !used.map(categoryOf).includes(category)) ?? [];
+  const isFolded = (/** @type {Offer} */ goods) => folded.includes(categoryOf(goods));
   for (const [at, group] of resize(element("kinds"), groups.length, () => copyOf("group")).entries()) {
     const [heading, rows] = Array.from(group.children);
     const { sale = page.sku } = groups[at][0];
     write(heading, sale === page.sku ? "" : goodsName(sale));
-    for (const [place, row] of resize(rows, groups[at].length, () => copyOf("kind")).entries()) drawKind(row, groups[at][place], lines);
+    group.toggleAttribute("hidden", groups[at].every(isFolded));
+    for (const [place, row] of resize(rows, groups[at].length, () => copyOf("kind")).entries()) {
+      row.toggleAttribute("hidden", isFolded(groups[at][place]));
+      drawKind(row, groups[at][place], lines);
+    }
   }
 }
 
@@ -44,11 +51,10 @@ function drawKind(row, goods, lines) {
   const [name, detail, count] = Array.from(row.querySelectorAll("b, small, span"));
   const [fewer, more] = Array.from(row.querySelectorAll("button"));
   const quantity = lines.find((line) => line.sku === goods.sku)?.quantity ?? 0;
-  const price = ownLook("price", goods.sku) || (goods.sale !== page.sku && ownLook("price", goods.sale ?? ""));
   write(name, ownName(goods.sku));
   const journey = hasCategories() ? journeyLeft() : undefined;
   const seatsLeft = journey?.sku === goods.sku && t("leftForJourney", { count: journey.available });
-  write(detail, [price, stateText(goods), seatsLeft].filter(Boolean).join(" · "));
+  write(detail, [priceOf(goods), stateText(goods), seatsLeft].filter(Boolean).join(" · "));
   write(count, String(quantity));
   row.classList.toggle("taken", quantity > 0);
   const left = isTrain(goods) ? Infinity : goods.available;

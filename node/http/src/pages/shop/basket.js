@@ -53,13 +53,16 @@ export function linesBeside(lines, goods) {
   return lines.filter((line) => allGoods().some((other) => other.sku === line.sku && categoryOf(other) === categoryOf(goods)));
 }
 
-/** Adds a ticket or takes one out, with a seat that is then too many. @param {Offer} goods @param {1 | -1} change */
+/**
+ * Adds a ticket or takes one out, with a seat that is then too many. An added kind takes over a seat that was only tapped.
+ * @param {Offer} goods @param {1 | -1} change
+ */
 export function changeCount(goods, change) {
   const lines = linesBeside(basketLines(), goods);
-  for (const { sku, quantity } of lines) page.counts.set(sku, quantity);
+  for (const { sku, quantity } of lines) if (change < 0 || sku === goods.sku) page.counts.set(sku, quantity);
   page.counts.set(goods.sku, (page.counts.get(goods.sku) ?? 0) + change);
   page.picked = [goods.sku];
   if (!goods.seating) return;
-  page.shown = goods.sku;
+  if (!seatPicker?.folded?.().includes(categoryOf(goods))) page.shown = goods.sku;
   seatPicker?.keepSeats(goods.seating, unitsOf(lines) + change);
 }

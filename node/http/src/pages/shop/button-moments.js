@@ -52,10 +52,12 @@ export function byButton(sale) {
     const text = sentences(t("onlyHeld", { count: sale.held }), t("keepsLooking"), t("noQueue"));
     return { head: t("allTaken"), text, go: t("waitingForOne") };
   }
-  const [ttl] = (chosen.length ? chosen : [sale]).flatMap((goods) => goods.hold_ttl_ms || []).sort((a, b) => a - b);
+  // A sentence that came with the first ticket would move plan and basket under the finger.
+  const isAlike = new Set(allGoods().map((goods) => goods.hold_ttl_ms)).size === 1;
+  const [ttl] = (isAlike ? allGoods() : chosen).flatMap((goods) => goods.hold_ttl_ms || []).sort((a, b) => a - b);
   const ends = presale && t("presaleUntil", { time: whenText(msOf(presale.closes_at)) });
   const text = sentences(ends, ttl && t("timeToPay", { span: spanText(ttl) }));
-  // A figure that came with the first ticket would move the basket under the finger.
+  // So would a figure.
   const hasFigure = allGoods().length === 1 || (journey && !(hasBasket() && hasCategories()));
   const open = { head: t(presale ? "presaleNow" : "onSale"), text, figure: hasFigure ? left : "", choice };
   if (!chosen.length) return { ...open, go: t("chooseFirst") };

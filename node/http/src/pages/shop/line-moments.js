@@ -4,7 +4,7 @@ import { msOf, now } from "./clock.js";
 import { holdings } from "./holdings.js";
 import { sentences, spanText, t, timeText, whenText } from "./language.js";
 import { isAside, join, mayBeServed, prospectsOf } from "./line.js";
-import { allGoods, chosenGoods, goodsName, isOver } from "./sale.js";
+import { allGoods, chosenGoods, goodsName, goodsOf, isOver } from "./sale.js";
 import { session } from "./session.js";
 import { myPlace, page } from "./state.js";
 
@@ -97,7 +97,8 @@ function rankMoment(board, place, rank, advice) {
   if (isHopeless) {
     if (mayBeServed(board, place)) return lookingUp();
     const head = t(wasInDraw ? "notDrawn" : "soldOut");
-    return { head, text: sentences(place.choices && t("choicesGone", { count: prospects.length }), t("hopeless"), t("keepPlace")) };
+    const gone = place.choices && t("choicesGone", { count: prospects.length });
+    return { head, text: sentences(gone, t("hopeless"), t("keepPlace"), othersLeft(board, place)) };
   }
   // Choices share the capacity of their sale.
   const total = (/** @type {"available" | "held"} */ part) => Math.min(board[part], prospects.reduce((sum, one) => sum + one[part], 0));
@@ -117,7 +118,15 @@ function rankMoment(board, place, rank, advice) {
   const ahead = before ? t("ahead", { count: before }) : t("next");
   const units = t("units", { count: total("available") + total("held") });
   const text = total("available") ? t("aheadFor", { ahead, units }) : t("aheadBack", { ahead, back });
-  return { head: t(wasInDraw && isShort ? "notDrawnYet" : "inLine"), text: sentences(text, advice) };
+  return { head: t(wasInDraw && isShort ? "notDrawnYet" : "inLine"), text: sentences(text, advice, isShort && othersLeft(board, place)) };
+}
+
+/** The goods that she did not choose, and that all who wait for them would not use up. @param {Board} board @param {KeptPlace} place */
+function othersLeft({ choices = [], max_quantity }, place) {
+  const isOpen = (/** @type {string} */ sku) => [goodsOf(sku)].some((goods) => goods && !goods.stopped && !isOver(goods));
+  const left = choices.filter(({ sku, available, waiting }) => available > waiting * max_quantity && !place.choices?.includes(sku));
+  const names = left.flatMap(({ sku }) => (isOpen(sku) ? goodsName(sku) : [])).join(", ");
+  return names && t("othersLeft", { names });
 }
 
 /** How the buyer's last place ended, if no order says so. @param {boolean} hasOrders */

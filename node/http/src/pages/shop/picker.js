@@ -6,6 +6,7 @@ import { element, resize, show, write } from "./dom.js";
 import { myUnits } from "./holdings.js";
 import { t, timeText } from "./language.js";
 import { allGoods, chosenGoods, goodsName, hasLine, isOver, isTrain, limitNow, MOST_CHOICES, openingOf } from "./sale.js";
+import { seatPicker } from "./seating.js";
 import { ownLook } from "./settings.js";
 import { page } from "./state.js";
 
@@ -36,10 +37,13 @@ export function watchPicker(changed) {
 /** @param {boolean} isChoosing */
 export function drawPicker(isChoosing) {
   const all = allGoods();
-  const chosen = hasBasket() ? [] : chosenGoods();
   const isShown = isChoosing && !hasBasket();
-  show("goods", isShown && all.length > 1);
-  if (isShown && all.length > 1) drawOptions(all, chosen);
+  // The legend of a picture may offer all goods already, and one of its entries is always chosen.
+  const hasOptions = isShown && all.length > 1 && (hasLine() || seatPicker?.folded?.().length !== all.length - 1);
+  if (isShown && !hasOptions && !chosenGoods().length) page.picked = [all.find((goods) => !isGone(goods))?.sku ?? ""];
+  const chosen = hasBasket() ? [] : chosenGoods();
+  show("goods", hasOptions);
+  if (hasOptions) drawOptions(all, chosen);
   const limits = [limitNow() - myUnits(), ...chosen.map((goods) => goods.per_buyer_limit ?? Infinity)];
   page.most = Math.max(Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, ...limits), 1);
   show("choice", isShown && page.most > 1);

@@ -6,6 +6,7 @@ import { msOf, now } from "./clock.js";
 import { t } from "./language.js";
 import { journeyLeft } from "./seating.js";
 import { session } from "./session.js";
+import { ownLook } from "./settings.js";
 import { page } from "./state.js";
 
 /** @import { Answer, Offer } from "./types.js" */
@@ -22,8 +23,16 @@ export async function readSale() {
     page.picked = body.kind === "sale" ? [] : [page.sku];
     page.sku = body.top_sale;
     return readSale();
-  } else page.sale = body;
+  } else page.sale = { ...body, skus: body.skus && bySize(body.skus) };
   return true;
+}
+
+/** A size that the shop added later belongs between the others. Only names that differ in a last number are sorted. @param {Offer[]} all */
+function bySize(all) {
+  const partsOf = (/** @type {Offer} */ { title, sku }) => /^(.*?)(\d+(?:[.,]\d)?)$/.exec(title || sku) ?? [];
+  const sizeOf = (/** @type {Offer} */ goods) => Number(partsOf(goods)[2].replace(",", "."));
+  const areSizes = all.every((goods) => isGoods(goods) && !goods.seating && partsOf(goods)[2] && partsOf(goods)[1] === partsOf(all[0])[1]);
+  return areSizes ? all.sort((a, b) => sizeOf(a) - sizeOf(b)) : all;
 }
 
 export const hasLine = () => page.sale?.waiting !== undefined;
@@ -62,6 +71,9 @@ export function goodsName(sku) {
   const sale = listed(sku)?.sale;
   return sale && sale !== page.sku ? t("within", { sale: goodsName(sale), name: ownName(sku) }) : ownName(sku);
 }
+
+/** Its own, or else that of its inner sale. @param {Offer} goods */
+export const priceOf = ({ sku, sale = "" }) => ownLook("price", sku) || (sale === page.sku ? "" : ownLook("price", sale));
 
 /** @param {Offer} offer */
 export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped);

@@ -2,16 +2,16 @@
 //
 // Without the script a hall still sells its best available seats. A train sells nothing, because nobody has asked for the journey.
 
-import { basketLines, categoryOf, grouped, hasBasket, hasCategories, linesBeside, unitsOf } from "./basket.js";
+import { basketLines, categoryOf, grouped, hasBasket, hasCategories, isGone, linesBeside, unitsOf } from "./basket.js";
 import { read } from "./calls.js";
 import { pause } from "./clock.js";
 import { element, show, write } from "./dom.js";
 import { phrase, sentences, t } from "./language.js";
 import { isLive } from "./orders.js";
-import { allGoods, chosenGoods, goodsName, goodsOf, hasLine, isTrain } from "./sale.js";
+import { allGoods, chosenGoods, goodsName, goodsOf, hasLine, isTrain, ownName, priceOf } from "./sale.js";
 import { linesOf, myOrders, myPurchase, page } from "./state.js";
 
-/** @import { Answer, Line, Moment, Offer, Order, SeatPicker, SeatScene, Wish } from "./types.js" */
+/** @import { Answer, Line, Moment, Offer, Order, SeatCategory, SeatPicker, SeatScene, Seating, Wish } from "./types.js" */
 
 const SEATS_SCRIPT = "/shop/page/seats.js";
 /** A look goes on without the script after this. */
@@ -31,7 +31,7 @@ const turnedTo = (seated) => seated.find((goods) => [goods.sku, categoryOf(goods
 /** The goods, or the sale, whose seats the buyer may choose now. A line gives the best available. */
 function seatedOffer() {
   if (!hasBasket()) {
-    const offer = chosenGoods()[0] ?? page.sale;
+    const offer = chosenGoods()[0] ?? (page.sale?.seating ? page.sale : allGoods().find((goods) => goods.seating && goods.picture));
     return offer?.seating && !hasLine() ? offer : undefined;
   }
   const shown = turnedTo(allGoods().filter((goods) => goods.seating));
@@ -39,14 +39,20 @@ function seatedOffer() {
   return shown && (goodsOf(linesBeside(basketLines(), shown)[0]?.sku) ?? shown);
 }
 
+/** Without a basket, this chooses its first kind too. @param {string} category */
+function showCategory(category) {
+  page.shown = category;
+  const kinds = allGoods().filter((goods) => categoryOf(goods) === category && !isGone(goods));
+  if (!hasBasket() && !hasLine() && kinds[0] && !kinds.includes(chosenGoods()[0])) page.picked = [kinds[0].sku];
+}
+
 /** @param {() => void} changed */
 async function loadSeats(changed) {
   try {
     // A browser remembers that an address has failed.
     const { startSeats } = await import(failedLoads ? `${SEATS_SCRIPT}?${failedLoads}` : SEATS_SCRIPT);
-    const showCategory = (/** @type {string} */ sku) => Object.assign(page, { shown: sku });
-    const parts = { root: element("seats"), quantity: element("choice"), draft: page.seatDraft };
-    seatPicker = startSeats({ ...parts, read, phrase, sentences, changed, showCategory });
+    const parts = { root: element("seats"), quantity: element("choice"), goods: ["goods", "basket"].map(element) };
+    seatPicker = startSeats({ ...parts, draft: page.seatDraft, read, phrase, sentences, changed, showCategory });
   } catch (error) {
     console.error(`${SEATS_SCRIPT} cannot be loaded:`, error);
     failedLoads++;
@@ -68,7 +74,7 @@ export async function readSeats(changed) {
 function chosenTrain() {
   const offer = seatedOffer();
   if (!offer || !isTrain(offer)) return undefined;
-  return !hasBasket() || !hasCategories() || chosenGoods().includes(offer) ? offer : undefined;
+  return offer === page.sale || (hasBasket() && !hasCategories()) || chosenGoods().includes(offer) ? offer : undefined;
 }
 
 /** What is left of the chosen train for the chosen journey, once that is known. */
@@ -123,6 +129,20 @@ export function seatsText(lines) {
   return texts.filter(Boolean).join("\n");
 }
 
+/** @param {Offer[]} kinds @param {Line[]} lines of the buyer's orders @returns {SeatCategory} */
+function categoryWith(kinds, lines) {
+  const [goods] = kinds;
+  return {
+    seating: /** @type {Seating} */ (goods.seating),
+    picture: goods.picture,
+    name: goodsName(categoryOf(goods)),
+    ownName: ownName(goods === page.sale ? goods.sku : categoryOf(goods)),
+    price: [...new Set(kinds.map(priceOf))].filter(Boolean).join(" / "),
+    available: Math.max(...kinds.map((kind) => (isGone(kind) ? 0 : kind.available))),
+    mine: linesBeside(lines, goods).flatMap((line) => line.seats ?? []),
+  };
+}
+
 /** @param {Moment} shown @returns {SeatScene | undefined} */
 function seatScene({ choice, order, place }) {
   const lines = seatedLines(order ? [order] : myOrders().filter(isLive));
@@ -130,13 +150,11 @@ function seatScene({ choice, order, place }) {
   const offer = choice ? seatedOffer() : turnedTo(owned);
   if (!offer?.seating || !page.isReady) return undefined;
   const { sku, seating } = offer;
-  const mine = linesBeside(lines, offer).flatMap((line) => line.seats ?? []);
-  const isBasket = choice && hasBasket();
-  const seated = (isBasket ? allGoods() : owned).filter((goods) => goods.seating);
-  /** @type {[string, string][]} */
-  const categories = grouped(seated, categoryOf).map(([goods]) => [categoryOf(goods), goodsName(categoryOf(goods))]);
-  const scene = { sku, seating, isChoosing: Boolean(choice), most: page.most, mine, categories };
-  if (!isBasket) return scene;
+  const seated = (choice ? allGoods() : owned).filter((goods) => goods.seating);
+  const categories = grouped(seated, categoryOf).map((kinds) => categoryWith(kinds, lines));
+  const { mine } = categoryWith([offer], lines);
+  const scene = { sku, seating, isChoosing: Boolean(choice), most: page.most, mine, categories, sale: page.sale ?? undefined };
+  if (!choice || !hasBasket()) return scene;
   const tickets = unitsOf(linesBeside(basketLines(), offer));
   return { ...scene, tickets, most: Math.max(page.most - unitsOf(basketLines()), 0) + tickets };
 }

@@ -28,6 +28,8 @@ export interface Offer {
   per_buyer_limit?: number;
   hold_ttl_ms?: number;
   seating?: Seating;
+  /** The id of a plan with all seats of the venue. */
+  picture?: string;
 }
 
 export interface Seating {
@@ -204,7 +206,8 @@ export interface SeatHost {
   sentences(...all: unknown[]): string;
   /** Draws the page again. */
   changed(): void;
-  /** The page of 0.3.0 lacks these two. */
+  /** The page of 0.3.0 lacks this and all below. The choice of goods and the basket, which the script puts below the plan. */
+  goods?: HTMLElement[];
   draft?: SeatDraft;
   showCategory?(sku: string): void;
 }
@@ -219,8 +222,21 @@ export interface SeatScene {
   mine: string[];
   /** With a basket: its tickets for these seats. */
   tickets?: number;
-  /** The plans that the buyer can turn to: the SKU that has the map, and its name. */
-  categories?: [string, string][];
+  /** Those that the buyer can turn to. */
+  categories?: SeatCategory[];
+  sale?: Availability;
+}
+
+/** Goods that share their seats. */
+export interface SeatCategory {
+  seating: Seating;
+  picture?: string;
+  /** With and without the names of inner sales above it. */
+  name: string;
+  ownName: string;
+  price: string;
+  available: number;
+  mine: string[];
 }
 
 export interface SeatPicker {
@@ -240,6 +256,8 @@ export interface SeatPicker {
   /** Names of seats as a buyer reads them, a text for each row. */
   labels?(names: string[], isTrain: boolean): string[];
   draft?(): SeatDraft;
+  /** The categories that the legend stands for, so that the basket need not list them. */
+  folded?(): string[];
 }
 
 export interface Look {

@@ -90,7 +90,7 @@ export class Drawing {
     const [width, height] = [(box.right - box.left) * camera.scale, (box.bottom - box.top) * camera.scale];
     this.#use("--line");
     this.#panel(box, Math.min(width, height) / 4 / camera.scale);
-    this.#use("--ink", Math.max(Math.min(width / 2.6, height / 2.6, 22), 11));
+    this.#use("--ink", Math.max(Math.min(width / 2.3, height / 2.3, 22), 11));
     const middle = this.#pixel((box.left + box.right) / 2, (box.top + box.bottom) / 2);
     this.#write(text, middle, height > width ? -Math.PI / 2 : 0, Math.max(width, height) * 0.9);
   }
@@ -120,10 +120,15 @@ export class Drawing {
         pen.fillRect(x - side / 2, y - side / 2, side, side);
         continue;
       }
+      pen.save();
+      pen.translate(x, y);
+      // Upright squares would overlap in a slanted row.
+      if (corners[0] < 0.5) pen.rotate(layout.slantAt(seat));
       pen.beginPath();
-      pen.roundRect(x - side / 2, y - side / 2, side, side, radii);
+      pen.roundRect(-side / 2, -side / 2, side, side, radii);
       if (isHollow) pen.stroke();
       else pen.fill();
+      pen.restore();
     }
     pen.globalAlpha = 1;
     if (!ink || scale < (mark ? SCALES.marked : SCALES.named)) return;
@@ -143,7 +148,7 @@ export class Drawing {
     this.#use("--soft", Math.max(Math.min(scale * 0.4, 13), 10));
     const width = Math.min(pen.measureText(label).width / scale, LABEL_REACH - 2);
     const last = row.first + row.seats.length - 1;
-    for (const [end, inner] of [[row.first, Math.min(row.first + 1, last)], [last, Math.max(last - 1, row.first)]]) {
+    for (const [end, inner] of last === row.first ? [[last, last]] : [[row.first, row.first + 1], [last, last - 1]]) {
       const angle = end === inner ? Math.PI : Math.atan2(y[end] - y[inner], x[end] - x[inner]);
       const ahead = (/** @type {number} */ by) => [x[end] + by * Math.cos(angle), y[end] + by * Math.sin(angle)];
       const isRight = Math.cos(angle) > 0;
@@ -155,9 +160,8 @@ export class Drawing {
       }
       // Across a gap, the left end of the next row comes first.
       const isCrowded = other >= 0 && (layout.rowOf(other).name === row.name || room < (isRight ? 2 * width + 1.5 : width + 0.5));
-      const isAisle = isRight && wording.hasCoaches;
-      if (isCrowded || isAisle) continue;
-      const [middleX, middleY] = ahead((wording.hasCoaches ? 0.95 : 0.7) + width / 2);
+      if (isCrowded || (isRight && wording.hasCoaches)) continue;
+      const [middleX, middleY] = ahead((wording.hasCoaches ? 1.05 : 0.7) + width / 2);
       this.#write(label, this.#pixel(middleX, middleY), label.length > 3 ? Math.atan(Math.tan(angle)) : 0, width * scale);
     }
   }
@@ -172,7 +176,8 @@ export class Drawing {
     /** @type {number[][]} */
     const written = [];
     for (const { text, at, zone } of layout.signs) {
-      const name = zone ? this.wording.zone(text) : text;
+      // "Section" would be the larger part of each name in a stadium.
+      const name = zone && (scale >= SCALES.shaped || this.wording.hasCoaches) ? this.wording.zone(text) : text;
       const width = Math.min(pen.measureText(name).width, this.width / 2);
       const isClear = scale >= SCALES.shaped && this.#isClear(at, width / scale, fontPx / scale);
       const point = isClear || (!zone && scale < SCALES.shaped) ? at : zone && scale < SCALES.rows && middleOf(zone);

@@ -117,6 +117,12 @@ export class Layout {
     return text.endsWith(` ${own}`) ? own : text;
   }
 
+  /** The angle of its row at a seat. @param {number} seat */
+  slantAt(seat) {
+    const [before, after] = [seat - 1, seat + 1].map((other) => (this.rowAt[other] === this.rowAt[seat] ? other : seat));
+    return Math.atan((this.y[after] - this.y[before]) / (this.x[after] - this.x[before])) || 0;
+  }
+
   /** The seat that covers a point, or -1. @param {number} x @param {number} y */
   seatAt(x, y, reach = 0.5) {
     this.#cells ??= groups(this.x.keys(), (seat) => cellOf(this.x[seat], this.y[seat]));
@@ -178,16 +184,21 @@ export class Layout {
     }
   }
 
-  /** A zone without a label gets its name above it. @param {PlanLabel[]} sections @returns {Sign[]} */
+  /** Zones come first. One without a label gets its name above it. @param {PlanLabel[]} sections @returns {Sign[]} */
   #signsOf(sections) {
-    const zones = new Map(Array.from(groups(this.rows, ({ zone }) => zone), ([text, rows]) => [text, this.#boxOf(rows)]));
-    const written = sections.flatMap(({ text, at }) =>
-      text && at ? [{ text, at: at.map((length) => length / this.#pitch), zone: zones.get(text) }] : [],
-    );
-    const above = (/** @type {Box} */ { left, right, top }) => [(left + right) / 2, top + 0.5 - SIGN_DISTANCE];
-    const unwritten = [...zones].filter(([text]) => text && !this.sections.has(text));
-    const added = unwritten.flatMap(([text, zone]) => (zone ? [{ text, at: above(zone), zone }] : []));
-    return [...written, ...added].sort((a, b) => Number(!a.zone) - Number(!b.zone));
+    const zones = groups(this.rows, ({ zone }) => zone);
+    const texts = sections.flatMap(({ text, at }) => (text && at ? [{ text, at: at.map((length) => length / this.#pitch) }] : []));
+    const written = new Map(texts.map(({ text, at }) => [text, at]));
+    const named = [...zones].flatMap(([text, rows]) => {
+      const zone = this.#boxOf(rows);
+      if (!text || !zone) return [];
+      const [x, y] = written.get(text) ?? [(zone.left + zone.right) / 2, zone.top - 1];
+      // Above the ends of bent rows, a name would lie in the zone before.
+      const below = rows.flatMap(({ first, seats }) => seats.map((_, at) => first + at)).filter((seat) => Math.abs(this.x[seat] - x) < 3);
+      const front = below.reduce((least, seat) => Math.min(least, this.y[seat]), Infinity);
+      return [{ text, zone, at: [x, y < zone.top && below.length ? front - SIGN_DISTANCE : y] }];
+    });
+    return [...named, ...texts.filter(({ text }) => !zones.has(text))];
   }
 
   /** A plan has only the middle of the stage. It lies across or upright, whichever leaves it more room. @param {number[]} middle */
@@ -199,8 +210,9 @@ export class Layout {
       along.reduce((least, at, seat) => (Math.abs(across[seat] - b) < depth + 0.6 ? Math.min(least, Math.abs(at - a) - 1) : least), size);
     const [wide, tall] = [room(this.x, this.y, [x, y]), room(this.y, this.x, [y, x])];
     const length = Math.max(Math.min(Math.max(wide, tall), size / 4.5), 2);
-    const isUpright = wide < length && tall > wide;
-    return widened(undefined, x, y, isUpright ? depth : length, isUpright ? length : depth);
+    if (wide < length && tall > wide) return widened(undefined, x, y, depth, length);
+    const isArena = wide < size && tall < size && y > top && y < bottom;
+    return widened(undefined, x, y, length, isArena ? Math.max(Math.min(tall / 2, length * 0.6), depth) : depth);
   }
 
   #wholeBox() {

@@ -46,13 +46,3 @@ export class Venue {
     }
   }
 }
-
-/**
- * The venue in which a category is drawn: the picture if that covers it, or else its own plan.
- * @template {{ layout: Layout }} Category
- * @param {Layout | undefined} picture @param {Category[]} categories @param {Category} wanted
- */
-export function venueOf(picture, categories, wanted) {
-  const whole = picture && new Venue(picture, categories);
-  return whole?.covered.has(wanted) ? whole : new Venue(wanted.layout, [wanted]);
-}

@@ -1,16 +1,18 @@
-// What is known of the plan that is shown and its free seats, and what the buyer has chosen in it.
+// The category that the buyer has turned to, and what she has chosen in it. Seats have the numbers of its own plan.
 
-import { bitsOf, hasSeat, Layout } from "../../console/ui/seat-plan.js";
 import { nextBestTo } from "./advice.js";
+import { layouts, othersOf, readHall, venueOf } from "./hall.js";
+import { isFreeIn, knownOf, readMap, readOtherMaps } from "./maps.js";
 import { about } from "./names.js";
 import { SEAT_TEXTS } from "./texts.js";
 import { chooseIn, journeyIn, seatsIn, travel } from "./wishes.js";
 
 /** @import { Availability, Journey, SeatHost, Seating, SeatScene } from "../types.js" */
+/** @import { Layout } from "../../console/ui/seat-plan.js" */
+/** @import { Venue } from "../../console/ui/seat-venue.js" */
+/** @import { Part } from "./hall.js" */
+/** @import { Known } from "./maps.js" */
 /** @import { SeatTextName } from "./texts.js" */
-
-/** A plan may have a megabyte, and the buyer a slow connection. */
-const PLAN_PATIENCE_MS = 120000;
 
 export const choice = {
   host: /** @type {SeatHost} */ ({}),
@@ -18,8 +20,12 @@ export const choice = {
   scene: undefined,
   /** @type {Layout | undefined} */
   layout: undefined,
-  /** The free seats of the journey. @type {{ free: Uint8Array, available: number, index: number } | undefined} */
-  map: undefined,
+  /** What is drawn. @type {Venue<Part> | undefined} */
+  venue: undefined,
+  /** The category that stands out in it. */
+  spotlight: "",
+  /** @type {Known} */
+  known: { query: "", refused: new Map(), askedAt: 0 },
   /** Of a train: the stops, and what is left between them. @type {Journey} */
   journey: {},
   /** @type {Availability | undefined} */
@@ -33,24 +39,33 @@ export const choice = {
   lostAt: -Infinity,
   /** Why the last seat was not added. */
   objection: "",
-  /** Seats that a refusal has called taken, with its index: a cached map may be older. @type {Map<number, number>} */
-  refused: new Map(),
 };
-
-/** @type {Map<string, Layout | undefined>} */
-export const layouts = new Map();
 
 /** @param {SeatTextName} name @param {Record<string, string | number>} [values] */
 export const say = (name, values) => choice.host.phrase(SEAT_TEXTS, name, values);
 
 /** @param {number} seat */
-export function isFree(seat) {
-  const { map, refused } = choice;
-  return map !== undefined && hasSeat(map.free, seat) && (refused.get(seat) ?? 0) <= map.index;
+export const isFree = (seat) => isFreeIn(choice.known, seat);
+
+export const shownPart = () => [...(choice.venue?.covered.keys() ?? [])].find(({ seating }) => seating.sku === choice.scene?.seating.sku);
+
+/** Has the page show another category. @param {string} sku */
+export function turnTo(sku) {
+  choice.host.showCategory?.(sku);
+  choice.host.changed();
+}
+
+/** All that is chosen in the picture: `seat` is the number there. Only a basket takes seats of several categories. */
+export function chosenSeats() {
+  const { venue, scene } = choice;
+  return [...(venue?.covered ?? [])].flatMap(([part, seats]) => {
+    const names = scene?.tickets !== undefined || part === shownPart() ? seatsIn(part.seating) : [];
+    return (names ?? []).map((name) => ({ sku: part.seating.sku, name, seat: seats[part.layout.numberOf(name)] }));
+  });
 }
 
 /** The buyer's own seats in this plan. */
-export const mySeats = () => (choice.scene?.mine ?? []).map((name) => choice.layout?.numberOf(name) ?? -1).filter((seat) => seat >= 0);
+const mySeats = () => (choice.scene?.mine ?? []).map((name) => choice.layout?.numberOf(name) ?? -1).filter((seat) => seat >= 0);
 
 /** @param {number[]} seats */
 export function pick(seats, isOwn = choice.isOwn) {
@@ -79,7 +94,7 @@ export function toggleSeat(seat) {
 
 /** @param {Seating} seating */
 function startAnew(seating) {
-  Object.assign(choice, { journey: journeyIn(seating), map: undefined, left: undefined, refused: new Map() });
+  Object.assign(choice, { journey: journeyIn(seating), known: knownOf(seating), left: undefined });
   recall();
 }
 
@@ -96,6 +111,7 @@ export function setScene(scene) {
   if (!scene) return false;
   choice.scene = scene;
   choice.layout = layouts.get(scene.seating.plan);
+  choice.venue = venueOf(scene);
   if (scene.seating.sku !== before?.seating.sku || scene.seating.plan !== before.seating.plan) {
     startAnew(scene.seating);
     return true;
@@ -107,8 +123,8 @@ export function setScene(scene) {
 
 /** Keeps the choice possible: within the limit, and without seats that are gone. Returns whether seats were replaced. */
 export function mendChoice() {
-  const { layout, map, scene, picked } = choice;
-  if (!layout || !map || !scene?.isChoosing || !picked.length) return false;
+  const { layout, known, scene, picked } = choice;
+  if (!layout || !known.map || !scene?.isChoosing || !picked.length) return false;
   const mine = mySeats();
   const kept = picked.filter((seat) => isFree(seat) || !mine.includes(seat)).slice(0, scene.most);
   if (kept.length < picked.length) pick(kept);
@@ -119,31 +135,17 @@ export function mendChoice() {
   return true;
 }
 
-/** @param {string} id */
-async function readPlan(id) {
-  if (layouts.has(id)) return;
-  layouts.set(id, undefined);
-  const { status, body } = await choice.host.read(`plans/${id}`, { signal: AbortSignal.timeout(PLAN_PATIENCE_MS) });
-  if (status === 200) layouts.set(id, new Layout(body));
-  else layouts.delete(id);
-  choice.host.changed();
-}
-
 /** Reads what the scene needs. The button never waits for the plan. Returns whether the cluster answered. */
 export async function readSeatMap() {
-  const { scene, journey, host } = choice;
+  const { scene, known, host } = choice;
   if (!scene) return true;
-  readPlan(scene.seating.plan);
+  readHall(host, scene);
   if (!scene.isChoosing) return true;
-  // shop.conf passes on only this order of parameters.
-  const query = journey.from ? `?from=${encodeURIComponent(journey.from)}&to=${encodeURIComponent(journey.to ?? "")}` : "";
-  const ask = (/** @type {string} */ sku, /** @type {string} */ what) => host.read(`skus/${encodeURIComponent(sku)}/${what}${query}`);
-  const [map, left] = await Promise.all([ask(scene.seating.sku, "map"), query ? ask(scene.sku, "availability") : undefined]);
-  if (journey !== choice.journey) return true;
-  if (map.status === 200 && map.body.plan === scene.seating.plan && map.body.index > (choice.map?.index ?? -1)) {
-    choice.map = { free: bitsOf(map.body.free), available: map.body.available, index: map.body.index };
-  }
-  if (left?.status === 200 && scene.sku === choice.scene?.sku) choice.left = left.body;
+  const journey = known.query ? host.read(`skus/${encodeURIComponent(scene.sku)}/availability${known.query}`) : undefined;
+  const own = readMap(host, scene.seating);
+  readOtherMaps(host, othersOf(scene));
+  const [map, left] = await Promise.all([own, journey]);
+  if (left?.status === 200 && known === choice.known && scene.sku === choice.scene?.sku) choice.left = left.body;
   host.changed();
   return (left ?? map).status === 200;
 }

@@ -2,7 +2,7 @@
 
 import { write } from "../dom.js";
 import { choice, isFree, say, toggleSeat } from "./choice.js";
-import { rowLabel } from "./names.js";
+import { rowLabel, seatText } from "./names.js";
 import { field, fillSelect, make } from "./parts.js";
 
 /** @import { Layout } from "../../console/ui/seat-plan.js" */
@@ -16,7 +16,7 @@ const rowsFound = make("p", { id: "rows-found" });
 const rowSelect = make("select", { id: "row" });
 const seatSelect = make("select", { id: "seat" });
 
-/** @type {{ layout?: Layout, entries: { name: string, label: string, seats: number[] }[] }} */
+/** @type {{ layout?: Layout, picture?: Layout, entries: { name: string, label: string, seats: number[] }[] }} */
 let listed = { entries: [] };
 
 /** @param {() => void} changed @param {(seat: number) => void} showSeat */
@@ -58,9 +58,9 @@ function entriesOf(layout) {
 
 /** A select that has the focus stays as it is: it may be open, or be read aloud. */
 export function drawList() {
-  const { layout, picked } = choice;
+  const { layout, venue, picked } = choice;
   if (!layout) return;
-  if (listed.layout !== layout) listed = { layout, entries: entriesOf(layout) };
+  if (listed.layout !== layout || listed.picture !== venue?.layout) listed = { layout, picture: venue?.layout, entries: entriesOf(layout) };
   const sought = rowSearch.value.trim().toLowerCase();
   // A single letter is the name of a row, and no part of the word "row".
   const matches = (name = "", label = "") => (sought.length > 1 ? `${name}\n${label}` : name).toLowerCase().includes(sought);
@@ -75,6 +75,6 @@ export function drawList() {
   if (document.activeElement !== rowSelect) fillSelect(rowSelect, options);
   const seats = rowSelect.value ? listed.entries[Number(rowSelect.value)].seats : [];
   const open = seats.filter((seat) => isFree(seat) && !picked.includes(seat));
-  const ownName = (/** @type {number} */ seat) => layout.rowOf(seat).seats[seat - layout.rowOf(seat).first];
+  const ownName = (/** @type {number} */ seat) => seatText(layout.rowOf(seat).name, layout.ownNameOf(seat)) ?? layout.ownNameOf(seat);
   fillSelect(seatSelect, open.map((seat) => [String(seat), ownName(seat)]));
 }

@@ -3,12 +3,15 @@
 
 import { element, resize, show, write } from "../dom.js";
 import { strandedBy } from "./advice.js";
-import { choice, isFree, mendChoice, pick, readSeatMap, recall, say, setScene, toggleSeat } from "./choice.js";
+import { choice, chosenSeats, isFree, mendChoice, pick, readSeatMap, recall, say, setScene, toggleSeat, turnTo } from "./choice.js";
+import { othersOf } from "./hall.js";
 import { drawJourney, makeJourney } from "./journey.js";
+import { drawLegend, legendEntries, makeLegend } from "./legend.js";
 import { drawList, makeList } from "./list.js";
+import { knownOf } from "./maps.js";
 import { about, seatLabels } from "./names.js";
 import { field, fillSelect, make } from "./parts.js";
-import { drawPicture, makePicture, showSeat } from "./picture.js";
+import { drawPicture, makePicture, showAll, showSeat } from "./picture.js";
 import { SEAT_STYLE } from "./style.js";
 import { chooseIn, forgetSeats, restoreWishes, seatDraft, seatsIn, wishFor } from "./wishes.js";
 
@@ -36,8 +39,9 @@ export function startSeats(host) {
   const said = make("div", { id: "seat-status", role: "status" }, make("p", { id: "seats-said" }), make("p", { id: "seat-advice" }));
   // It takes the place of the quantity, so that the plan does not move under a finger.
   const chosen = make("div", { id: "chosen" }, make("p", { id: "none-picked" }), make("div", { id: "picked" }));
-  const questions = [makeCategories(), makeJourney(changedJourney), makeWays(), host.quantity];
-  host.root.append(...questions, chosen, makePicture(), said, makeList(host.changed, showSeat));
+  // All that grows with the choice stands below the plan.
+  const below = [makeLegend(showAll), ...(host.goods ?? []), makeWays(), makeList(host.changed, showSeat), said];
+  host.root.append(makeCategories(), makeJourney(changedJourney), host.quantity, chosen, makePicture(), ...below);
   return {
     draw: drawSeats,
     refresh: async () => !isShown || readSeatMap(),
@@ -49,14 +53,12 @@ export function startSeats(host) {
     keepSeats,
     labels: seatLabels,
     draft: seatDraft,
+    folded,
   };
 }
 
 function makeCategories() {
-  categorySelect.onchange = () => {
-    choice.host.showCategory?.(categorySelect.value);
-    choice.host.changed();
-  };
+  categorySelect.onchange = () => turnTo(categorySelect.value);
   return make("div", { id: "categories" }, field("category", categorySelect));
 }
 
@@ -74,22 +76,30 @@ function makeWays() {
 
 /** @param {SeatScene} [scene] */
 function drawSeats(scene) {
+  // Beside the order she sees where in the hall her seats are.
+  if (scene && !scene.isChoosing && choice.scene?.isChoosing) showAll();
   if (setScene(scene) || (scene && !isShown)) readSeatMap();
   isShown = scene !== undefined;
   if (scene && mendChoice() && choice.picked.length) showSeat(choice.picked[0]);
-  const { layout, map, picked, isOwn, refused, objection } = choice;
+  const { layout, venue, known, picked, isOwn, objection, spotlight } = choice;
   const isChoosing = scene?.isChoosing ?? false;
   document.querySelector("main")?.classList.toggle("seated", isShown);
   drawJourney((isChoosing && scene?.seating.stops) || []);
   // With a limit of one or a basket there is no quantity whose place it could take.
   const hasChosen = isChoosing && (isOwn || scene?.most === 1 || scene?.tickets !== undefined);
   const { categories = [] } = scene ?? {};
-  fillSelect(categorySelect, categories, scene?.seating.sku);
-  const parts = { plan: isShown, categories: categories.length > 1, ways: isChoosing, chosen: hasChosen, "seat-status": isChoosing };
+  const entries = categories.map(({ seating, name }) => [seating.sku, name]);
+  fillSelect(categorySelect, entries, scene?.seating.sku);
+  // Without a basket, the choice of goods turns to their plan.
+  const hasOthers = (!isChoosing || scene?.tickets !== undefined) && categories.length > (venue?.covered.size ?? sharingPicture());
+  const parts = { plan: isShown, categories: hasOthers, ways: isChoosing, chosen: hasChosen, "seat-status": isChoosing };
   show("seat-list", isChoosing && isOwn && layout);
   for (const [id, isWanted] of Object.entries(parts)) show(id, isWanted);
   (isOwn ? ownRadio : bestRadio).checked = true;
-  const facts = [isShown, isChoosing, layout, map, picked, isOwn, refused.size, objection, String(scene?.mine), scene?.tickets];
+  drawLegend(isChoosing);
+  const maps = Array.from(venue?.covered.keys() ?? [], ({ seating }) => knownOf(seating).map);
+  const marked = JSON.stringify([scene?.mine, categories.map(({ mine }) => mine), chosenSeats(), known.refused.size, scene?.tickets]);
+  const facts = [isShown, isChoosing, layout, venue, known.map, picked, isOwn, objection, spotlight, marked, ...maps];
   if (!scene || facts.every((fact, at) => fact === drawnFor[at])) return;
   drawnFor = facts;
   drawPicture(isChoosing);
@@ -97,16 +107,31 @@ function drawSeats(scene) {
   if (isChoosing && isOwn) drawList();
 }
 
+/** Before the picture has loaded, it is taken to cover them all. */
+const sharingPicture = () => (choice.scene ? othersOf(choice.scene).length + 1 : 0);
+
+function folded() {
+  const { scene, venue } = choice;
+  const others = venue ? legendEntries() : scene ? othersOf(scene) : [];
+  return others.map(({ seating }) => seating.sku).filter((sku) => sku !== scene?.seating.sku);
+}
+
 function drawPicked() {
   const { layout, picked, lost, objection, host, scene } = choice;
-  const buttons = resize(element("picked"), picked.length, () => make("button", { type: "button", onclick: removePicked }));
+  const [chosen, entries] = [chosenSeats(), legendEntries()];
+  const before = Array.from(element("picked").children, (button) => button.textContent);
+  const buttons = resize(element("picked"), chosen.length, () => make("button", { type: "button", onclick: removePicked }));
   for (const [at, button] of buttons.entries()) {
-    const name = about([picked[at]]).names;
+    const [name] = seatLabels([chosen[at].name]);
     write(button, name);
     button.ariaLabel = say("removeSeat", { name });
+    const { ownName, price } = entries.find(({ seating }) => seating.sku === chosen[at].sku) ?? {};
+    button.setAttribute("data-category", [ownName, price].filter(Boolean).join(" · "));
   }
+  const added = buttons.find((button) => !before.includes(button.textContent));
+  if (added) element("picked").scrollBy(added.getBoundingClientRect().right - element("picked").getBoundingClientRect().right + 4, 0);
   const count = scene?.tickets ?? 1;
-  write(element("none-picked"), picked.length ? "" : say(choice.isOwn || !count ? "noneChosen" : "bestChosen", { count }));
+  write(element("none-picked"), chosen.length ? "" : say(choice.isOwn ? "noneChosen" : count ? "bestChosen" : "howToChoose", { count }));
   const stranded = layout && !lost.length ? strandedBy(layout, isFree, picked) : [];
   const replaced = lost.length ? [say("seatsLost", about(lost)), picked.length && say("nextBest", about(picked))] : [];
   const warning = stranded.length ? [say("strands", about(stranded)), say("moveOver")] : [];
@@ -120,7 +145,9 @@ function removePicked({ currentTarget }) {
   const at = buttons.indexOf(/** @type {HTMLButtonElement} */ (currentTarget));
   // The last button goes.
   if (at === buttons.length - 1) (buttons[at - 1] ?? ownRadio).focus({ preventScroll: true });
-  toggleSeat(choice.picked[at]);
+  const { sku, name } = chosenSeats()[at];
+  turnTo(sku);
+  toggleSeat(choice.layout?.numberOf(name) ?? -1);
   choice.host.changed();
 }
 
@@ -145,6 +172,6 @@ function answered({ seats = [] }, { status, kind, body }) {
     recall();
   } else if (kind === "seat-taken") {
     const name = seats[Number(body.pointer?.split("/").pop())] ?? "";
-    choice.refused.set(choice.layout?.numberOf(name) ?? -1, body.index);
+    choice.known.refused.set(choice.layout?.numberOf(name) ?? -1, body.index);
   }
 }

@@ -1,8 +1,6 @@
 // The styles of the choice of seats. They come with the script, so that a shop's copy of the page gets both from one build.
 
 export const SEAT_STYLE = `
-:root { --seat-gone: #c9cbc8; --seat-chosen: #f59e0b; --on-chosen: #1b1d22 }
-@media (prefers-color-scheme: dark) { :root { --seat-gone: #444853 } }
 #seats fieldset { min-width: 0; padding: 0; border: 0 }
 #seats legend { padding: 12px 0 6px }
 #seats :is(select, input[type="search"], button) { min-height: 44px }
@@ -20,27 +18,32 @@ export const SEAT_STYLE = `
 #seat-list button { width: 100% }
 #rows-found { margin: 4px 0 8px; font-size: 13px }
 #picked { display: flex; gap: 6px; margin: -4px; padding: 4px; overflow-x: auto }
-#picked button { flex: none; margin: 0; padding: 8px; font-size: 13px; font-weight: 600; border: 2px solid var(--seat-chosen) }
-#picked button::after { content: "×"; margin-left: 8px; color: var(--soft) }
+#picked button { position: relative; flex: none; margin: 0; padding: 2px 26px 2px 10px; border-color: var(--ink); text-align: start }
+#picked button { font-size: 13px; font-weight: 600; line-height: 17px }
+#picked button::before { content: "×"; position: absolute; top: calc(50% - 9px); right: 9px; color: var(--soft); font-size: 16px }
+#picked button::after { content: attr(data-category); display: block; color: var(--soft); font-size: 12px; font-weight: 400 }
 #seat-advice:not(:empty) { margin-top: 10px; padding: 10px 14px; border-radius: 10px; color: var(--ink) }
 #seat-advice { background: linear-gradient(#f59e0b2b 0 0) var(--card) }
-#seat-status { position: sticky; bottom: 82px }
+#seat-status { position: sticky; bottom: 88px }
+:root:has(#seat-advice:not(:empty)) { scroll-padding-bottom: 180px }
 #seats-said { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%) }
 
-#plan { margin: 14px -22px 0; background: var(--bg); border-block: 1px solid var(--line) }
+#plan { margin: 10px -22px 0; background: var(--bg); border-block: 1px solid var(--line) }
 #plan > div { position: relative; display: flex; flex-direction: column }
-#plan canvas { width: 100%; height: min(320px, 55vh); color: var(--soft); cursor: pointer; user-select: none }
+#plan canvas { width: 100%; height: min(360px, 55vh); cursor: pointer; user-select: none }
 #plan-loading { position: absolute; inset: 40% 0 auto; text-align: center }
 #plan-bar { display: flex; justify-content: space-between; align-items: center; gap: 6px; padding: 8px 12px }
 #plan-bar ul { display: flex; flex-wrap: wrap; gap: 0 10px }
 #plan-bar div { display: flex; flex: none; gap: 6px }
 #plan-bar button { min-width: 44px; margin: 0; padding: 8px 10px }
 #plan-bar li { display: flex; align-items: center; gap: 5px; margin: 0 }
-#plan-bar li::before { content: ""; width: 14px; height: 14px; border-radius: 50%; font: 10px/14px system-ui; text-align: center }
-#plan-bar #seatFree::before { background: var(--readable) }
-#plan-bar #seatGone::before { background: var(--seat-gone); scale: 0.65 }
-#plan-bar #seatChosen::before { content: "✓" / ""; color: var(--on-chosen); background: var(--seat-chosen) }
-#plan-bar #seatMine::before { content: "★" / ""; color: var(--card); background: var(--ink) }
+
+#seat-legend button { display: flex; align-items: center; gap: 10px; width: 100%; margin: 0; padding: 6px 12px; text-align: start }
+#seat-legend button { border-color: transparent }
+#seat-legend button[aria-pressed="true"] { background: var(--bg); border-color: var(--soft) }
+#seat-legend b { font-weight: 600 }
+#seat-legend small { flex: 1 0 auto; color: var(--soft); font-size: 13px }
+#seat-legend span { max-width: 45%; text-align: end; font-variant-numeric: tabular-nums }
 
 /* Without a bar the button floats over the plan, and has the colour of its seats. */
 .seated:not(.with-bar) :is(#go, #sign-in) { box-shadow: 0 0 0 8px var(--card) }
@@ -48,15 +51,19 @@ export const SEAT_STYLE = `
 @media (min-width: 600px) { #plan { margin-inline: -28px } }
 @media (min-width: 900px) {
   body:has(.seated) { padding-block: 24px 0 }
-  main.seated { position: relative; display: block; max-width: 1200px; min-height: calc(100vh - 24px) }
+  main.seated { position: relative; display: block; max-width: 1680px; min-height: calc(100vh - 24px) }
   main.seated { border-bottom: 0; border-radius: var(--radius) var(--radius) 0 0 }
   .seated > :is(#card, #picture) { width: 420px; margin-left: auto }
   .seated #picture { height: 180px; min-height: 0 }
   #plan { position: absolute; inset: 0 420px 0 0; margin: 0; border: 0; border-right: 1px solid var(--line) }
   .seated:has(#ways:not([hidden])) #card { padding-bottom: 88px }
   .seated:has(#ways:not([hidden])) :is(#go, #sign-in) { position: fixed; bottom: 15px; width: 364px }
-  .seated:has(#ways:not([hidden])) :is(#go, #sign-in) { box-shadow: 0 0 0 12px var(--card), 0 3px 0 12px var(--card) }
+  .seated:has(#ways:not([hidden])) :is(#go, #sign-in) { z-index: 2; box-shadow: none }
+  .seated:has(#ways:not([hidden])) #card::after { content: ""; position: fixed; bottom: 0; z-index: 1; width: 420px; height: 80px }
+  .seated #card::after { margin-left: -28px; background: var(--card); border-top: 1px solid var(--line) }
+  #seats #seat-legend button { min-height: 38px }
   #picked { flex-wrap: wrap }
+  #picked button { max-width: 100% }
   #plan > div { position: sticky; top: 0; height: calc(100vh - 25px) }
   #plan canvas { flex: 1; height: 0 }
 }`;

@@ -152,7 +152,7 @@ export const ENGLISH = {
   joinedTooOften: "You have joined this line as often as one person may.",
   mayNotBeInLine: "You may not be in line yet. Please try again: you will not get two places.",
   // Waiting
-  ticket: "Ticket {ticket}, receipt {receipt}",
+  ticket: "Receipt {ticket}-{receipt}",
   yourChoices: "You chose {names}.",
   orElse: ", or else ",
   yourQuantity: "You asked for {count} together.",
@@ -177,6 +177,7 @@ export const ENGLISH = {
   notDrawnYet: "You were not drawn so far",
   notDrawn: "You were not drawn",
   choicesGone: "Your choice is gone.|All your choices are gone.",
+  othersLeft: "Still available: {names}. To choose again, leave the line and join at its end.",
   hopeless: "Only cancellations or new stock can help.",
   keepPlace: "You keep your place.",
   keepPlaceInCase: "You keep your place in case it goes on.",
@@ -194,7 +195,7 @@ export const ENGLISH = {
   placeServedEarlier: "Your turn came earlier. The shop has your order.",
   // Checking a draw
   checkDraw: "Check the draw",
-  proofTurn: "Your ticket {ticket} got turn {turn} of {count}.",
+  proofTurn: "You got turn {turn} of {count}.",
   proofBeacon: "The order follows from a public number ({beacon}). Look up that it was: {number}",
   proofNoBeacon: "The draw used no public number, so you must trust the shop not to have steered it.",
   checkHere: "Compute it in this browser",
