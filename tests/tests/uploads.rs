@@ -1,6 +1,7 @@
 //! The console's files are read and written by the code of the command line, and no upload can stop a node.
 
 use std::io::{Cursor, Write as _};
+use std::time::Duration;
 
 use anyhow::Result;
 use base64::Engine as _;
@@ -9,16 +10,20 @@ use holdfast_client::api::limits::MAX_UPLOAD_BYTES;
 use holdfast_client::api::paths;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
-use holdfast_tests::http::{self, Call};
+use holdfast_tests::http::{self, Call, Connection};
 use holdfast_tests::operator;
 use holdfast_tests::sale::{Sale, SalePlan};
 use serde_json::{Value, json};
 use zip::write::SimpleFileOptions;
 
+/// Longer than a node lets its child work.
+const ANSWERED_WITHIN: Duration = Duration::from_mins(1);
+
 const HALL: &str = "zone,row,seats,category\nStalls,A..B,1..6,front\nStalls,C,1..6,rear\n";
 
 async fn upload(cluster: &Cluster, path: &str, file: impl AsRef<[u8]>, options: &[&str]) -> Result<(u16, Value)> {
-    let answer = http::call(cluster.admin(1), &Call::post(path, &json!({ "file": STANDARD.encode(file), "options": options }))).await?;
+    let call = Call::post(path, &json!({ "file": STANDARD.encode(file), "options": options }));
+    let answer = Connection::to(cluster.admin(1)).send(&call, ANSWERED_WITHIN).await?;
     Ok((answer.status, answer.expect(answer.status)?))
 }
 

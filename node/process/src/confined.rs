@@ -13,8 +13,8 @@ use tokio::process::Command;
 
 use crate::limits::{CONFINED_CPU_SECONDS, CONFINED_MEMORY_BYTES, CONFINED_OUTPUT_BYTES, CONFINED_WITHIN};
 
-/// The lowest priority.
-const NICEST: i32 = 19;
+/// A tenth of the share of a normal process. With less, a small file would time out on a busy node.
+const NICENESS: i32 = 10;
 
 /// The end of a child that kept its limits.
 #[derive(Debug)]
@@ -61,7 +61,8 @@ pub fn enter() -> io::Result<()> {
         let most = Some(getrlimit(resource).current.map_or(most, |inherited| inherited.min(most)));
         setrlimit(resource, Rlimit { current: most, maximum: most })?;
     }
-    setpriority_process(None, NICEST)?;
+    // Refused only if it has a lower priority already.
+    setpriority_process(None, NICENESS).ok();
     // If the machine lacks memory all the same, Linux ends this process first. Other systems have no such file.
     std::fs::write("/proc/self/oom_score_adj", "1000").ok();
     Ok(())

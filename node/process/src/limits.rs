@@ -21,7 +21,7 @@ pub const PORTABLE_OPEN_FILES: u64 = 10_240;
 pub const CONFINED_MEMORY_BYTES: u64 = 160 << 20;
 /// Most processor time of that process.
 pub const CONFINED_CPU_SECONDS: u64 = 10;
-/// It is killed after this long. It has the lowest priority, so on a busy machine it mostly waits.
+/// It is killed after this long. It has a low priority, so on a busy machine it mostly waits.
 pub const CONFINED_WITHIN: Duration = Duration::from_secs(30);
 /// Most bytes that it may write.
 pub const CONFINED_OUTPUT_BYTES: usize = 16 << 20;

@@ -1,10 +1,10 @@
-//! The sales of the demo. They are made by the commands of the manual, so each can be repeated.
+//! The sales of the demo. The commands of the manual make them, and a second start leaves them as they are.
 
 use std::process::Stdio;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use holdfast_client::api::{Credential, NewPlace, Time};
-use holdfast_client::{Client, ClientConfig};
+use holdfast_client::api::{Credential, NewLine, NewPlace, Time};
+use holdfast_client::{ClientConfig, Holdfast, OrderDraft};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_process::confined::own_program;
 use tokio::io::AsyncWriteExt as _;
@@ -25,6 +25,8 @@ runner-43,\"Night Runner, EU 43\",0
 runner-44,\"Night Runner, EU 44\",25
 ";
 
+const STOPS: [&str; 4] = ["Ashgrove", "Birchfield", "Cliffmoor", "Dunehaven"];
+
 const COACHES: &str = "coach,row,seats,class
 1,1..9,A | C D,First class
 2,1..12,A B | C D,Second class
@@ -36,7 +38,7 @@ pub(super) struct Sales {
     api: Vec<String>,
     admin: Vec<String>,
     key: Option<Credential>,
-    client: Client,
+    holdfast: Holdfast,
     /// The number of the latest draw, and until when a visitor still has time to join it.
     draw: Mutex<(u32, Instant)>,
 }
@@ -46,8 +48,8 @@ impl Sales {
         let (api, admin): (Vec<_>, Vec<_>) =
             layout.members().iter().map(|member| (format!("http://{}", member.api), format!("http://{}", member.admin))).unzip();
         let key = layout.operator_key();
-        let client = Client::new(ClientConfig::with_api(api.clone()).and_credential(key.clone()))?;
-        Ok(Self { api, admin, key, client, draw: Mutex::new((0, Instant::now())) })
+        let holdfast = Holdfast::new(ClientConfig::with_api(api.clone()).and_credential(key.clone()))?;
+        Ok(Self { api, admin, key, holdfast, draw: Mutex::new((0, Instant::now())) })
     }
 
     pub(super) async fn put_on_sale(&self) -> Result<(), Failure> {
@@ -57,13 +59,17 @@ impl Sales {
         let is_new = self.run("sale create theatre --title", &["The Glass Orchard"], "").await?;
         self.run("plan import - --sale theatre --kinds Adult,Child --focus 0,0 --apply", &[], &theatre::plan()).await?;
         for (category, seats) in theatre::sold().into_iter().filter(|_| is_new) {
-            self.run("buy --confirm --buyer box-office --seats", &[&seats.join(","), &format!("theatre-{category}-Adult")], "").await?;
+            let mut line = NewLine::new(format!("theatre-{category}-Adult"), u32::try_from(seats.len()).unwrap_or_default());
+            line.seats = seats.into_iter().map(Into::into).collect();
+            self.sell(line).await?;
         }
 
         let is_new = self.run("sale create train --title", &["Coast Express, 08:15"], "").await?;
-        self.run("plan import - --sale train --stops Ashgrove,Birchfield,Cliffmoor,Dunehaven --apply", &[], COACHES).await?;
-        for journey in ["--to Birchfield", "--to Cliffmoor", "--from Cliffmoor", "--from Birchfield"].into_iter().filter(|_| is_new) {
-            self.run(&format!("buy --confirm --buyer ticket-office --apart {journey}"), &["train-Second class:11"], "").await?;
+        self.run("plan import - --sale train --apply --stops", &[&STOPS.join(",")], COACHES).await?;
+        for (from, to) in [(0, 1), (0, 2), (2, 3), (1, 3)].into_iter().filter(|_| is_new) {
+            let mut line = NewLine::new("train-Second class", 11);
+            (line.from, line.to, line.apart) = (Some(STOPS[from].into()), Some(STOPS[to].into()), true);
+            self.sell(line).await?;
         }
         self.open_draw().await.map(drop)
     }
@@ -80,7 +86,7 @@ impl Sales {
                 self.run(&format!("line set {sku} --draw-at {due} --offer-ttl-ms 20s --any-name"), &[], "").await?;
                 // They never pay, so their prints pass to the next in line.
                 for rival in 1..=DEMO_RIVALS {
-                    self.client.take_place(&sku, &NewPlace::new(format!("visitor-{rival}"))).await?;
+                    self.holdfast.lines().join(&sku, &NewPlace::new(format!("visitor-{rival}"))).await?;
                 }
                 draw.1 = Instant::now() + DEMO_DRAW_JOINED_WITHIN;
             }
@@ -91,6 +97,11 @@ impl Sales {
     /// The SKUs of all draws so far.
     pub(super) async fn draws(&self) -> impl Iterator<Item = String> + use<> {
         (1..=self.draw.lock().await.0).map(print)
+    }
+
+    async fn sell(&self, line: NewLine<'static>) -> Result<(), Failure> {
+        self.holdfast.orders().create(&mut OrderDraft::new("box-office").with_line(line).confirmed()).await?;
+        Ok(())
     }
 
     /// Runs `holdfast` with these words and further arguments. False if it would create a SKU that exists.
