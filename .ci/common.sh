@@ -1,10 +1,12 @@
 # shellcheck shell=bash
-# What run, lint, sdk and long share: steps, tools, and the verdict at the end.
+# What the scripts of this folder share: steps, tools, and the verdict at the end.
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.11 @types/node@20.19.43 axe-core@4.14.1 esbuild@0.28.2)
+# shellcheck disable=SC2034 # `book` and `long` use it.
+readonly MDBOOK=mdbook=0.5.2
 
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 tools=$target/tools
@@ -81,6 +83,15 @@ install_javascript_tools() {
         step npm install --loglevel=error --no-audit --no-fund --no-save --ignore-scripts --prefix "$tools" "${JAVASCRIPT_TOOLS[@]}"
         echo "${JAVASCRIPT_TOOLS[*]}" >"$tools/node_modules/installed"
     fi
+}
+
+# install_conda PACKAGE=VERSION: puts it on the path, from conda-forge, if this machine has micromamba.
+install_conda() {
+    local prefix=$tools/${1/=/-}
+    if [ ! -d "$prefix/bin" ] && has micromamba; then
+        step micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$1"
+    fi
+    PATH=$prefix/bin:$PATH
 }
 
 # The TypeScript SDK needs Node 20.

@@ -1,0 +1,41 @@
+# Only calls the scripts of .ci, which run the same on any machine. It has never run on GitHub; `.ci/long workflow` lints it.
+name: checks
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+    inputs:
+      parts:
+        description: Parts of .ci/long, separated by spaces. Those of speed need a quiet machine.
+        required: true
+        default: simulation protocol chaos semver
+
+permissions:
+  contents: read
+
+# The scripts need root to cut power and to install Debian's packages. GitHub sets CI, so a skipped check fails.
+jobs:
+  run:
+    if: github.event_name != 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
+
+  long:
+    runs-on: ubuntu-24.04
+    env:
+      PARTS: ${{ inputs.parts || 'manual workflow' }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # Earlier releases are built from their commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: xargs sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/long <<<"$PARTS"
