@@ -99,6 +99,11 @@ has_node() {
     has node npm tsc && [ "$(node --print 'parseInt(process.versions.node)')" -ge 20 ]
 }
 
+# Vendure requires ES modules, which Node does from 20.19 and 22.12 on.
+has_node_for_vendure() {
+    has_node && [ "$(node --print process.features.require_module)" = true ]
+}
+
 print_list() {
     [ ! -s "$2" ] || { printf '\n%s\n' "$1" && sort -u "$2" | sed 's/^/  /'; }
 }

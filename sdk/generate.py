@@ -297,7 +297,7 @@ def files() -> dict[Path, str]:
     made = {
         **{
             SDK / name: with_version(SDK / name, document["info"]["version"])
-            for name in ("typescript/package.json", "python/pyproject.toml")
+            for name in ("typescript/package.json", "vendure/package.json", "python/pyproject.toml")
         },
         # Copies, because the build refuses links that leave its folder.
         **{SDK / "python" / licence.name: licence.read_text().splitlines() for licence in SDK.parent.glob("LICENSE-*")},

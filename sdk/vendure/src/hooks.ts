@@ -1,0 +1,102 @@
+// Where Vendure calls the plugin.
+
+import {
+  type EventBus,
+  FulfillmentEvent,
+  LanguageCode,
+  type Order,
+  OrderLineEvent,
+  PaymentMethodEligibilityChecker,
+  type RuntimeVendureConfig,
+} from "@vendure/core";
+import { Checkout } from "./checkout.js";
+import { Stock, skuOf } from "./stock.js";
+
+export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
+  const { customFields, orderOptions, catalogOptions, paymentOptions } = config;
+  const english = (value: string) => [{ languageCode: LanguageCode.en, value }];
+  let checkout: Checkout;
+  let stock: Stock;
+
+  // These are the caller's own lists, and Vendure calls this twice if it migrates before it starts.
+  customFields.ProductVariant = [...customFields.ProductVariant];
+  orderOptions.process = [...orderOptions.process];
+  orderOptions.orderInterceptors = [...orderOptions.orderInterceptors];
+
+  customFields.ProductVariant.push({
+    name: "holdfastSku",
+    type: "string",
+    public: false,
+    label: english("Holdfast SKU"),
+    description: english("Holdfast owns the stock of this variant. Switch off Vendure's tracking of it."),
+  });
+
+  // Last, so that no hold is made for a checkout that another process refuses.
+  orderOptions.process.push({
+    init(injector) {
+      checkout = injector.get(Checkout);
+      stock = injector.get(Stock);
+    },
+    onTransitionStart: async (_, to, { ctx, order }) =>
+      to === "ArrangingPayment" && !isCopy(order) ? checkout.begin(ctx, order) : undefined,
+    async onTransitionEnd(from, to, { ctx, order }) {
+      if (isCopy(order)) return;
+      if (to === "PaymentAuthorized" || to === "PaymentSettled") await checkout.paid(ctx, order, from === "ArrangingPayment");
+      if (to === "Cancelled") await checkout.cancelled(ctx, order);
+    },
+  });
+
+  orderOptions.orderInterceptors.push({
+    async willAddItemToOrder(_ctx, _order, { productVariant, quantity }) {
+      const sku = skuOf(productVariant);
+      const units = sku === undefined ? undefined : await stock.of(sku);
+      // Held units count, because they may be this buyer's hold or offer. The checkout decides.
+      if (!units || quantity <= units.available + units.held) return;
+      return units.final ? "holdfast-sold-out" : "holdfast-insufficient-stock";
+    },
+  });
+
+  const display = catalogOptions.stockDisplayStrategy;
+  catalogOptions.stockDisplayStrategy = {
+    init: (injector) => display.init?.(injector),
+    destroy: () => display.destroy?.(),
+    async getStockLevel(ctx, variant, saleable) {
+      const sku = skuOf(variant);
+      if (sku === undefined) return display.getStockLevel(ctx, variant, saleable);
+      const units = await stock.of(sku);
+      return display.getStockLevel(ctx, variant, units?.state === "open" ? Math.min(units.available, saleable) : 0);
+    },
+  };
+
+  // Not on every method: where the provider has charged already, a refusal would lose the record of the payment.
+  const checker = new PaymentMethodEligibilityChecker({
+    code: "holdfast-hold",
+    description: english("Holdfast still holds the order's units"),
+    args: {},
+    check: async (ctx, order) => (await checkout.check(ctx, order)) ?? true,
+  });
+  paymentOptions.paymentMethodEligibilityCheckers = [...(paymentOptions.paymentMethodEligibilityCheckers ?? []), checker];
+  return config;
+}
+
+/** Blocking handlers run in the transaction of their event, and an error rolls it back. */
+export function listen(events: EventBus, checkout: Checkout): void {
+  events.registerBlockingEventHandler({
+    event: OrderLineEvent,
+    id: "holdfast-lines",
+    async handler({ ctx, order, orderLine, type }) {
+      if (type === "cancelled") await checkout.reduced(ctx, order);
+      else if (type === "updated" && order.state === "Modifying") await checkout.refuseGrowth(ctx, order, orderLine.productVariant.id);
+    },
+  });
+  events.registerBlockingEventHandler({
+    event: FulfillmentEvent,
+    id: "holdfast-fulfillment",
+    handler: ({ ctx, input }) => checkout.refuseUnconfirmed(ctx, input?.orders ?? []),
+  });
+}
+
+/** A seller's order repeats lines of the buyer's order, which has the hold. */
+function isCopy(order: Order): boolean {
+  return order.type === "Seller";
+}

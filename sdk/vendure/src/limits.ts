@@ -1,0 +1,21 @@
+// Fixed bounds.
+
+/** Longest wait for Holdfast in one step of a request, which keeps a transaction open. A failover is shorter. */
+export const REQUEST_TIMEOUT_MS = 3000;
+/** How long a SKU's availability is reused. */
+export const AVAILABILITY_KEPT_MS = 1000;
+/** For this long after a failed read, requests for the SKU fail at once. Longer than the two above together. */
+export const FAIL_FAST_MS = 5000;
+/** A hold with less time left is extended before the charge. */
+export const EXTEND_WITHIN_MS = 60_000;
+/** Most ended holds that one checkout passes over. Only a transaction that was rolled back leaves more than one. */
+export const MAX_ENDED_HOLDS = 20;
+/** How often the outbox is read. */
+export const POLL_MS = 500;
+/** In a rush each query waits for a connection. Rows that were sent one by one would fall behind, and their holds would expire. */
+export const MAX_SENT_AT_ONCE = 32;
+/** The backoff of a row grows by this with each try. */
+export const BACKOFF_STEP_MS = 5000;
+export const MAX_BACKOFF_MS = 30_000;
+/** Most variants of one place in a line, as in Holdfast. */
+export const MAX_CHOICES = 4;

@@ -1,0 +1,58 @@
+// One row for each Vendure order with Holdfast's variants. It commits with the order and says what Holdfast must have, so it is the outbox.
+
+import { type DeepPartial, EntityId, type ID, Order, VendureEntity } from "@vendure/core";
+import { Column, Entity, Index, ManyToOne } from "typeorm";
+import type { Goods } from "./goods.js";
+
+/**
+ * held → paid → confirmed
+ * held → abandoned: cancelled before the payment
+ * held, paid or abandoned → refunding → refunded: paid without the units
+ */
+export type Status = "held" | "paid" | "confirmed" | "abandoned" | "refunding" | "refunded";
+
+@Entity("holdfast_link")
+export class HoldfastLink extends VendureEntity {
+  constructor(input?: DeepPartial<HoldfastLink>) {
+    super(input);
+  }
+
+  @ManyToOne(() => Order, { onDelete: "CASCADE" })
+  order!: Order;
+
+  @Index({ unique: true })
+  @EntityId()
+  orderId!: ID;
+
+  /** Holdfast's id of the order. Unique, so that two carts cannot adopt one offer. */
+  @Column("varchar", { nullable: true, unique: true })
+  holdId!: string | null;
+
+  @Column("int", { default: 0 })
+  attempt!: number;
+
+  @Column("varchar")
+  status!: Status;
+
+  /** The units that were held, less those that were cancelled. After the payment they only shrink. */
+  @Column("simple-json")
+  goods!: Goods;
+
+  /** When the outbox sends this row, in milliseconds since 1970. Null if Holdfast agrees with it. */
+  @Index()
+  @Column("bigint", { nullable: true })
+  dueMs!: number | null;
+
+  /** Tries since the last change. */
+  @Column("int", { default: 0 })
+  tries!: number;
+
+  /** Rises with each change and each try. The outbox finishes only the revision that it has sent. */
+  @Column("int", { default: 0 })
+  revision!: number;
+}
+
+/** The columns that hand a changed row to the outbox. */
+export function due() {
+  return { dueMs: Date.now(), tries: 0, revision: () => "revision + 1" };
+}

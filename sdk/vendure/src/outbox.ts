@@ -1,0 +1,95 @@
+// Sends committed rows to Holdfast until it agrees. Every server and worker does this, so it needs no job queue.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from "@nestjs/common";
+import { Logger, Order, TransactionalConnection } from "@vendure/core";
+import { Holdfast } from "holdfast-sdk";
+import { type FindOptionsWhere, LessThanOrEqual, Not } from "typeorm";
+import { linesOf } from "./goods.js";
+import { BACKOFF_STEP_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
+import { due, HoldfastLink } from "./link.js";
+import { Refunds } from "./refund.js";
+import { confirm, reduce, release } from "./settle.js";
+import { LOG } from "./stock.js";
+
+type Filter = FindOptionsWhere<HoldfastLink>["status"];
+
+@Injectable()
+export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
+  readonly #stop = new AbortController();
+  #loops: Promise<void>[] = [];
+
+  constructor(
+    @Inject(Holdfast) private readonly holdfast: Holdfast,
+    @Inject(Refunds) private readonly refunds: Refunds,
+    @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
+  ) {}
+
+  onApplicationBootstrap(): void {
+    // Two loops, so that a slow payment provider delays no confirm.
+    this.#loops = [this.#run(Not("refunding"), MAX_SENT_AT_ONCE), this.#run("refunding", 1)];
+  }
+
+  async onModuleDestroy(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all(this.#loops);
+  }
+
+  async #run(status: Filter, most: number): Promise<void> {
+    const { signal } = this.#stop;
+    const warn = (error: unknown) => Logger.warn(`Cannot use the outbox: ${error}`, LOG);
+    while (!signal.aborted) {
+      const links = (await this.#due(status, most).catch(warn)) ?? [];
+      const claimed = await Promise.all(links.map((link) => this.#try(link).catch(warn)));
+      if (!claimed.includes(true)) await sleep(POLL_MS, undefined, { signal }).catch(() => {});
+    }
+  }
+
+  async #due(status: Filter, take: number): Promise<HoldfastLink[]> {
+    // SQLite has one connection for all requests, on which a read would see rows that may still roll back.
+    if (this.connection.rawConnection.createQueryRunner().isTransactionActive) return [];
+    return this.#links.find({ where: { status, dueMs: LessThanOrEqual(Date.now()) }, order: { dueMs: "ASC" }, take });
+  }
+
+  /** Returns false if the row has changed since it was read. */
+  async #try(link: HoldfastLink): Promise<boolean> {
+    // The next try is scheduled first. That keeps other processes off the row, and outlives a crash.
+    const [tries, revision] = [link.tries + 1, link.revision + 1];
+    const dueMs = Date.now() + Math.min(tries * BACKOFF_STEP_MS, MAX_BACKOFF_MS);
+    const [claim, [order]] = await Promise.all([
+      this.#links.update({ id: link.id, revision: link.revision }, { dueMs, tries, revision }),
+      this.connection.rawConnection.getRepository(Order).find({ where: { id: link.orderId }, relations: { channels: true } }),
+    ]);
+    if (!claim.affected || !order) return false;
+    try {
+      await this.#send(link, order);
+      await this.#links.update({ id: link.id, revision }, { dueMs: null });
+    } catch (error) {
+      if (!this.#stop.signal.aborted) Logger.warn(`Order ${order.code} is ${link.status}, and try ${tries} failed: ${error}`, LOG);
+    }
+    return true;
+  }
+
+  async #send(link: HoldfastLink, order: Order): Promise<void> {
+    const { orders } = this.holdfast;
+    const { signal } = this.#stop;
+    const { id, holdId, status, goods } = link;
+    if (status === "abandoned" || status === "refunding") await release(orders, holdId, signal);
+    if (status === "refunding") await this.refunds.refund(link, order);
+    if (holdId === null) return;
+
+    if (status === "paid") {
+      // One payment id for all tries and all payments of the order.
+      const isSold = await confirm(orders, holdId, order.code, signal);
+      // If staff have cancelled Holdfast's units meanwhile, the buyer misses nothing.
+      if (!isSold && linesOf(goods).length > 0) return void (await this.#links.update({ id, status }, { status: "refunding", ...due() }));
+      await this.#links.update({ id, status }, { status: "confirmed" });
+      if (!isSold) return;
+    }
+    if (status === "paid" || status === "confirmed") await reduce(orders, holdId, goods, signal);
+  }
+
+  get #links() {
+    return this.connection.rawConnection.getRepository(HoldfastLink);
+  }
+}

@@ -1,0 +1,46 @@
+// The entry for Vendure's configuration.
+
+import { Inject, type OnModuleInit } from "@nestjs/common";
+import { EventBus, PluginCommonModule, VendurePlugin } from "@vendure/core";
+import { Holdfast, type HoldfastOptions } from "holdfast-sdk";
+import { Checkout } from "./checkout.js";
+import { configure, listen } from "./hooks.js";
+import { HoldfastLink } from "./link.js";
+import { Outbox } from "./outbox.js";
+import { Refunds } from "./refund.js";
+import { ShopResolver, schema } from "./shop-api.js";
+import { Stock } from "./stock.js";
+
+let settings: HoldfastOptions | undefined;
+
+function connect(): Holdfast {
+  if (!settings?.api?.length) throw new Error("Configure the plugin with HoldfastPlugin.init({ api, key }).");
+  // With the SDK's default, one hung node would use up most of a checkout's time.
+  return new Holdfast({ attemptTimeoutMs: 1000, ...settings });
+}
+
+/** Holdfast owns the stock of each variant that has a `holdfastSku`. */
+@VendurePlugin({
+  compatibility: "^3.8.2",
+  imports: [PluginCommonModule],
+  entities: [HoldfastLink],
+  providers: [{ provide: Holdfast, useFactory: connect }, Stock, Checkout, Refunds, Outbox],
+  shopApiExtensions: { schema, resolvers: [ShopResolver] },
+  configuration: configure,
+})
+export class HoldfastPlugin implements OnModuleInit {
+  /** Takes the options of the SDK's client. `key` is a shop's key. */
+  static init(options: HoldfastOptions): typeof HoldfastPlugin {
+    settings = options;
+    return HoldfastPlugin;
+  }
+
+  constructor(
+    @Inject(EventBus) private readonly events: EventBus,
+    @Inject(Checkout) private readonly checkout: Checkout,
+  ) {}
+
+  onModuleInit(): void {
+    listen(this.events, this.checkout);
+  }
+}

@@ -1,0 +1,66 @@
+// Cancels an order that was paid without its units, and returns all its money. A repetition does only what is left.
+
+import { Inject, Injectable } from "@nestjs/common";
+import {
+  isGraphQlErrorResult,
+  Logger,
+  type Order,
+  OrderService,
+  type Payment,
+  type RequestContext,
+  RequestContextService,
+  TransactionalConnection,
+} from "@vendure/core";
+import { HoldfastLink } from "./link.js";
+import { LOG } from "./stock.js";
+
+const REASON = "Holdfast had no hold for this order when it was paid.";
+
+@Injectable()
+export class Refunds {
+  constructor(
+    @Inject(OrderService) private readonly orders: OrderService,
+    @Inject(RequestContextService) private readonly contexts: RequestContextService,
+    @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
+  ) {}
+
+  /** `order` has its channels. */
+  async refund(link: HoldfastLink, order: Order): Promise<void> {
+    // Every order is also in the default channel, which may lack its payment method.
+    const channelOrToken = order.channels.find((channel) => channel.code !== "__default_channel__")?.token;
+    const outer = await this.contexts.create({ apiType: "admin", channelOrToken });
+    // Each step commits alone, because no rollback brings money back. The update locks out other processes.
+    const step = (work: (ctx: RequestContext) => Promise<unknown>) =>
+      this.connection.withTransaction(outer, async (ctx) => {
+        const links = this.connection.getRepository(ctx, HoldfastLink);
+        if ((await links.update({ id: link.id, status: "refunding" }, { status: "refunding" })).affected) await work(ctx);
+      });
+
+    await step((ctx) => this.#cancel(ctx, order));
+    for (const { id } of await this.orders.getOrderPayments(outer, order.id)) {
+      await step(async (ctx) => {
+        const payment = (await this.orders.getOrderPayments(ctx, order.id)).find((payment) => payment.id === id);
+        if (!payment || (await this.#payBack(ctx, payment))) return;
+        const note = `Payment ${id} of order ${order.code} may not have been returned. Check it at its provider.`;
+        Logger.error(note, LOG);
+        await this.orders.addNoteToOrder(ctx, { id: order.id, note, isPublic: false });
+      });
+    }
+    await step((ctx) => this.connection.getRepository(ctx, HoldfastLink).update({ id: link.id }, { status: "refunded" }));
+  }
+
+  async #cancel(ctx: RequestContext, order: Order): Promise<void> {
+    if ((await this.orders.findOne(ctx, order.id, []))?.state === "Cancelled") return;
+    const result = await this.orders.cancelOrder(ctx, { orderId: order.id, reason: REASON, cancelShipping: true });
+    if (isGraphQlErrorResult(result)) throw new Error(`Vendure does not cancel the order: ${result.message}`);
+  }
+
+  /** False if the provider refused, or if its handler cannot refund. */
+  async #payBack(ctx: RequestContext, payment: Payment): Promise<boolean> {
+    if (payment.state === "Authorized") return !isGraphQlErrorResult(await this.orders.cancelPayment(ctx, payment.id));
+    const amount = payment.refunds.reduce((rest, refund) => rest - (refund.state === "Failed" ? 0 : refund.total), payment.amount);
+    if (payment.state !== "Settled" || amount <= 0) return true;
+    const refund = await this.orders.refundOrder(ctx, { paymentId: payment.id, amount, reason: REASON });
+    return !isGraphQlErrorResult(refund) && (refund.state === "Settled" || (refund.state === "Pending" && !!refund.transactionId));
+  }
+}

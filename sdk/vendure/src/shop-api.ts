@@ -1,0 +1,123 @@
+// What the plugin adds to Vendure's Shop API: lines and draws, and the end of a hold.
+
+import { Inject } from "@nestjs/common";
+import { Args, Mutation, Parent, Query, ResolveField, Resolver } from "@nestjs/graphql";
+import {
+  Allow,
+  Ctx,
+  CustomerService,
+  ForbiddenError,
+  type ID,
+  IllegalOperationError,
+  type Order,
+  Permission,
+  ProductVariantService,
+  type RequestContext,
+  UserInputError,
+} from "@vendure/core";
+import { parse } from "graphql";
+import { Holdfast, type LinePlace } from "holdfast-sdk";
+import { buyerOf, Checkout, reasonOf, soon, UNAVAILABLE } from "./checkout.js";
+import { MAX_CHOICES } from "./limits.js";
+import { Stock, skuOf } from "./stock.js";
+
+export const schema = parse(`
+  "A customer's place in a line or a draw."
+  type HoldfastPlace {
+    "waiting, served, left or over_limit"
+    status: String!
+    "With ticket and receipt the customer can check the draw."
+    ticket: Int!
+    receipt: String!
+    "The turn, from 0. Null before the draw."
+    rank: Int
+    "True if only cancellations or new stock can help."
+    final: Boolean!
+    quantity: Int!
+    "The variant that is held for the customer, if it is among those of the request."
+    offeredVariantId: ID
+    offerExpiresAt: DateTime
+  }
+  extend type Query {
+    holdfastPlace(productVariantIds: [ID!]!): HoldfastPlace
+  }
+  extend type Mutation {
+    "Joins with one variant, or with up to four of one sale, best first. It can be repeated."
+    joinHoldfastLine(productVariantIds: [ID!]!, quantity: Int! = 1): HoldfastPlace!
+  }
+  extend type Order {
+    "When the hold of this unpaid order ends. Null if it has none."
+    holdfastExpiresAt: DateTime
+  }
+`);
+
+interface Wish {
+  buyer: string;
+  /** The SKU or the sale that has the line. */
+  line: string;
+  isSale: boolean;
+  choices: { id: ID; sku: string }[];
+}
+
+@Resolver("Order")
+export class ShopResolver {
+  constructor(
+    @Inject(Holdfast) private readonly holdfast: Holdfast,
+    @Inject(Checkout) private readonly checkout: Checkout,
+    @Inject(Stock) private readonly stock: Stock,
+    @Inject(CustomerService) private readonly customers: CustomerService,
+    @Inject(ProductVariantService) private readonly variants: ProductVariantService,
+  ) {}
+
+  @ResolveField()
+  holdfastExpiresAt(@Ctx() ctx: RequestContext, @Parent() order: Order) {
+    // An error here would make a storefront lose the whole order.
+    return this.checkout.expiry(ctx, order.id).catch((error) => void reasonOf(error, `Order ${order.code}`));
+  }
+
+  @Mutation()
+  @Allow(Permission.Authenticated)
+  async joinHoldfastLine(@Ctx() ctx: RequestContext, @Args() args: { productVariantIds: ID[]; quantity: number }) {
+    if (args.quantity < 1) throw new UserInputError("The quantity must be at least 1.");
+    const wish = await this.#wish(ctx, args.productVariantIds);
+    const body = { buyer: wish.buyer, quantity: args.quantity, ...(wish.isSale && { choices: wish.choices.map(({ sku }) => sku) }) };
+    return view(await this.holdfast.lines.join(wish.line, body, { signal: soon() }).catch(refuse), wish);
+  }
+
+  @Query()
+  @Allow(Permission.Authenticated)
+  async holdfastPlace(@Ctx() ctx: RequestContext, @Args() args: { productVariantIds: ID[] }) {
+    const wish = await this.#wish(ctx, args.productVariantIds);
+    const signal = soon();
+    const found = await this.holdfast.places.find(wish.line, wish.buyer, { signal }).catch(refuse);
+    // A list leaves out the offer.
+    return found && view(await this.holdfast.places.get(found.id, { signal }).catch(refuse), wish);
+  }
+
+  async #wish(ctx: RequestContext, ids: ID[]): Promise<Wish> {
+    const customer = ctx.activeUserId && (await this.customers.findOneByUserId(ctx, ctx.activeUserId));
+    if (!customer) throw new ForbiddenError();
+    const choices: Wish["choices"] = [];
+    for (const id of ids.slice(0, MAX_CHOICES)) {
+      const variant = await this.variants.findOne(ctx, id);
+      const sku = variant?.enabled ? skuOf(variant) : undefined;
+      if (sku !== undefined) choices.push({ id, sku });
+    }
+    const [first] = choices;
+    if (!first || choices.length < ids.length) throw new UserInputError(`Name 1 to ${MAX_CHOICES} variants that Holdfast sells.`);
+    const units = await this.stock.of(first.sku);
+    if (!units) throw new IllegalOperationError(UNAVAILABLE);
+    if (!units.top_sale && choices.length > 1) throw new UserInputError("Only the variants of a sale share a line.");
+    return { buyer: buyerOf(customer.id), line: units.top_sale ?? first.sku, isSale: !!units.top_sale, choices };
+  }
+}
+
+function view({ status, ticket, receipt, rank, final, quantity, order }: LinePlace, wish: Wish) {
+  const offer = order?.status === "held" ? order : undefined;
+  const offeredVariantId = wish.choices.find(({ sku }) => sku === offer?.lines[0]?.sku)?.id;
+  return { status, ticket, receipt, rank, final: final ?? false, quantity, offeredVariantId, offerExpiresAt: offer?.expires_at };
+}
+
+function refuse(error: unknown): never {
+  throw new IllegalOperationError(reasonOf(error, "A line"));
+}

@@ -1,0 +1,97 @@
+// The calls to Holdfast after rollbacks, lost answers and races.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { OutcomeUnknownError } from "holdfast-sdk";
+import { linesOf } from "../src/goods.js";
+import { type Cart, hold } from "../src/hold.js";
+import { confirm, reduce } from "../src/settle.js";
+import { fakeOrders, refusal } from "./fake.js";
+
+const NONE = { holdId: null, attempt: 0 };
+const tees = (quantity: number) => ({ sku: "tee", quantity });
+const cart = (quantity: number, more: Partial<Cart> = {}) => ({
+  code: "A",
+  buyer: "ann",
+  lines: [tees(quantity)],
+  mayAdopt: async () => true,
+  ...more,
+});
+
+test("variants of one SKU make one line", () => {
+  assert.deepEqual(linesOf({ 1: tees(1), 2: { sku: "cap", quantity: 0 }, 3: tees(2) }), [tees(3)]);
+});
+
+test("a checkout finds the hold of a rolled-back one, also if the list lags", async () => {
+  const { calls, all } = fakeOrders();
+  const first = await hold(calls, cart(1), NONE);
+  assert.deepEqual(await hold(calls, cart(1), NONE), first);
+  assert.deepEqual(await hold({ ...calls, page: async () => ({ orders: [], index: 0 }) }, cart(1), NONE), first);
+  assert.equal(all.length, 1);
+});
+
+test("a changed cart replaces its hold, also one that a rollback has forgotten", async () => {
+  const { calls, all } = fakeOrders();
+  const committed = await hold(calls, cart(1), NONE);
+  await hold(calls, cart(2), committed);
+  assert.equal((await hold(calls, cart(3), committed)).holdId, "o2");
+  const chain = all.map((order) => `${order.status} ${order.replaces}`);
+  assert.deepEqual(chain, ["released undefined", "released o0", "held o1"]);
+});
+
+test("another buyer of the cart replaces its hold", async () => {
+  const { calls, all } = fakeOrders();
+  await hold(calls, cart(1, { buyer: "bob" }), await hold(calls, cart(1), NONE));
+  assert.deepEqual(
+    all.map((order) => `${order.buyer} ${order.status}`),
+    ["ann released", "bob held"],
+  );
+});
+
+test("an ended hold needs the next attempt", async () => {
+  const { calls, find } = fakeOrders();
+  const first = await hold(calls, cart(1), NONE);
+  find("o0").status = "expired";
+  assert.deepEqual(await hold(calls, cart(1), first), { holdId: "o1", attempt: 1 });
+});
+
+test("a cart takes neither the hold of another cart nor an offer that does not fit", async () => {
+  const { calls, add, all } = fakeOrders();
+  await hold(calls, cart(1, { code: "B" }), NONE);
+  add({ buyer: "ann", lines: [tees(2)] }, 0);
+  add({ buyer: "bob", lines: [tees(1)] }, 0);
+  assert.equal((await hold(calls, cart(1), NONE)).holdId, "o3");
+  assert.ok(all.every((order) => order.status === "held"));
+});
+
+test("an offer is adopted only if the cart may, and is never replaced", async () => {
+  const { calls, add } = fakeOrders();
+  const offer = add({ buyer: "ann", lines: [tees(1)] }, 0);
+  const adopted = await hold(calls, cart(1), NONE);
+  assert.equal(adopted.holdId, offer.id);
+  assert.notEqual((await hold(calls, cart(1, { code: "B", mayAdopt: async () => false }), NONE)).holdId, offer.id);
+  await hold(calls, cart(2), adopted);
+  assert.equal(offer.status, "held");
+});
+
+test("only refund_required calls for a refund", async () => {
+  const after = (error: Error) => confirm({ confirm: () => Promise.reject(error) }, "o0", "A");
+  assert.equal(await after(refusal("hold-expired", { refund_required: true })), false);
+  assert.equal(await after(refusal("order-state", { refund_required: false })), true);
+  for (const error of [refusal("unauthorized"), new OutcomeUnknownError("lost")]) await assert.rejects(after(error), error);
+});
+
+test("two returns that saw the same units cannot add up", async () => {
+  const { calls, add } = fakeOrders();
+  const order = Object.assign(add({ buyer: "ann", lines: [tees(4)] }), { status: "confirmed" });
+  const [first, second] = await Promise.allSettled([reduce(calls, order.id, { 1: tees(3) }), reduce(calls, order.id, { 1: tees(2) })]);
+  assert.deepEqual([first.status, second.status, order.lines], ["fulfilled", "rejected", [tees(3)]]);
+  await reduce(calls, order.id, { 1: tees(2) });
+  await reduce(calls, order.id, { 1: tees(2) });
+  assert.deepEqual(order.lines, [tees(2)]);
+});
+
+test("a return is not finished by a node that lacks the confirm", async () => {
+  const { calls, add } = fakeOrders();
+  await assert.rejects(reduce(calls, add({ buyer: "ann", lines: [tees(2)] }).id, {}), /not applied/);
+});

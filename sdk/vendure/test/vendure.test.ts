@@ -1,0 +1,189 @@
+// The plugin in a real Vendure on SQLite, through its APIs. Holdfast is a fake.
+
+import assert from "node:assert/strict";
+import { after, before, mock, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { INestApplication } from "@nestjs/common";
+import { TransactionalConnection, VendurePlugin } from "@vendure/core";
+import { Holdfast, UnavailableError } from "holdfast-sdk";
+import { type Result, Session } from "../example/session.js";
+import { open } from "../example/store.js";
+import { HoldfastLink, HoldfastPlugin } from "../src/index.js";
+import { POLL_MS } from "../src/limits.js";
+import { fakeOrders } from "./fake.js";
+
+const [TEE, SOCKS, INSTANT, GONE] = [1, 2, 3, 4];
+const fake = fakeOrders();
+let app: INestApplication;
+let holdfast: Holdfast;
+let admin: Session;
+let url: string;
+let laterHook = async () => {};
+
+@VendurePlugin({
+  compatibility: "*",
+  configuration(config) {
+    config.orderOptions.process.push({ onTransitionEnd: () => laterHook() });
+    return config;
+  },
+})
+class Later {}
+
+before(async () => {
+  const plugins = [HoldfastPlugin.init({ api: "http://127.0.0.1", fetch: () => assert.fail("a call is not faked") }), Later];
+  const products = ["tee", "socks", "instant", "gone"];
+  app = await open({ plugins, products, dbConnectionOptions: { type: "sqljs", synchronize: true }, port: 0, password: "for tests" });
+  holdfast = app.get(Holdfast);
+  Object.assign(holdfast.orders, fake.calls);
+  mock.method(holdfast, "time", async () => ({ now_ms: 0 }));
+  mock.method(holdfast.skus, "availability", async (sku: string) => {
+    if (sku === "gone") throw new UnavailableError("down");
+    return { sku, available: 100, held: 0, state: "open", hold_ttl_ms: sku === "instant" ? 0 : 600_000 };
+  });
+  url = await app.getUrl();
+  admin = new Session(`${url}/admin-api`);
+  await admin.ask('mutation { login(username: "superadmin", password: "for tests") { __typename } }');
+});
+
+after(() => app.close());
+
+let guests = 0;
+
+async function atCheckout(units: Record<number, number>) {
+  const guest = new Session(`${url}/shop-api`);
+  await guest.fill(`guest${guests++}`, units);
+  const order = await guest.checkOut();
+  return { guest, order, hold: () => fake.all.filter((hold) => hold.reference === order.code).at(-1) ?? assert.fail("no hold") };
+}
+
+async function sent(order: Result): Promise<string> {
+  const links = app.get(TransactionalConnection).rawConnection.getRepository(HoldfastLink);
+  for (const end = Date.now() + 60_000; Date.now() < end; await sleep(50)) {
+    const link = await links.findOneByOrFail({ orderId: order.id });
+    if (link.dueMs === null) return link.status;
+  }
+  assert.fail("the outbox has not sent the order");
+}
+
+interface Placed {
+  state: string;
+  lines: { id: string }[];
+  payments: { state: string; amount: number; refunds: { state: string; total: number }[] }[];
+  history: { items: { data: { note: string } }[] };
+}
+
+function read(order: Result): Promise<Placed> {
+  const notes = 'history(options: { filter: { type: { eq: "ORDER_NOTE" } } }) { items { data } }';
+  return admin.ask(`{ order(id: ${order.id}) { state lines { id } payments { state amount refunds { state total } } ${notes} } }`);
+}
+
+test("nothing is confirmed while a later hook runs, or after it has thrown", async () => {
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  laterHook = () => sleep(3 * POLL_MS).then(() => Promise.reject(new Error("planted")));
+  await assert.rejects(guest.pay("card"), /planted/);
+  laterHook = async () => {};
+  assert.equal(hold().status, "held");
+  assert.equal((await guest.pay("card")).state, "PaymentSettled");
+  assert.deepEqual([await sent(order), hold().status, hold().payment], ["confirmed", "confirmed", order.code]);
+});
+
+test("an order ships only after the confirm, which is repeated", async (t) => {
+  const { guest, order } = await atCheckout({ [TEE]: 1 });
+  const down = t.mock.method(holdfast.orders, "confirm", () => Promise.reject(new UnavailableError("down")));
+  await guest.pay("hosted");
+  const lines = `[{ orderLineId: ${(await read(order)).lines[0]?.id}, quantity: 1 }]`;
+  const handler = '{ code: "manual-fulfillment", arguments: [{ name: "method", value: "post" }, { name: "trackingCode", value: "1" }] }';
+  const ship = () =>
+    admin.ask(`mutation { addFulfillmentToOrder(input: { lines: ${lines}, handler: ${handler} }) { ... on Fulfillment { state } } }`);
+  await assert.rejects(ship(), /has not confirmed/);
+  while (down.mock.callCount() === 0) await sleep(50);
+  down.mock.restore();
+  assert.equal(await sent(order), "confirmed");
+  assert.equal((await ship()).state, "Pending");
+});
+
+test("confirms that have piled up are sent side by side", async (t) => {
+  const down = t.mock.method(holdfast.orders, "confirm");
+  down.mock.mockImplementation(() => Promise.reject(new UnavailableError("down")));
+  const carts = [await atCheckout({ [TEE]: 1 }), await atCheckout({ [TEE]: 1 })];
+  for (const { guest } of carts) await guest.pay("hosted");
+  while (new Set(down.mock.calls.map((call) => call.arguments[0])).size < 2) await sleep(50);
+  const links = app.get(TransactionalConnection).rawConnection.getRepository(HoldfastLink);
+  await links.update({ status: "paid" }, { dueMs: 0 });
+  let [running, most] = [0, 0];
+  down.mock.mockImplementation(async (id, body) => {
+    most = Math.max(most, ++running);
+    await sleep(POLL_MS);
+    running--;
+    return fake.calls.confirm(id, body);
+  });
+  for (const { order } of carts) assert.equal(await sent(order), "confirmed");
+  assert.equal(most, 2);
+});
+
+test("an expired hold stops a charge, and a late payment goes back", async () => {
+  for (const metadata of [{}, { state: "Authorized" }, { refund: "Failed" }]) {
+    const { guest, order, hold } = await atCheckout({ [TEE]: 1, [SOCKS]: 1 });
+    hold().status = "expired";
+    assert.equal((await guest.pay("card")).reason, "holdfast-hold-expired");
+    await guest.pay("hosted", metadata);
+    assert.equal(await sent(order), "refunded");
+    const { state, payments, history } = await read(order);
+    const amount = payments[0]?.amount;
+    const refunds = metadata.state ? [] : [{ state: metadata.refund ?? "Settled", total: amount }];
+    assert.deepEqual([state, payments], ["Cancelled", [{ state: metadata.state ? "Cancelled" : "Settled", amount, refunds }]]);
+    assert.equal(history.items.length, metadata.refund ? 1 : 0);
+  }
+});
+
+test("a hold is extended before a charge only if it ends soon", async (t) => {
+  const extend = t.mock.method(holdfast.orders, "extend", fake.calls.get);
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  await guest.ask("{ eligiblePaymentMethods { code } }");
+  assert.equal(extend.mock.callCount(), 0);
+  hold().expires_at = "1970-01-01T00:00:30Z";
+  await guest.pay("card");
+  assert.deepEqual([extend.mock.callCount(), await sent(order)], [1, "confirmed"]);
+});
+
+test("an order that is paid with more units than its hold is refunded", async () => {
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  // As after a request that added a unit while another began the checkout.
+  await app.get(TransactionalConnection).rawConnection.query("UPDATE order_line SET quantity = 2 WHERE orderId = ?", [order.id]);
+  await guest.pay("hosted");
+  assert.deepEqual([await sent(order), hold().status], ["refunded", "released"]);
+});
+
+test("staff can take units from a paid order, and cannot add any", async () => {
+  const { guest, order, hold } = await atCheckout({ [TEE]: 3 });
+  await guest.pay("card");
+  await sent(order);
+  await admin.ask(`mutation { transitionOrderToState(id: ${order.id}, state: "Modifying") { __typename } }`);
+  const line = (await read(order)).lines[0]?.id;
+  const modify = (change: string) => admin.ask(`mutation { modifyOrder(input: { orderId: ${order.id}, ${change} }) { __typename } }`);
+  const to = (quantity: number) => `adjustOrderLines: [{ orderLineId: ${line}, quantity: ${quantity} }]`;
+  await assert.rejects(modify(`dryRun: false, ${to(4)}`), /cannot get more units/);
+  await assert.rejects(modify(`dryRun: false, addItems: [{ productVariantId: ${INSTANT}, quantity: 1 }]`), /cannot get more units/);
+  await modify(`dryRun: true, ${to(1)}`);
+  const payment = await admin.ask<{ payments: Result[] }>(`{ order(id: ${order.id}) { payments { id } } }`);
+  await modify(`dryRun: false, ${to(2)}, refunds: [{ paymentId: ${payment.payments[0]?.id}, amount: 11900 }]`);
+  await sent(order);
+  assert.deepEqual(hold().lines, [{ sku: "tee", quantity: 2 }]);
+});
+
+test("a cancelled checkout releases its hold, and a cancelled order its units", async () => {
+  for (const isPaid of [false, true]) {
+    const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+    if (isPaid) await guest.pay("card").then(() => sent(order));
+    await admin.ask(`mutation { cancelOrder(input: { orderId: ${order.id} }) { __typename } }`);
+    await sent(order);
+    assert.equal(hold().status, isPaid ? "cancelled" : "released");
+  }
+});
+
+test("a SKU that cannot be read or held is refused, and other products sell", async () => {
+  const holds = fake.all.length;
+  for (const variant of [INSTANT, GONE]) assert.equal((await atCheckout({ [variant]: 1 })).order.reason, "holdfast-unavailable");
+  assert.equal((await (await atCheckout({ [SOCKS]: 1 })).guest.pay("card")).state, "PaymentSettled");
+  assert.equal(fake.all.length, holds);
+});

@@ -1,0 +1,337 @@
+#!/usr/bin/env python3
+"""The plugin for Vendure at real nodes with keys: a rush under faults, each way that a checkout ends, limits, a draw, and the example."""
+
+import os
+import random
+import secrets
+import socket
+import threading
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, suppress
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+from harness import HOST, NODES, Checks, Cluster, arguments, blocks, call, running, until
+from vendure import Failed, Server, Session, install, postgresql
+
+PRODUCTS = ["socks", "drop", "last", "shoe-42", "shoe-43", "tee", "cap-s", "cap-m"]
+SOCKS, DROP, LAST, SHOE_42, SHOE_43, TEE, CAP_S, CAP_M = range(1, len(PRODUCTS) + 1)
+BUYERS, PAIRS, RUSH_SECONDS = 200, 20, 600
+# Each is armed when so many payments were tried. sdk/vendure/test/faulty.ts has the points.
+FAULTS = {
+    0: ["held.throw.1", "held.throw.2", "held.throw.3", "paid.throw.1", "paid.throw.2", "paid.throw.3", "paid.throw.4"],
+    1: ["held.kill.1"],
+    8: ["paid.kill.1"],
+    14: ["committed.kill.1"],
+    18: ["confirmed.kill.1"],
+}
+KILL_LEADER_AT_ACCEPTED = 8
+# Payments begin this far apart, so that the faults fall between them.
+PAYMENT_GAP_SECONDS = 0.7
+
+
+class Shop:
+    def __init__(self, cluster: Cluster, checks: Checks) -> None:
+        self.cluster, self.that = cluster, checks.that
+        self.key = cluster.ask_for_keys()
+        self.faults = cluster.dir / "shop/faults"
+        self.faults.mkdir()
+        password = secrets.token_hex(8)
+        self.settings = {"api": cluster.urls("api"), "key": self.key, "password": password, "products": PRODUCTS}
+        self.settings |= {"socket": str(postgresql(cluster))}
+        self.server = Server(cluster, self.settings | {"port": cluster.base_port}, "new")
+        self.admin = Session(self.server, "admin-api")
+        self.admin.do(f'login(username: "superadmin", password: "{password}")')
+
+    def guest(self, name: str, units: dict[int, int]) -> Session:
+        return Session(self.server).fill(units, name)
+
+    def read(self, path: str, listener: str = "api") -> Any:
+        found: dict[str, Any] = {}
+
+        def is_read() -> bool:
+            found.update(call(f"{self.cluster.url(self.cluster.up()[0], listener)}/v1/{path}", credential=self.cluster.operator_key))
+            return True
+
+        until(path, is_read)
+        return found
+
+    def units(self, sku: str) -> tuple[int, int]:
+        """Available and held."""
+        stock = self.read(f"skus/{sku}/availability?consistency=linearizable")
+        return stock["available"], stock["held"]
+
+    def reaches(self, sku: str, available: int, held: int, what: str) -> None:
+        with suppress(TimeoutError):
+            until(what, lambda: self.units(sku) == (available, held), lambda _: time.sleep(0.2))
+        self.that(self.units(sku) == (available, held), what)
+
+    def level(self, variant: int) -> str:
+        return str(Session(self.server).ask(f"{{ product(id: {variant}) {{ variants {{ stockLevel }} }} }}")["variants"][0]["stockLevel"])
+
+    def orders(self) -> list[Any]:
+        fields = "id code state customer { id } lines { id quantity productVariant { sku } } payments { id amount refunds { state total } }"
+        return list(self.admin.ask(f"{{ orders(options: {{ take: 1000 }}) {{ items {{ {fields} }} }} }}")["items"])
+
+    def order(self, code: str) -> Any:
+        return next(order for order in self.orders() if order["code"] == code)
+
+    def differences(self) -> list[str]:
+        """A paid order has the same buyer and units in both systems. No other has any, or keeps its buyer's money."""
+        listed = self.read("orders?limit=1000", "admin")
+        assert not listed.get("next")
+        live = [order for order in listed["orders"] if order["status"] in ("held", "confirmed")]
+        theirs = Counter((o.get("payment"), o["buyer"], line["sku"], line["quantity"]) for o in live for line in o["lines"])
+        ours: Counter[Any] = Counter()
+        unrefunded = []
+        for order in self.orders():
+            if order["state"] == "PaymentSettled":
+                lines = [(line["productVariant"]["sku"], line["quantity"]) for line in order["lines"] if line["quantity"]]
+                ours.update((order["code"], f"vendure-{order['customer']['id']}", *line) for line in lines if line[0] != "socks")
+            elif any(payment["refunds"] != [{"state": "Settled", "total": payment["amount"]}] for payment in order["payments"]):
+                unrefunded.append(f"not refunded once: {order}")
+        return [*unrefunded, *(f"only Vendure: {x}" for x in ours - theirs), *(f"only Holdfast: {x}" for x in theirs - ours)]
+
+    def agree(self) -> None:
+        with suppress(TimeoutError):
+            until("agreement", lambda: not self.differences(), lambda _: time.sleep(1))
+        differences = self.differences()
+        self.that(not differences, f"both systems agree on all {len(self.orders())} orders {differences or ''}")
+
+
+class Rush:
+    """Each buyer tries until she has paid or the drop is over. After a rolled-back payment every second one leaves."""
+
+    def __init__(self, shop: Shop) -> None:
+        self.shop, self.lock, self.over = shop, threading.Lock(), threading.Event()
+        self.till = threading.Lock()
+        self.seen: Counter[str] = Counter()
+        self.unsold_at_kill = 0
+        self.has_units = True
+
+    def count(self, what: str) -> int:
+        with self.lock:
+            self.seen[what] += 1
+            return self.seen[what]
+
+    def arm(self, payments: int) -> None:
+        for fault in FAULTS.get(payments, []):
+            (self.shop.faults / fault).touch()
+        if self.seen["accepted"] >= KILL_LEADER_AT_ACCEPTED and len(self.shop.cluster.up()) == len(NODES):
+            self.unsold_at_kill = sum(self.shop.units("drop"))
+            self.shop.cluster.kill(self.shop.cluster.leader())
+
+    def buy(self, buyer: Session) -> None:
+        state = "AddingItems"
+        while not self.over.is_set():
+            try:
+                if state == "unknown":
+                    state = (buyer.ask("{ activeOrder { state } }") or {"state": "PaymentSettled"})["state"]
+                if state == "PaymentSettled":
+                    return
+                state = self.check_out(buyer) if state == "AddingItems" else self.pay(buyer)
+            except Failed as failure:
+                assert str(failure) in ("planted", "no answer"), failure
+                if self.count(f"{failure} in {state}") % 2 and (str(failure), state) == ("planted", "ArrangingPayment"):
+                    return
+                state = "unknown"
+
+    def check_out(self, buyer: Session) -> str:
+        order = buyer.check_out()
+        if "reason" not in order:
+            return str(order["state"])
+        self.count(order["reason"])
+        while not self.over.wait(random.uniform(1, 10)) and not self.has_units:
+            pass
+        return "AddingItems"
+
+    def pay(self, buyer: Session) -> str:
+        with self.till:
+            self.shop.server.revive()
+            time.sleep(PAYMENT_GAP_SECONDS)
+            self.arm(self.count("payments"))
+        order = buyer.pay(random.choice(["card", "hosted"]))
+        if order.get("reason") == "holdfast-hold-expired":
+            buyer.ask('mutation { transitionOrderToState(state: "AddingItems") { __typename } }')
+        self.count(order.get("reason", "accepted"))
+        return "unknown"
+
+    def run(self) -> None:
+        shop = self.shop
+        shop.cluster.run("sku", "create", "drop", "--stock", PAIRS, "--per-buyer-limit", 1, "--hold-ttl-ms", 40_000)
+        with ThreadPoolExecutor(4) as pool:
+            buyers = list(pool.map(lambda number: shop.guest(f"buyer-{number}", {DROP: 1}), range(BUYERS)))
+        self.arm(0)
+        began = time.monotonic()
+        with ThreadPoolExecutor(BUYERS) as pool, ExitStack() as end:
+            end.callback(self.over.set)
+            runs = [pool.submit(self.buy, buyer) for buyer in buyers]
+            while (units := shop.units("drop")) != (0, 0) and time.monotonic() < began + RUSH_SECONDS:
+                self.has_units = units[0] > 0
+                shop.server.revive()
+                time.sleep(0.5)
+        for done in runs:
+            done.result()
+        print(f"       {time.monotonic() - began:.0f} s: {dict(self.seen)}")
+        shop.agree()
+        paid = [order for order in shop.orders() if order["payments"]]
+        kept = sum(not payment["refunds"] for order in paid for payment in order["payments"])
+        shop.that(kept == PAIRS, f"{BUYERS} buyers, {PAIRS} pairs: {kept} paid and not refunded, {len(paid) - kept} refunded")
+        shop.that(not list(shop.faults.iterdir()) and shop.server.kills == 4, f"every hook threw; {shop.server.kills} kills of Vendure")
+        shop.that(self.unsold_at_kill > 0, f"the leader was killed with {self.unsold_at_kill} pairs unsold")
+        shop.that(Session(shop.server).add(DROP) == "holdfast-sold-out", "a cart takes no further pair")
+        shop.cluster.serve(*set(NODES) - set(shop.cluster.up()))
+
+
+def abandoned(shop: Shop) -> None:
+    shop.cluster.run("sku", "create", "last", "--stock", 1, "--hold-ttl-ms", 8000)
+    ann, bob = shop.guest("ann", {LAST: 1}), shop.guest("bob", {LAST: 1})
+    order = ann.check_out()
+    shop.that(bool(order["holdfastExpiresAt"]) and bob.check_out() == {"reason": "holdfast-sold-out"}, "a checkout holds the last unit")
+    until("the shop to show it", lambda: shop.level(LAST).startswith("OUT"))
+    shop.reaches("last", 1, 0, "an abandoned checkout: the unit returns")
+    until("the shop to show it", lambda: shop.level(LAST) == "LOW_STOCK")
+    bob.check_out()
+    shop.that(bob.pay().get("state") == "PaymentSettled", "another buyer gets it")
+    shop.that(ann.pay() == {"reason": "holdfast-hold-expired"}, "the first buyer's card is not charged")
+    ann.pay("hosted")
+    until("the refund", lambda: shop.order(order["code"])["payments"][0]["refunds"])
+    shop.that(shop.order(order["code"])["state"] == "Cancelled", "her late payment is refunded, and her order cancelled")
+
+
+def changed_cart(shop: Shop) -> None:
+    shop.cluster.run("sale", "create", "shoe", "--per-buyer-limit", 2)
+    for size in ("shoe-42", "shoe-43"):
+        shop.cluster.run("sku", "create", size, "--sale", "shoe", "--stock", 20)
+    cy = shop.guest("cy", {SHOE_42: 2})
+    cy.check_out()
+    cy.go_back().fill({SHOE_43: 2, SOCKS: 1}).check_out()
+    shop.that((shop.units("shoe-42"), shop.units("shoe-43")) == ((20, 0), (18, 2)), "a changed cart at its limit: the hold follows")
+    refused = cy.go_back().fill({SHOE_42: 1, SHOE_43: 2}).check_out()
+    shop.that(refused == {"reason": "holdfast-buyer-limit"} and shop.units("shoe-43") == (18, 2), "a refused change keeps the old hold")
+    cy.do("removeAllOrderLines")
+    cy.fill({SOCKS: 1}).check_out()
+    shop.that(shop.units("shoe-43") == (20, 0) and cy.pay().get("state") == "PaymentSettled", "a cart without shoes releases them")
+
+
+def limits(shop: Shop) -> None:
+    carts = [shop.guest("di", {size: 1}) for size in (SHOE_42, SHOE_43) * 5]
+    with ThreadPoolExecutor(len(carts)) as pool:
+        ends = Counter(pool.map(lambda cart: cart.check_out().get("reason") or cart.pay()["state"], carts))
+    shop.that(ends == {"PaymentSettled": 2, "holdfast-buyer-limit": 8}, f"ten carts of one customer at once, with a limit of 2: {dict(ends)}")
+    cart = shop.guest("ed", {SHOE_42: 1})
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(lambda _: cart.check_out(), range(4)))
+    shop.that(cart.pay().get("state") == "PaymentSettled", "four clicks on one checkout buy")
+    shop.reaches("shoe", 37, 0, "they took one pair")
+
+
+def partial_refund(shop: Shop) -> None:
+    flo = shop.guest("flo", {SHOE_43: 2})
+    flo.check_out()
+    order = shop.order(flo.pay()["code"])
+    shop.reaches("shoe", 35, 0, "two pairs are sold")
+    one = f"lines: [{{ orderLineId: {order['lines'][0]['id']}, quantity: 1 }}]"
+    shop.admin.do(f"cancelOrder(input: {{ orderId: {order['id']}, {one} }})")
+    shop.admin.do(f"refundOrder(input: {{ paymentId: {order['payments'][0]['id']}, amount: 11900, {one} }})")
+    shop.reaches("shoe", 36, 0, "a partial refund: that unit returns")
+
+
+def draw(shop: Shop) -> None:
+    shop.cluster.run("sale", "create", "cap", "--per-buyer-limit", 1)
+    for size in ("cap-s", "cap-m"):
+        shop.cluster.run("sku", "create", size, "--sale", "cap", "--stock", 1)
+    fans = [Session(shop.server).sign_up(f"fan-{number}") for number in range(6)]
+    early = shop.guest("gus", {CAP_S: 1})
+    shop.cluster.run("line", "set", "cap", "--draw-at", f"{datetime.now(UTC) + timedelta(seconds=15):%FT%TZ}")
+    choices = f"(productVariantIds: [{CAP_S}, {CAP_M}])"
+    join = f"mutation {{ joinHoldfastLine{choices} {{ ticket }} }}"
+    tickets = [fan.ask(join)["ticket"] for fan in fans * 2]
+    shop.that(tickets == [*range(6)] * 2, "six customers join a draw twice, and get one ticket each")
+    shop.that(early.check_out() == {"reason": "holdfast-in-line"}, "nobody buys past the draw")
+    try:
+        refusal = str(early.ask(join))
+    except Failed as failure:
+        refusal = str(failure)
+    shop.that("not currently authorized" in refusal, "a guest cannot join")
+    shop.reaches("cap", 0, 2, "the draw offers both caps")
+    ends: Counter[str] = Counter()
+    for fan in fans:
+        offered = fan.ask(f"{{ holdfastPlace{choices} {{ offeredVariantId }} }}")["offeredVariantId"]
+        reason = fan.add(offered or CAP_M) or fan.fill({}).check_out().get("reason")
+        ends[f"{'won' if offered else 'lost'}: {'refused' if reason else fan.pay()['state']}"] += 1
+    shop.that(ends == {"won: PaymentSettled": 2, "lost: refused": 4}, f"only the winners buy: {dict(ends)}")
+    shop.that("verified" in shop.cluster.run("line", "verify", "cap"), "the draw can be verified")
+
+
+def down(shop: Shop) -> None:
+    holder = shop.guest("hal", {TEE: 1})
+    holder.check_out()
+    crowd = [shop.guest(f"crowd-{number}", {TEE: 1}) for number in range(20)]
+    shop.cluster.kill_all()
+    began = time.monotonic()
+    with ThreadPoolExecutor(len(crowd)) as pool:
+        checkouts = pool.map(Session.check_out, crowd)
+        other = shop.guest("ida", {SOCKS: 1})
+        other.check_out()
+        shop.that(other.pay().get("state") == "PaymentSettled", "Holdfast down: other products still sell")
+        reasons = {order.get("reason") for order in checkouts}
+    seconds = time.monotonic() - began
+    shop.that(reasons == {"holdfast-unavailable"} and seconds < 20, f"20 checkouts of its variants are refused, all in {seconds:.1f} s")
+    shop.that(holder.pay() == {"reason": "holdfast-unavailable"}, "no card is charged")
+    shop.that(shop.level(TEE).startswith("OUT") and shop.level(SOCKS) == "IN_STOCK", "only its variants show as sold out")
+    code = holder.pay("hosted")["code"]
+    until("a failed confirm", lambda: any(f"{code} is paid, and try" in log.read_text() for log in shop.cluster.dir.glob("vendure-*.log")))
+    shop.cluster.serve(*NODES)
+    until("the confirm", lambda: shop.units("tee")[1] == 0)
+    shop.that(shop.order(code)["state"] == "PaymentSettled", "a payment from the outage is confirmed afterwards")
+    until("a checkout", lambda: "reason" not in crowd[0].check_out())
+    shop.that(crowd[0].pay().get("state") == "PaymentSettled", "checkouts work again")
+
+
+def example(cluster: Cluster, clone: Path, checks: Checks) -> None:
+    settings = [f"SHOP_PORT={cluster.base_port + 50}", f"SHOP_PROGRAM={cluster.program}"]
+    process = cluster.start("example", "env", "-C", clone, *settings, *blocks("docs/vendure.md", "Try it")[0].split())
+    until("the example", lambda: "\nready " in cluster.log("example") or process.poll() is not None)
+    said = ("ann: PaymentSettled", "bob: leaves without paying", "cy: holdfast-sold-out", "ready ")
+    checks.that(all(f"\n{line}" in cluster.log("example") for line in said), "the example starts with its one command, and sells")
+    process.terminate()
+    process.wait()
+
+
+def free_base() -> int:
+    """The first of 100 free ports, below those that the system gives to outgoing connections."""
+    for base in random.sample(range(10_000, 20_000, 100), 100):
+        with suppress(OSError), ExitStack() as sockets:
+            for port in range(base, base + 100):
+                sockets.enter_context(socket.socket()).bind((HOST, port))
+            return base
+    raise OSError("no free ports")
+
+
+def main() -> None:
+    parser = arguments(__doc__)
+    parser.set_defaults(base_port=free_base())
+    options, checks = parser.parse_args(), Checks()
+    os.environ["VENDURE_DISABLE_TELEMETRY"] = "true"
+    with running(options.holdfast, options.base_port, access_secret=True) as cluster:
+        example(cluster, install(cluster.dir), checks)
+        shop = Shop(cluster, checks)
+        Rush(shop).run()
+        # From here on two processes share the outbox, as a server and its worker do.
+        Server(cluster, shop.settings | {"port": cluster.base_port + 1}, "again")
+        for scenario in (abandoned, changed_cart, limits, partial_refund, draw, down):
+            scenario(shop)
+        shop.agree()
+        cluster.run("order", "cancel", shop.read("orders?status=confirmed", "admin")["orders"][0]["id"])
+        until("the planted cancel", shop.differences)
+        checks.that(len(shop.differences()) == 1, "a planted difference is found")
+        checks.that(not any(shop.key in log.read_text() for log in cluster.dir.glob("*.log")), "no log has the shop's key")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
