@@ -49,15 +49,15 @@ def draws(page: Page, colour: list[int]) -> bool:
 def a_seated_sale_is_created_from_a_plan(stage: Stage) -> None:
     plan = add_plan(stage, HALL)
     page = merchant(stage, "new")
+    tick(page, "A sale with seats")
+    tick(page, "From a stored plan")
     enter(page, {"Title": "Gala", "Seating plan": "0" * 32, "Sizes or ticket kinds": "Adult\nChild"})
     tick(page, "At once")
     act(page, "Create the sale")
     says(page, "No plan has this id")
-    enter(page, {"Seating plan": plan, "Capacity": "9"})
-    act(page, "Create the sale")
-    says(page, "The seats of the plan are the capacity")
+    enter(page, {"Seating plan": plan})
+    expect(field(page, "Capacity")).to_be_hidden()
     stage.look(page, "seats-new")
-    enter(page, {"Capacity": ""})
     act(page, "Create the sale")
     heads(page, "Gala")
     says(page, "15, with 0 blocked")
@@ -142,6 +142,8 @@ def a_click_on_the_plan_chooses_a_seat_of_a_stadium(stage: Stage) -> None:
 
 def a_train_is_shown_by_journey(stage: Stage) -> None:
     page = merchant(stage, "new")
+    for label in ("A sale with seats", "From a stored plan", "It is a train or a bus"):
+        tick(page, label)
     enter(page, {"Title": "G1", "Seating plan": "gala", "Stops": "Aa\nB & b\nAa", "Sizes or ticket kinds": "Adult"})
     tick(page, "At once")
     act(page, "Create the sale")

@@ -45,7 +45,7 @@ def a_sale_is_typed_in_and_stays_a_draft(stage: Stage) -> None:
     enter(page, {"SKU of the sale": "court", "Most units for one buyer": "2", "Time to pay, in minutes": "15"})
     act(page, "Create the sale")
     says(page, "The preview shows 3 wrong lines. Nothing was created.")
-    says(page, "1.200 can mean 1200 or 1.2")
+    says(page, "1.200 is 1200 or 1.2: write it without the point, or set “Decimal mark”.")
     stage.look(page, "merchant-new-wrong")
     assert [sku["sku"] for sku in stage.call("GET", "/v1/skus")["skus"]] == ["demo"]
     enter(page, {"Sizes or ticket kinds": "EU 41, 80\nEU 42, 120\nEU 42.5, 1200\nEU 43, 5"})
@@ -360,11 +360,14 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
     enter(page, {"Status": "sold", "Cells are separated by": "Semicolons"})
     assert [row["units"] for row in exported(page, ";")] == ["1", "100", "60"]
     enter(page, {"SKU of a sale or item": "demo", "Status": "Any"})
+    enter(page, {"Time zone": "Asia/Tokyo"})
+    stage.run("order", "export", "--sku", "demo", "--separator", "semicolon", "--time-zone", "Asia/Tokyo", "--out", "demo.csv")
+    assert downloaded(page) == (stage.dir / "demo.csv").read_bytes().decode()
     assert len({row["order"] for row in exported(page, ";")}) == 1100
     enter(page, {"Placed before": "2020-01-01T00:00"})
     assert exported(page, ";") == []
-    lost = {"orders": [], "gaps": [{"from": 1, "through": 9, "accepted_at": "2020-01-01T00:00:00.000Z"}]}
-    page.route("**/v1/orders?*", lambda route: route.fulfill(json=lost), times=1)
+    lost = {"csv": "\ufeff", "rows": 0, "gaps": [{"from": 1, "through": 9, "accepted_at": "2020-01-01T00:00:00.000Z"}]}
+    page.route("**/v1/exports/orders?*", lambda route: route.fulfill(json=lost), times=1)
     exported(page)
     says(page, "orders may be missing")
     tick(page, "Stock")

@@ -36,7 +36,9 @@ def in_reach(page: Page) -> Locator:
 
 
 def act(page: Page, *buttons: str) -> None:
+    """Presses buttons, each when the preview of the form is ready."""
     for name in buttons:
+        await_preview(page)
         press(in_reach(page).get_by_role("button", name=name, exact=True))
 
 
@@ -63,9 +65,15 @@ def tick(page: Page, label: str) -> None:
     field(page, label).check()
 
 
-def give_file(page: Page, content: bytes, name: str = "list.csv") -> None:
-    field(page, "Or choose a CSV file").set_input_files({"name": name, "mimeType": "text/csv", "buffer": content})
+def give_file(page: Page, content: bytes, name: str = "list.csv", label: str = "Or choose a file") -> None:
+    """Chooses a file, also in place of another, and waits until the node has read it."""
+    field(page, label).set_input_files({"name": name, "mimeType": "application/octet-stream", "buffer": content})
     expect(page.locator("form")).to_contain_text(name)
+    await_preview(page)
+
+
+def await_preview(page: Page) -> None:
+    expect(page.locator("[data-busy]")).to_have_count(0)
 
 
 def says(page: Page, text: str) -> None:
@@ -89,10 +97,10 @@ def exported(page: Page, separator: str = ",") -> list[dict[str, str]]:
 
 
 def agrees_with_command(stage: Stage, row: dict[str, str], sku: str) -> bool:
-    """Whether `holdfast order export` has this row, with the same columns but for the time in the zone."""
-    theirs = csv.DictReader(io.StringIO(stage.run("order", "export", "--sku", sku).removeprefix("\ufeff"), newline=""))
-    ours = [cell for cell in row.items() if not cell[0].startswith("created in ")]
-    return any(list(other.items()) == ours for other in theirs)
+    """Whether `holdfast order export` has this row."""
+    [zone] = [heading.removeprefix("created in ") for heading in row if heading.startswith("created in ")]
+    text = stage.run("order", "export", "--sku", sku, "--time-zone", zone)
+    return any(list(other.items()) == list(row.items()) for other in csv.DictReader(io.StringIO(text.removeprefix("\ufeff"), newline="")))
 
 
 def lose_the_answer(route: Route) -> None:

@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
-"""How the console reads lists and times, and writes CSV, on input that is easy to misread. Needs chromium and axe-core."""
+"""How the console reads lists and times, on input that is easy to misread. Needs chromium and axe-core."""
 
-import csv
 import io
-import itertools
+from base64 import b64encode
 from datetime import UTC, datetime, timedelta
 from typing import Any
+from zipfile import ZipFile
 from zoneinfo import ZoneInfo
 
-from harness import TOP
-from office import act, console, enter, field, give_file, heads, says, tick
-from playwright.sync_api import Page, expect
-from stage import Stage, staged
+from harness import TOP, until
+from office import act, await_preview, console, enter, field, give_file, heads, says, tick
+from playwright.sync_api import Route, expect
+from stage import Stage, serving, staged
+from trade import under
 
 # What each line becomes: `SKU=units`, with `?` if it has a note, `wrong` or `skipped`. `refused` stands for the whole list.
 LISTS = {
@@ -60,75 +61,132 @@ LISTS = {
     "Handle,Title,Variant SKU,Variant Inventory Qty,Status\ncap,Cap,c1,7,archived\ncap,,c2,8,\nmug,Mug,m1,9,active": "skipped skipped m1=9",
     "source_code,sku,status,quantity\nx,kettle,1,12.0000\nx,recalled,0,40.0000": "kettle=12 skipped",
 }
-READ = """async (texts) => {
-    const { readSheet } = await import("/console/sheet/read.js");
-    return texts.map((text) => readSheet(text, { prefix: "s", mayLackUnits: false }));
-}"""
+FIXTURES = TOP / "node/cli/src/sku/import/fixtures"
 
 
-def read(page: Page, texts: list[str]) -> list[Any]:
-    return list(page.evaluate(READ, texts))
+def read(stage: Stage, content: bytes) -> Any:
+    return stage.call("POST", "/v1/previews/items", {"file": b64encode(content).decode(), "options": ["--prefix=s"]})
 
 
 def no_list_is_misread(stage: Stage) -> None:
     def word(entry: Any) -> str:
         assert entry["note"] or entry["action"] == "new", entry
-        return f"{entry['sku']}={entry['units']}{'?' if entry['note'] else ''}" if entry["action"] == "new" else str(entry["action"])
+        return f"{entry['sku']}={entry['stock']}{'?' if entry['note'] else ''}" if entry["action"] == "new" else str(entry["action"])
 
-    sheets = read(console(stage), list(LISTS))
-    found = ["refused" if sheet["problem"] else " ".join(map(word, sheet["entries"])) for sheet in sheets]
+    sheets = [read(stage, text.encode()) for text in LISTS]
+    found = ["refused" if "problem" in sheet else " ".join(map(word, sheet["entries"])) for sheet in sheets]
     misread = {text: words for (text, wanted), words in zip(LISTS.items(), found, strict=True) if words != wanted.strip()}
     assert not misread, misread
 
 
 def what_it_takes_from_a_shops_export_the_command_takes_too(stage: Stage) -> None:
-    files = sorted((TOP / "node/cli/src/sku/import/fixtures").glob("*.csv"))
+    def taken(sheet: Any) -> dict[str, int]:
+        return {entry["sku"]: entry["stock"] for entry in sheet["entries"] if entry["action"] == "new"}
+
     compared = 0
-    for file, sheet in zip(files, read(console(stage), [file.read_text() for file in files]), strict=True):
-        taken = {entry["sku"]: entry["units"] for entry in sheet["entries"] if entry["action"] == "new" and not sheet["problem"]}
+    for file in sorted(FIXTURES.glob("*.csv")):
+        sheet = read(stage, file.read_bytes())
         try:
             plan = stage.ask("sku", "import", file, "--skip-wrong-lines")
         except RuntimeError as refusal:
-            assert "--location" in str(refusal), refusal
+            assert sheet["problem"] in str(refusal), (file.name, sheet, refusal)
             continue
-        by_command = {entry["sku"]: entry["stock"] for entry in plan["entries"] if entry["action"] == "new"}
-        assert taken.items() <= by_command.items(), (file.name, taken, by_command)
-        compared += len(taken)
+        assert taken(sheet) == taken(plan), file.name
+        compared += len(taken(sheet))
     assert compared >= 8, compared
 
 
-def files_in_any_encoding_and_up_to_one_mebibyte(stage: Stage) -> None:
+def files_in_any_encoding(stage: Stage) -> None:
     page = console(stage, "new")
     tick(page, "Separate items")
     titles = page.locator("#preview tbody bdi")
     for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-16-le"):
         give_file(page, f"SKU\tTitle\tStock\r\nhat\tMütze 帽 {encoding}\t4\r\n".encode(encoding), f"{encoding}.csv")
+        if encoding.endswith("e"):
+            says(page, "name its encoding under “Encoding”")
+            enter(page, {"Encoding": f"Unicode: UTF-16{encoding[-2:].upper()}"})
         expect(titles).to_have_text([f"Mütze 帽 {encoding}"])
 
     give_file(page, "Code;Ware;Zahl\nШАРФ-1;Шарф;1.200\n".encode("cp1251"), "old.csv")
     act(page, "Create the items")
-    says(page, "Choose one, or save the file")
-    enter(page, {"This file is not Unicode. Which of these reads right?": "Cyrillic: ШАРФ-1, Шарф"})
-    says(page, "Choose the column that has the units")
-    enter(page, {"SKUs are in": "Code", "Titles are in": "Ware", "Units are in": "Zahl"})
-    enter(page, {"How does the list write one thousand?": "1.000"})
+    says(page, "choose the column of the units")
+    enter(page, {"Column of the SKUs": "Code", "Column of the titles": "Ware", "Column of the units": "Zahl"})
+    enter(page, {"Decimal mark": "Comma: 1.000 is a thousand"})
+    says(page, "its encoding is uncertain")
+    enter(page, {"Encoding": "Cyrillic: windows-1251"})
     says(page, "1 item with 1,200 units")
+    expect(titles).to_have_text(["Шарф"])
     stage.look(page, "sheets-legacy")
-    enter(page, {"How does the list write one thousand?": "1,000"})
+    enter(page, {"Decimal mark": "Point: 1,000 is a thousand"})
     says(page, "is not a whole number")
 
     give_file(page, b"SKU,Title,Stock\nSCHAL-GR\xc3\x9cN,Schal,40\nbecher,Caf\xe9,5\n", "mixed.csv")
-    field(page, "This file is not Unicode. Which of these reads right?").select_option("windows-1252")
+    enter(page, {"Encoding": "Western European: windows-1252"})
     says(page, "is garbled by a wrong encoding")
-    for name, content, refusal in [
-        ("book.xlsx", b"PK\x03\x04rest", "This is a workbook"),
-        ("big.csv", b"a" * (2**20 + 1), "more than 1 MiB"),
-    ]:
+
+
+def workbook(sheets: dict[str, list[list[str]]]) -> bytes:
+    kinds, file = "http://schemas.openxmlformats.org/officeDocument/2006/relationships", io.BytesIO()
+
+    def links(kind: str, *targets: str) -> str:
+        each = (f'<Relationship Id="r{n}" Type="{kinds}/{kind}" Target="{target}"/>' for n, target in enumerate(targets))
+        return f"<Relationships>{''.join(each)}</Relationships>"
+
+    with ZipFile(file, "w") as parts:
+        listed = "".join(f'<sheet name="{name}" sheetId="{n + 1}" r:id="r{n}"/>' for n, name in enumerate(sheets))
+        parts.writestr("_rels/.rels", links("officeDocument", "xl/workbook.xml"))
+        parts.writestr("xl/workbook.xml", f'<workbook xmlns:r="{kinds}"><sheets>{listed}</sheets></workbook>')
+        parts.writestr("xl/_rels/workbook.xml.rels", links("worksheet", *(f"worksheets/{name}.xml" for name in sheets)))
+        for name, rows in sheets.items():
+            cells = ("".join(f'<c t="inlineStr"><is><t>{cell}</t></is></c>' for cell in row) for row in rows)
+            data = "".join(f"<row>{row}</row>" for row in cells)
+            parts.writestr(f"xl/worksheets/{name}.xml", f"<worksheet><sheetData>{data}</sheetData></worksheet>")
+    return file.getvalue()
+
+
+def the_sheet_of_a_workbook_is_chosen(stage: Stage) -> None:
+    page = console(stage, "new")
+    give_file(page, workbook({"Shoes": [["Size", "Units"], ["41", "5"]], "Caps": [["S", "7"], ["M", "8"]]}), "drop.xlsx")
+    says(page, "Choose the sheet with the items under “Sheet”")
+    for sheet, found in (("Shoes", "1 item with 5 units"), ("Caps", "2 items with 15 units")):
+        enter(page, {"Sheet": sheet})
+        says(page, found)
+
+
+def no_message_names_an_option_of_the_command(stage: Stage) -> None:
+    page = console(stage, "new")
+    asked = 0
+    for file in sorted(FIXTURES.glob("*.csv")):
+        give_file(page, file.read_bytes(), file.name)
+        if "under “Location”" in page.inner_text("form"):
+            stage.look(page, "sheets-location")
+            field(page, "Location").select_option(index=1)
+            await_preview(page)
+            asked += 1
+        expect(page.locator("#preview")).to_be_visible()
+        assert "--" not in page.inner_text("form"), file.name
+    assert asked > 0
+    stage.look(page, "sheets-shop")
+
+
+def files_that_are_too_large_go_to_the_command_line(stage: Stage) -> None:
+    def rows(count: int) -> bytes:
+        return b"SKU,Title,Stock\n" + b"".join(b"%07d,Title,1\n" % number for number in range(count))
+
+    page = console(stage, "new")
+    give_file(page, b"PK\x03\x04rest", "book.xlsx")
+    expect(page.locator(".reading .bad")).to_contain_text("workbook")
+    for name, content, refusal in [("big.csv", b"a" * (4 * 2**20 + 1), "more than 4 MiB"), ("long.csv", rows(10_001), "10000 rows")]:
         give_file(page, content, name)
         says(page, refusal)
-    give_file(page, b"SKU,Title,Stock\n" + b"".join(b"%07d,Title,1\n" % number for number in range(65535)), "full.csv")
-    says(page, "65,535 items with 65,535 units")
+        says(page, "with “holdfast sku import”")
+    give_file(page, rows(10_000), "full.csv")
+    says(page, "10,000 items with 10,000 units")
 
+
+def only_wrong_lines_that_were_shown_are_left_out(stage: Stage) -> None:
+    page = console(stage, "new")
+    tick(page, "Separate items")
     give_file(page, b"SKU,Stock\ngood,1\nbad,x\ndemo,5\n")
     tick(page, "Leave out the wrong lines")
     tick(page, "At once")
@@ -138,6 +196,31 @@ def files_in_any_encoding_and_up_to_one_mebibyte(stage: Stage) -> None:
     act(page, "Create the items")
     heads(page, "Sales")
     assert {sku["sku"]: sku["stock"] for sku in stage.call("GET", "/v1/skus")["skus"]} == {"demo": 10000, "good": 1}
+
+
+def a_late_answer_never_stands_for_a_newer_list(stage: Stage) -> None:
+    held: list[Route] = []
+
+    def next_request() -> Route:
+        until("a request for a preview", lambda: held, pause=serving(page))
+        return held.pop()
+
+    page = console(stage, "new")
+    page.route("**/v1/previews/items", lambda route: held.append(route))
+    enter(page, {"Title": "Late", "Sizes or ticket kinds": "S, 1"})
+    older = next_request()
+    enter(page, {"Sizes or ticket kinds": "M, 2\nL, 3\nTotal, 5"})
+    page.get_by_role("button", name="Create the sale").click()
+    older.fallback()
+    newer = next_request()
+    expect(page.locator("#preview")).to_be_hidden()
+    newer.fulfill(status=503, json={"type": "urn:holdfast:problem:overloaded", "detail": "This node is reading another file."})
+    next_request().fallback()
+    says(page, "The preview was not ready")
+    says(page, "2 items with 5 units. 1 line left out.")
+    act(page, "Create the sale")
+    heads(page, "Late")
+    assert under(stage, "late") == [("late-m", "M", 2), ("late-l", "L", 3)]
 
 
 def skipped_and_repeated_hours_agree_with_zoneinfo(stage: Stage) -> None:
@@ -161,27 +244,16 @@ def skipped_and_repeated_hours_agree_with_zoneinfo(stage: Stage) -> None:
     assert {len(each) for each in found} == {0, 1, 2}
 
 
-def no_reader_finds_a_formula(stage: Stage) -> None:
-    texts = ["".join(letters) for letters in itertools.product('a=-,;|\t\n" ', repeat=4)]
-    script = "async (all) => { const { csvRow } = await import('/console/sheet/write.js'); return all.map((text) => csvRow([text], ',')); }"
-    page = console(stage)
-    for line in page.evaluate(script, texts):
-        for separator, is_quoted in itertools.product(",;\t|", (True, False)):
-            rows = csv.reader(
-                io.StringIO(line, newline=""), delimiter=separator, quoting=csv.QUOTE_MINIMAL if is_quoted else csv.QUOTE_NONE
-            )
-            cells = itertools.chain(*rows)
-            assert not any(cell.lstrip().startswith(("=", "-")) for cell in cells), (line, separator)
-    plain = ["tee-m", "a@b", "Tee - M", "x=1"]
-    assert page.evaluate(script, plain) == [f'"{text}"\r\n' for text in plain]
-
-
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.play(
             no_list_is_misread,
             what_it_takes_from_a_shops_export_the_command_takes_too,
-            files_in_any_encoding_and_up_to_one_mebibyte,
+            files_in_any_encoding,
+            the_sheet_of_a_workbook_is_chosen,
+            no_message_names_an_option_of_the_command,
+            files_that_are_too_large_go_to_the_command_line,
+            only_wrong_lines_that_were_shown_are_left_out,
+            a_late_answer_never_stands_for_a_newer_list,
             skipped_and_repeated_hours_agree_with_zoneinfo,
-            no_reader_finds_a_formula,
         )

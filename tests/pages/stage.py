@@ -19,8 +19,7 @@ PAGES = TOP / "node/http/src/pages"
 BUNDLE = PAGES / "shop/dist"
 PATIENCE_MS = 40_000
 # The one rule that WCAG 2.2 adds is off by default.
-AXE = """async () => (await axe.run({
-    resultTypes: ["violations"], rules: { "target-size": { enabled: location.pathname.startsWith("/shop/") } } })).violations
+AXE = """async () => (await axe.run({ resultTypes: ["violations"], rules: { "target-size": { enabled: true } } })).violations
     .flatMap((rule) => rule.nodes.map((node) => `${rule.id} at ${node.target}: ${node.failureSummary}`))"""
 
 
@@ -53,7 +52,7 @@ def axe_source() -> str:
 
 
 def check_with_axe(page: Page, name: str) -> None:
-    """Fails if any default rule of axe-core objects to the page as it is now, or on the shop page that of WCAG 2.2."""
+    """Fails if any default rule of axe-core, or that of WCAG 2.2, objects to the page as it is now."""
     # Unlike a script element, this is not subject to the page's Content-Security-Policy.
     if not page.evaluate("'axe' in window"):
         page.evaluate(f"() => {{ {axe_source()} }}")

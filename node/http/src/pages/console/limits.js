@@ -33,9 +33,11 @@ export const MAX_EXPORT_ROWS = 1_000_000;
 /** The longest address that carries a job. Every browser takes this much. */
 export const MAX_ADDRESS_CHARS = 60_000;
 
-export const MAX_FILE_BYTES = 1 << 20;
-export const HEADER_WITHIN_ROWS = 20;
-export const MAX_COLUMNS = 500;
+export const MAX_UPLOAD_BYTES = 4 << 20;
+/** A node may take 35 s to read an upload. */
+export const UPLOAD_WITHIN_MS = 45_000;
+/** The pause in typing after which a list is read again. */
+export const TYPING_MS = 300;
 
 /** From this level of the cluster on, an adjustment can set the stock to a number. */
 export const SETS_STOCK_LEVEL = 11;

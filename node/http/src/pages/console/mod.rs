@@ -6,7 +6,7 @@
 //! | `sales` | the list of sales, the page of one with its tabs, and creating or copying them |
 //! | `seats` | the map of a sale or item with a plan, blocking its seats, who has them, warnings about them, and the plan of a new sale |
 //! | `orders` | finding, showing, cancelling and exporting orders |
-//! | `sheet` | reading a list of items with its preview, and writing CSV |
+//! | `sheet` | uploads, which the node reads, and the list of items with its preview |
 //! | `cluster` | the page of the cluster, and the rates that other views show too |
 //! | `ui` | elements, forms, the dialog, times in a zone, styles |
 
@@ -65,19 +65,18 @@ const FILES: &[(&str, &str)] = files![
     "seats/new.js",
     "seats/picker.js",
     "seats/tab.js",
+    "seats/upload.js",
     "seats/venue.js",
-    "sheet/cells.js",
-    "sheet/columns.js",
     "sheet/input.js",
+    "sheet/options.js",
     "sheet/preview.js",
-    "sheet/read.js",
-    "sheet/text.js",
-    "sheet/write.js",
+    "sheet/upload.js",
     "ui/acts.js",
     "ui/base.css",
     "ui/dom.js",
     "ui/forms.js",
     "ui/leaving.js",
+    "ui/names.js",
     "ui/parts.css",
     "ui/parts.js",
     "ui/seat-drawing.js",

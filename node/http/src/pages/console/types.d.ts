@@ -175,21 +175,49 @@ export interface LineTerms {
   max_places: number | null;
 }
 
-export interface Place {
+/** What the previews of uploads have in common. */
+export interface Reading {
+  problem?: string;
+  outline: { sheets: string[]; headings: string[]; examples: string[]; locations: string[] };
+  guessed_encoding?: string;
+}
+
+export interface ItemsPreview extends Reading {
+  shop?: string;
+  sku_column?: string;
+  title_column?: string;
+  stock_column?: string;
+  entries: Entry[];
+}
+
+export interface PlanPreview extends Reading {
+  categories: NamedPlan[];
+  picture?: NamedPlan;
+  notes: string[];
+}
+
+export interface NamedPlan {
+  name: string;
   id: string;
-  status: string;
-  buyer: string;
+  seats: number;
+  plan: Omit<Plan, "id">;
+}
+
+export interface Entry {
+  line: number;
+  action: "new" | "wrong" | "skipped";
   sku: string;
-  quantity: number;
-  ticket: number;
-  rank?: number | null;
-  fate?: string | null;
-  by?: string | null;
-  order_id?: string | null;
-  choices?: string[];
-  goods?: string;
-  final?: boolean;
-  order?: { lines: Lines } | null;
+  title?: string;
+  /** Absent: no limit of its own. */
+  stock?: number;
+  note: string;
+}
+
+export interface ExportPage {
+  csv: string;
+  rows: number;
+  next?: string;
+  gaps?: OrderList["gaps"];
 }
 
 export interface Line extends Journey {

@@ -41,7 +41,7 @@ export function skuField(value) {
 }
 
 /** Also those whose status is lost with a part of the history. @param {OrderList} page */
-export const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort((a, b) => b.created_at.localeCompare(a.created_at));
+const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort((a, b) => b.created_at.localeCompare(a.created_at));
 
 /** @returns {Promise<View>} */
 export async function ordersView() {

@@ -1,10 +1,10 @@
 // Copies a sale for another date: its items, inner sales, plans and limits, under new SKUs.
 
 import { blockedSeats } from "../seats/map.js";
-import { problemOfName } from "../sheet/cells.js";
 import { h, patch } from "../ui/dom.js";
 import { form, pair, radios } from "../ui/forms.js";
 import { guarded } from "../ui/leaving.js";
+import { problemOfName } from "../ui/names.js";
 import { card, notice } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { listSkus } from "./changes.js";
@@ -26,7 +26,7 @@ const OTHER_DATE = "A copy sells every seat anew. It is for another date, never 
 const unitsOf = ({ seating, unlimited, stock }) => (seating || unlimited ? null : stock);
 
 /** What a sale and an item can both have. @param {Sku} sku */
-const termsOf = ({ seating, per_buyer_limit }) => ({ plan: seating?.plan, stops: seating?.stops, per_buyer_limit });
+const termsOf = ({ seating, picture, per_buyer_limit }) => ({ plan: seating?.plan, stops: seating?.stops, picture, per_buyer_limit });
 
 /** @param {Sku} source @param {string} sale the SKU of the copy @param {string} name of the source, or of something under it */
 const renamed = ({ sku }, sale, name) => (`${name}-`.startsWith(`${sku}-`) ? sale + name.slice(sku.length) : `${sale}-${name}`);

@@ -5,12 +5,12 @@ import { insist, unless } from "../api.js";
 import { MAX_LINE_SKUS, MAX_SALE_SKUS, MAX_STOCK, MAX_TITLE_CHARS } from "../limits.js";
 import { aboutPrices, isBesideSeats, wholeSale } from "../seats/hazards.js";
 import { seatingFields } from "../seats/new.js";
-import { problemOfName } from "../sheet/cells.js";
 import { itemsInput } from "../sheet/input.js";
-import { slug } from "../sheet/read.js";
+import { CHANGED } from "../sheet/upload.js";
 import { h, say } from "../ui/dom.js";
 import { Wrong, form, numberField, pair, radios, textField } from "../ui/forms.js";
 import { guarded } from "../ui/leaving.js";
+import { problemOfName, slug } from "../ui/names.js";
 import { card, heading, notice } from "../ui/parts.js";
 import { counted, number, quoted } from "../ui/words.js";
 import { listSkus, readSku } from "./changes.js";
@@ -20,15 +20,14 @@ import { scheduleFields } from "./schedule.js";
 import { holdField, limitField } from "./settings.js";
 import { DRAFT, isDraft, isIncomplete, isLimitless, nameOf } from "./state.js";
 
-/** @import { Entry } from "../sheet/read.js" */
-/** @import { Row, Sku, Tab, View } from "../types.js" */
+/** @import { Entry, Row, Sku, Tab, View } from "../types.js" */
 /** @import { Item, Plan } from "./job.js" */
 
 /** Leaves room for the names of the items. */
 const SUGGESTED_NAME_CHARS = 30;
 
 /** @param {Entry} entry @returns {Item} */
-const itemOf = ({ sku, title, units }) => [sku, title, units ?? null];
+const itemOf = ({ sku, title = "", stock }) => [sku, title, stock ?? null];
 
 /** @param {Plan} plan */
 export const start = (plan) => go(jobAddress(startJob(plan), plan));
@@ -79,11 +78,12 @@ export function nameFields() {
 export function createView() {
   /** @type {[string, string, string][]} */
   const kinds = [
-    ["sale", "One sale", `Up to ${MAX_SALE_SKUS} sizes or ticket kinds, with one opening, one limit and one page.`],
+    ["sale", "A sale", `Up to ${MAX_SALE_SKUS} sizes or ticket kinds, with one opening and one page.`],
+    ["seated", "A sale with seats", "One date of a hall or a train, with its seating plan."],
     ["separate", "Separate items", "Any number, such as a catalogue. Each is sold by itself."],
   ];
   const kind = radios("What do you want to create?", kinds, "sale");
-  const isSale = () => kind.value() === "sale";
+  const [isSale, isSeated] = [() => kind.value() !== "separate", () => kind.value() === "seated"];
   const { title, name, readName } = nameFields();
   const capacity = numberField("Capacity", 1, MAX_STOCK, {
     isOptional: true,
@@ -91,28 +91,46 @@ export function createView() {
   });
   const limit = limitField("");
   const hold = holdField(undefined, true);
-  const seating = seatingFields();
-  const isBounded = () => capacity.text() !== "" || seating.isWanted();
-  const items = itemsInput(() => ({ prefix: isSale() ? name.text().normalize() : "", mayLackUnits: isSale() && isBounded() }));
+  const skuOfSale = () => (isSale() ? name.text().normalize() : "");
+  const seating = seatingFields(skuOfSale, true);
+  const items = itemsInput(() => ({ prefix: skuOfSale(), mayLackUnits: isSeated() || (isSale() && capacity.text() !== "") }));
+  const itemsCard = card("Items", items.element);
   const schedule = scheduleFields({ opens_at: DRAFT });
   const names = pair(title, name);
 
-  for (const { control } of [title, name, capacity, seating]) control.addEventListener("input", items.follow);
+  for (const { control } of [title, name, capacity]) control.addEventListener("input", follow);
+
+  function follow() {
+    [names.hidden, capacity.element.hidden] = [!isSale(), !isSale() || isSeated()];
+    [seating.element.hidden, itemsCard.hidden] = [!isSeated(), isSeated() && seating.hasFile()];
+    items.follow();
+    seating.follow();
+  }
+
+  async function createFromPlanFile() {
+    const sale = await readName();
+    const { items, picture, store } = await seating.readFile(hold.read() ?? undefined);
+    const [creates, hours] = [{ title: title.text(), per_buyer_limit: limit.read(), picture }, schedule.read()];
+    const present = await existing(items.map(([sku]) => sku));
+    const taken = items.find(([sku]) => present.has(sku));
+    if (taken) throw name.wrong(`A ticket would be called ${quoted(taken[0])}, like an item that exists.`);
+    await store();
+    if (sale !== skuOfSale()) throw new Wrong(CHANGED);
+    start({ label: quoted(title.text()), sale, creates, schedule: hours, shared: {}, items });
+  }
 
   async function createSale() {
+    if (isSeated() && seating.hasFile()) return createFromPlanFile();
     const sale = await readName();
-    const seats = await seating.read();
+    const seats = isSeated() ? await seating.readPlan() : { stock: capacity.read() ?? undefined };
     const entries = await items.read((all) => {
       if (all.length > MAX_SALE_SKUS)
         throw new Wrong(`A sale can have ${MAX_SALE_SKUS} items, not ${number(all.length)}. Choose “Separate items”, or split the list.`);
       return comparing(sale)(all);
     });
     if (entries.length === 0) throw new Wrong("The list has no item to create.");
-    if (seats && capacity.text()) throw capacity.wrong("The seats of the plan are the capacity. Leave this empty.");
-    if (sale !== name.text().normalize() || (!seats && !capacity.text() && entries.some(({ units }) => units === undefined))) {
-      throw new Wrong("The form was changed while it was checked. Look at the preview, and try again.");
-    }
-    const creates = { title: title.text(), per_buyer_limit: limit.read(), stock: capacity.read() ?? undefined, ...seats };
+    if (sale !== skuOfSale()) throw new Wrong(CHANGED);
+    const creates = { title: title.text(), per_buyer_limit: limit.read(), ...seats };
     const [shared, hours] = [{ hold_ttl_ms: hold.read() ?? undefined }, schedule.read()];
     start({ label: quoted(title.text()), sale, creates, schedule: hours, shared, items: entries.map(itemOf) });
   }
@@ -127,28 +145,31 @@ export function createView() {
   const cards = [
     card("Basics", kind.element, names),
     seating.element,
-    card("Items", items.element),
+    itemsCard,
     card("Limits", pair(limit, capacity), pair(hold)),
     card("Schedule", schedule.element),
   ];
   const creating = form("", cards, () => (isSale() ? createSale() : createSeparately()));
+  seating.watch(follow);
   kind.watch(() => {
-    for (const element of [names, capacity.element, seating.element]) element.hidden = !isSale();
     // Each of thousands of drafts would have to be scheduled by itself.
     schedule.when.offer("draft", isSale());
-    say(limit.note, isSale() ? "Over all items together: with 1, a buyer gets one size." : "For each item by itself.");
+    const together = isSeated() ? "Over all categories together." : "Over all items together: with 1, a buyer gets one size.";
+    say(limit.note, isSale() ? together : "For each item by itself.");
     say(creating.submit, isSale() ? "Create the sale" : "Create the items");
-    items.follow();
+    follow();
   });
   return {
     title: "New sale",
     element: h("div", "stack narrow", heading("New sale", { back: [address(["sales"]), "Sales"] }), guarded(creating.element)),
+    end: seating.end,
   };
 }
 
 /** @param {Row} row @param {Sku} sale @returns {Promise<Tab>} */
 export async function addTab(row, sale) {
   const present = await listSkus(sale.sku);
+  if (isIncomplete(sale) && (sale.picture || present.some(({ seating }) => seating))) return finishSeatsTab(sale, present);
   const whole = await wholeSale(sale);
   const lacksSeats = isBesideSeats(whole, sale.sku);
   const seatless = lacksSeats && notice("warn", h("p", {}, `New items get no seats, so each needs its units. ${aboutPrices(whole)}`));
@@ -172,4 +193,22 @@ export async function addTab(row, sale) {
     },
   );
   return { element: h("div", "narrow", guarded(adding.element)) };
+}
+
+/** Finishes a sale from its file of seats. Another file might sell a seat twice. @param {Sku} sale @param {Sku[]} present @returns {Tab} */
+function finishSeatsTab(sale, present) {
+  const seating = seatingFields(() => sale.sku, false);
+  const hold = holdField(present.find(({ kind }) => !kind)?.hold_ttl_ms, true);
+  const about = notice("info", h("p", {}, "Give the same file, categories, ticket kinds and stops again. Afterwards the sale is a draft."));
+  const finishing = form("Finish the sale", [about, seating.element, card("Limits", pair(hold))], async () => {
+    const { items, picture, store } = await seating.readFile(hold.read() ?? undefined);
+    const other = (await listSkus(sale.sku)).find((sku) => !items.some((item) => item[0] === sku.sku && isSame(sku, item)));
+    if (other || (sale.picture && sale.picture !== picture)) {
+      const why = other ? `It has ${quoted(other.sku)}, which these choices do not give` : "It was begun with other seats";
+      throw new Wrong(`${why}. Choose as before, or delete the sale in its settings and begin again.`);
+    }
+    await store();
+    start({ label: quoted(nameOf(sale)), sale: sale.sku, schedule: { opens_at: DRAFT }, shared: {}, items });
+  });
+  return { element: h("div", "narrow", guarded(finishing.element)), end: seating.end };
 }

@@ -2,9 +2,8 @@
 
 import { go } from "../address.js";
 import { call, may, skuPath } from "../api.js";
-import { download } from "../sheet/write.js";
 import { ask } from "../ui/acts.js";
-import { h } from "../ui/dom.js";
+import { download, h } from "../ui/dom.js";
 import { form, textField } from "../ui/forms.js";
 import { card } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";

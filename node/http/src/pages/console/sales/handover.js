@@ -8,8 +8,8 @@ import { MAX_ADDRESS_CHARS } from "../limits.js";
 /** Anybody can write an address, so it may set nothing that the forms do not. */
 const HOURS = ["opens_at", "closes_at"];
 const SHARED = ["per_buyer_limit", "hold_ttl_ms", ...HOURS];
-const OF_SALE = ["title", "stock", "plan", "stops", "per_buyer_limit"];
-const OF_ITEM = ["kind", "sale", "plan", "stops", "per_buyer_limit", "hold_ttl_ms", "max_hold_ttl_ms", "late_confirm"];
+const OF_SALE = ["title", "stock", "plan", "stops", "picture", "per_buyer_limit"];
+const OF_ITEM = ["kind", "sale", "plan", "stops", "picture", "per_buyer_limit", "hold_ttl_ms", "max_hold_ttl_ms", "late_confirm"];
 
 /** @param {string} id @param {Plan} plan */
 export function jobAddress(id, plan) {

@@ -11,7 +11,10 @@ import { listSkus, readSku, saveSettings } from "./changes.js";
 import { INCOMPLETE, isIncomplete } from "./state.js";
 
 /** @import { Settings, Sku } from "../types.js" */
-/** What an item of a copy has by itself. It may be an inner sale. @typedef {Settings & {kind?: "sale", sale: string, plan?: string}} Own */
+/**
+ * What a category, a ticket kind or an item of a copy has by itself. It may be an inner sale.
+ * @typedef {Settings & {kind?: "sale", sale: string, plan?: string, stops?: string[]}} Own
+ */
 /** @typedef {[sku: string, title: string, units: number | null, own?: Own]} Item */
 /**
  * @typedef {object} Plan
@@ -19,11 +22,11 @@ import { INCOMPLETE, isIncomplete } from "./state.js";
  * @property {Item[]} items
  * @property {Settings} shared settings of every item
  * @property {string} [sale] that the items belong to
- * @property {object} [creates] the settings of that sale, if it is new
+ * @property {Record<string, unknown>} [creates] the settings of that sale, if it is new
  * @property {[sku: string, seats: string[]][]} [blocks] the seats that a copy does not sell
  * @property {Settings} [schedule] what an incomplete sale gets in the last step
  */
-/** @typedef {{plan: Plan, done: number, isRunning: boolean, isFinished: boolean, problem: string}} Job */
+/** @typedef {{plan: Plan, done: number, isRunning: boolean, isFinished: boolean, problem: string, lacksPicture?: boolean}} Job */
 
 /** The jobs that this tab has seen. @type {Map<string, Job>} */
 const jobs = new Map();
@@ -112,15 +115,24 @@ async function carryOut(job, isNew) {
   for (const [sku, seats] of blocks) await block(sku, seats);
   await insist(async () => {
     const made = await readSku(sale);
+    job.lacksPicture = Boolean(creates?.picture) && !made.picture;
     if (isIncomplete(made)) await saveSettings(made, schedule);
   });
 }
 
-/** Creates a SKU, or gives the one that has its name. @param {{sku: string} & Record<string, unknown>} body */
-function create(body) {
-  return insist(async () =>
-    (await call("/v1/skus", { method: "POST", body }).catch(unless("sku-exists"))) ? undefined : readSku(body.sku),
-  );
+/**
+ * Creates a SKU, or gives the one that has its name. Its seats sell without a picture, so one that is refused is left out.
+ * @param {{sku: string} & Record<string, unknown>} body @returns {Promise<Sku | undefined>}
+ */
+async function create(body) {
+  try {
+    return await insist(async () =>
+      (await call("/v1/skus", { method: "POST", body }).catch(unless("sku-exists"))) ? undefined : readSku(body.sku),
+    );
+  } catch (error) {
+    if (!body.picture || !isFailure(error, "older-member", "capacity", "unknown-plan")) throw error;
+    return create({ ...body, picture: undefined });
+  }
 }
 
 /** Blocks those seats that are not blocked yet. @param {string} sku @param {string[]} seats */
@@ -135,7 +147,8 @@ async function block(sku, seats) {
 
 /** @param {Sku} sku @param {Item} item @param {string} [sale] */
 export function isSame(sku, [, title, units, own], sale) {
-  const hasUnits = own?.plan ? sku.seating?.plan === own.plan : (sku.unlimited ? null : sku.stock) === units;
+  const hasSeats = sku.seating?.plan === own?.plan && sku.seating?.stops?.join("\n") === own?.stops?.join("\n");
+  const hasUnits = own?.plan ? hasSeats : (sku.unlimited ? null : sku.stock) === units;
   return sku.kind === own?.kind && sku.sale === (own?.sale ?? sale) && (sku.title ?? "") === title && hasUnits;
 }
 

@@ -5,7 +5,7 @@ import { now } from "../cluster/watch.js";
 import { PREVIEW_ROWS } from "../limits.js";
 import { announce, ask } from "../ui/acts.js";
 import { h, patch } from "../ui/dom.js";
-import { amount, card, heading, messageView, notice, table } from "../ui/parts.js";
+import { amount, button, card, heading, messageView, notice, table } from "../ui/parts.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { carriedPlan } from "./handover.js";
@@ -18,13 +18,16 @@ import { isDraft } from "./state.js";
 const ELSEWHERE =
   "It may not be finished. The list of sales shows an unfinished sale as incomplete. Give its items again, or the separate items: " +
   "nothing is created twice.";
+const NO_PICTURE =
+  "The sale is created with all its seats, but buyers see one category at a time. The cluster did not take the picture of the whole " +
+  "hall, because a node is down or not yet upgraded, or because it has no room for more plans.";
 
 /** @param {string} id @returns {Promise<View>} */
 export async function progressView(id) {
   const job = findJob(id, carriedPlan());
   if (!job) return messageView("This page does not have the list", ELSEWHERE);
   await settleJob(id);
-  if (job.isFinished) return messageView("Nothing is left to do", `Creating ${job.plan.label} is finished.`);
+  if (job.isFinished && !job.lacksPicture) return messageView("Nothing is left to do", `Creating ${job.plan.label} is finished.`);
   const { label, items, sale, schedule, shared } = job.plan;
   const body = h("div", "card stack");
   const [title, after] = [`Creating ${label}`, sale ? saleAddress(sale) : address(["sales"])];
@@ -49,8 +52,10 @@ export async function progressView(id) {
   };
 
   const refresh = () => {
+    if (job.isFinished && job.lacksPicture)
+      return patch(body, h("div", { role: "alert", "data-key": "problem" }, notice("warn", h("p", {}, NO_PICTURE), button(after, "Go to the sale", true))));
     if (job.isFinished) {
-      announce(`${counted(items.length, "item")} created.`);
+      announce(`${counted(items.filter(([, , , own]) => !own?.kind).length, "item")} created.`);
       // Back leads to the form, not to a page that is over.
       return location.replace(after);
     }

@@ -79,7 +79,7 @@ function nextStep(row, job) {
     if (job) return step("warn", text, "createSku", job, "Finish it");
     return step(
       "warn",
-      `${text} Give its whole list again: items that it has already are left out.`,
+      `${text} Give its whole list or file again: nothing is created twice.`,
       "createSku",
       saleAddress(row.sku, "add"),
       "Finish it",

@@ -82,3 +82,10 @@ function patchNode(old, wanted) {
   }
   return old ?? wanted;
 }
+
+/** Hands the browser a file. @param {string} name @param {string[]} texts @param {string} type */
+export function download(name, texts, type) {
+  const href = URL.createObjectURL(new Blob(texts, { type }));
+  h("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}

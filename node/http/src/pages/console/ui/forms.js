@@ -1,7 +1,6 @@
 // Fields with a label and a hint, and forms that show what is wrong at the field that it concerns.
 
 import { isFailure } from "../api.js";
-import { unitsOf } from "../sheet/cells.js";
 import { h, newId, say } from "./dom.js";
 import { number } from "./words.js";
 
@@ -50,7 +49,7 @@ export function textField(label, { hint, isOptional, ...attributes } = {}) {
 }
 
 /**
- * A whole number, read like a cell of a sheet.
+ * A whole number. It has no points or commas, because 1.200 differs by country.
  * @param {string} label @param {number} least @param {number} most @param {Options} options
  */
 export function numberField(label, least, most, options = {}) {
@@ -58,12 +57,12 @@ export function numberField(label, least, most, options = {}) {
   const read = () => {
     if (!made.text() && options.isOptional) return null;
     const digits = least < 0 ? made.text().replace(/^[-−+]/, "") : made.text();
-    const { units = Number.NaN, problem, isAmbiguous } = unitsOf(digits);
-    const value = /^[-−]/.test(made.text()) ? -units : units;
-    if (isAmbiguous) throw made.wrong(`${problem} Write only digits.`);
+    if (/^\d[\d.,]*[.,]\d+$/.test(digits)) throw made.wrong("Write only digits, without points or commas.");
+    const size = /^(\d+|\d{1,3}([\s'’]\d{3})+)$/.test(digits) ? Number(digits.replace(/\D/g, "")) : Number.NaN;
+    const value = /^[-−]/.test(made.text()) ? -size : size;
     if (value >= least && value <= most) return value;
     const range = least < 0 ? "" : most < 1e9 ? ` from ${least} to ${number(most)}` : ` of at least ${least}`;
-    throw made.wrong(digits && problem && least < 0 ? problem : value > most ? "This is too much." : `Enter a whole number${range}.`);
+    throw made.wrong(size > most ? "This is too much." : `Enter a whole number${range}.`);
   };
   return { ...made, read };
 }
@@ -101,7 +100,7 @@ export function selectField(label, choices, chosen, options) {
 export function option(label, hint, attributes) {
   const [name, note] = [h("b", { id: newId() }, label), h("span", { id: newId(), class: "hint" }, hint)];
   const control = h("input", { type: "checkbox", "aria-labelledby": name.id, "aria-describedby": note.id, ...attributes });
-  return { element: h("label", "option", control, h("span", {}, name, note)), control };
+  return { element: h("label", "option", control, h("span", {}, name, note)), control, note };
 }
 
 /** @param {string} legend @param {[value: string, label: string, hint: string][]} choices @param {string} chosen */
