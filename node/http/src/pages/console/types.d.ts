@@ -200,7 +200,7 @@ export interface NamedPlan {
   name: string;
   id: string;
   seats: number;
-  plan: Omit<Plan, "id">;
+  plan: { rows: Plan["rows"]; labels?: import("./ui/seat-plan.js").Plan["labels"] };
 }
 
 export interface Entry {

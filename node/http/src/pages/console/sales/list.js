@@ -24,7 +24,10 @@ export function listView() {
   const rates = chartCard("Orders a second", { refused: "refused", accepted: "accepted" }, number);
 
   async function refresh() {
-    const { totals } = await sales.refresh();
+    const { totals, skus } = await sales.refresh();
+    // A train, or an item without a limit, has no number to add.
+    const least = skus.reduce((sum, { left }) => sum + (left ?? 0), 0);
+    const left = totals.left === null ? [least > 0 ? `${number(least)}+` : "–", "left, not all counted"] : [number(totals.left), "left"];
     const { q } = parameters();
     const scope = `${counted(totals.goods, "item")}${q ? ` found by ${quoted(q)}` : " in all"}. Times are in ${zoneName()}.`;
     await Promise.all(unfinishedJobs().map(({ id }) => settleJob(id)));
@@ -38,7 +41,7 @@ export function listView() {
       figures(
         [number(totals.confirmed), "units sold", "sold"],
         [number(totals.held), "held, not yet paid", "held"],
-        [totals.left === null ? "no limit" : number(totals.left), "left", "left"],
+        [left[0], left[1], "left"],
         [number(live.sample?.accepted), "orders a second", "accepted"],
       ),
     );

@@ -52,8 +52,10 @@ export async function progressView(id) {
   };
 
   const refresh = () => {
-    if (job.isFinished && job.lacksPicture)
-      return patch(body, h("div", { role: "alert", "data-key": "problem" }, notice("warn", h("p", {}, NO_PICTURE), button(after, "Go to the sale", true))));
+    if (job.isFinished && job.lacksPicture) {
+      const note = notice("warn", h("p", {}, NO_PICTURE), button(after, "Go to the sale", true));
+      return patch(body, h("div", { role: "alert", "data-key": "problem" }, note));
+    }
     if (job.isFinished) {
       announce(`${counted(items.filter(([, , , own]) => !own?.kind).length, "item")} created.`);
       // Back leads to the form, not to a page that is over.

@@ -1,7 +1,7 @@
 // The page of one sale or item: its heading, its tabs, and the overview.
 
 import { address, saleAddress } from "../address.js";
-import { may } from "../api.js";
+import { caller, may } from "../api.js";
 import { hazardsOf } from "../seats/hazards.js";
 import { seatsTab } from "../seats/tab.js";
 import { h, patch } from "../ui/dom.js";
@@ -32,6 +32,12 @@ const TABS = [
   { part: "copy", name: "Copy", has: (row) => row.is_sale && !row.sale && !isIncomplete(row) && may("createSku"), open: copyTab },
 ];
 
+/** @param {Row} row */
+const shopPath = ({ sku }) => `/shop/${encodeURIComponent(sku)}`;
+
+/** Only the shop's own host has its sign-in, so the page that this node serves takes no orders. */
+const needsSignIn = () => caller.mode === "keys";
+
 /** @param {string} name @param {string} part of the address that names the tab @returns {Promise<View>} */
 export async function saleView(name, part = "") {
   const readRow = async () => (await readTable({ sku: name })).skus[0];
@@ -50,7 +56,7 @@ export async function saleView(name, part = "") {
 
   async function refresh() {
     const row = await readRow();
-    const shop = h("a", { class: "button", href: `/shop/${encodeURIComponent(row.sku)}`, target: "_blank" }, "Shop page");
+    const shop = h("a", { class: "button", href: shopPath(row), target: "_blank" }, needsSignIn() ? "Preview the shop page" : "Shop page");
     const below = [row.sku, row.is_sale && counted(row.goods, "item")].filter(Boolean).join(" · ");
     /** @type {[string, string]} */
     const back = row.sale ? [saleAddress(row.sale), row.sale] : [address(["sales"]), "Sales"];
@@ -143,5 +149,6 @@ function termsOf(row, sku) {
     ["Time to pay", !row.is_sale && (sku.hold_ttl_ms ? duration(sku.hold_ttl_ms) : "none: orders are sold at once")],
     ["Presales", sku.presales?.map(({ name }) => name).join(", ")],
     ["Sold", !row.sale && way],
+    ["Shop page", needsSignIn() && [h("code", {}, shopPath(row)), " on your shop’s host, where buyers sign in. The preview cannot order."]],
   );
 }

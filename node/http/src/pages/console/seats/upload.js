@@ -11,6 +11,7 @@ import { venuePreview } from "./venue.js";
 /** @import { Option } from "../sheet/options.js" */
 /** @import { PlanPreview } from "../types.js" */
 
+const HINT = "CSV or Excel with the columns Row, Seats and Category, or a plan of pretix.";
 const NO_PICTURE = "These seats are too many for one picture, so buyers see one category at a time.";
 
 /** @param {PlanPreview} read */
@@ -57,7 +58,8 @@ const OPTIONS = {
 export function planUpload(isTrain, follow) {
   /** All that the file has shown so far: the node leaves out those that are not sold. @type {Map<string, ReturnType<typeof option>>} */
   const boxes = new Map();
-  const [summary, picture, notes, list] = [h("p", { role: "status" }), h("div", "unless-empty"), h("div", "unless-empty"), h("div", "options")];
+  const [summary, list] = [h("p", { role: "status" }), h("div", "options")];
+  const [picture, notes] = [h("div", "unless-empty"), h("div", "unless-empty")];
   const choice = h("fieldset", {}, h("legend", {}, "Categories to sell"), list);
   const top = h("div", {}, h("h3", {}, "Preview"), summary);
   const body = h("div", { id: "venue", class: "stack", hidden: true }, top, picture, notes, choice);
@@ -70,7 +72,7 @@ export function planUpload(isTrain, follow) {
   const file = upload({
     path: "/v1/previews/plan",
     command: "plan import",
-    picker: ["File of the seats", ".csv,.tsv,.txt,.xlsx,.json", "CSV or Excel with the columns Row, Seats and Category, or a plan of pretix."],
+    picker: ["File of the seats", ".csv,.tsv,.txt,.xlsx,.json", HINT],
     options: OPTIONS,
     given: (chosen) => {
       const lacksStage = isTrain() && !chosen.some((text) => text.startsWith("--stage="));
@@ -95,11 +97,12 @@ export function planUpload(isTrain, follow) {
     [body.hidden, choice.hidden, top.hidden] = [boxes.size === 0, boxes.size < 2 && unsold().length === 0, seats.size === 0];
 
     const all = categories.reduce((sum, { seats }) => sum + seats, 0);
-    patch(summary, h("b", {}, `${counted(all, "seat")}${seats.size > 1 ? ` in ${seats.size} categories` : ""}.`), " Compare this with your own count.");
+    const count = `${counted(all, "seat")}${seats.size > 1 ? ` in ${seats.size} categories` : ""}.`;
+    patch(summary, h("b", {}, count), " Compare this with your own count.");
     const lines = (read ? notesOf(read) : []).map((note) => h("li", {}, file.worded(note)));
     patch(notes, lines.length > 0 && notice("info", h("ul", { "aria-label": "Notes" }, lines)));
     drawn?.end();
-    const venue = read?.picture && venuePreview(read.picture, categories);
+    const venue = seats.size > 0 ? venuePreview(read?.picture?.plan, categories, isTrain()) : undefined;
     drawn = venue;
     fill(picture, venue?.element);
     follow();

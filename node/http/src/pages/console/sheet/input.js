@@ -25,7 +25,10 @@ const SOURCES = [
   ["=own", "No shop"],
 ];
 
-/** @param {string} label @param {"sku_column" | "title_column" | "stock_column"} part @param {Choice[]} none @returns {Option<ItemsPreview>} */
+/**
+ * @param {string} label @param {"sku_column" | "title_column" | "stock_column"} part @param {Choice[]} none
+ * @returns {Option<ItemsPreview>}
+ */
 const column = (label, part, ...none) => ({
   label,
   choices: (read) => {

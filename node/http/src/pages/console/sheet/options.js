@@ -133,7 +133,8 @@ export function optionFields(options, follow) {
 
 /** @template {Reading} R @param {Option<R>} about @param {() => void} follow */
 function fieldOf({ label, hint, choices, ticked, isList }, follow) {
-  const { element, control } = choices ? selectField(label, [], "", { hint }) : ticked ? option(label, hint ?? "", {}) : textField(label, { hint });
+  const other = () => (ticked ? option(label, hint ?? "", {}) : textField(label, { hint }));
+  const { element, control } = choices ? selectField(label, [], "", { hint }) : other();
   const isTicked = () => control.matches(":checked");
   control.addEventListener("input", follow);
 
