@@ -43,7 +43,7 @@ def made(stage: Stage, sale: str) -> list[Any]:
         names = [sku.get(name, "").removeprefix(sale) for name in ("sku", "sale")]
         return [*names, *(sku.get(name) for name in ("title", "kind", "hold_ttl_ms")), seating.get("plan"), seating.get("stops")]
 
-    skus = stage.call("GET", f"/v1/skus?sale={sale}&consistency=linearizable")["skus"]
+    skus = stage.call("GET", f"/v1/skus?sale={sale}")["skus"]
     return [stage.call("GET", f"/v1/skus/{sale}").get("picture"), *map(terms, skus)]
 
 
@@ -90,7 +90,7 @@ def a_hall_of_a_thousand_seats_goes_on_sale(stage: Stage) -> None:
     stage.look(page, "night-sale")
     sale = stage.call("GET", "/v1/skus/tosca")
     assert sale["picture"] and sale["per_buyer_limit"] == 6, sale
-    assert made(stage, "tosca") == imported(stage, "typed", HALL, "--off-sale=Press", "--kinds=Adult,Child", "--hold-ttl=20m")
+    assert made(stage, "tosca") == imported(stage, "typed", HALL, "--off-sale=Press", "--kinds=Adult,Child", "--hold-ttl-ms=1200000")
 
 
 def it_is_copied_and_the_buyer_of_a_seat_is_found(stage: Stage) -> None:

@@ -51,7 +51,7 @@ const comparing = (sale) => async (/** @type {Entry[]} */ entries) => {
 /** The title and the SKU of a new sale. The SKU follows the title until it is edited. */
 export function nameFields() {
   const title = textField("Title", { maxlength: MAX_TITLE_CHARS, hint: "Buyers see it." });
-  const name = textField("SKU of the sale", { hint: "Its name in links and in your shop. It cannot be changed later." });
+  const name = textField("SKU of the sale", { hint: "Its name in links and in your shop. It never changes." });
   let suggested = "";
   title.control.addEventListener("input", () => {
     const isSuggested = name.text() === suggested;
@@ -78,9 +78,9 @@ export function nameFields() {
 export function createView() {
   /** @type {[string, string, string][]} */
   const kinds = [
-    ["sale", "A sale", `Up to ${MAX_SALE_SKUS} sizes or ticket kinds, with one opening and one page.`],
+    ["sale", "A sale", `Up to ${MAX_SALE_SKUS} sizes or ticket kinds, on one page.`],
     ["seated", "A sale with seats", "One date of a hall or a train, with its seating plan."],
-    ["separate", "Separate items", "Any number, such as a catalogue. Each is sold by itself."],
+    ["separate", "Separate items", "A catalogue of any length. Each is sold by itself."],
   ];
   const kind = radios("What do you want to create?", kinds, "sale");
   const [isSale, isSeated] = [() => kind.value() !== "separate", () => kind.value() === "seated"];
@@ -146,7 +146,7 @@ export function createView() {
     card("Basics", kind.element, names),
     seating.element,
     itemsCard,
-    card("Limits", pair(limit, capacity), pair(hold)),
+    card("Limits", pair(limit, hold), capacity.element),
     card("Schedule", schedule.element),
   ];
   const creating = form("", cards, () => (isSale() ? createSale() : createSeparately()));

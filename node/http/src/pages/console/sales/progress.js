@@ -95,9 +95,12 @@ function passed({ opens_at, closes_at }) {
 
 /** @param {Item[]} items */
 export function itemsTable(items) {
+  const inner = new Set(items.flatMap(([sku, , , own]) => (own?.kind ? sku : [])));
   const rows = items.slice(0, PREVIEW_ROWS).map(([sku, title, units, own]) => {
     const name = h("th", { scope: "row" }, h("bdi", {}, title || "–"));
-    return h("tr", {}, name, h("td", "wide", h("code", {}, sku)), amount("units", units ?? (own?.plan ? "its seats" : "–")));
+    const isInner = inner.has(own?.sale ?? "");
+    const has = amount("units", units ?? (own?.plan ? "its seats" : isInner ? "shared" : "–"));
+    return h("tr", isInner ? "inner" : "", name, h("td", "wide", h("code", {}, sku)), has);
   });
   const more = items.length > PREVIEW_ROWS && h("p", "soft", `And ${number(items.length - PREVIEW_ROWS)} more.`);
   return [table("Items", ["Title", "SKU", "Units#"], rows), more];

@@ -80,7 +80,7 @@ export function skuTable(title, sale, whenEmpty) {
       table(
         title,
         head,
-        read.skus.map((row) => tableRow(row, sale, mayAct)),
+        read.skus.map((row, at) => tableRow(row, sale, mayAct, followsItsSale(read.skus, at))),
       ),
       read.matching === 0 &&
         h("div", "empty", q ? h("p", { role: "status" }, `Nothing has ${quoted(q)} in its SKU or title.`) : whenEmpty()),
@@ -105,12 +105,18 @@ function sortHeading(text, first, sort) {
   );
 }
 
-/** @param {Row} row @param {string | undefined} sale @param {boolean} mayAct */
-function tableRow(row, sale, mayAct) {
+/** Whether a row stands below its inner sale, with only other items of that between them. @param {Row[]} rows @param {number} at */
+function followsItsSale(rows, at) {
+  const above = rows.slice(0, at).filter(({ sale }) => sale !== rows[at].sale);
+  return above.length > 0 && above.at(-1)?.sku === rows[at].sale;
+}
+
+/** @param {Row} row @param {string | undefined} sale @param {boolean} mayAct @param {boolean} isInner */
+function tableRow(row, sale, mayAct, isInner) {
   const details = [
     row.title && row.sku,
     row.is_sale && counted(row.goods, "item"),
-    row.sale !== sale && `in ${row.sale}`,
+    row.sale !== sale && !isInner && `in ${row.sale}`,
     row.waiting !== undefined && !row.sale && `${counted(row.waiting, "buyer")} in line`,
   ];
   const name = h(
@@ -124,5 +130,5 @@ function tableRow(row, sale, mayAct) {
   const numbers = [amount("sold", row.confirmed), amount("held", row.held), amount("left", leftText(row))];
   // A sale's capacity is changed on its own page: here it would be taken for stock.
   const buttons = mayAct && h("td", "actions", h("div", "buttons", rowButtons(row).slice(row.is_sale ? 1 : 0)));
-  return h("tr", { "data-key": row.sku }, name, h("td", "wide", stateChip(row)), numbers, buttons);
+  return h("tr", { "data-key": row.sku, class: isInner && "inner" }, name, h("td", "wide", stateChip(row)), numbers, buttons);
 }

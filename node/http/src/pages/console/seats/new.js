@@ -25,7 +25,7 @@ const repeated = (names) => names.find((name, at) => names.indexOf(name) < at);
 export function seatingFields(sale, mayReuse) {
   /** @type {[string, string, string][]} */
   const sources = [
-    ["file", "From a file", "With a price category for each row or seat."],
+    ["file", "From a file", "With as many price categories as it has."],
     ["plan", "From a stored plan", "One category. All items share its seats."],
   ];
   const source = radios("Where are the seats from?", sources, "file");
@@ -90,7 +90,7 @@ export function seatingFields(sale, mayReuse) {
     return { items, picture: picture?.id, store };
   }
 
-  const seats = card("Seats", source.element, plan.element, file.element, train.element, pair(stops));
+  const seats = card("Seats", train.element, pair(stops), source.element, plan.element, file.element);
   return { element: h("div", "stack", seats, tickets), watch: source.watch, hasFile, follow: draw, readPlan, readFile, end: file.end };
 }
 

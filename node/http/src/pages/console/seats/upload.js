@@ -44,7 +44,7 @@ const OPTIONS = {
   "status-column": column("statuses"),
   "off-sale": { label: "Statuses not for sale", hint: "With commas between them.", isList: true, fits: isSheet },
   aisle: { label: "Width of an aisle", hint: "In the units of the file.", fits: (read) => !isSheet(read) },
-  stage: { label: "Name of the stage", hint: "Such as Screen or Pitch, or “none”.", isNeeded: stageOf },
+  stage: { label: "Name of the stage", hint: "Empty: Stage. “none” hides it.", isNeeded: stageOf },
   focus: {
     label: "Sell from the stage outwards",
     hint: "Otherwise the first rows of the file count as the best.",

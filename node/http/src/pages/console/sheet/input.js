@@ -10,8 +10,7 @@ import { CHANGED, NOT_READY, upload } from "./upload.js";
 /** @import { Entry, ItemsPreview } from "../types.js" */
 /** @import { Choice, Option } from "./options.js" */
 
-const HINT =
-  "One on each line: its name, a comma and its units. Or paste cells of a spreadsheet, with headings such as SKU, Title and Units.";
+const HINT = "One on each line: its name, a comma and its units. Or paste cells of a spreadsheet, with their headings.";
 /** @type {Choice[]} */
 const SOURCES = [
   ["", "Automatic"],
