@@ -2,6 +2,7 @@
 """How the console reads lists and times, on input that is easy to misread. Needs chromium and axe-core."""
 
 import io
+import json
 from base64 import b64encode
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -89,7 +90,7 @@ def what_it_takes_from_a_shops_export_the_command_takes_too(stage: Stage) -> Non
         try:
             plan = stage.ask("sku", "import", file, "--skip-wrong-lines")
         except RuntimeError as refusal:
-            assert sheet["problem"] in str(refusal), (file.name, sheet, refusal)
+            assert json.dumps(sheet["problem"])[1:] in str(refusal), (file.name, sheet, refusal)
             continue
         assert taken(sheet) == taken(plan), file.name
         compared += len(taken(sheet))

@@ -6,7 +6,7 @@ import { PREVIEW_ROWS } from "../limits.js";
 import { announce, ask } from "../ui/acts.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, button, card, heading, messageView, notice, table } from "../ui/parts.js";
-import { counted, number } from "../ui/words.js";
+import { counted, number, quoted } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { carriedPlan } from "./handover.js";
 import { findJob, forgetJob, runJob, settleJob } from "./job.js";
@@ -83,7 +83,7 @@ export async function progressView(id) {
   };
   const top = heading(title, { back: [address(["sales"]), "Sales"] });
   // The job may have come in a link, so the page shows what it creates.
-  const list = card(sale ? `Items for the sale ${sale}` : "Separate items", itemsTable(items));
+  const list = card(sale ? `Items for the sale ${quoted(sale)}` : "Separate items", itemsTable(items));
   return { title, element: h("div", "stack narrow", top, body, list), refresh };
 }
 
@@ -99,7 +99,7 @@ export function itemsTable(items) {
   const rows = items.slice(0, PREVIEW_ROWS).map(([sku, title, units, own]) => {
     const name = h("th", { scope: "row" }, h("bdi", {}, title || "–"));
     const isInner = inner.has(own?.sale ?? "");
-    const has = amount("units", units ?? (own?.plan ? "its seats" : isInner ? "shared" : "–"));
+    const has = units === null ? amount("", own?.plan ? "own seats" : isInner ? "shared" : "no limit") : amount("units", units);
     return h("tr", isInner ? "inner" : "", name, h("td", "wide", h("code", {}, sku)), has);
   });
   const more = items.length > PREVIEW_ROWS && h("p", "soft", `And ${number(items.length - PREVIEW_ROWS)} more.`);

@@ -56,7 +56,7 @@ export async function saleView(name, part = "") {
 
   async function refresh() {
     const row = await readRow();
-    const shop = h("a", { class: "button", href: shopPath(row), target: "_blank" }, needsSignIn() ? "Preview the shop page" : "Shop page");
+    const shop = h("a", { class: "button", href: shopPath(row), target: "_blank" }, needsSignIn() ? "Shop preview" : "Shop page");
     const below = [row.sku, row.is_sale && counted(row.goods, "item")].filter(Boolean).join(" · ");
     /** @type {[string, string]} */
     const back = row.sale ? [saleAddress(row.sale), row.sale] : [address(["sales"]), "Sales"];

@@ -35,9 +35,9 @@ export function seatingFields(sale, mayReuse) {
   });
   const train = option("It is a train or a bus", "A seat is sold again from the stop where its passenger leaves.", {});
   const stops = field("Stops", h("textarea", { rows: 4 }), { hint: "One on each line, first to last." });
-  const kinds = field("Ticket kinds", h("textarea", { rows: 3, placeholder: "Adult\nChild" }), {
+  const kinds = field("Ticket kinds", h("textarea", { rows: 3 }), {
     isOptional: true,
-    hint: "One on each line. Each category is sold in each kind, and the kinds share its seats. Your shop sets the prices.",
+    hint: "One on each line, such as Adult and Child. They share the seats of each category. Your shop sets the prices.",
   });
   const list = h("div", { id: "tickets", class: "unless-empty" });
   const draw = () => patch(list, itemsTable(itemsOf(sale() || "…", file.categories(), linesOf(kinds.text()))));

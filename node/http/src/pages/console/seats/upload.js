@@ -62,7 +62,7 @@ export function planUpload(isTrain, follow) {
   const [picture, notes] = [h("div", "unless-empty"), h("div", "unless-empty")];
   const choice = h("fieldset", {}, h("legend", {}, "Categories to sell"), list);
   const top = h("div", {}, h("h3", {}, "Preview"), summary);
-  const body = h("div", { id: "venue", class: "stack", hidden: true }, top, picture, notes, choice);
+  const body = h("div", { id: "venue", class: "stack", hidden: true }, top, notes, picture, choice);
   /** @type {PlanPreview | undefined} */
   let shown;
   /** @type {{end: () => void} | undefined} */

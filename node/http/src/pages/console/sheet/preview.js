@@ -67,6 +67,6 @@ function method(read) {
 function row({ line, sku, title, stock, action, note }) {
   const mark = action === "wrong" ? chip("wrong", "bad") : action === "skipped" ? chip("left out", "quiet") : note && chip("check", "warn");
   const name = h("th", { scope: "row" }, h("bdi", {}, title || "–"), note && h("p", "soft", mark, ` ${note}`));
-  const numbers = [amount("units", stock ?? (action === "new" ? "no limit" : "–")), amount("line", line)];
+  const numbers = [action === "new" && stock === undefined ? amount("", "no limit") : amount("units", stock ?? "–"), amount("line", line)];
   return h("tr", { "data-key": line, "data-action": action }, name, h("td", "wide", h("code", {}, sku.slice(0, 200))), numbers);
 }

@@ -63,7 +63,7 @@ export function upload(kind) {
     const again = shown.failure && h("button", { type: "button", class: "quiet", onclick: () => settle(true) }, "Read it again");
     const isBusy = reading !== undefined || !isCurrent();
     status.toggleAttribute("data-busy", isBusy);
-    patch(status, isBusy ? h("p", "soft", "Reading…") : [...(problems ?? []), again]);
+    patch(status, isBusy ? h("p", {}, "Reading…") : [...(problems ?? []), again]);
   }
 
   /** One request at a time, because the node reads one file at a time. @param {boolean} isForced */
