@@ -114,7 +114,7 @@ def a_column_that_may_be_a_price_is_asked_about(stage: Stage) -> None:
     page = console(stage, "new")
     enter(page, {"Title": "Shoe", "Sizes or ticket kinds": f"{MARKUP}\t80\t180,00\nEU 42\t12\t180,00".replace('"', "'")})
     act(page, "Create the sale")
-    question = "A column may be a price: choose the column of the units under “Column of the units”."
+    question = "A column may be a price: choose the “Column of the units”."
     expect(page.locator("form > [role=alert]")).to_have_text(question)
     stage.look(page, "colleagues-price")
     enter(page, {"Column of the units": "Column 2: 80"})
@@ -122,7 +122,7 @@ def a_column_that_may_be_a_price_is_asked_about(stage: Stage) -> None:
     # The answer was about another list.
     typed = field(page, "Sizes or ticket kinds").input_value()
     enter(page, {"Sizes or ticket kinds": "EU 41\t180,00\t80"})
-    expect(page.locator(".reading").last).to_have_text(question)
+    expect(page.locator(".upload").last).to_have_text(question)
     enter(page, {"Sizes or ticket kinds": typed})
     enter(page, {"Column of the units": "Column 2: 80"})
     says(page, "Not read: “Column 3: 180,00”")

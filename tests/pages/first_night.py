@@ -125,6 +125,12 @@ def a_train_gets_stops_and_no_stage(stage: Stage) -> None:
     act(page, "Create the sale")
     heads(page, "G7")
     assert made(stage, "g7") == imported(stage, "g8", train, "--stops=Beijing,Jinan,Shanghai")
+    says(page, "/shop/g7 on your shop’s host")
+    stage.call("POST", "/v1/skus", {"sku": "g7-own", "plan": made(stage, "g7")[1][-2], "stops": ["A", "B"]})
+    stage.call("POST", "/v1/skus", {"sku": "g7-own-map", "stock": 25})
+    follow(page, "Sales")
+    enter(page, {"Find a sale or item": "g7-own"})
+    expect(page.locator("#left")).to_have_text("25+ left, not all counted")
 
 
 def what_the_file_leaves_open_is_asked_in_the_form(stage: Stage) -> None:

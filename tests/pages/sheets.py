@@ -110,7 +110,7 @@ def files_in_any_encoding(stage: Stage) -> None:
 
     give_file(page, "Code;Ware;Zahl\nШАРФ-1;Шарф;1.200\n".encode("cp1251"), "old.csv")
     act(page, "Create the items")
-    says(page, "choose the column of the units")
+    says(page, "choose the “Column of the units”")
     enter(page, {"Column of the SKUs": "Code", "Column of the titles": "Ware", "Column of the units": "Zahl"})
     enter(page, {"Decimal mark": "Comma: 1.000 is a thousand"})
     says(page, "its encoding is uncertain")
@@ -176,7 +176,7 @@ def files_that_are_too_large_go_to_the_command_line(stage: Stage) -> None:
 
     page = console(stage, "new")
     give_file(page, b"PK\x03\x04rest", "book.xlsx")
-    expect(page.locator(".reading .bad")).to_contain_text("workbook")
+    expect(page.locator(".upload .bad")).to_contain_text("workbook")
     for name, content, refusal in [("big.csv", b"a" * (4 * 2**20 + 1), "more than 4 MiB"), ("long.csv", rows(10_001), "10000 rows")]:
         give_file(page, content, name)
         says(page, refusal)

@@ -58,13 +58,13 @@ export async function lineTab(row, sku) {
       top,
       figures(
         [number(board.joined), "have joined", "joined"],
-        [number(board.waiting), "wait"],
+        [number(board.waiting), "are waiting"],
         [number(board.served), "got an offer", "served"],
       ),
     );
     const choices = board.choices?.map((choice) => {
       const numbers = [
-        amount("wait for it", choice.waiting),
+        amount("waiting", choice.waiting),
         amount("held", choice.held),
         amount("left", choice.unlimited ? "no limit" : choice.available),
       ];
@@ -77,7 +77,7 @@ export async function lineTab(row, sku) {
     patch(
       rest,
       card(board.draw ? "The draw" : "The line", factsOf(board), h("div", "buttons start", buttons)),
-      choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Wait for it#", "Held#", "Left#"], choices)) : "",
+      choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Waiting#", "Held#", "Left#"], choices)) : "",
     );
   }
   return { element: h("div", "stack narrow", top, entering, rest, may("setLine") && settingsForm(row, sku, first)), refresh };

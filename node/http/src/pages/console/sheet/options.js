@@ -118,7 +118,8 @@ export function optionFields(options, follow) {
       if (verb === "with ") return plain ? `with ${label} set to ${plain}` : `under ${label}`;
       return plain ? `set ${label} to ${plain}` : `set ${label}`;
     });
-    return text && `${text[0].toUpperCase()}${text.slice(1).replace(/`(holdfast .*?)`/g, "“$1”")}${text.endsWith(".") ? "" : "."}`;
+    const tidy = text.replace(/`(holdfast .*?)`/g, "“$1”").replace(/(column of the \w+) under “(\1)”/i, "“$2”");
+    return tidy && `${tidy[0].toUpperCase()}${tidy.slice(1)}${tidy.endsWith(".") ? "" : "."}`;
   }
 
   /** @param {boolean} isOfTable only the options that name parts of a table */

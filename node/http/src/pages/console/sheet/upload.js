@@ -36,7 +36,7 @@ const tableOf = (read) => JSON.stringify(lacksHeadings(read) ? read.outline.exam
 export function upload(kind) {
   const [label, accept, hint] = kind.picker;
   const picker = textField(label, { type: "file", accept, hint: `${hint} Up to ${MAX_UPLOAD_BYTES >> 20} MiB.` });
-  const [fileLine, status] = [h("div", { class: "top file", hidden: true }), h("div", { class: "stack reading", role: "status" })];
+  const [fileLine, status] = [h("div", { class: "top file", hidden: true }), h("div", { class: "stack upload", role: "status" })];
   const fields = optionFields(kind.options, (name) => {
     if (["sheet", "encoding"].includes(name)) fields.reset(true);
     if (["sheet", "encoding"].includes(name) || name.endsWith("-column")) kind.forget?.();
