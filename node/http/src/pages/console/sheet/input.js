@@ -55,9 +55,11 @@ const OPTIONS = {
   },
   location: {
     label: "Location",
-    // Some exports have a column for each.
-    choices: ({ outline: { locations, headings } }) =>
-      choicesOf("Not chosen", locations.length > 0 ? locations : headings.map((text) => text.replace(/^Current Quantity /i, ""))),
+    choices: ({ outline: { locations, headings } }) => {
+      // Some exports have a column for each, which in Square's has a prefix.
+      const ofSquare = headings.flatMap((heading) => heading.match(/^Current Quantity (.+)/i)?.[1] ?? []);
+      return choicesOf("Not chosen", [locations, ofSquare].find((names) => names.length > 0) ?? headings);
+    },
     isOfTable: true,
     fits: (read) => read.shop || read.outline.locations.length > 0,
     isNeeded: ({ outline }) => outline.locations.length > 1,
