@@ -15,7 +15,7 @@ data:
     bind_host = "0.0.0.0"
 
     [orders]
-    # Set at bootstrap. The memory and the storage that the pods request are for this number.
+    # A new cluster begins with it. The memory and the storage that the pods request are for this number.
     max_orders = 10000000
 
     [access]

@@ -10,7 +10,7 @@ from harness import TOP
 
 # From docs/operating/sizing.md, in MB. For a million orders: the state and its copy for a snapshot; three snapshots, reserve and history.
 MEMORY_MB, MEMORY_MB_A_MILLION = 100 + 300 + 80 + 270, 170 + 120
-DISK_MB, DISK_MB_A_MILLION = 4_300 + 100, 2 * 120 + 200 + 120
+DISK_MB, DISK_MB_A_MILLION = 4_300 + 100, 2 * 120 + 200 + 550
 DEBIAN_PACKAGE_OF = {"/bin/kill": "procps"}
 
 

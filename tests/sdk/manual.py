@@ -63,10 +63,6 @@ def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict
     page = (TOP / "docs/sdk.md").read_text().partition(IN_A_BROWSER)[0]
     site.run("sku", "create", "cap", "--stock", 10)
     site.run("line", "set", "cap")
-    site.run("sale", "create", "shoe")
-    for size, pairs in ((42, 0), (43, 1)):
-        site.run("sku", "create", f"shoe-{size}", "--sale", "shoe", "--stock", pairs)
-    site.run("line", "set", "shoe")
     for coat in ("coat-s", "coat-m"):
         site.run("sku", "create", coat, "--stock", 10)
     plan = site.run("plan", "add", TOP / "examples/plans/train.csv")

@@ -38,8 +38,9 @@ pub fn reference() -> String {
     section(&mut page, "## Cluster options", &format!("The commands {} take these options.", callers.join(", ")));
     table(&mut page, cluster.get_arguments());
     for command in commands(&root) {
-        append(&mut page, command, &bench);
-        if command.get_name() == "bench" {
+        let is_bench = command.get_name() == "bench";
+        append(&mut page, command, if is_bench { &bench } else { &cluster });
+        if is_bench {
             section(&mut page, "### Benchmark options", "All `holdfast bench` commands take these options.");
             table(&mut page, bench.get_arguments().filter(|arg| !takes(&cluster, arg.get_id().as_str())));
         }
@@ -64,7 +65,7 @@ fn append(page: &mut String, command: &Command, shared: &Command) {
     if command.has_subcommands() {
         page.push_str("\n| command | purpose |\n|---|---|\n");
         for subcommand in commands(command) {
-            page.extend(["| ", &usage(subcommand), " | ", &sentence(&about(subcommand)), " |\n"]);
+            page.extend(["| ", &usage(subcommand).replace('|', "\\|"), " | ", &sentence(&about(subcommand)), " |\n"]);
         }
     } else {
         page.extend(["\n", &usage(command), "\n"]);

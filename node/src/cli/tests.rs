@@ -289,3 +289,18 @@ async fn a_node_that_is_no_member_fails_with_one_sentence() {
     assert_eq!(failure.exit(), Exit::Failed);
     assert!(failure.to_string().contains("node 9 is not a member"), "{failure}");
 }
+
+#[test]
+fn the_reference_has_every_option_of_each_command() {
+    let (page, mut root) = (reference(), Cli::command());
+    root.build();
+    let section = |title: String| page.split_once(&title).map_or("", |(_, rest)| rest.split("\n#").next().unwrap_or_default());
+    let shared = section("## Cluster options\n".into());
+    let commands = root.get_subcommands().filter(|command| !["bench", "help"].contains(&command.get_name()));
+    for command in commands.flat_map(|command| command.get_subcommands().chain([command])) {
+        let own = section(format!("## `{}`\n", command.get_bin_name().unwrap()));
+        for option in command.get_arguments().filter(|arg| !arg.is_hide_set()).filter_map(clap::Arg::get_long) {
+            assert!(option == "help" || [own, shared].concat().contains(&format!("`--{option}")), "{command} --{option}");
+        }
+    }
+}

@@ -40,7 +40,7 @@ const ALLOCATOR: &str = "GLIBC_TUNABLES";
 ///
 /// These settings are in the environment because the alternatives are worse: `madvise` is an `unsafe` call, and no other allocator
 /// was faster. `serve` does not restart itself to change its own environment. `dev` and the systemd unit in `deploy/` set the
-/// variable; operators who start nodes by hand find it in `docs/operating/huge-pages.md`.
+/// variable; operators who start nodes by hand find it in `docs/operating/sizing.md`.
 ///
 /// The cost: 3 to 10 % more memory, of which 2 MiB per thread at the start (100 MiB instead of 40 for an idle node), and none of it is
 /// returned to the system. If the system has no free huge page, it may search for one while a buyer waits.

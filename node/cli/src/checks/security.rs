@@ -86,7 +86,7 @@ pub(super) fn traffic(look: &Look) -> Vec<Finding> {
             &look.with(|facts| facts.accepts_other_secret),
             "a second cluster secret is accepted, so anybody who has that one can pose as a node",
             "finish the rotation: first every node must run with the new secret in `cluster.secret_file`, and only then remove \
-             `cluster.other_secret_file`. The rounds are in docs/operating/peer-traffic.md",
+             `cluster.other_secret_file`. The rounds are in docs/operating/tls.md",
         ),
     ];
     findings.into_iter().flatten().chain(Finding::unknown(look)).collect()
