@@ -11,20 +11,8 @@ from urllib.parse import quote
 from devices import SHOP, add, come_back, device, never_says, pick, shop_key
 from harness import http, until
 from playwright.sync_api import Route, expect
-from shopping import after, choose, give_up, orders, patch, says, sell, set_up_shop, sign_in, start_nginx, token_of
+from shopping import after, choose, give_up, join, orders, patch, says, sell, sell_sizes, set_up_shop, sign_in, start_nginx, token_of
 from stage import Stage, check_with_axe, serving, show_as, staged
-
-
-def sell_sizes(stage: Stage, sale: str, stocks: dict[str, int], **settings: object) -> str:
-    """Creates a sale with a SKU for each size, and returns the address of its page."""
-    stage.call("POST", "/v1/skus", {"sku": sale, "kind": "sale", "title": "Runner 90", "per_buyer_limit": 1, **settings})
-    for size, stock in stocks.items():
-        stage.call("POST", "/v1/skus", {"sku": f"{sale}-{size}", "sale": sale, "title": f"Runner 90, {size}", "stock": stock})
-    return f"{stage.front}/shop/{sale}"
-
-
-def join(stage: Stage, sale: str, buyer: str, *sizes: str) -> Any:
-    return stage.call("POST", f"/v1/skus/{sale}/line", {"buyer": buyer, "choices": [f"{sale}-{size}" for size in sizes]})
 
 
 def place_of(stage: Stage, sku: str, buyer: str) -> Any:
@@ -149,7 +137,7 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     stage.look(phone, "buyer-won")
     stage.run("order", "confirm", place_of(stage, "raffle", winner)["order"]["id"])
     says(lost, "All your choices are gone.")
-    says(lost, "Still available: 49. To choose again, leave the line and join at its end.")
+    says(lost, "Another choice is left: 49. To take it, leave the line and join again.")
     expect(lost.get_by_role("heading", name="You were not drawn", exact=True)).to_be_visible()
     assert not [url for url in asked if "/v1/places/" in url or "/v1/me/" in url], "a loser's page asked a node"
     assert not [text for text in lost.evaluate("[...told]") if "your turn" in text.lower()]

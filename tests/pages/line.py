@@ -69,8 +69,9 @@ def a_waiting_list_for_two_together(stage: Stage) -> None:
     stage.run("order", "cancel", bob["order"]["id"])
     says(page, "2 are yours, for now")
 
-    line = "/v1/skus/pair/line"
-    for method, path in [("PUT", line), ("DELETE", line), ("POST", f"{line}/draw"), ("GET", f"/v1/places/{cy['id']}?wait_ms=9")]:
+    line, place = "/v1/skus/pair/line", f"/v1/places/{cy['id']}?wait_ms=9"
+    assert http("GET", stage.front + place).body["id"] == cy["id"], "the SDK waits this way"
+    for method, path in [("PUT", line), ("DELETE", line), ("POST", f"{line}/draw"), ("GET", f"{place}&other=1")]:
         status, text = http(method, stage.front + path)
         assert status == 404 and "nginx" in text, f"{method} {path} was passed on"
 

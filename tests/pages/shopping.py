@@ -39,6 +39,18 @@ def sell(stage: Stage, sku: str, **settings: object) -> str:
     return f"{stage.front}/shop/{quote(sku, safe='')}?utm_source=mail"
 
 
+def sell_sizes(stage: Stage, sale: str, stocks: dict[str, int], **settings: object) -> str:
+    """Creates a sale with a SKU for each size, and returns the address of its page."""
+    stage.call("POST", "/v1/skus", {"sku": sale, "kind": "sale", "title": "Runner 90", "per_buyer_limit": 1, **settings})
+    for size, stock in stocks.items():
+        stage.call("POST", "/v1/skus", {"sku": f"{sale}-{size}", "sale": sale, "title": f"Runner 90, {size}", "stock": stock})
+    return f"{stage.front}/shop/{sale}"
+
+
+def join(stage: Stage, sale: str, buyer: str, *sizes: str) -> Any:
+    return stage.call("POST", f"/v1/skus/{sale}/line", {"buyer": buyer, "choices": [f"{sale}-{size}" for size in sizes]})
+
+
 def visit(stage: Stage, url: str) -> Page:
     page = stage.page()
     page.goto(url)

@@ -125,8 +125,8 @@ function rankMoment(board, place, rank, advice) {
 function othersLeft({ choices = [], max_quantity }, place) {
   const isOpen = (/** @type {string} */ sku) => [goodsOf(sku)].some((goods) => goods && !goods.stopped && !isOver(goods));
   const left = choices.filter(({ sku, available, waiting }) => available > waiting * max_quantity && !place.choices?.includes(sku));
-  const names = left.flatMap(({ sku }) => (isOpen(sku) ? goodsName(sku) : [])).join(", ");
-  return names && t("othersLeft", { names });
+  const names = left.flatMap(({ sku }) => (isOpen(sku) ? goodsName(sku) : []));
+  return names.length > 0 && t("othersLeft", { count: names.length, names: names.join(", ") });
 }
 
 /** How the buyer's last place ended, if no order says so. @param {boolean} hasOrders */

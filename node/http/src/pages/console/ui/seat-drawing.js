@@ -10,6 +10,8 @@ const SCALES = { shaped: 5, marked: 11, rows: 12, named: 20 };
 /** Close up, the names of rows and section stand in strips at the left and the top, and the plan scrolls between them. */
 export const STRIP_PX = 26;
 const LEAST_MARKED_PX = 9;
+/** With more seats in view, shapes would slow a drag down. */
+const MOST_SHAPED = 5000;
 /** The name of a row looks this far for a seat that it would cover. */
 const LABEL_REACH = 6;
 
@@ -39,11 +41,12 @@ export class Drawing {
     }
     if (this.wording.hasCoaches) this.#coaches();
     this.#stage();
-    for (const [tone, seats] of visible) if (!tone.standsOut) this.#seats(tone, seats);
+    const isShaped = scale >= SCALES.shaped && [...visible.values()].reduce((sum, seats) => sum + seats.length, 0) <= MOST_SHAPED;
+    for (const [tone, seats] of visible) if (!tone.standsOut) this.#seats(tone, seats, isShaped);
     const rows = new Set(scale < SCALES.rows ? [] : [...visible.values()].flat().map((seat) => layout.rowOf(seat)));
     for (const row of rows) this.#rowEnds(row);
     this.#signs();
-    for (const [tone, seats] of visible) if (tone.standsOut) this.#seats(tone, seats);
+    for (const [tone, seats] of visible) if (tone.standsOut) this.#seats(tone, seats, true);
     if (isZoomed && scale >= SCALES.named) this.#strips(rows);
   }
 
@@ -105,8 +108,8 @@ export class Drawing {
     pen.restore();
   }
 
-  /** @param {Tone} tone @param {number[]} seats */
-  #seats({ fill, ink, mark, size = 0.86, corners = [0.5], isHollow, isFaint, standsOut }, seats) {
+  /** @param {Tone} tone @param {number[]} seats @param {boolean} isShaped */
+  #seats({ fill, ink, mark, size = 0.86, corners = [0.5], isHollow, isFaint, standsOut }, seats, isShaped) {
     const { pen, layout } = this;
     const { scale } = this.camera;
     // Gaps of less than a pixel would only shimmer.
@@ -116,7 +119,7 @@ export class Drawing {
     Object.assign(pen, { globalAlpha: isFaint ? 0.22 : 1, lineWidth: side / 5 });
     for (const seat of seats) {
       const [x, y] = this.#place(seat);
-      if (scale < SCALES.shaped && !standsOut) {
+      if (!isShaped) {
         pen.fillRect(x - side / 2, y - side / 2, side, side);
         continue;
       }

@@ -43,12 +43,15 @@ export class PlanView {
     canvas.addEventListener("pointerup", (event) => this.#lift(event, tapped), { signal });
     canvas.addEventListener("pointercancel", (event) => this.#pointers.delete(event.pointerId), { signal });
     canvas.addEventListener("wheel", (event) => this.#roll(event), { signal, passive: false });
-    darkScheme.addEventListener("change", () => this.#redraw(), { signal });
-    this.#resizes.observe(canvas);
   }
 
   /** Seats that look alike must get the same object. @param {(seat: number) => Tone} toneOf */
   paint(toneOf) {
+    // Only now: a page that fails before it has something to show never ends its view.
+    if (!this.toneAt.length) {
+      darkScheme.addEventListener("change", () => this.#redraw(), { signal: this.#ended.signal });
+      this.#resizes.observe(this.canvas);
+    }
     for (let seat = 0; seat < this.layout.count; seat++) this.toneAt[seat] = toneOf(seat);
     this.#redraw();
   }

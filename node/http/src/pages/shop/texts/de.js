@@ -169,7 +169,7 @@ export const GERMAN = {
   notDrawnYet: "Bisher wurden Sie nicht gezogen",
   notDrawn: "Sie wurden nicht gezogen",
   choicesGone: "Ihre Wahl ist vergriffen.",
-  othersLeft: "Noch verfügbar: {names}. Um neu zu wählen, geben Sie Ihren Platz auf und stellen Sie sich hinten an.",
+  othersLeft: "Noch zur Wahl: {names}. Um neu zu wählen, geben Sie Ihren Platz auf und stellen Sie sich hinten an.",
   hopeless: "Nur Stornierungen oder neue Ware können helfen.",
   keepPlace: "Sie behalten Ihren Platz.",
   keepPlaceInCase: "Sie behalten Ihren Platz, falls er weitergeht.",

@@ -177,7 +177,9 @@ export const ENGLISH = {
   notDrawnYet: "You were not drawn so far",
   notDrawn: "You were not drawn",
   choicesGone: "Your choice is gone.|All your choices are gone.",
-  othersLeft: "Still available: {names}. To choose again, leave the line and join at its end.",
+  othersLeft:
+    "Another choice is left: {names}. To take it, leave the line and join again.|" +
+    "Other choices are left: {names}. To take one, leave the line and join again.",
   hopeless: "Only cancellations or new stock can help.",
   keepPlace: "You keep your place.",
   keepPlaceInCase: "You keep your place in case it goes on.",

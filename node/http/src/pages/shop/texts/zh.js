@@ -169,7 +169,7 @@ export const CHINESE = {
   notDrawnYet: "您暂未中签",
   notDrawn: "您未中签",
   choicesGone: "您所选的款式已售罄。",
-  othersLeft: "仍有货：{names}。如需重新选择，请退出排队后重新排到队尾。",
+  othersLeft: "仍有货的款式：{names}。如需重新选择，请退出排队后重新排到队尾。",
   hopeless: "只有出现退单或补货才有机会。",
   keepPlace: "您的位置仍会保留。",
   keepPlaceInCase: "如果发售恢复，您的位置仍然有效。",
