@@ -54,7 +54,7 @@ def field(page: Page, label: str) -> Locator:
 def enter(page: Page, values: dict[str, str]) -> None:
     """Fills in fields by their labels. Of a list it chooses the option with this value or text."""
     for label, value in values.items():
-        control = field(page, label)
+        control = field(page, label).filter(visible=True)
         if control.evaluate("control => control.matches('select')"):
             control.select_option(value)
         else:

@@ -80,7 +80,7 @@ export function createView() {
   const kinds = [
     ["sale", "A sale", `Up to ${MAX_SALE_SKUS} sizes or ticket kinds, on one page.`],
     ["seated", "A sale with seats", "One date of a hall or a train, with its seating plan."],
-    ["separate", "Separate items", "A catalogue of any length. Each is sold by itself."],
+    ["separate", "Separate items", "Such as a whole catalogue. Each is sold by itself."],
   ];
   const kind = radios("What do you want to create?", kinds, "sale");
   const [isSale, isSeated] = [() => kind.value() !== "separate", () => kind.value() === "seated"];

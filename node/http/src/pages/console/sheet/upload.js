@@ -38,7 +38,7 @@ export function upload(kind) {
   const picker = textField(label, { type: "file", accept, hint: `${hint} Up to ${MAX_UPLOAD_BYTES >> 20} MiB.` });
   const [fileLine, status] = [h("div", { class: "top file", hidden: true }), h("div", { class: "stack upload", role: "status" })];
   const fields = optionFields(kind.options, (name) => {
-    if (["sheet", "encoding"].includes(name)) fields.reset(true);
+    if (name === "sheet") fields.reset(true);
     if (["sheet", "encoding"].includes(name) || name.endsWith("-column")) kind.forget?.();
     follow();
   });
