@@ -23,7 +23,7 @@ use crate::{Client, ClientError};
 /// The change feed. When a connection ends, the next one continues after the last event that was returned.
 ///
 /// The stream does not know whether your work on an event has failed. So keep the id of the last event that you have handled, and begin a new
-/// stream [`after`](Self::after) it:
+/// stream [`after`](Self::after) it. [`Feed`](crate::Feed) has an example.
 #[derive(Debug)]
 pub struct EventStream {
     client: Client,

@@ -60,7 +60,8 @@ async fn an_upload_gives_the_plans_of_an_import_and_a_bad_one_harms_nothing() ->
     let more = ask(&cluster, 1, &["plan", "import", &file, "--sale", "gala", "--apply"]).await?.stdout;
     assert!(more.contains("the picture of gala stays"), "{more}");
     std::fs::write(&file, format!("{HALL}Stalls,D,1..6,extra\n"))?;
-    assert!(ask(&cluster, 1, &["plan", "import", &file, "--sale", "gala", "--apply"]).await?.stdout.contains("has a new picture"));
+    let whole = ask(&cluster, 1, &["plan", "import", &file, "--sale", "gala", "--apply"]).await?.stdout;
+    assert!(whole.contains("has a new picture") && whole.contains(imported["picture"].as_str().unwrap()), "{whole}");
 
     let (status, refused) = upload(&cluster, paths::PLAN_PREVIEW, "Rank,Chairs\nA,1..3", &[]).await?;
     assert_eq!((status, &refused["outline"]["headings"]), (200, &json!(["Rank", "Chairs"])), "{refused}");
@@ -103,6 +104,11 @@ async fn the_pages_of_an_export_are_the_file_of_the_command() -> Result<()> {
     }
     let stock = exported(paths::STOCK_EXPORT, "sku=%3Dcap").await?;
     assert_eq!(stock.lines().skip(1).collect::<Vec<_>>(), [r#""'=cap";"";"0";"0";"0";"""#]);
-    assert_eq!(exported(paths::STOCK_EXPORT, "").await?.lines().count(), 3);
+    let hall = cluster.dir().join("hall.csv").display().to_string();
+    std::fs::write(&hall, HALL)?;
+    ask(&cluster, 1, &["sale", "create", "gala", "--json"]).await?.json()?;
+    ask(&cluster, 1, &["plan", "import", &hall, "--sale", "gala", "--kinds", "adult,child", "--apply", "--json"]).await?.json()?;
+    let all = exported(paths::STOCK_EXPORT, "").await?;
+    assert_eq!(all.lines().filter_map(|row| row.split('"').nth(5)?.parse::<u64>().ok()).collect::<Vec<_>>(), [5_000, 0, 12, 6]);
     cluster.end().await
 }

@@ -92,8 +92,11 @@ pub(crate) fn plan(seating: &Seating) -> String {
 
 /// Names the plans of SKUs that have ended: no later output has their ids.
 pub(crate) fn left_plans<'a>(ended: impl IntoIterator<Item = &'a SkuInfo>) -> Vec<String> {
-    let seated = ended.into_iter().filter_map(|sku| Some((&sku.sku, &sku.seating.as_ref()?.plan)));
-    seated.map(|(sku, plan)| format!("The plan of {sku} stays until `holdfast plan remove {plan}`.")).collect()
+    let left = |sku: &SkuInfo| {
+        let ids = [("plan", sku.seating.as_ref().map(|seating| &seating.plan)), ("picture", sku.picture.as_ref())];
+        ids.map(|(what, id)| id.map(|id| format!("The {what} of {} stays until `holdfast plan remove {id}`.", sku.sku)))
+    };
+    ended.into_iter().flat_map(left).flatten().collect()
 }
 
 /// The stops of a train.

@@ -101,6 +101,10 @@ impl ImportArgs {
             Ok(picture) => report.picture = picture.map(|picture| picture.id.as_str()),
             Err(note) => report.notes.push(note),
         }
+        let replaced = target.sale.picture.as_ref().filter(|_| report.picture.is_some());
+        report
+            .notes
+            .extend(replaced.map(|id| format!("This replaces the sale's picture. The old one stays until `holdfast plan remove {id}`.")));
         let outcome = if self.apply { self.carry_out(&client, &venue, &mut report).await } else { Ok(()) };
         if self.endpoints.json { output::json(&report) } else { output::lines(&report.shown(&venue, !self.apply)) }.and(outcome)
     }

@@ -114,7 +114,7 @@ impl<'a> Reader<'a> {
             self.guess.map(|guess| guess.check(row.line, row.cell(column))).transpose()?;
         }
         let is_list = *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(header.cell(row, SEATS)));
-        let is_sold = self.is_sold(row);
+        let is_sold = self.is_sold(row).map_err(wrong)?;
         let [name, zone, category] = self.names(row, is_list, is_sold).map_err(wrong)?;
         let names = ranges::rows(&name).map_err(wrong)?;
         notes.extend([doubts::zone(&zone).map_err(wrong)?, doubts::row(&names[0]).map_err(wrong)?]);
@@ -148,18 +148,18 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn is_sold(&mut self, row: &Row<'_>) -> bool {
+    fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, String> {
         let cell = self.header.cell(row, STATUS);
         if self.draft.is_named_off_sale(cell) {
-            return false;
+            return Ok(false);
         }
-        status::is_sold(self.header.heading(STATUS), cell).unwrap_or_else(|| {
+        Ok(status::is_sold(self.header.heading(STATUS), cell)?.unwrap_or_else(|| {
             let note = format!("Seats with the status {} are sold. To leave them out, add --off-sale {}.", shown(cell), word(cell));
             if !self.draft.notes.contains(&note) {
                 self.draft.note(note);
             }
             true
-        })
+        }))
     }
 
     /// The row, the zone and the category. The zone is empty without its column.

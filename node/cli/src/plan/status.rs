@@ -2,22 +2,30 @@
 
 use super::header::is_among;
 use super::unread::is_off_sale;
+use crate::sku::import::cells::shown;
 use crate::sku::import::header::folded;
 
 // Cells, folded, with a space between two.
 const YES: &str = "yes y true 1 x ja 是";
 const NO: &str = "no n false 0 nein 否";
 const OPEN: &str = "open available free onsale forsale active ok frei offen verfügbar 可售 空闲";
-const NOT_OPEN: &str = "reserved house comp verkauft reserviert belegt 不可售 已售 锁定 预留";
+const NOT_OPEN: &str = "soldout taken booked reserved house comp verkauft reserviert belegt 不可售 已售 锁定 预留";
 
-/// None if the word is unknown. Under a heading such as `Blocked`, a yes means the opposite.
-pub(super) fn is_sold(heading: &str, cell: &str) -> Option<bool> {
-    let word = folded(cell);
+// Headings.
+const STATES: &str = "status seatstatus state 状态 座位状态";
+const QUESTIONS: &str = "availability sellable";
+
+/// None if the word is unknown, or a yes or no under an unknown heading. Under one such as `Blocked`, a yes means that it is not sold.
+pub(super) fn is_sold(heading: &str, cell: &str) -> Result<Option<bool>, String> {
+    let (column, word) = (folded(heading), folded(cell));
+    let is_closed = |text: &str| is_off_sale(text) || is_among(NOT_OPEN, &folded(text));
+    let asks_if_open = is_among(OPEN, &column) || is_among(QUESTIONS, &column);
     if is_among(YES, &word) || is_among(NO, &word) {
-        return Some(is_among(YES, &word) != is_off_sale(heading));
+        let yes_sells = if is_closed(heading) { Some(false) } else { (asks_if_open || is_among(STATES, &column)).then_some(true) };
+        return Ok(yes_sells.map(|yes_sells| is_among(YES, &word) == yes_sells));
     }
-    if is_off_sale(cell) || is_among(NOT_OPEN, &word) {
-        return Some(false);
+    if cell.is_empty() && asks_if_open {
+        return Err(format!("an empty cell under {} may mean yes or no: write one of them", shown(heading)));
     }
-    (cell.is_empty() || is_among(OPEN, &word)).then_some(true)
+    Ok(if is_closed(cell) { Some(false) } else { (cell.is_empty() || is_among(OPEN, &word)).then_some(true) })
 }

@@ -44,7 +44,14 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request, kind: &str, command:
         Ok(Some(Ended { code, output })) if Exit::from_code(code) == Exit::Usage => {
             Err(Reply::malformed_at("", String::from_utf8_lossy(&output).trim_end().to_owned()))
         }
-        Ok(_) => Err(Reply::new(ProblemType::TooLarge, too_large("needs more memory or time than an upload gets"))),
+        Ok(Some(Ended { code, .. })) => {
+            tracing::warn!(code, "the process that reads an upload has failed");
+            Err(Reply::malformed_at(
+                "/file",
+                format!("The file cannot be read. Save it again, or see what `holdfast {command}` says of it."),
+            ))
+        }
+        Ok(None) => Err(Reply::new(ProblemType::TooLarge, too_large("needs more memory or time than an upload gets"))),
         Err(error) => {
             tracing::error!(%error, "cannot start the process that reads an upload");
             Err(Reply::internal())

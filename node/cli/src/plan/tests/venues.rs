@@ -71,6 +71,12 @@ fn seats_that_are_not_for_sale_are_in_no_plan() {
     assert_eq!(runs(&with("--off-sale press --off-sale crew", file).unwrap()), ["gold/A:1 2"]);
     assert!(with("--off-sale pres", file).unwrap_err().contains("no seat has the category or status \"pres\""));
     assert_eq!(runs(&with("--status-column blocked", "row,seats,Blocked\nA,1..2,yes\nB,1..2,no").unwrap()), ["seats/B:1 2"]);
+    for heading in ["Reserved", "SoldOut"] {
+        let file = format!("row,seat,{heading}\nA,1,no\nA,2,yes\nA,3,no");
+        assert_eq!(runs(&with(&format!("--status-column {heading}"), &file).unwrap()), ["seats/A:1", "seats/A:3"]);
+    }
+    assert!(has_note(&with("--status-column Flag", "row,seat,Flag\nA,1,no\nA,2,yes").unwrap(), "add --off-sale yes"));
+    assert!(refused("row,seat,available\nA,1,x\nA,2,\nA,3,x").contains("line 3: an empty cell"));
     assert_eq!(refused("row,seats,available\nA,1..2,0"), "none of its seats is for sale");
 }
 

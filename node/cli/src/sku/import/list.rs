@@ -2,7 +2,7 @@
 //!
 //! Without headings a row is `title, units` or `SKU, title, units`. If a column may be a price, the user must name that of the units.
 
-use super::cells::{self, is_digits, is_number};
+use super::cells::{self, is_number};
 use super::draft::Draft;
 use super::file::{Row, sample};
 use super::header::{self, Header, folded};
@@ -31,9 +31,12 @@ pub(super) struct Form {
 /// The position of the row with the headings, among the first ones. A first row of words has no units, so it is one.
 pub(super) fn find_header(rows: &[Row<'_>], hints: &Hints) -> Option<usize> {
     let names_units = |cell: &String| has(UNITS, cell) || hints.stock_column.as_deref().is_some_and(|named| folded(named) == folded(cell));
-    let known = rows.iter().take(HEADER_WITHIN_ROWS).position(|row| row.cells.len() > 1 && row.cells.iter().any(names_units));
+    let is_known = |row: &Row<'_>| row.cells.len() > 1 && (row.cells.iter().any(names_units) || header::source(row).is_shop());
+    let known = rows.iter().take(HEADER_WITHIN_ROWS).position(is_known);
     let top = &rows.first()?.cells;
-    let is_words = top.len() > 1 && !top.concat().contains(|c: char| c.is_ascii_digit()) && top.last().is_some_and(|cell| !cell.is_empty());
+    // In `Price 2026` the digits follow a word. In `80 pairs` they do not.
+    let is_word = |cell: &String| cell.starts_with(char::is_alphabetic) && !may_have_price(std::slice::from_ref(cell), 1);
+    let is_words = top.len() > 1 && top[1..].iter().all(|cell| !is_number(cell)) && top.last().is_some_and(is_word);
     known.or(is_words.then_some(0))
 }
 
@@ -47,7 +50,7 @@ pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> 
             (row.line, row.cells.clone(), [only(SKUS), all(TITLES).next(), only(UNITS)])
         }
         None => {
-            let width = width(rows.first()?, separator);
+            let width = width(rows.first()?);
             let name = |column: usize| sample::numbered(width).into_iter().nth(column);
             let is_doubtful = width > 3 || rows.iter().any(|row| may_have_price(&row.cells, width));
             let usual = match width {
@@ -80,11 +83,9 @@ fn has(words: &str, heading: &str) -> bool {
     words.split(' ').any(|word| word == folded(heading))
 }
 
-/// Between commas two whole numbers may be one, so they are no two columns.
-fn width(top: &Row<'_>, separator: Option<u8>) -> usize {
+fn width(top: &Row<'_>) -> usize {
     let used = top.cells.iter().rposition(|cell| !cell.is_empty()).unwrap_or(0) + 1;
     match &top.cells[..] {
-        [_, one, other] if separator == Some(b',') && is_digits(one) && is_digits(other) => 2,
         [_, title, _] if used == 2 && !is_number(title) => 3,
         _ => used.max(2),
     }

@@ -15,13 +15,14 @@ pub(super) fn check(row: &Row<'_>, header: &Header) -> Result<Option<String>, Bo
     }
     let read = [header.sku, header.stock].into_iter().chain(header.title);
     let remark = row.check_quotes(read, |line, separator| is_row(line, separator, header)).map_err(|reason| wrong(reason, true))?;
-    shifted(row, header).map_or_else(|| Ok(remark.or_else(|| split_into_title(row, header))), |reason| Err(wrong(reason, false)))
+    shifted(row, header).map_or_else(|| Ok(remark.or_else(|| split_units(row, header))), |reason| Err(wrong(reason, false)))
 }
 
-/// In `tee,1,200` the title may be the rest of the units.
-fn split_into_title(row: &Row<'_>, header: &Header) -> Option<String> {
+/// In `tee,1,200` the last cell may be the rest of the units.
+fn split_units(row: &Row<'_>, header: &Header) -> Option<String> {
     let (units, next) = (row.cell(header.stock), row.cell(header.stock + 1));
-    let follows = header.separator == Some(b',') && header.title == Some(header.stock + 1);
+    // A list without headings has its header in line 0.
+    let follows = header.separator == Some(b',') && (header.title == Some(header.stock + 1) || header.line == 0);
     (follows && cells::is_number(units) && next.len() == 3 && cells::is_digits(next))
         .then(|| format!("if you mean {units},{next} units, leave out the comma"))
 }

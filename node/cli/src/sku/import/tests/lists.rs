@@ -31,14 +31,25 @@ fn a_list_needs_neither_headings_nor_skus() {
 
 #[test]
 fn a_column_that_may_be_a_price_is_asked_about() {
-    for list in ["EU 41\t80\t180,00", "EU 41;80;180", "EU 41, €180", "EU 41;5\nEU 42;19.99", "a,b,1,2", "Size,Price\nEU 41,180"] {
+    for list in [
+        "EU 41\t80\t180,00",
+        "EU 41;80;180",
+        "EU 41, €180",
+        "EU 41;5\nEU 42;19.99",
+        "a,b,1,2",
+        "EU 41,1,200",
+        "Item;Price 2026\nAdult;25",
+        "Size,Price\nEU 41,180",
+    ] {
         let asked = preview(list, &[]);
         assert!(asked.problem.is_some_and(|problem| problem.contains("--stock-column")) && asked.entries.is_empty(), "{list}");
     }
     let outline = preview("EU 41\t80\t180,00", &[]).outline;
     assert_eq!((outline.headings[1].as_str(), outline.examples[1].as_str()), ("Column 2", "80"));
     assert_eq!(read("EU 41\t80\t180,00", &["--stock-column=Column 2"]), ["new run-eu-41 80"]);
-    assert_eq!(read("EU 41,1,200", &[]), ["wrong  -"]);
+    assert_eq!(read("Adult,25,100\nChild,10,50", &["--stock-column=Column 3"]), ["new run-adult 100", "new run-child 50"]);
+    assert_eq!(read("EU 40,5\nEU 41,1,200", &[])[1], "wrong  -");
+    assert!(preview("EU 41,1,200", &["--stock-column=Column 2"]).entries[0].note.contains("1,200 units"));
     assert_eq!(preview("SKU,Stock,Title\ntee,1,200", &[]).entries[0].note, "if you mean 1,200 units, leave out the comma");
 }
 
@@ -49,5 +60,6 @@ fn an_export_of_a_shop_is_read_as_by_the_command_line() {
     assert!(asked.problem.unwrap().contains("--location"));
     assert_eq!((asked.shop.as_deref(), asked.outline.locations.len()), (Some("Shopify inventory"), 2));
     assert_eq!(read(file, &["--location=warehouse"]), ["new tee-m 480", "new cap 0", "skipped  -"]);
+    assert!(preview(include_str!("../fixtures/square.csv"), &[]).problem.unwrap().contains("choose one with --location"));
     assert!(preview("Title,Variant SKU,Quantity\nTee,tee,5", &[]).problem.unwrap().contains("export the inventory"));
 }
