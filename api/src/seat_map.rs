@@ -26,6 +26,9 @@ pub struct MapQuery {
     /// Also say which seats are blocked.
     #[serde(default)]
     pub blocked: bool,
+    /// Also say which seats are held.
+    #[serde(default)]
+    pub held: bool,
 }
 
 /// Answer to `GET /v1/skus/{sku}/map`. A seat that is neither free nor blocked is held or sold on some leg of the journey.
@@ -57,6 +60,10 @@ pub struct SeatMap {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub blocked: Option<SeatBits>,
+    /// The seats that a held order has on some leg of the journey, written like `free`. Only if the query asks for them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub held: Option<SeatBits>,
 }
 
 /// A set of seats, by their numbers in a plan.

@@ -41,6 +41,7 @@ impl Client {
             ("from", query.from.clone()),
             ("to", query.to.clone()),
             ("blocked", query.blocked.then(|| "true".to_owned())),
+            ("held", query.held.then(|| "true".to_owned())),
             consistency(query.consistency),
         ];
         self.answer(&Call::read(Listener::Api, with_query(&paths::fill(paths::MAP, sku), &values))).await

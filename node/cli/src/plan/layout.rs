@@ -33,11 +33,11 @@ struct Section {
     size: [f64; 2],
 }
 
-/// The positions of the seats of each run.
-pub(super) fn invent<'a>(runs: &'a [Run], zone: impl Fn(&'a Run) -> &'a str) -> Vec<Vec<Point>> {
+/// The positions of the seats of each run. The coaches of a train all stand side by side.
+pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run) -> &'a str) -> Vec<Vec<Point>> {
     let sections: Vec<Section> = grouped(0..runs.len(), |at| zone(&runs[*at])).into_iter().map(|(_, own)| Section::of(runs, own)).collect();
     let area: f64 = sections.iter().map(|section| section.size[0] * section.size[1]).sum();
-    let widest = sections.iter().map(|section| section.size[0]).fold(WIDTH * area.sqrt(), f64::max);
+    let widest = sections.iter().map(|section| section.size[0]).fold(if is_train { f64::INFINITY } else { WIDTH * area.sqrt() }, f64::max);
     let (mut positions, mut top, mut rest) = (vec![Vec::new(); runs.len()], 0.0, sections.as_slice());
     while !rest.is_empty() {
         let ends = rest.iter().scan(0.0, |end, section| {

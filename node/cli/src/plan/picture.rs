@@ -68,7 +68,7 @@ impl Signs {
             return None;
         }
         let given: Option<Vec<Vec<Point>>> = runs.iter().map(|run| run.seats.iter().map(|seat| seat.at).collect()).collect();
-        let positions = given.unwrap_or_else(|| layout::invent(runs, |run| self.zone(run)));
+        let positions = given.unwrap_or_else(|| layout::invent(runs, self.has_coaches, |run| self.zone(run)));
         let sold: Vec<(&Run, &[Point])> =
             runs.iter().zip(&positions).filter(|(run, _)| is_sold(run)).map(|(run, at)| (run, &**at)).collect();
         let seats = || sold.iter().flat_map(|(_, at)| at.iter().copied());

@@ -48,5 +48,6 @@ fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, proven: Stamp) -> R
     (shown.from, shown.to) = seating.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
     (shown.index, shown.as_of_ms) = (inventory.last_index().0, proven.max(inventory.clock()).0);
     (shown.free, shown.blocked) = (SeatBits::from_bytes(map.free), query.blocked.then(|| SeatBits::from_bytes(map.blocked)));
+    shown.held = query.held.then(|| SeatBits::from_bytes(map.held));
     Ok(shown)
 }

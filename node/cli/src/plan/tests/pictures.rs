@@ -59,6 +59,7 @@ fn sections_follow_the_stage_and_many_stand_side_by_side() {
 #[test]
 fn a_train_has_no_stage_and_an_option_names_or_removes_one() {
     assert_eq!(labels(&picture("coach,row,seats\n1,1,A-C"))[0]["kind"], "section");
+    assert_eq!(drawn("coach,row,seats\n1,1,A-B\n2,1,A-B\n3,1,A-B"), ["A B         A B         A B"]);
     for (stage, shown) in [("Pitch", json!([{ "kind": "stage", "text": "Pitch", "at": [-5, -40] }])), ("none", json!([]))] {
         let mut file = PlanFile::default();
         file.stage = Some(stage.into());

@@ -24,9 +24,6 @@ export const WARNED_SKUS = 5;
 export const EARLIER_ORDERS = 20;
 /** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
 export const PAGES_AT_ONCE = 20;
-/** The tab Seats tells held from sold by the list of held orders: so often, and only while it has at most so many pages. */
-export const HOLDS_EVERY_MS = 5000;
-export const HOLDS_PAGES = 3;
 export const LARGEST_PAGE = 1000;
 /** An export is put together in the browser's memory. */
 export const MAX_EXPORT_ROWS = 1_000_000;

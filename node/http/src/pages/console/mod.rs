@@ -60,7 +60,6 @@ const FILES: &[(&str, &str)] = files![
     "seats/hall.js",
     "seats/hazards.js",
     "seats/holders.js",
-    "seats/holds.js",
     "seats/map.js",
     "seats/new.js",
     "seats/picker.js",

@@ -104,6 +104,7 @@ export interface Plan {
 }
 
 export interface SeatMap extends Journey {
+  held?: string;
   plan: string;
   free: string;
   blocked?: string;

@@ -27,12 +27,19 @@ export async function readSale() {
   return true;
 }
 
-/** A size that the shop added later belongs between the others. Only names that differ in a last number are sorted. @param {Offer[]} all */
+/** A size that the shop added later belongs between its neighbours. Sizes are names that differ in a last number. @param {Offer[]} all */
 function bySize(all) {
   const partsOf = (/** @type {Offer} */ { title, sku }) => /^(.*?)(\d+(?:[.,]\d)?)$/.exec(title || sku) ?? [];
   const sizeOf = (/** @type {Offer} */ goods) => Number(partsOf(goods)[2].replace(",", "."));
   const areSizes = all.every((goods) => isGoods(goods) && !goods.seating && partsOf(goods)[2] && partsOf(goods)[1] === partsOf(all[0])[1]);
-  return areSizes ? all.sort((a, b) => sizeOf(a) - sizeOf(b)) : all;
+  if (!areSizes) return all;
+  const sorted = /** @type {Offer[]} */ ([]);
+  for (const goods of all) {
+    // Children's sizes go 12, 13, 1.
+    const at = sorted.findIndex((next, at) => at > 0 && sizeOf(sorted[at - 1]) < sizeOf(goods) && sizeOf(goods) < sizeOf(next));
+    sorted.splice(at < 0 ? sorted.length : at, 0, goods);
+  }
+  return sorted;
 }
 
 export const hasLine = () => page.sale?.waiting !== undefined;

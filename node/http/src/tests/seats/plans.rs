@@ -156,7 +156,8 @@ async fn seats_are_blocked_once_per_key_and_told_from_sold_ones() {
     ] {
         assert_eq!(named(&adjust(&shop, sku, "other", field, value).await), problem);
     }
-    let map = shop.api(get("/v1/skus/hall/map?blocked=true")).await.body;
+    let map = shop.api(get("/v1/skus/hall/map?blocked=true&held=true")).await.body;
+    assert_eq!(names(&map["held"]), ["A-4"]);
     assert_eq!((names(&map["blocked"]), taken(&shop, "hall").await), (vec!["A-1", "A-2"], vec!["A-1", "A-2", "A-4"]));
     assert_eq!(named(&order(&shop, "k2", &[chosen("hall", &["A-1"])]).await), "seat-taken /lines/0/seats/0 hall");
     adjust(&shop, "hall", "u", "unblock", value!(["A-2"])).await;

@@ -5,7 +5,7 @@ import { bitsOf, hasSeat } from "../ui/seat-plan.js";
 
 /** @import { Journey, Plan, SeatMap } from "../types.js" */
 
-/** `PARTLY` is free for the journey and taken on another leg, so it cannot be blocked. A map does not tell `HELD` from `TAKEN`. */
+/** `PARTLY` is free for the journey and taken on another leg, so it cannot be blocked. */
 export const [FREE, PARTLY, TAKEN, BLOCKED, HELD, UNSOLD] = [0, 1, 2, 3, 4, 5];
 
 /** The word on the button of a seat, for each state. */
@@ -29,9 +29,9 @@ export async function blockedSeats(sku) {
 export async function readStates(sku, count, journey) {
   /** @type {(query: Record<string, string | undefined>) => Promise<SeatMap>} */
   const read = (query) => call(withQuery(skuPath(sku, "/map"), query));
-  const [map, route] = await Promise.all([read({ ...journey, blocked: "true" }), journey.from || journey.to ? read({}) : undefined]);
-  const [free, blocked, allFree] = [map.free, map.blocked, (route ?? map).free].map((bits) => bitsOf(bits));
-  const stateOf = (/** @type {number} */ seat) =>
-    hasSeat(blocked, seat) ? BLOCKED : !hasSeat(free, seat) ? TAKEN : hasSeat(allFree, seat) ? FREE : PARTLY;
+  const [map, route] = await Promise.all([read({ ...journey, blocked: "true", held: "true" }), journey.from || journey.to ? read({}) : undefined]);
+  const [free, blocked, held, allFree] = [map.free, map.blocked, map.held, (route ?? map).free].map((bits) => bitsOf(bits));
+  const takenAs = (/** @type {number} */ seat) => (hasSeat(blocked, seat) ? BLOCKED : hasSeat(held, seat) ? HELD : TAKEN);
+  const stateOf = (/** @type {number} */ seat) => (!hasSeat(free, seat) ? takenAs(seat) : hasSeat(allFree, seat) ? FREE : PARTLY);
   return { states: new Uint8Array(count).map((_, seat) => stateOf(seat)), from: map.from, to: map.to };
 }

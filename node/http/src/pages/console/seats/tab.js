@@ -7,7 +7,6 @@ import { figures, link, notice } from "../ui/parts.js";
 import { TONES } from "../ui/seat-tones.js";
 import { journeyText, number } from "../ui/words.js";
 import { readHall, readHallStates } from "./hall.js";
-import { heldSeatsOf } from "./holds.js";
 import { BLOCKED, FREE, HELD, PARTLY, TAKEN, UNSOLD } from "./map.js";
 import { seatPicker } from "./picker.js";
 import { venueFigure } from "./venue.js";
@@ -27,14 +26,11 @@ export async function seatsTab(first) {
   const about = "The seating plan. The field Row lists its seats.";
   const { view, canvas, tools, legend, explain } = venueFigure(hall.venue, about, Boolean(journey), (seat) => picker.toggle(seat));
   const picker = seatPicker(hall, { repaint: () => view.paint(picker.toneOf), showSeat: (seat) => view.showSeat(seat) });
-  const readHeld = heldSeatsOf(first.sku, hall);
 
   /** @param {Row} row */
   const refresh = async (row) => {
     if (await isOutdated(row)) return void go();
     const map = await readHallStates(hall, journey?.read() ?? {});
-    const held = await readHeld(row, map);
-    for (const seat of held ?? []) if (map.states[seat] === TAKEN) map.states[seat] = HELD;
     const count = (/** @type {number[]} */ ...wanted) => map.states.reduce((sum, state) => sum + Number(wanted.includes(state)), 0);
     patch(
       top,
@@ -44,7 +40,7 @@ export async function seatsTab(first) {
         [number(count(BLOCKED)), "blocked", "blocked"],
       ),
     );
-    explain(...legendOf(hall, map.states, held && count(HELD)));
+    explain(...legendOf(hall, map.states, count(HELD)));
     picker.follow(map.states);
   };
 
@@ -54,7 +50,7 @@ export async function seatsTab(first) {
   return { element: h("div", "stack", top, apart, h("div", "columns with-side", plan, picker.element)), refresh, end: () => view.end() };
 }
 
-/** @param {Hall} hall @param {Uint8Array} states @param {number} [held] seats, if they are known */
+/** @param {Hall} hall @param {Uint8Array} states @param {number} held seats */
 function legendOf({ venue, stops }, states, held) {
   const categories = Array.from(venue.covered, ([{ tone, name }, seats]) => {
     const free = seats.filter((seat) => states[seat] === FREE || states[seat] === PARTLY).length;
@@ -63,8 +59,8 @@ function legendOf({ venue, stops }, states, held) {
   const [{ partlyTone }] = venue.covered.keys();
   const others = [
     stops && { tone: partlyTone, name: "free, but taken on another leg" },
-    held !== undefined && { tone: TONES.held, name: `${number(held)} held` },
-    { tone: TONES.taken, name: held === undefined ? "held or sold" : "sold" },
+    { tone: TONES.held, name: `${number(held)} held` },
+    { tone: TONES.taken, name: "sold" },
     { tone: TONES.blocked, name: "blocked" },
     states.includes(UNSOLD) && { tone: TONES.unsold, name: "not sold here" },
     { tone: TONES.chosen, name: "chosen" },
