@@ -1178,6 +1178,8 @@ export interface ReadMapQuery {
   to?: string;
   /** Also say which seats are blocked. */
   blocked?: boolean;
+  /** Also say which seats are held. */
+  held?: boolean;
 }
 
 /** Query of `GET /v1/places/{place}`. */
@@ -1292,6 +1294,8 @@ export interface SeatMap {
   blocked?: string | null;
   /** The stop where the journey begins. Absent for a hall. */
   from?: string | null;
+  /** The seats that a held order has on some leg of the journey, written like `free`. Only if the query asks for them. */
+  held?: string | null;
   /** The stop where the journey ends. Absent for a hall. */
   to?: string | null;
 }

@@ -1021,6 +1021,8 @@ class SeatMap(Model):
     """The blocked seats, written like `free`. Only if the query asks for them."""
     from_: str | None = None
     """The stop where the journey begins. Absent for a hall."""
+    held: str | None = None
+    """The seats that a held order has on some leg of the journey, written like `free`. Only if the query asks for them."""
     to: str | None = None
     """The stop where the journey ends. Absent for a hall."""
 

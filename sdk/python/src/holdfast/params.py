@@ -388,6 +388,8 @@ class ReadMapQuery(TypedDict):
     """The stop where the journey ends. Default: the last."""
     blocked: NotRequired[bool]
     """Also say which seats are blocked."""
+    held: NotRequired[bool]
+    """Also say which seats are held."""
 
 
 class ReadPlaceQuery(TypedDict):
