@@ -32,9 +32,9 @@ LISTS = {
     "Size;Price\n41;180": "refused",
     "a\tAdult, seated\t10\r\nb\tChild\t0\r\n": "a=10 b=0",
     "42 100\nEU 43": "wrong wrong",
-    "42, 1,200": "wrong",
+    "42, 1,200": "refused",
     "41, 80\n42, 1,200": "s-41=80 wrong",
-    "42,5,10": "wrong",
+    "42,5,10": "refused",
     "M, 5\nm, 6\nL, 7": "wrong wrong s-l=7",
     "a, 1.5\nb, -3\nc, +4\nd, 1e3\ne, 1.2E+03\nf, 12 34\ng, 1000000000001\nh, ten": "wrong " * 8,
     'SKU,Title,Stock\na,"Say ""hi"", twice",1\nb,12" vinyl,2\nc,"two\nlines",3': "a=1 b=2 c=3",
@@ -90,7 +90,7 @@ def what_it_takes_from_a_shops_export_the_command_takes_too(stage: Stage) -> Non
         try:
             plan = stage.ask("sku", "import", file, "--skip-wrong-lines")
         except RuntimeError as refusal:
-            assert json.dumps(sheet["problem"])[1:] in str(refusal), (file.name, sheet, refusal)
+            assert json.dumps(sheet["problem"], ensure_ascii=False)[1:] in str(refusal), (file.name, sheet, refusal)
             continue
         assert taken(sheet) == taken(plan), file.name
         compared += len(taken(sheet))

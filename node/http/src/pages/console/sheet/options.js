@@ -118,7 +118,10 @@ export function optionFields(options, follow) {
       if (verb === "with ") return plain ? `with ${label} set to ${plain}` : `under ${label}`;
       return plain ? `set ${label} to ${plain}` : `set ${label}`;
     });
-    const tidy = text.replace(/`(holdfast .*?)`/g, "“$1”").replace(/(column of the \w+) under “(\1)”/i, "“$2”");
+    const tidy = text
+      .replace(/`(holdfast .*?)`/g, "“$1”")
+      .replace(/(column of the \w+) under “(\1)”/i, "“$2”")
+      .replace(/ Its headings are “.*/, "");
     return tidy && `${tidy[0].toUpperCase()}${tidy.slice(1)}${tidy.endsWith(".") ? "" : "."}`;
   }
 
