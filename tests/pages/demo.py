@@ -4,6 +4,7 @@ import re
 
 from harness import until
 from playwright.sync_api import Page, expect
+from shopping import choose
 from stage import Stage, staged
 
 
@@ -15,7 +16,8 @@ def visit(stage: Stage, way: str) -> Page:
 
 
 def pay(stage: Stage, page: Page, name: str, *shown: str) -> None:
-    page.get_by_role("button", name="Pay now").click(timeout=120_000)
+    expect(page.get_by_role("button", name="Pay now")).to_be_visible(timeout=120_000)
+    choose(page, "Pay now")
     for text in ("Stand-in payment", *shown):
         expect(page.locator("main")).to_contain_text(text)
     stage.look(page, f"demo-pay-{name}")

@@ -54,7 +54,12 @@ async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart
         send(Signal::KILL, dev.pid(1)?)?;
         let order = json!({ "buyer": "ann", "lines": [{ "sku": "theatre-Front-Adult", "quantity": 2 }] });
         // As the page does: the proxy repeats no write that may have reached the dead node.
-        let placed = async || http::call(shop, &Call::post(paths::ORDERS, &order).key(run)).await.ok().filter(|answer| answer.status < 500);
+        let placed = async || {
+            http::call(shop, &Call::post(paths::ORDERS, &order).header("idempotency-key", run))
+                .await
+                .ok()
+                .filter(|answer| answer.status < 500)
+        };
         wait::until("an answer to the order", limits::READY_WITHIN, placed).await?.expect(201)?;
         ensure!(dev.interrupt().await?.is_some(), "Ctrl-C must end `dev`");
     }
