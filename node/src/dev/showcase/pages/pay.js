@@ -39,7 +39,8 @@ async function showLines({ lines }) {
     const price = quantity * Number((looks[sku]?.price ?? looks[sale]?.price ?? "€0").slice(1));
     const item = make("li", "");
     item.append(make("b", `${quantity} × ${title}`), make("span", `€${price}`));
-    if (seats) item.append(make("small", `${seats.join(", ")}${from ? `, from ${from} to ${to}` : ""}`));
+    const spelled = seats?.map((seat) => seat.replace(/^(.*)-(.*)-(.*)$/, `${from ? "Coach " : ""}$1, row $2, seat $3`)) ?? [];
+    if (seats) item.append(make("small", [...spelled, ...(from ? [`from ${from} to ${to}`] : [])].join("\n")));
     element("lines").append(item);
     Object.assign(element("back"), { href: `/shop/${encodeURIComponent(sale)}`, hidden: false });
     total += price;
