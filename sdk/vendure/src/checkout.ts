@@ -13,6 +13,7 @@ import {
 } from "@vendure/core";
 import { Holdfast, RefusedError } from "holdfast-sdk";
 import { In } from "typeorm";
+import { Gate } from "./gate.js";
 import { type Goods, linesOf, surplus } from "./goods.js";
 import { fits, held, hold, isOffer } from "./hold.js";
 import { EXTEND_WITHIN_MS, REQUEST_TIMEOUT_MS } from "./limits.js";
@@ -24,6 +25,8 @@ export const UNAVAILABLE = "holdfast-unavailable";
 
 @Injectable()
 export class Checkout {
+  readonly #gate = new Gate();
+
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Stock) private readonly stock: Stock,
@@ -50,7 +53,10 @@ export class Checkout {
       const instant = stocks.find((stock) => stock?.hold_ttl_ms === 0);
       if (instant) throw new Error(`${instant.sku} has no hold time, so Holdfast would sell it before the payment.`);
       const cart = { code: order.code, buyer: buyerOf(order.customer.id), lines, mayAdopt };
-      const { holdId, attempt } = await hold(this.holdfast.orders, cart, link ?? { holdId: null, attempt: 0 }, soon());
+      const last = link ?? { holdId: null, attempt: 0 };
+      const next = await this.#gate.pass(soon(), (signal) => hold(this.holdfast.orders, cart, last, signal));
+      if (!next) return UNAVAILABLE;
+      const { holdId, attempt } = next;
       // A double click inserts twice.
       if (!link)
         await links

@@ -2,7 +2,7 @@
 
 import {
   type EventBus,
-  FulfillmentEvent,
+  type FulfillmentHandler,
   LanguageCode,
   type Order,
   OrderLineEvent,
@@ -89,11 +89,19 @@ export function listen(events: EventBus, checkout: Checkout): void {
       else if (type === "updated" && order.state === "Modifying") await checkout.refuseGrowth(ctx, order, orderLine.productVariant.id);
     },
   });
-  events.registerBlockingEventHandler({
-    event: FulfillmentEvent,
-    id: "holdfast-fulfillment",
-    handler: ({ ctx, input }) => checkout.refuseUnconfirmed(ctx, input?.orders ?? []),
-  });
+}
+
+/**
+ * The handler, which now refuses unconfirmed orders. Vendure turns that into an error result. A `FulfillmentEvent` would come after the
+ * handler has shipped, and an error there would roll back the payment of a shop that fulfills when it is paid.
+ */
+export function guard(handler: FulfillmentHandler, checkout: Checkout): FulfillmentHandler {
+  const guarded: FulfillmentHandler = Object.create(handler);
+  guarded.createFulfillment = async (ctx, orders, ...rest) => {
+    await checkout.refuseUnconfirmed(ctx, orders);
+    return handler.createFulfillment(ctx, orders, ...rest);
+  };
+  return guarded;
 }
 
 /** A seller's order repeats lines of the buyer's order, which has the hold. */

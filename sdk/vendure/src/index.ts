@@ -4,7 +4,7 @@
 // ships before the confirm; a checkout without Holdfast's variants never waits for Holdfast, unless it has a hold to release.
 //
 // plugin, hooks, shop-api   what Vendure calls
-// checkout, stock           the work inside Vendure's requests
+// checkout, stock, gate     the work inside Vendure's requests
 // link, outbox, refund      an order's row, and the work after its commit
 // hold, settle, goods       the calls to Holdfast, which know nothing of Vendure
 

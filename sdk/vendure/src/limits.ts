@@ -4,7 +4,7 @@
 export const REQUEST_TIMEOUT_MS = 3000;
 /** How long a SKU's availability is reused. */
 export const AVAILABILITY_KEPT_MS = 1000;
-/** For this long after a failed read, requests for the SKU fail at once. Longer than the two above together. */
+/** For this long after a failed read, requests for the SKU fail at once. See also `Gate`. Longer than the two above together. */
 export const FAIL_FAST_MS = 5000;
 /** A hold with less time left is extended before the charge. */
 export const EXTEND_WITHIN_MS = 60_000;

@@ -38,6 +38,10 @@ export class HoldfastLink extends VendureEntity {
   @Column("simple-json")
   goods!: Goods;
 
+  /** The payments whose refund was begun. Each commits before its provider is called, so that none is refunded twice. */
+  @Column("simple-json", { nullable: true })
+  refundsBegun!: ID[] | null;
+
   /** When the outbox sends this row, in milliseconds since 1970. Null if Holdfast agrees with it. */
   @Index()
   @Column("bigint", { nullable: true })

@@ -1,10 +1,10 @@
 // The entry for Vendure's configuration.
 
 import { Inject, type OnModuleInit } from "@nestjs/common";
-import { EventBus, PluginCommonModule, VendurePlugin } from "@vendure/core";
+import { ConfigService, EventBus, PluginCommonModule, VendurePlugin } from "@vendure/core";
 import { Holdfast, type HoldfastOptions } from "holdfast-sdk";
 import { Checkout } from "./checkout.js";
-import { configure, listen } from "./hooks.js";
+import { configure, guard, listen } from "./hooks.js";
 import { HoldfastLink } from "./link.js";
 import { Outbox } from "./outbox.js";
 import { Refunds } from "./refund.js";
@@ -36,11 +36,15 @@ export class HoldfastPlugin implements OnModuleInit {
   }
 
   constructor(
+    @Inject(ConfigService) private readonly config: ConfigService,
     @Inject(EventBus) private readonly events: EventBus,
     @Inject(Checkout) private readonly checkout: Checkout,
   ) {}
 
   onModuleInit(): void {
     listen(this.events, this.checkout);
+    // Not in `configure`, which would miss the handlers of later plugins.
+    const { shippingOptions } = this.config;
+    shippingOptions.fulfillmentHandlers = shippingOptions.fulfillmentHandlers.map((handler) => guard(handler, this.checkout));
   }
 }

@@ -1,7 +1,8 @@
-// Cancels an order that was paid without its units, and returns all its money. A repetition does only what is left.
+// Cancels an order that was paid without its units, and returns all its money. It asks for each refund at most once.
 
 import { Inject, Injectable } from "@nestjs/common";
 import {
+  type ID,
   isGraphQlErrorResult,
   Logger,
   type Order,
@@ -38,9 +39,13 @@ export class Refunds {
 
     await step((ctx) => this.#cancel(ctx, order));
     for (const { id } of await this.orders.getOrderPayments(outer, order.id)) {
+      let isFirst = false;
+      await step(async (ctx) => {
+        isFirst = await this.#begin(ctx, link, id);
+      });
       await step(async (ctx) => {
         const payment = (await this.orders.getOrderPayments(ctx, order.id)).find((payment) => payment.id === id);
-        if (!payment || (await this.#payBack(ctx, payment))) return;
+        if (!payment || (await this.#payBack(ctx, payment, isFirst))) return;
         const note = `Payment ${id} of order ${order.code} may not have been returned. Check it at its provider.`;
         Logger.error(note, LOG);
         await this.orders.addNoteToOrder(ctx, { id: order.id, note, isPublic: false });
@@ -55,11 +60,21 @@ export class Refunds {
     if (isGraphQlErrorResult(result)) throw new Error(`Vendure does not cancel the order: ${result.message}`);
   }
 
-  /** False if the provider refused, or if its handler cannot refund. */
-  async #payBack(ctx: RequestContext, payment: Payment): Promise<boolean> {
+  /** Records that the payment's refund begins. False if it has begun before. */
+  async #begin(ctx: RequestContext, { id }: HoldfastLink, paymentId: ID): Promise<boolean> {
+    const links = this.connection.getRepository(ctx, HoldfastLink);
+    const begun = (await links.findOneByOrFail({ id })).refundsBegun ?? [];
+    if (begun.includes(paymentId)) return false;
+    await links.update({ id }, { refundsBegun: [...begun, paymentId] });
+    return true;
+  }
+
+  /** False if the provider refused, if its handler cannot refund, or if the outcome of an earlier try is unknown. */
+  async #payBack(ctx: RequestContext, payment: Payment, isFirst: boolean): Promise<boolean> {
     if (payment.state === "Authorized") return !isGraphQlErrorResult(await this.orders.cancelPayment(ctx, payment.id));
     const amount = payment.refunds.reduce((rest, refund) => rest - (refund.state === "Failed" ? 0 : refund.total), payment.amount);
     if (payment.state !== "Settled" || amount <= 0) return true;
+    if (!isFirst) return false;
     const refund = await this.orders.refundOrder(ctx, { paymentId: payment.id, amount, reason: REASON });
     return !isGraphQlErrorResult(refund) && (refund.state === "Settled" || (refund.state === "Pending" && !!refund.transactionId));
   }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { OutcomeUnknownError } from "holdfast-sdk";
+import { Gate } from "../src/gate.js";
 import { linesOf } from "../src/goods.js";
 import { type Cart, hold } from "../src/hold.js";
 import { confirm, reduce } from "../src/settle.js";
@@ -72,6 +73,14 @@ test("an offer is adopted only if the cart may, and is never replaced", async ()
   assert.notEqual((await hold(calls, cart(1, { code: "B", mayAdopt: async () => false }), NONE)).holdId, offer.id);
   await hold(calls, cart(2), adopted);
   assert.equal(offer.status, "held");
+});
+
+test("after a time-out one call at a time passes, until one ends in time", async () => {
+  const gate = new Gate();
+  const two = () => Promise.all([1, 2].map((number) => gate.pass(new AbortController().signal, async () => number)));
+  await assert.rejects(gate.pass(AbortSignal.abort(), async (signal) => signal.throwIfAborted()));
+  assert.deepEqual(await two(), [1, undefined]);
+  assert.deepEqual(await two(), [1, 2]);
 });
 
 test("only refund_required calls for a refund", async () => {

@@ -4,7 +4,15 @@ import assert from "node:assert/strict";
 import { after, before, mock, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { INestApplication } from "@nestjs/common";
-import { TransactionalConnection, VendurePlugin } from "@vendure/core";
+import {
+  ConfigService,
+  manualFulfillmentHandler,
+  type Order,
+  OrderService,
+  type RequestContext,
+  TransactionalConnection,
+  VendurePlugin,
+} from "@vendure/core";
 import { Holdfast, UnavailableError } from "holdfast-sdk";
 import { type Result, Session } from "../example/session.js";
 import { open } from "../example/store.js";
@@ -18,12 +26,12 @@ let app: INestApplication;
 let holdfast: Holdfast;
 let admin: Session;
 let url: string;
-let laterHook = async () => {};
+let laterHook = async (_: { ctx: RequestContext; order: Order }) => {};
 
 @VendurePlugin({
   compatibility: "*",
   configuration(config) {
-    config.orderOptions.process.push({ onTransitionEnd: () => laterHook() });
+    config.orderOptions.process.push({ onTransitionEnd: (_from, _to, data) => laterHook(data) });
     return config;
   },
 })
@@ -93,13 +101,27 @@ test("an order ships only after the confirm, which is repeated", async (t) => {
   await guest.pay("hosted");
   const lines = `[{ orderLineId: ${(await read(order)).lines[0]?.id}, quantity: 1 }]`;
   const handler = '{ code: "manual-fulfillment", arguments: [{ name: "method", value: "post" }, { name: "trackingCode", value: "1" }] }';
-  const ship = () =>
-    admin.ask(`mutation { addFulfillmentToOrder(input: { lines: ${lines}, handler: ${handler} }) { ... on Fulfillment { state } } }`);
-  await assert.rejects(ship(), /has not confirmed/);
+  const fields = "... on Fulfillment { state } ... on CreateFulfillmentError { reason: fulfillmentHandlerError }";
+  const ship = () => admin.ask(`mutation { addFulfillmentToOrder(input: { lines: ${lines}, handler: ${handler} }) { ${fields} } }`);
+  assert.match((await ship()).reason ?? "", /has not confirmed/);
   while (down.mock.callCount() === 0) await sleep(50);
   down.mock.restore();
   assert.equal(await sent(order), "confirmed");
   assert.equal((await ship()).state, "Pending");
+});
+
+test("a fulfillment at the payment ships nothing, and keeps the payment", async (t) => {
+  const shipped = t.mock.method(manualFulfillmentHandler, "createFulfillment");
+  const { guest, order } = await atCheckout({ [TEE]: 1 });
+  laterHook = async ({ ctx, order }) => {
+    const lines = order.lines.map(({ id, quantity }) => ({ orderLineId: id, quantity }));
+    const handler = { code: manualFulfillmentHandler.code, arguments: ["method", "trackingCode"].map((name) => ({ name, value: "x" })) };
+    await app.get(OrderService).createFulfillment(ctx, { lines, handler });
+  };
+  const paid = await guest.pay("card").finally(() => {
+    laterHook = async () => {};
+  });
+  assert.deepEqual([paid.state, shipped.mock.callCount(), await sent(order)], ["PaymentSettled", 0, "confirmed"]);
 });
 
 test("confirms that have piled up are sent side by side", async (t) => {
@@ -134,6 +156,17 @@ test("an expired hold stops a charge, and a late payment goes back", async () =>
     assert.deepEqual([state, payments], ["Cancelled", [{ state: metadata.state ? "Cancelled" : "Settled", amount, refunds }]]);
     assert.equal(history.items.length, metadata.refund ? 1 : 0);
   }
+});
+
+test("a refund whose answer is lost is not asked for again", async (t) => {
+  const provider = app.get(ConfigService).paymentOptions.paymentMethodHandlers[0] ?? assert.fail("no provider");
+  const refund = t.mock.method(provider, "createRefund");
+  refund.mock.mockImplementationOnce(() => Promise.reject(new Error("lost")));
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  hold().status = "expired";
+  await guest.pay("hosted");
+  assert.deepEqual([await sent(order), refund.mock.callCount()], ["refunded", 1]);
+  assert.match((await read(order)).history.items[0]?.data.note ?? "", /may not have been returned/);
 });
 
 test("a hold is extended before a charge only if it ends soon", async (t) => {
@@ -179,6 +212,18 @@ test("a cancelled checkout releases its hold, and a cancelled order its units", 
     await sent(order);
     assert.equal(hold().status, isPaid ? "cancelled" : "released");
   }
+});
+
+test("without a quorum only one checkout waits", async (t) => {
+  const create = t.mock.method(holdfast.orders, "create");
+  create.mock.mockImplementation((_, options) => sleep(60_000, undefined as never, { signal: options?.signal }));
+  const second = new Session(`${url}/shop-api`);
+  await second.fill("second", { [TEE]: 1 });
+  const first = await atCheckout({ [TEE]: 1 });
+  const waiting = first.guest.checkOut();
+  while (create.mock.callCount() < 2) await sleep(10);
+  const reasons = [first.order.reason, (await second.checkOut()).reason, (await waiting).reason];
+  assert.deepEqual([new Set(reasons), create.mock.callCount()], [new Set(["holdfast-unavailable"]), 2]);
 });
 
 test("a SKU that cannot be read or held is refused, and other products sell", async () => {
