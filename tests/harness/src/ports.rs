@@ -89,9 +89,9 @@ mod tests {
     }
 
     #[test]
-    fn a_free_base_leaves_room_for_every_node() {
+    fn a_free_base_leaves_room_for_every_node_and_the_demo() {
         let (base, kept) = bound_base(3).unwrap();
         assert!(base.is_multiple_of(100));
-        assert_eq!(ports(&kept), [10, 11, 12, 20, 21, 22, 30, 31, 32].map(|part| base + part).into());
+        assert_eq!(ports(&kept), [0, 10, 11, 12, 20, 21, 22, 30, 31, 32].map(|part| base + part).into());
     }
 }
