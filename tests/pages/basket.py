@@ -112,6 +112,8 @@ def a_refusal_leads_to_its_category_and_keeps_the_basket(stage: Stage) -> None:
     choose(ann, "Hold for me")
     says(ann, "Stalls: At most 2 free seats are side by side. Nothing was ordered.")
     expect(ann.locator("#takeFewer")).to_be_hidden()
+    # Only the refusal can tell the page that the seat is gone.
+    ann.route("**/tight-balcony/map", lambda route: route.abort())
     take(stage, "tight-balcony", "Balcony-A-1")
     choose(ann, "Take 3 seats apart")
     says(ann, "Just taken: Balcony, row A, seat 1. Next best: Balcony, row A, seat 2.")
@@ -165,6 +167,19 @@ def a_basket_survives_the_sign_in(stage: Stage) -> None:
     expect(ann.get_by_role("button", name="Choose first")).to_be_disabled()
 
 
+def chosen_seats_wait_for_their_script_after_the_sign_in(stage: Stage) -> None:
+    ann = phone(stage, sell_seats(stage, "saved", hall()), "")
+    add_from_list(ann, "d", "7")
+    ann.route("**/seats.js*", lambda route: route.fulfill(status=502))
+    go_through_sign_in(stage, ann, "ann")
+    says(ann, "On sale now")
+    expect(ann.locator("#go")).to_be_disabled()
+    says(ann, "The shop does not answer.")
+    ann.unroute("**/seats.js*")
+    choose(ann, "Hold for me")
+    assert lines_of(stage, "saved", "ann")[0]["seats"] == ["D-7"]
+
+
 def a_journey_survives_the_sign_in(stage: Stage) -> None:
     ann = phone(stage, sell_seats(stage, "night", [row("7-1", 4)], stops=STOPS), "")
     ann.get_by_label("From").select_option("Berlin")
@@ -204,6 +219,17 @@ def there_and_back_have_a_journey_each(stage: Stage) -> None:
     stage.look(ann, "basket-trains")
     choose(ann, "Hold for me")
     says(ann, "Berlin → Nürnberg\nCoach 1, row 1, seat 1\nNürnberg → Berlin\nCoach 1, row 1, seat 1")
+
+
+def a_ticket_keeps_its_journey_when_another_train_gets_one(stage: Stage) -> None:
+    stage.call("POST", "/v1/skus", {"sku": "pair", "kind": "sale"})
+    for name, stops in (("Long", STOPS), ("Short", STOPS[1:])):
+        sell_seats(stage, f"pair-{name}", [row("1-1", 4)], stops=stops, sale="pair", title=name)
+    ann = device(stage, f"{stage.front}/shop/pair", "ann")
+    plan_with(ann, "4 of 4 seats are free")
+    add(ann, "Long", "Short")
+    ann.get_by_label("To", exact=True).select_option("Nürnberg")
+    expect(summary(ann)).to_have_text(["1 × Long\nHamburg → München", "1 × Short\nBerlin → Nürnberg"])
 
 
 def seats_are_spelled_out_only_where_their_names_allow_it(stage: Stage) -> None:
@@ -246,9 +272,11 @@ if __name__ == "__main__":
             a_refusal_leads_to_its_category_and_keeps_the_basket,
             a_basket_waits_for_all_its_goods_and_is_ordered_once,
             a_basket_survives_the_sign_in,
+            chosen_seats_wait_for_their_script_after_the_sign_in,
             a_journey_survives_the_sign_in,
             choices_for_a_line_survive_a_sign_in_in_another_tab,
             there_and_back_have_a_journey_each,
+            a_ticket_keeps_its_journey_when_another_train_gets_one,
             seats_are_spelled_out_only_where_their_names_allow_it,
             names_stay_text_in_three_languages,
         )

@@ -7,17 +7,18 @@ from functools import cache
 from typing import Any
 
 from box_office import blocked, counts
-from devices import SHOP, add, device, never_says
+from devices import SHOP, add, device, never_says, pick
 from office import act, enter, follow
 from plans import NOTE_WRITING, drawn, opera, plan_with, row, stadium
 from playwright.sync_api import Locator, Page, expect
 from seats import STOPS, add_from_list, lines_of, phone, sell_seats, take
-from shopping import choose, orders, says, set_up_shop, start_nginx
+from shopping import after, choose, orders, patch, says, set_up_shop, start_nginx
 from stage import Stage, press, show_as, staged
 from trade import merchant
 
 CATEGORIES = {"Gold": 160, "Silver": 160, "Bronze": 280, "Circle": 240, "Gallery": 160}
 PRICES = {"opera-Gold-Adult": "€90", "opera-Gold-Child": "€45", "opera-Silver": "€70", "opera-Circle": "€40"}
+SMALL_HALL = "row,seats,category\nA,1..6,Front\nB,1..6,Back\n"
 COACHES = "coach,row,seats,class\n1,1..4,A | C D,First\n2,1..6,A B | C D,Second\n3,1..6,A B | C D,Second\n"
 
 
@@ -125,8 +126,40 @@ def seats_of_two_categories_are_clicked_and_the_legend_follows_the_sale(stage: S
     assert [line["sku"] for line in lines_of(stage, "opera", "bob")] == ["opera-Silver-Adult", "opera-Bronze-Child", "opera-Gallery-Adult"]
 
 
+def a_seat_that_is_taken_in_another_category_is_replaced_openly(stage: Stage) -> None:
+    ann = device(stage, sell_file(stage, "aside", SMALL_HALL), "ann")
+    for seat in "12":
+        add_from_list(ann, "a", seat)
+    press(legend(ann).nth(1))
+    take(stage, "aside-Front", "A-1")
+    notice = "Just taken: Row A, seat 1. Next best: Row A, seats 2, 3."
+    says(ann, notice)
+    expect(legend(ann).nth(1)).to_have_attribute("aria-pressed", "true")
+    add_from_list(ann, "b", "1")
+    says(ann, notice)
+    expect(ann.locator("#go")).to_have_text("Take these 2 seats instead")
+    press(ann.get_by_role("button", name="Remove Row A, seat 3"))
+    choose(ann, "Hold for me")
+    assert [line["seats"] for line in lines_of(stage, "aside", "ann")] == [["A-2"], ["B-1"]]
+
+
+def every_category_is_on_sale_while_the_plans_load(stage: Stage) -> None:
+    for sale, settings in (("slow", ()), ("slow-single", ("--per-buyer-limit", "1"))):
+        url = sell_file(stage, sale, SMALL_HALL, settings=settings)
+        page = device(stage, "about:blank", "ann")
+        page.route("**/v1/plans/*", lambda _: None)
+        page.goto(url)
+        says(page, "Loading the seating plan")
+        page.wait_for_timeout(600)  # The choice of goods follows the plan by one drawing.
+        (pick if settings else add)(page, "Back")
+        choose(page, "Hold for me")
+        assert lines_of(stage, sale, "ann")[0]["sku"] == f"{sale}-Back"
+
+
 def an_idle_hall_costs_one_map_a_look_and_all_reads_are_public(stage: Stage) -> None:
-    page = device(stage, sell_opera(stage), "cy")
+    url = sell_opera(stage)
+    patch(stage, "opera-Bronze", closes_at=after(-1))
+    page = device(stage, url, "cy")
     expect(legend(page)).to_have_count(5)
     asked: list[Any] = []
     page.on("request", lambda request: asked.append(request))
@@ -185,6 +218,12 @@ def with_a_limit_of_one_a_click_chooses_the_category(stage: Stage) -> None:
         page.mouse.click(seat["x"], seat["y"])
     expect(page.locator("#picked button")).to_have_text(["Gallery, row A, seat 1"])
     never_says(page, "Choose one")
+    closed = drawn(page, "--seat-2")[3]
+    patch(stage, "single-Silver", closes_at=after(-1))
+    plan_with(page, "840 of 1,000 seats are free")
+    assert drawn(page, "--seat-2") == []
+    page.mouse.click(closed["x"], closed["y"])
+    says(page, "is not free.")
     stage.look(page, "venue-single")
     choose(page, "Hold for me")
     assert lines_of(stage, "single", "ann") == [{"sku": "single-Gallery", "quantity": 1, "seats": ["Gallery-A-1"]}]
@@ -199,6 +238,35 @@ def two_dates_with_one_picture_keep_their_own_seats(stage: Stage) -> None:
     plan_with(page, "1,000 of 1,000 seats are free")
     page.get_by_label("Show the seats of").select_option("june-Gold")
     plan_with(page, "999 of 1,000 seats are free")
+
+    # No plan occurs twice here, and only Saturday sells the balcony.
+    picture = stage.call("POST", "/v1/plans", {"rows": [row("Stalls-A", 6), row("Balcony-A", 3)]})["id"]
+    stage.call("POST", "/v1/skus", {"sku": "week", "kind": "sale", "picture": picture})
+    for date, categories in {"fri": {"Stalls": 6}, "sat": {"Stalls": 4, "Balcony": 3}}.items():
+        stage.call("POST", "/v1/skus", {"sku": date, "kind": "sale", "sale": "week"})
+        for name, count in categories.items():
+            sell_seats(stage, f"{date}-{name}", [row(f"{name}-A", count)], sale=date, title=name)
+    page.goto(f"{stage.front}/shop/week")
+    plan_with(page, "6 of 6 seats are free")
+    page.get_by_label("Show the seats of").select_option("sat-Balcony")
+    plan_with(page, "7 of 7 seats are free")
+    counts(merchant(stage, "sales/week/seats"), 6, 0, 0)
+
+
+def two_halls_keep_their_own_labels(stage: Stage) -> None:
+    stage.call("POST", "/v1/skus", {"sku": "house", "kind": "sale"})
+    for name, text in (("Club", "Sofa"), ("Barn", "Bench")):
+        picture = stage.call("POST", "/v1/plans", {"rows": [row("1", 4)], "labels": [{"kind": "row", "row": "1", "text": text}]})["id"]
+        stage.call("POST", "/v1/skus", {"sku": name, "kind": "sale", "sale": "house", "picture": picture})
+        sell_seats(stage, f"{name}-all", [row("1", 4)], sale=name, title="All")
+    ann = device(stage, f"{stage.front}/shop/house", "ann")
+    add_from_list(ann, "sofa", "1")
+    ann.get_by_label("Show the seats of").select_option("Barn-all")
+    add_from_list(ann, "bench", "4")
+    expect(ann.locator("#summary p")).to_contain_text(["Sofa, seat 1", "Bench, seat 4"])
+    choose(ann, "Hold for me")
+    says(ann, "2 are yours, for now")
+    says(device(stage, ann.url, "ann"), "Sofa, seat 1\nBench, seat 4")
 
 
 def a_stadium_of_three_categories_by_finger_and_by_keyboard(stage: Stage) -> None:
@@ -297,10 +365,13 @@ if __name__ == "__main__":
         running.play(
             a_parent_on_a_phone_holds_three_seats_side_by_side_in_a_hall_of_a_thousand,
             seats_of_two_categories_are_clicked_and_the_legend_follows_the_sale,
+            a_seat_that_is_taken_in_another_category_is_replaced_openly,
+            every_category_is_on_sale_while_the_plans_load,
             an_idle_hall_costs_one_map_a_look_and_all_reads_are_public,
             the_console_shows_the_same_hall_and_blocks_across_categories,
             with_a_limit_of_one_a_click_chooses_the_category,
             two_dates_with_one_picture_keep_their_own_seats,
+            two_halls_keep_their_own_labels,
             a_stadium_of_three_categories_by_finger_and_by_keyboard,
             the_labels_of_a_pretix_plan_are_read_and_stay_text,
             a_train_shows_its_coaches_with_and_without_a_picture,

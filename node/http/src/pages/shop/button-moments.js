@@ -5,7 +5,7 @@ import { msOf, now } from "./clock.js";
 import { sentences, spanText, t, whenText } from "./language.js";
 import { buy } from "./purchase.js";
 import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
-import { awaitsJourney, journeyLeft, withSeats } from "./seating.js";
+import { awaitsSeats, journeyLeft, withSeats } from "./seating.js";
 import { session } from "./session.js";
 import { page } from "./state.js";
 
@@ -61,7 +61,7 @@ export function byButton(sale) {
   const hasFigure = allGoods().length === 1 || (journey && !(hasBasket() && hasCategories()));
   const open = { head: t(presale ? "presaleNow" : "onSale"), text, figure: hasFigure ? left : "", choice };
   if (!chosen.length) return { ...open, go: t("chooseFirst") };
-  if (awaitsJourney()) return { ...open, go: t("oneMoment") };
+  if (awaitsSeats()) return { ...open, go: t("oneMoment") };
   const counted = chosen.filter((goods) => !isTrain(goods));
   const isBarred = counted.some((goods) => goods.final) || chosen.some((goods) => goods.stopped || isOver(goods));
   if (isBarred) return { ...open, go: t("chooseAnother") };

@@ -1,6 +1,7 @@
 // The page's side of seats: loads their script for a SKU with a plan, tells it what to show, and names the seats of an order.
 //
 // Without the script a hall still sells its best available seats. A train sells nothing, because nobody has asked for the journey.
+// Seats that were chosen before the sign-in wait for the script too.
 
 import { basketLines, categoryOf, grouped, hasBasket, hasCategories, isGone, linesBeside, unitsOf } from "./basket.js";
 import { read } from "./calls.js";
@@ -60,14 +61,17 @@ async function loadSeats(changed) {
   }
 }
 
-/** Returns false if a train's journey cannot be asked for or read. @param {() => void} changed */
+/** Whether the buyer has chosen seats that only the missing script can order. */
+const awaitsScript = () => !seatPicker && seatedOffer() && page.seatDraft?.chosen.some(([, { seats }]) => seats.length);
+
+/** Returns false if the button needs the script or a journey, and that cannot be read. @param {() => void} changed */
 export async function readSeats(changed) {
   const isWanted = allGoods().some((goods) => goods.seating) && (!hasLine() || seatedLines(myOrders().filter(isLive)).length > 0);
   if (isWanted && !seatPicker) {
     seatsLoading ??= loadSeats(changed);
     await Promise.race([seatsLoading, pause(SCRIPT_PATIENCE_MS)]);
   }
-  return (seatPicker ? await seatPicker.refresh() : !failedLoads) || !isTrain(seatedOffer());
+  return (seatPicker ? await seatPicker.refresh() : !failedLoads) || !(isTrain(seatedOffer()) || awaitsScript());
 }
 
 /** The train that is shown, unless the buyer only looks at it: then it says nothing about her order. */
@@ -80,7 +84,8 @@ function chosenTrain() {
 /** What is left of the chosen train for the chosen journey, once that is known. */
 export const journeyLeft = () => chosenTrain() && seatPicker?.journeyLeft();
 
-export const awaitsJourney = () => chosenGoods().some(isTrain) && (!seatPicker || (chosenTrain() !== undefined && !journeyLeft()));
+export const awaitsSeats = () =>
+  awaitsScript() || (chosenGoods().some(isTrain) && (!seatPicker || (chosenTrain() !== undefined && !journeyLeft())));
 
 /** The journey and the seats that the buyer has chosen in the plan that is shown. @returns {Wish} */
 const seatWish = () => (seatedOffer() && seatPicker?.wish()) || {};
@@ -103,15 +108,14 @@ export function withSeats(open) {
     const isShown = lacking.seating?.sku === seatedOffer()?.seating?.sku;
     return { ...open, go: isShown ? name : t("within", { sale: goodsName(categoryOf(lacking)), name }), action: undefined };
   }
-  const button = (hasBasket() ? seatWish().seats?.length : seatedOffer()) && seatPicker?.button();
+  const button = (hasBasket() ? lines.some((line) => line.seats) : seatedOffer()) && seatPicker?.button();
   return button ? { ...open, go: button.text, action: button.isAsleep ? undefined : open.action } : open;
 }
 
 /** Passes on the answer to an order. A refused seat brings up its plan. @param {Line[]} lines @param {Answer} answer */
 export function answerSeats(lines, answer) {
   const line = answer.kind === "seat-taken" ? lines[Number(answer.body.pointer?.split("/")[2])] : undefined;
-  const isShown = line && goodsOf(line.sku)?.seating?.sku === seatedOffer()?.seating?.sku;
-  seatPicker?.answered(isShown ? line : {}, answer);
+  seatPicker?.answered(line ?? {}, answer, line && goodsOf(line.sku)?.seating);
   if (line) page.shown = line.sku;
 }
 
@@ -119,12 +123,12 @@ export function answerSeats(lines, answer) {
 export function seatsText(lines) {
   let journey = "";
   const texts = grouped(lines, ({ sku }) => goodsOf(sku)?.seating?.sku ?? sku).flatMap((party) => {
-    const [{ from, to }] = party;
+    const [{ sku, from, to }] = party;
     const seats = party.flatMap((line) => line.seats ?? []);
     const before = journey;
     journey = from ? t("journey", { from, to }) : "";
     const plain = seats.length ? [t("seatNames", { count: seats.length, names: seats.join(", ") })] : [];
-    return [journey !== before && journey, ...(seatPicker?.labels?.(seats, Boolean(from)) ?? plain)];
+    return [journey !== before && journey, ...(seatPicker?.labels?.(seats, Boolean(from), goodsOf(sku) ?? {}) ?? plain)];
   });
   return texts.filter(Boolean).join("\n");
 }
@@ -139,6 +143,7 @@ function categoryWith(kinds, lines) {
     ownName: ownName(goods === page.sale ? goods.sku : categoryOf(goods)),
     price: [...new Set(kinds.map(priceOf))].filter(Boolean).join(" / "),
     available: Math.max(...kinds.map((kind) => (isGone(kind) ? 0 : kind.available))),
+    isGone: kinds.every(isGone),
     mine: linesBeside(lines, goods).flatMap((line) => line.seats ?? []),
   };
 }

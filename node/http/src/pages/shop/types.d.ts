@@ -175,7 +175,15 @@ export interface Draft {
 
 export interface SeatDraft {
   journeys: [string, Journey][];
-  chosen: [string, { route: string; seats: string[] }][];
+  chosen: [string, ChosenSeats][];
+}
+
+/** The seats that the buyer has chosen in one category. */
+export interface ChosenSeats {
+  route: string;
+  seats: string[];
+  /** Those that others got. `seats` is then the page's suggestion. */
+  lost?: string[];
 }
 
 /** What the page says and offers now. */
@@ -227,6 +235,12 @@ export interface SeatScene {
   sale?: Availability;
 }
 
+/** Goods or a category, as far as the names of seats depend on them. */
+export interface Seated {
+  seating?: Seating;
+  picture?: string;
+}
+
 /** Goods that share their seats. */
 export interface SeatCategory {
   seating: Seating;
@@ -236,6 +250,8 @@ export interface SeatCategory {
   ownName: string;
   price: string;
   available: number;
+  /** Closed or sold out, even if its map has free seats. */
+  isGone?: boolean;
   mine: string[];
 }
 
@@ -248,13 +264,14 @@ export interface SeatPicker {
   /** What the main button says instead. */
   button(): { text: string; isAsleep: boolean } | undefined;
   journeyLeft(): Availability | undefined;
-  answered(asked: Wish, answer: Answer): void;
+  /** `seating` is that of `asked`, by default the one that is shown. */
+  answered(asked: Wish, answer: Answer, seating?: Seating): void;
   /** Like `wish`, for any category. The script of 0.3.0 lacks this and all below. */
   wishFor(seating: Seating): Wish;
   /** Drops the chosen seats beyond this number. */
   keepSeats(seating: Seating, count: number): void;
   /** Names of seats as a buyer reads them, a text for each row. */
-  labels?(names: string[], isTrain: boolean): string[];
+  labels?(names: string[], isTrain: boolean, goods?: Seated): string[];
   draft?(): SeatDraft;
   /** The categories that the legend stands for, so that the basket need not list them. */
   folded?(): string[];

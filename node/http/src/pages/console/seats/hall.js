@@ -33,11 +33,15 @@ export async function readHall(sku) {
   const first = all.find(({ picture }) => picture === own.picture) ?? all[0];
   if (!first) return { isOutdated };
   // A category has the same colour on the pages of all sales above it.
-  const neighbours = neighboursOf(first.picture && own.top_sale ? await readAvailability(own.top_sale) : own, first.sku);
-  const [picture, ...categories] = await Promise.all([
-    first.picture ? readLayout(first.picture) : undefined,
-    ...all.filter(({ sku }) => neighbours.includes(sku)).map((one) => readCategory(one, neighbours.indexOf(one.sku))),
-  ]);
+  const top = first.picture && own.top_sale ? await readAvailability(own.top_sale) : own;
+  /** @type {Map<string | undefined, Layout>} */
+  const layouts = new Map();
+  const among = (/** @type {string[]} */ skus) => all.filter(({ sku }) => skus.includes(sku));
+  const plans = among(neighboursOf(top, first.sku, layouts)).map(({ seating }) => seating?.plan);
+  await Promise.all([first.picture, ...plans].map(async (id) => id && layouts.set(id, await readLayout(id))));
+  const neighbours = neighboursOf(top, first.sku, layouts);
+  const categories = among(neighbours).map((one) => categoryOf(one, neighbours.indexOf(one.sku), layouts));
+  const picture = layouts.get(first.picture);
   const whole = picture && new Venue(picture, categories);
   const venue = whole?.covered.size ? whole : new Venue(categories[0].layout, [categories[0]]);
   const drawn = new Set(Array.from(venue.covered.keys(), ({ sku }) => sku));
@@ -45,9 +49,9 @@ export async function readHall(sku) {
   return { hall: { venue, stops: first.seating?.stops, apart }, isOutdated };
 }
 
-/** @param {Availability} one @param {number} place @returns {Promise<Category>} */
-async function readCategory(one, place) {
-  const [tone, layout] = [freeTone(place), await readLayout(one.seating?.plan)];
+/** @param {Availability} one @param {number} place @param {Map<string | undefined, Layout>} layouts @returns {Category} */
+function categoryOf(one, place, layouts) {
+  const [tone, layout] = [freeTone(place), /** @type {Layout} */ (layouts.get(one.seating?.plan))];
   return { sku: one.sku, name: nameOf(one), layout, tone, partlyTone: { ...tone, mark: "½" } };
 }
 

@@ -1,7 +1,7 @@
 // The picture of a venue with its buttons for the zoom and its legend: for the tab Seats, and as the preview of an upload.
 
 import { h, patch } from "../ui/dom.js";
-import { Layout } from "../ui/seat-plan.js";
+import { isNumbering, Layout } from "../ui/seat-plan.js";
 import { freeTone, swatch, TONES } from "../ui/seat-tones.js";
 import { Venue } from "../ui/seat-venue.js";
 import { PlanView } from "../ui/seat-view.js";
@@ -19,7 +19,7 @@ const ZOOM = 1.6;
  */
 export function venueFigure({ layout, categoryAt }, about, hasCoaches, tapped) {
   const canvas = h("canvas", { class: "plan live", role: "img", "aria-label": about });
-  const zone = (/** @type {string} */ name) => (hasCoaches && /^\w{1,3}$/.test(name) ? `Coach ${name}` : name);
+  const zone = (/** @type {string} */ name) => (hasCoaches && isNumbering(name) ? `Coach ${name}` : name);
   const describe = (/** @type {number} */ seat) => [layout.nameOf(seat), categoryAt[seat]?.name].filter(Boolean).join(" · ");
   const view = new PlanView(canvas, layout, { stage: "Stage", zone, hasCoaches }, describe, tapped);
   const tool = (/** @type {string} */ text, /** @type {() => void} */ onclick) => h("button", { type: "button", onclick }, text);

@@ -24,6 +24,9 @@ export const bitsOf = (base64 = "") => Uint8Array.from(atob(base64), (letter) =>
 /** @param {Uint8Array} bits @param {number} seat */
 export const hasSeat = (bits, seat) => ((bits[seat >> 3] >> (seat & 7)) & 1) === 1;
 
+/** Such as 12, 12a, A, AA and W1. @param {string} part of a seat's name */
+export const isNumbering = (part) => /^(\d{1,4}[A-Za-z]?|[A-Z]{1,3}\d{0,3})$/.test(part);
+
 /** @template T, K @param {Iterable<T>} all @param {(one: T) => K} keyOf */
 function groups(all, keyOf) {
   /** @type {Map<K, T[]>} */

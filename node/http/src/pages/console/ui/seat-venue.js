@@ -3,12 +3,17 @@
 /** @import { Layout } from "./seat-plan.js" */
 /** @typedef {{ sku: string, sale?: string, picture?: string, seating?: { sku: string, plan: string, stops?: string[] } }} Listed */
 
+/** Whether two plans have a seat of the same name. @param {Layout} [one] @param {Layout} [other] */
+const overlap = (one, other) =>
+  one?.rows.some(({ name, seats }) => other?.named.get(name)?.some((part) => part.seats.some((seat) => seats.includes(seat))));
+
 /**
- * The categories that share a picture with this one, in the order of their colours. Dates and trains may have the same picture, so a plan
- * that occurs twice parts them by their sales.
+ * The categories that share a picture with this one, in the order of their colours. Dates and trains may have the same picture, so a seat
+ * that two sales have parts them by their sales.
  * @param {Listed & { skus?: Listed[] }} top The availability of a sale. @param {string} category
+ * @param {Map<string | undefined, Layout>} layouts The plans that have been read, by id. With more of them, the result can only shrink.
  */
-export function neighboursOf(top, category) {
+export function neighboursOf(top, category, layouts) {
   const all = new Map([top, ...(top.skus ?? [])].map((one) => [one.sku, one]));
   const own = all.get(category);
   if (!own?.picture) return [category];
@@ -20,7 +25,9 @@ export function neighboursOf(top, category) {
   const isAlike = (/** @type {Listed} */ one) => one.picture === own.picture && String(one.seating?.stops) === String(own.seating?.stops);
   const alike = [...all.values()].filter((one) => one.seating?.sku === one.sku && isAlike(one));
   const held = alike.filter((one) => holderOf(one) === holderOf(own) || one.sale === own.sale);
-  const isOneDate = new Set(held.map(({ seating }) => seating?.plan)).size === held.length;
+  const layoutOf = (/** @type {Listed} */ { seating }) => layouts.get(seating?.plan);
+  const overlaps = (/** @type {Listed} */ one) => held.some((other) => other.sale !== one.sale && overlap(layoutOf(one), layoutOf(other)));
+  const isOneDate = new Set(held.map(({ seating }) => seating?.plan)).size === held.length && !held.some(overlaps);
   return held.filter(({ sale }) => isOneDate || sale === own.sale).map(({ sku }) => sku);
 }
 

@@ -1,11 +1,11 @@
 // The category that the buyer has turned to, and what she has chosen in it. Seats have the numbers of its own plan.
 
 import { nextBestTo } from "./advice.js";
-import { layouts, othersOf, readHall, venueOf } from "./hall.js";
+import { categoriesInOrder, layouts, othersOf, readHall, venueOf } from "./hall.js";
 import { isFreeIn, knownOf, readMap, readOtherMaps } from "./maps.js";
 import { about } from "./names.js";
 import { SEAT_TEXTS } from "./texts.js";
-import { chooseIn, journeyIn, seatsIn, travel } from "./wishes.js";
+import { chooseIn, journeyIn, pinJourney, seatsIn, travel } from "./wishes.js";
 
 /** @import { Availability, Journey, SeatHost, Seating, SeatScene } from "../types.js" */
 /** @import { Layout } from "../../console/ui/seat-plan.js" */
@@ -34,8 +34,7 @@ export const choice = {
   isOwn: false,
   /** Ascending. @type {number[]} */
   picked: [],
-  /** Chosen seats that others got. `picked` is then the page's suggestion. @type {number[]} */
-  lost: [],
+  /** When the page last replaced seats that others got. */
   lostAt: -Infinity,
   /** Why the last seat was not added. */
   objection: "",
@@ -55,17 +54,17 @@ export function turnTo(sku) {
   choice.host.changed();
 }
 
-/** All that is chosen in the picture: `seat` is the number there. Only a basket takes seats of several categories. */
+/** All that is chosen in the picture: `seat` is the number there, `own` in its plan. Only a basket has several categories. */
 export function chosenSeats() {
   const { venue, scene } = choice;
   return [...(venue?.covered ?? [])].flatMap(([part, seats]) => {
     const names = scene?.tickets !== undefined || part === shownPart() ? seatsIn(part.seating) : [];
-    return (names ?? []).map((name) => ({ sku: part.seating.sku, name, seat: seats[part.layout.numberOf(name)] }));
+    return (names ?? []).map((name) => {
+      const own = part.layout.numberOf(name);
+      return { sku: part.seating.sku, name, own, seat: seats[own] };
+    });
   });
 }
-
-/** The buyer's own seats in this plan. */
-const mySeats = () => (choice.scene?.mine ?? []).map((name) => choice.layout?.numberOf(name) ?? -1).filter((seat) => seat >= 0);
 
 /** @param {number[]} seats */
 export function pick(seats, isOwn = choice.isOwn) {
@@ -79,7 +78,7 @@ export function recall() {
   const { scene, layout } = choice;
   const names = scene && seatsIn(scene.seating);
   const picked = (layout && names?.map((name) => layout.numberOf(name))) ?? [];
-  Object.assign(choice, { isOwn: names !== undefined, picked, lost: [], objection: "" });
+  Object.assign(choice, { isOwn: names !== undefined, picked, objection: "" });
 }
 
 /** Adds a seat to the choice, or takes it out. @param {number} seat */
@@ -90,6 +89,14 @@ export function toggleSeat(seat) {
   else if (!isFree(seat)) choice.objection = say("seatNotFree", { name: about([seat]).names });
   else if (most !== 1 && picked.length >= most) choice.objection = most ? say("mostSeats", { count: most }) : say("basketFull");
   else pick(most > 1 ? [...picked, seat] : [seat], true);
+}
+
+/** The same in any category of the picture. @param {string} sku @param {number} seat */
+export function toggleSeatIn(sku, seat) {
+  const { lostAt } = choice;
+  turnTo(sku);
+  // The page may refuse to turn. If it has replaced seats meanwhile, she must see that first.
+  if (choice.scene?.seating.sku === sku && choice.lostAt === lostAt) toggleSeat(seat);
 }
 
 /** @param {Seating} seating */
@@ -112,6 +119,8 @@ export function setScene(scene) {
   choice.scene = scene;
   choice.layout = layouts.get(scene.seating.plan);
   choice.venue = venueOf(scene);
+  if (scene.tickets) pinJourney(scene.seating);
+  for (const { seating, isGone } of scene.categories ?? []) knownOf(seating).isGone = isGone;
   if (scene.seating.sku !== before?.seating.sku || scene.seating.plan !== before.seating.plan) {
     startAnew(scene.seating);
     return true;
@@ -121,18 +130,28 @@ export function setScene(scene) {
   return scene.sku !== before.sku || scene.isChoosing !== before.isChoosing;
 }
 
-/** Keeps the choice possible: within the limit, and without seats that are gone. Returns whether seats were replaced. */
+/** Keeps the choice possible: within the limit, and without seats that are gone. Returns whether shown seats were replaced. */
 export function mendChoice() {
-  const { layout, known, scene, picked } = choice;
-  if (!layout || !known.map || !scene?.isChoosing || !picked.length) return false;
-  const mine = mySeats();
-  const kept = picked.filter((seat) => isFree(seat) || !mine.includes(seat)).slice(0, scene.most);
-  if (kept.length < picked.length) pick(kept);
-  const lost = kept.filter((seat) => !isFree(seat));
-  if (!lost.length) return false;
-  pick(nextBestTo(layout, isFree, kept));
-  Object.assign(choice, { lost, lostAt: performance.now() });
-  return true;
+  const { scene } = choice;
+  if (!scene?.isChoosing) return false;
+  const isShown = (/** @type {Seating} */ { sku }) => sku === scene.seating.sku;
+  const mended = categoriesInOrder(scene).filter(({ seating, mine }) => mendIn(seating, mine, isShown(seating) ? scene.most : Infinity));
+  return mended.some(({ seating }) => isShown(seating));
+}
+
+/** @param {Seating} seating @param {string[]} mine The seats that the buyer has already. @param {number} most */
+function mendIn(seating, mine, most) {
+  const [layout, known, names] = [layouts.get(seating.plan), knownOf(seating), seatsIn(seating)];
+  if (!layout || !known.map || !names) return false;
+  const isOpen = (/** @type {number} */ seat) => isFreeIn(known, seat);
+  const kept = names.filter((name) => isOpen(layout.numberOf(name)) || !mine.includes(name)).slice(0, most);
+  const lost = kept.filter((name) => !isOpen(layout.numberOf(name)));
+  if (kept.length === names.length && !lost.length) return false;
+  const numbers = kept.map((name) => layout.numberOf(name));
+  chooseIn(seating, (lost.length ? nextBestTo(layout, isOpen, numbers) : numbers).map((seat) => layout.nameOf(seat)), lost);
+  recall();
+  if (lost.length) choice.lostAt = performance.now();
+  return lost.length > 0;
 }
 
 /** Reads what the scene needs. The button never waits for the plan. Returns whether the cluster answered. */

@@ -3,6 +3,7 @@
 import { Layout } from "../../console/ui/seat-plan.js";
 import { freeTone } from "../../console/ui/seat-tones.js";
 import { neighboursOf, Venue } from "../../console/ui/seat-venue.js";
+import { seatsIn } from "./wishes.js";
 
 /** @import { Availability, SeatCategory, SeatHost, Seating, SeatScene } from "../types.js" */
 /** @import { Tone } from "../../console/ui/seat-tones.js" */
@@ -35,7 +36,7 @@ function topPath(scene) {
 
 /** Those that share their picture with the category that is shown. @param {SeatScene} scene @returns {SeatCategory[]} */
 function categoriesAround({ sale, seating, categories = [] }) {
-  const neighbours = sale ? neighboursOf(sale, seating.sku) : [];
+  const neighbours = sale ? neighboursOf(sale, seating.sku, layouts) : [];
   return categories.filter((category) => neighbours.includes(category.seating.sku));
 }
 
@@ -56,7 +57,10 @@ export function readHall(host, scene) {
     else asked.delete(path) && failed.add(path);
     host.changed();
   }
-  for (const id of plansOf(scene)) read(planPath(id), (body) => layouts.set(id, new Layout(body)));
+  // Seats in another hall are checked in their own plan, and named by their own picture.
+  const used = (scene.categories ?? []).filter(({ seating, mine }) => mine.length || seatsIn(seating)?.length);
+  const plans = [...plansOf(scene), ...used.flatMap(({ seating, picture }) => (picture ? [seating.plan, picture] : [seating.plan]))];
+  for (const id of plans) read(planPath(id), (body) => layouts.set(id, new Layout(body)));
   read(topPath(scene), (body) => {
     top = body;
   });
@@ -82,7 +86,7 @@ export function venueOf(scene) {
   const isLoading = plansOf(scene).some((plan) => !layouts.has(plan) && !failed.has(planPath(plan)));
   if (!own || isLoading || (topPath(scene) && !top && !failed.has(topPath(scene)))) return undefined;
   const [picture, tree] = [layouts.get(id), top ?? sale];
-  const colours = tree ? neighboursOf(tree, seating.sku) : [];
+  const colours = tree ? neighboursOf(tree, seating.sku, layouts) : [];
   /** @returns {[Seating, number]} */
   const coloured = (/** @type {Seating} */ one) => [one, colours.includes(one.sku) ? colours.indexOf(one.sku) : colours.length];
   const members = categoriesAround(scene).flatMap((category) => (layouts.has(category.seating.plan) ? [coloured(category.seating)] : []));
@@ -91,6 +95,14 @@ export function venueOf(scene) {
   return isCovered ? whole : joined(own, seating.plan, [[seating, 0]]);
 }
 
-/** The categories whose free seats the picture needs, also while it loads. @param {SeatScene} scene */
-export const othersOf = (scene) =>
-  entryOf(scene)?.picture ? categoriesAround(scene).filter(({ seating }) => seating.sku !== scene.seating.sku) : [];
+/** Those whose chosen seats the button orders: all with a basket, or else the one that is shown. @param {SeatScene} scene */
+export const categoriesInOrder = (scene) =>
+  scene.tickets === undefined ? [entryOf(scene) ?? { seating: scene.seating, mine: scene.mine }] : (scene.categories ?? []);
+
+/** The other categories whose maps are needed: those in the picture, and those with chosen seats. @param {SeatScene} scene */
+export function othersOf(scene) {
+  const drawn = [...(venueOf(scene)?.covered.keys() ?? categoriesAround(scene))];
+  const chosen = categoriesInOrder(scene).filter(({ seating }) => seatsIn(seating)?.length);
+  const wanted = [...drawn, ...chosen].map(({ seating }) => seating.sku);
+  return (scene.categories ?? []).filter(({ seating: { sku } }) => sku !== scene.seating.sku && wanted.includes(sku));
+}

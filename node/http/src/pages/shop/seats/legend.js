@@ -3,7 +3,7 @@
 import { swatch } from "../../console/ui/seat-tones.js";
 import { resize, show, write } from "../dom.js";
 import { choice, say, turnTo } from "./choice.js";
-import { knownOf } from "./maps.js";
+import { countFreeIn, knownOf } from "./maps.js";
 import { make } from "./parts.js";
 
 const entries = make("div");
@@ -38,7 +38,7 @@ export function drawLegend(isChoosing) {
     const [sample, name, free, cost] = Array.from(button.children);
     if (sample.getAttribute("data-fill") !== tone.fill) sample.replaceWith(swatch(tone));
     button.children[0].setAttribute("data-fill", tone.fill);
-    const count = seating.stops ? knownOf(seating).map?.available : available;
+    const count = seating.stops ? countFreeIn(knownOf(seating)) : available;
     write(name, ownName);
     write(free, count === undefined ? "" : say(count ? "countFree" : "noneFree", { count }));
     write(cost, price);

@@ -12,6 +12,8 @@ import { journeyIn } from "./wishes.js";
  * @property {{ free: Uint8Array, available: number, index: number }} [map]
  * @property {Map<number, number>} refused Seats that a refusal has called taken, with its index: a cached map may be older.
  * @property {number} askedAt
+ * @property {boolean} [isGone] No seat can be ordered, whatever the map says.
+ * @property {number[]} [readFor] The counts of the availability at the last two reads.
  */
 
 /** A look reads the maps of so many categories besides the one that is shown, however many the hall has. */
@@ -33,7 +35,11 @@ export function knownOf(seating) {
 }
 
 /** @param {Known} category @param {number} seat */
-export const isFreeIn = ({ map, refused }, seat) => map !== undefined && hasSeat(map.free, seat) && (refused.get(seat) ?? 0) <= map.index;
+export const isFreeIn = ({ map, refused, isGone }, seat) =>
+  !isGone && map !== undefined && hasSeat(map.free, seat) && (refused.get(seat) ?? 0) <= map.index;
+
+/** @param {Known} category */
+export const countFreeIn = ({ map, isGone }) => (isGone ? 0 : map?.available);
 
 /** @param {SeatHost} host @param {Seating} seating */
 export async function readMap(host, seating) {
@@ -45,14 +51,23 @@ export async function readMap(host, seating) {
   return answer;
 }
 
+/** @param {Known & SeatCategory} category */
+function mayHaveChanged({ map, available, askedAt, query, isGone, readFor = [] }) {
+  if (!map || isGone) return !map;
+  // Under a capacity the two counts never agree. One read is not enough, because a cache may have had an older map.
+  const isSettled = map.available === available || (readFor[0] === available && readFor[1] === available);
+  // The count of a train says nothing about a journey.
+  return query || !isSettled || performance.now() - askedAt > MAP_LASTS_MS;
+}
+
 /** Reads those that were never read, and the oldest of those that have changed. @param {SeatHost} host @param {SeatCategory[]} others */
 export async function readOtherMaps(host, others) {
   const due = others
     .map((category) => ({ ...category, ...knownOf(category.seating) }))
-    // The count of a train says nothing about a journey.
-    .filter(({ map, available, askedAt, query }) => query || map?.available !== available || performance.now() - askedAt > MAP_LASTS_MS)
+    .filter(mayHaveChanged)
     .sort((a, b) => a.askedAt - b.askedAt || 0)
     .filter(({ askedAt }, at) => at < MOST_OTHER_MAPS || askedAt < 0);
+  for (const { seating, available, readFor = [] } of due) knownOf(seating).readFor = [available, readFor[0]];
   await Promise.all(due.map(({ seating }) => readMap(host, seating)));
   if (due.length) host.changed();
 }

@@ -1,11 +1,12 @@
 // Writes "Stalls-A-3" as "Stalls, row A, seat 3", or as the labels of its picture say. A name whose parts do not look like a row and a
 // seat stays as it is.
 
+import { isNumbering } from "../../console/ui/seat-plan.js";
 import { choice, say } from "./choice.js";
 import { layouts } from "./hall.js";
 
-/** Such as 12, 12a, A, AA and W1. */
-const isNumbering = (/** @type {string} */ part) => /^(\d{1,4}[A-Za-z]?|[A-Z]{1,3}\d{0,3})$/.test(part);
+/** @import { Layout } from "../../console/ui/seat-plan.js" */
+/** @import { Seated } from "../types.js" */
 
 /** @param {string} name */
 function cutAtLastHyphen(name) {
@@ -14,13 +15,19 @@ function cutAtLastHyphen(name) {
 }
 
 /** The picture comes first, because it has the labels. */
-const knownLayouts = () => [...(choice.venue ? [choice.venue.layout] : []), ...layouts.values()];
+const shownLayouts = () => [choice.venue?.layout, choice.layout].flatMap((layout) => layout ?? []);
 
-const layoutWith = (/** @type {string} */ row) => knownLayouts().find(({ named }) => named.has(row));
+/** Two halls may have rows of one name, so only the picture and plan of these goods count. @param {Seated} goods @param {string[]} names */
+function layoutsOf({ picture = "", seating }, names) {
+  const own = [picture, seating?.plan ?? ""].flatMap((id) => layouts.get(id) ?? []);
+  return own.filter((layout) => names.every((name) => layout.numberOf(name) >= 0));
+}
 
-/** Both parts may contain hyphens, so a plan that has the seat decides. @param {string} name */
-function rowAndSeat(name) {
-  for (const layout of knownLayouts()) {
+const layoutWith = (/** @type {string} */ row, /** @type {Layout[]} */ known) => known.find(({ named }) => named.has(row));
+
+/** Both parts may contain hyphens, so a plan that has the seat decides. @param {string} name @param {Layout[]} known */
+function rowAndSeat(name, known) {
+  for (const layout of known) {
     const seat = layout.numberOf(name);
     if (seat >= 0) return [layout.rowOf(seat).name, layout.ownNameOf(seat)];
   }
@@ -34,8 +41,8 @@ export const zoneLabel = (zone, isTrain = isInTrain()) =>
   isNumbering(zone) ? say(isTrain ? "namedCoach" : "namedSection", { zone }) : zone;
 
 /** @param {string} name */
-export function rowLabel(name, isTrain = isInTrain()) {
-  const layout = layoutWith(name);
+export function rowLabel(name, isTrain = isInTrain(), known = shownLayouts()) {
+  const layout = layoutWith(name, known);
   const [laid] = layout?.named.get(name) ?? [];
   const [zone, row] = laid ? [laid.zone, laid.own] : cutAtLastHyphen(name);
   const text = layout?.rowTexts.get(name);
@@ -44,20 +51,21 @@ export function rowLabel(name, isTrain = isInTrain()) {
 }
 
 /** What the picture calls a seat, if it has a label for those of this row. @param {string} row @param {string} seat */
-export const seatText = (row, seat) => layoutWith(row)?.seatTexts.get(row)?.split("%s").join(seat);
+export const seatText = (row, seat, known = shownLayouts()) => layoutWith(row, known)?.seatTexts.get(row)?.split("%s").join(seat);
 
-/** A text for each row that these seats are in. @param {string[]} names */
-export function seatLabels(names, isTrain = isInTrain()) {
+/** A text for each row that these seats are in. @param {string[]} names @param {Seated} [goods] By default those that are shown. */
+export function seatLabels(names, isTrain = isInTrain(), goods = undefined) {
+  const known = goods ? layoutsOf(goods, names) : shownLayouts();
   /** Names that stay as they are have the row "". @type {Map<string, string[]>} */
   const rows = new Map();
   for (const name of names) {
-    const [row, seat] = rowAndSeat(name);
-    const isSpelled = row && (isNumbering(seat) || seatText(row, seat) || layoutWith(row)?.rowTexts.has(row));
+    const [row, seat] = rowAndSeat(name, known);
+    const isSpelled = row && (isNumbering(seat) || seatText(row, seat, known) || layoutWith(row, known)?.rowTexts.has(row));
     const [key, own] = isSpelled ? [row, seat] : ["", name];
     rows.set(key, [...(rows.get(key) ?? []), own]);
   }
   return Array.from(rows, ([row, seats]) => {
-    const [whole, texts] = [rowLabel(row, isTrain), seats.flatMap((seat) => seatText(row, seat) ?? [])];
+    const [whole, texts] = [rowLabel(row, isTrain, known), seats.flatMap((seat) => seatText(row, seat, known) ?? [])];
     if (texts.length) return say("partOf", { whole, part: texts.join(", ") });
     return say(row ? "seatsInRow" : "seatNames", { row: whole, count: seats.length, names: seats.join(", ") });
   });

@@ -3,9 +3,9 @@
 import { freeTone, swatch, TONES } from "../../console/ui/seat-tones.js";
 import { PlanView } from "../../console/ui/seat-view.js";
 import { show } from "../dom.js";
-import { choice, chosenSeats, say, shownPart, toggleSeat, turnTo } from "./choice.js";
+import { choice, chosenSeats, say, shownPart, toggleSeatIn } from "./choice.js";
 import { legendEntries } from "./legend.js";
-import { isFreeIn, knownOf } from "./maps.js";
+import { countFreeIn, isFreeIn, knownOf } from "./maps.js";
 import { seatLabels, zoneLabel } from "./names.js";
 import { make } from "./parts.js";
 
@@ -60,8 +60,7 @@ function tapSeat(seat) {
   if (part && !knownOf(part.seating).map) return;
   if (part && (isFreeIn(knownOf(part.seating), own) || chosenSeats().some((chosen) => chosen.seat === seat))) {
     choice.spotlight = "";
-    turnTo(part.seating.sku);
-    toggleSeat(own);
+    toggleSeatIn(part.seating.sku, own);
   } else choice.objection = say("seatNotFree", { name: labelOf(seat) });
   host.changed();
 }
@@ -84,7 +83,7 @@ export function drawPicture(isChoosing) {
     view?.end();
     view = new PlanView(canvas, layout, { stage: say("stage"), zone: zoneLabel, hasCoaches }, describe, tapSeat);
   }
-  const count = [...parts.values()].reduce((sum, { map }) => sum + (map?.available ?? 0), 0);
+  const count = [...parts.values()].reduce((sum, known) => sum + (countFreeIn(known) ?? 0), 0);
   const all = [...parts.keys()].reduce((sum, part) => sum + part.layout.count, 0);
   canvas.ariaLabel = isChoosing ? say("planOfFree", { count, all }) : say("planOfMine");
   const chosen = new Set(isChoosing ? chosenSeats().map(({ seat }) => seat) : []);

@@ -3,8 +3,8 @@
 
 import { element, resize, show, write } from "../dom.js";
 import { strandedBy } from "./advice.js";
-import { choice, chosenSeats, isFree, mendChoice, pick, readSeatMap, recall, say, setScene, toggleSeat, turnTo } from "./choice.js";
-import { othersOf } from "./hall.js";
+import { choice, chosenSeats, isFree, mendChoice, pick, readSeatMap, recall, say, setScene, toggleSeatIn, turnTo } from "./choice.js";
+import { categoriesInOrder, layouts } from "./hall.js";
 import { drawJourney, makeJourney } from "./journey.js";
 import { drawLegend, legendEntries, makeLegend } from "./legend.js";
 import { drawList, makeList } from "./list.js";
@@ -13,7 +13,7 @@ import { about, seatLabels } from "./names.js";
 import { field, fillSelect, make } from "./parts.js";
 import { drawPicture, makePicture, showAll, showSeat } from "./picture.js";
 import { SEAT_STYLE } from "./style.js";
-import { chooseIn, forgetSeats, restoreWishes, seatDraft, seatsIn, wishFor } from "./wishes.js";
+import { chooseIn, forgetSeats, lostIn, restoreWishes, seatDraft, seatsIn, wishFor } from "./wishes.js";
 
 /** @import { Answer, SeatHost, Seating, SeatPicker, SeatScene, Wish } from "../types.js" */
 
@@ -91,14 +91,15 @@ function drawSeats(scene) {
   const entries = categories.map(({ seating, name }) => [seating.sku, name]);
   fillSelect(categorySelect, entries, scene?.seating.sku);
   // Without a basket, the choice of goods turns to their plan.
-  const hasOthers = (!isChoosing || scene?.tickets !== undefined) && categories.length > (venue?.covered.size ?? sharingPicture());
+  const hasOthers = (!isChoosing || scene?.tickets !== undefined) && categories.length > (venue?.covered.size ?? 1);
   const parts = { plan: isShown, categories: hasOthers, ways: isChoosing, chosen: hasChosen, "seat-status": isChoosing };
   show("seat-list", isChoosing && isOwn && layout);
   for (const [id, isWanted] of Object.entries(parts)) show(id, isWanted);
   (isOwn ? ownRadio : bestRadio).checked = true;
   drawLegend(isChoosing);
   const maps = Array.from(venue?.covered.keys() ?? [], ({ seating }) => knownOf(seating).map);
-  const marked = JSON.stringify([scene?.mine, categories.map(({ mine }) => mine), chosenSeats(), known.refused.size, scene?.tickets]);
+  const states = categories.map(({ seating, mine, isGone }) => [mine, isGone, lostIn(seating), knownOf(seating).refused.size]);
+  const marked = JSON.stringify([scene?.mine, states, chosenSeats(), known.refused.size, scene?.tickets]);
   const facts = [isShown, isChoosing, layout, venue, known.map, picked, isOwn, objection, spotlight, marked, ...maps];
   if (!scene || facts.every((fact, at) => fact === drawnFor[at])) return;
   drawnFor = facts;
@@ -107,17 +108,18 @@ function drawSeats(scene) {
   if (isChoosing && isOwn) drawList();
 }
 
-/** Before the picture has loaded, it is taken to cover them all. */
-const sharingPicture = () => (choice.scene ? othersOf(choice.scene).length + 1 : 0);
+/** Nothing while the picture loads, because there is no legend yet. */
+const folded = () => legendEntries().flatMap(({ seating: { sku } }) => (sku === choice.scene?.seating.sku ? [] : [sku]));
 
-function folded() {
-  const { scene, venue } = choice;
-  const others = venue ? legendEntries() : scene ? othersOf(scene) : [];
-  return others.map(({ seating }) => seating.sku).filter((sku) => sku !== scene?.seating.sku);
+/** The values of texts about the seats that others got, or about those that the page suggests instead. @param {typeof seatsIn} namesIn */
+function aboutReplaced(namesIn) {
+  const categories = (choice.scene ? categoriesInOrder(choice.scene) : []).filter(({ seating }) => lostIn(seating).length);
+  const labels = categories.flatMap((category) => seatLabels(namesIn(category.seating) ?? [], Boolean(category.seating.stops), category));
+  return { count: categories.flatMap(({ seating }) => namesIn(seating) ?? []).length, names: labels.join("; ") };
 }
 
 function drawPicked() {
-  const { layout, picked, lost, objection, host, scene } = choice;
+  const { layout, picked, objection, host, scene } = choice;
   const [chosen, entries] = [chosenSeats(), legendEntries()];
   const before = Array.from(element("picked").children, (button) => button.textContent);
   const buttons = resize(element("picked"), chosen.length, () => make("button", { type: "button", onclick: removePicked }));
@@ -132,8 +134,9 @@ function drawPicked() {
   if (added) element("picked").scrollBy(added.getBoundingClientRect().right - element("picked").getBoundingClientRect().right + 4, 0);
   const count = scene?.tickets ?? 1;
   write(element("none-picked"), chosen.length ? "" : say(choice.isOwn ? "noneChosen" : count ? "bestChosen" : "howToChoose", { count }));
-  const stranded = layout && !lost.length ? strandedBy(layout, isFree, picked) : [];
-  const replaced = lost.length ? [say("seatsLost", about(lost)), picked.length && say("nextBest", about(picked))] : [];
+  const [lost, instead] = [aboutReplaced(lostIn), aboutReplaced(seatsIn)];
+  const stranded = layout && !lost.count ? strandedBy(layout, isFree, picked) : [];
+  const replaced = lost.count ? [say("seatsLost", lost), instead.count && say("nextBest", instead)] : [];
   const warning = stranded.length ? [say("strands", about(stranded)), say("moveOver")] : [];
   write(element("seats-said"), picked.length ? say("seatsChosen", about(picked)) : "");
   write(element("seat-advice"), host.sentences(objection, ...replaced, ...warning));
@@ -145,9 +148,8 @@ function removePicked({ currentTarget }) {
   const at = buttons.indexOf(/** @type {HTMLButtonElement} */ (currentTarget));
   // The last button goes.
   if (at === buttons.length - 1) (buttons[at - 1] ?? ownRadio).focus({ preventScroll: true });
-  const { sku, name } = chosenSeats()[at];
-  turnTo(sku);
-  toggleSeat(choice.layout?.numberOf(name) ?? -1);
+  const { sku, own } = chosenSeats()[at];
+  toggleSeatIn(sku, own);
   choice.host.changed();
 }
 
@@ -160,18 +162,20 @@ function keepSeats(seating, count) {
 }
 
 function button() {
-  const { isOwn, picked, lost, lostAt } = choice;
-  if (isOwn && !picked.length) return { text: say("chooseSeats"), isAsleep: true };
-  return lost.length ? { text: say("takeInstead", about(picked)), isAsleep: performance.now() - lostAt < REPLACED_PAUSE_MS } : undefined;
+  const { isOwn, picked, lostAt, scene } = choice;
+  // A basket counts its missing seats itself.
+  if (isOwn && !picked.length && scene?.tickets === undefined) return { text: say("chooseSeats"), isAsleep: true };
+  const instead = aboutReplaced(seatsIn);
+  return instead.count ? { text: say("takeInstead", instead), isAsleep: performance.now() - lostAt < REPLACED_PAUSE_MS } : undefined;
 }
 
 /** @param {Wish} asked @param {Answer} answer */
-function answered({ seats = [] }, { status, kind, body }) {
+function answered({ seats = [] }, { status, kind, body }, seating = choice.scene?.seating) {
   if (status === 201) {
     forgetSeats();
     recall();
-  } else if (kind === "seat-taken") {
+  } else if (kind === "seat-taken" && seating) {
     const name = seats[Number(body.pointer?.split("/").pop())] ?? "";
-    choice.known.refused.set(choice.layout?.numberOf(name) ?? -1, body.index);
+    knownOf(seating).refused.set(layouts.get(seating.plan)?.numberOf(name) ?? -1, body.index);
   }
 }

@@ -1,10 +1,10 @@
 // What the buyer wants in each category, also in those whose plan is not shown: her journey, and the seats that she has chosen.
 
-/** @import { Journey, SeatDraft, Seating, Wish } from "../types.js" */
+/** @import { ChosenSeats, Journey, SeatDraft, Seating, Wish } from "../types.js" */
 
 /** By route: the classes of a train share their journey. @type {Map<string, Journey>} */
 let journeys = new Map();
-/** By category. One without an entry gets the best available seats. @type {Map<string, { route: string, seats: string[] }>} */
+/** By category. One without an entry gets the best available seats. @type {Map<string, ChosenSeats>} */
 let chosen = new Map();
 
 const routeOf = (/** @type {Seating} */ { stops = [] }) => stops.join("\n");
@@ -21,18 +21,25 @@ export function journeyIn(seating) {
 /** Seats that were chosen for the old journey may not be free for the new one. @param {Seating} seating @param {Journey} journey */
 export function travel(seating, journey) {
   journeys.set(routeOf(seating), journey);
-  for (const entry of chosen.values()) if (entry.route === routeOf(seating)) entry.seats = [];
+  for (const entry of chosen.values()) if (entry.route === routeOf(seating)) Object.assign(entry, { seats: [], lost: [] });
 }
 
 /** @param {Seating} seating */
 export const seatsIn = (seating) => chosen.get(categoryOf(seating))?.seats;
 
-/** @param {Seating} seating @param {string[]} [seats] Their names; absent for the best available. */
-export function chooseIn(seating, seats) {
-  if (!seats) return void chosen.delete(categoryOf(seating));
-  chosen.set(categoryOf(seating), { route: routeOf(seating), seats });
-  // From now on the journey of another train must not change this one.
+/** @param {Seating} seating */
+export const lostIn = (seating) => chosen.get(categoryOf(seating))?.lost ?? [];
+
+/** Once she has a ticket or a seat in a train, the journey of another train must not change this one. @param {Seating} seating */
+export function pinJourney(seating) {
   if (seating.stops) journeys.set(routeOf(seating), journeyIn(seating));
+}
+
+/** @param {Seating} seating @param {string[]} [seats] Their names; absent for the best available. @param {string[]} [lost] */
+export function chooseIn(seating, seats, lost) {
+  if (!seats) return void chosen.delete(categoryOf(seating));
+  chosen.set(categoryOf(seating), { route: routeOf(seating), seats, lost });
+  pinJourney(seating);
 }
 
 export const forgetSeats = () => chosen.clear();
