@@ -47,7 +47,7 @@ export function byButton(sale) {
   if (journey?.sold_out) {
     return { head: t("allTaken"), text: sentences(t("journeyHeld"), t("keepsLooking")), go: t("waitingForOne"), choice };
   }
-  if (stock?.final) return { head: t("soldOut") };
+  if (stock?.final) return { head: t("soldOut"), text: sentences(t("hopeless"), t("keepsLooking")) };
   if (stock?.sold_out) {
     const text = sentences(t("onlyHeld", { count: sale.held }), t("keepsLooking"), t("noQueue"));
     return { head: t("allTaken"), text, go: t("waitingForOne") };
