@@ -169,6 +169,8 @@ const termsOf = ({ order, draw, beacon_format, offer_ttl_ms, max_quantity, per_s
  * @param {string} sku @param {Board | undefined} seen @param {LineTerms} wanted @param {object} more other fields of the request
  */
 async function saveTerms(sku, seen, wanted, more) {
+  // The board has no `consistency`. This read makes the node catch up, or the call could restore older terms.
+  await call(skuPath(sku, "/availability?consistency=linearizable"));
   const board = await readBoard(sku);
   const present = board && termsOf(board);
   const [before, asked] = [seen && termsOf(seen), { ...wanted, max_places: wanted.max_places ?? DEFAULT_PLACES }];
