@@ -125,7 +125,12 @@ async fn ticket_kinds_of_an_import_share_their_seats_and_their_limit() -> Result
     let order = shop.run("buy day-gold-adult day-gold-child --buyer ann").await?;
     ensure!(order["lines"][0]["seats"] == json!(["A-1"]) && order["lines"][1]["seats"] == json!(["A-2"]), "{order}");
     shop.is_refused("buy day-tin-adult:2 day-tin-child --buyer bob", "limit").await?;
+    shop.is_refused(&format!("{IMPORT} Adult"), "day-gold-adult exists").await?;
+    let own = says(&shop, "plan add list.csv --picture --stage Screen", "").await?;
+    let own = own.lines().next().unwrap_or_default();
+    shop.run(&format!("sale set day --picture {own}")).await?;
     says(&shop, &format!("{IMPORT} senior"), "2 SKUs created").await?;
+    ensure!(shop.run("sku show day").await?["picture"] == own, "a further kind has replaced the merchant's picture");
     shop.is_refused("buy day-gold-senior --buyer cy", "sold-out").await?;
     ensure!(shop.run("sku show day-tin-senior").await?["hold_ttl_ms"] == 3_600_000);
     are_quiet(&shop, &["sale show day"]).await?;

@@ -6,6 +6,7 @@ use clap::Args;
 use encoding_rs::Encoding;
 
 use super::header::{Columns, Reading};
+use super::pretix::Aisles;
 use super::venue::{Draft, Fault, Point, Venue};
 use super::{json, picture, sheet};
 use crate::failure::Failure;
@@ -24,7 +25,7 @@ pub(crate) struct PlanFile {
     /// What the picture calls the stage, such as Screen or Pitch, or `none`. Default: Stage, and none in a train.
     #[arg(long, value_name = "TEXT", value_parser = read_stage)]
     pub(super) stage: Option<String>,
-    /// In a plan of pretix: a gap of this width or more is an aisle, and the pieces of a row are joined. Default: 1.5 times the usual gap
+    /// In a plan of pretix: a gap of this width or more is an aisle, and all pieces of a row are joined. Default: 1.5 times the usual gap
     /// of each row.
     #[arg(long, value_name = "WIDTH", value_parser = read_width)]
     aisle: Option<f64>,
@@ -43,8 +44,22 @@ pub(crate) struct PlanFile {
 
 impl PlanFile {
     pub(super) fn read(&self) -> Result<Venue, Failure> {
-        let bytes = read_file(&self.file).map_err(|error| self.wrong(&error.to_string()))?;
-        self.parse(&bytes).map_err(|reason| self.wrong(&reason))
+        self.parse(&self.bytes()?).map_err(|reason| self.wrong(&reason))
+    }
+
+    pub(super) fn bytes(&self) -> Result<Vec<u8>, Failure> {
+        read_file(&self.file).map_err(|error| self.wrong(&error.to_string()))
+    }
+
+    /// What 0.3.0 made of the aisles of `bytes`, if a sale with the plans `stored` was imported so. It is not how they are read for `venue`.
+    pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
+        let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
+        let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
+        if others.is_empty() || self.aisle.is_some() {
+            return None;
+        }
+        let text = encoding::decode(bytes, self.encoding).ok()?.text;
+        self.parse_json(&text, Aisles::Usual).ok().filter(|earlier| others.iter().any(|plan| has(earlier, plan)))
     }
 
     /// The failure of a command that has refused this file.
@@ -74,8 +89,12 @@ impl PlanFile {
             return Err("this is JSON, which has no columns to name".into());
         }
         let is_plain = self.focus.is_none() && self.stage.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
-        let read = || self.venue(&decoded.text, |draft| json::read(&decoded.text, self.aisle, draft).map_err(|fault| vec![fault]));
+        let read = || self.parse_json(&decoded.text, self.aisle.map_or(Aisles::Judged, Aisles::Wide));
         is_plain.then(|| Venue::saved(decoded.text.as_bytes())).flatten().map_or_else(read, Ok)
+    }
+
+    fn parse_json(&self, text: &str, aisles: Aisles) -> Result<Venue, String> {
+        self.venue(text, |draft| json::read(text, aisles, draft).map_err(|fault| vec![fault]))
     }
 
     fn parse_sheet(&self, mut read: impl FnMut(Reading<'_>, &mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {

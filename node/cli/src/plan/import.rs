@@ -86,18 +86,25 @@ enum Action {
 
 impl ImportArgs {
     pub(super) async fn run(mut self) -> Result<(), Failure> {
+        let names_stage = self.file.stage.is_some();
         if !self.stops.is_empty() {
             self.file.stage.get_or_insert_with(|| NO_STAGE.to_owned());
         }
-        let (venue, client) = (self.file.read()?, self.endpoints.admin_client()?);
+        let bytes = self.file.bytes()?;
+        let (venue, client) = (self.file.parse(&bytes).map_err(|reason| self.file.wrong(&reason))?, self.endpoints.admin_client()?);
         let existing = sku::all(&client).await?;
+        let of_sale = existing.iter().filter(|sku| sku.sale.as_ref() == Some(&self.sale));
+        let stored: Vec<&str> = of_sale.filter_map(|sku| Some(sku.seating.as_ref()?.plan.as_str())).collect();
+        let venue = self.file.as_imported(&bytes, &venue, &stored).unwrap_or(venue);
         let target = Target::find(&self.sale, &existing).map_err(Failure::Failed)?;
         let mut report = self.report(&venue, &target, &existing).map_err(|reason| self.file.wrong(&reason))?;
         self.refuse_sold_seats(&client, &venue, &report, &existing).await?;
         let warnings = warnings(&client, target.sale, &venue, &report).await?;
         report.notes.extend(warnings.iter().map(|warning| format!("Warning: {warning}")));
         let imported: Vec<&String> = report.skus.iter().map(|entry| &entry.sku).collect();
+        let only_adds_kinds = !names_stage && report.count(Action::New) > 0 && report.new_seats(&venue).next().is_none();
         match sale_picture::wanted(&client, &venue, target.sale, &existing, &imported).await {
+            _ if only_adds_kinds && target.sale.picture.is_some() => {}
             Ok(picture) => report.picture = picture.map(|picture| picture.id.as_str()),
             Err(note) => report.notes.push(note),
         }
@@ -176,7 +183,11 @@ impl ImportArgs {
             let Some(seating) = &other.seating else { continue };
             let plan = client.plan(&seating.plan).await?;
             if let Some(seat) = plan.seat_names().find(|seat| names.contains(seat)) {
-                let way_out = format!("{}. Only another date gets a sale of its own", way_to_add_seats(&self.sale));
+                let picture = format!(
+                    "For a picture alone, run `holdfast sale set {} --picture $(holdfast plan add FILE --picture)`",
+                    word(&self.sale)
+                );
+                let way_out = format!("{}. Only another date gets a sale of its own. {picture}", way_to_add_seats(&self.sale));
                 return Err(self.file.wrong(&format!("{} in the sale {} sells the seat {seat} already. {way_out}", other.sku, self.sale)));
             }
         }
@@ -256,8 +267,10 @@ fn check_stops(stops: &[String]) -> Result<(), String> {
 impl Kind {
     fn of(category: &str, name: String, existing: &[SkuInfo]) -> Result<Self, String> {
         let sku = cells::name(&format!("{category}-{}", venue::name("kind", &name)?))?;
-        let action = match existing.iter().find(|other| other.sku == sku) {
+        let is_twin = |other: &&SkuInfo| other.sale.as_deref() == Some(category) && other.sku.eq_ignore_ascii_case(&sku);
+        let action = match existing.iter().find(|other| other.sku == sku).or_else(|| existing.iter().find(is_twin)) {
             None => Action::New,
+            Some(other) if other.sku != sku => return Err(format!("{} exists: write the kind {name} as it is there", other.sku)),
             Some(other) if other.kind == SkuKind::Goods && other.sale.as_deref() == Some(category) => Action::Exists,
             Some(_) => return Err(format!("{sku} exists, and is no ticket kind of {category}")),
         };

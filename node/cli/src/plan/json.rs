@@ -48,11 +48,11 @@ struct Row<'a> {
     at: List<'a>,
 }
 
-pub(super) fn read(text: &str, aisle: Option<f64>, draft: &mut Draft) -> Result<(), Fault> {
+pub(super) fn read(text: &str, aisles: pretix::Aisles, draft: &mut Draft) -> Result<(), Fault> {
     let json = Json(text);
     match json.whole()? {
-        Format { zones: Some(_), .. } => pretix::read(json, aisle, draft),
-        Format { .. } if aisle.is_some() => Err("--aisle is for plans of pretix".to_owned().into()),
+        Format { zones: Some(_), .. } => pretix::read(json, aisles, draft),
+        Format { .. } if matches!(aisles, pretix::Aisles::Wide(_)) => Err("--aisle is for plans of pretix".to_owned().into()),
         Format { rows: Some(_), .. } => json.whole::<Plan<'_>>()?.rows.0.into_iter().try_for_each(|row| read_row(json, row, draft)),
         Format { .. } => Err("this JSON is no plan: that of pretix has `zones`, and that of Holdfast `rows`".to_owned().into()),
     }

@@ -18,6 +18,17 @@ use crate::sku::import::cells::{shown, shown_list};
 /// A gap of this many times the usual one is an aisle.
 const AISLE: f64 = 1.5;
 
+/// How it is told which seats are side by side.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Aisles {
+    /// From this width on. All pieces of a row are joined.
+    Wide(f64),
+    /// By the usual gap of each row, but a pair between two single seats has two aisles, and a piece may continue its row.
+    Judged,
+    /// By the usual gap alone, as 0.3.0 did. A sale that was imported so keeps its plans.
+    Usual,
+}
+
 #[derive(Deserialize)]
 struct File<'a> {
     #[serde(borrow)]
@@ -106,7 +117,7 @@ struct Placed {
     category: String,
 }
 
-pub(super) fn read(json: Json<'_>, aisle: Option<f64>, draft: &mut Draft) -> Result<(), Fault> {
+pub(super) fn read(json: Json<'_>, aisles: Aisles, draft: &mut Draft) -> Result<(), Fault> {
     let file: File<'_> = json.whole()?;
     if let Some(surplus) = file.categories.0.get(MAX_CATEGORIES) {
         return Err(json.place(surplus).fault(format!("the file has more than {MAX_CATEGORIES} categories")));
@@ -128,10 +139,12 @@ pub(super) fn read(json: Json<'_>, aisle: Option<f64>, draft: &mut Draft) -> Res
             }
         }
     }
-    if aisle.is_some() {
-        rows = joined(rows);
-    }
     let usual = median(rows.iter().flat_map(|row| gaps(row.seats.iter())).collect());
+    rows = match aisles {
+        Aisles::Wide(_) => joined(rows, |_, _| true).into_iter().map(|row| Row { seats: lined_up(row.seats), ..row }).collect(),
+        Aisles::Judged => joined(rows, |row, piece| row.gap_to(piece).is_some_and(|gap| gap > 0.0 && gap < AISLE * usual)),
+        Aisles::Usual => rows,
+    };
     for placed in rows.iter().flat_map(|row| &row.seats) {
         categories.remove(&placed.category);
     }
@@ -145,20 +158,21 @@ pub(super) fn read(json: Json<'_>, aisle: Option<f64>, draft: &mut Draft) -> Res
             "The row {name} is listed in pieces. A party is not seated across two of them, unless you add --aisle {way_out}."
         ));
     }
-    rows.into_iter().try_for_each(|row| row.cut(usual, aisle, draft))
+    rows.into_iter().try_for_each(|row| row.cut(usual, aisles, draft))
 }
 
-/// Makes one row of all with the same name.
-fn joined(pieces: Vec<Row>) -> Vec<Row> {
-    let (mut rows, mut positions) = (Vec::<Row>::new(), HashMap::new());
+/// Adds each piece to the last row with the same name, if it `continues` that.
+fn joined(pieces: Vec<Row>, continues: impl Fn(&Row, &Row) -> bool) -> Vec<Row> {
+    let (mut rows, mut positions) = (Vec::<Row>::new(), HashMap::<String, usize>::new());
     for piece in pieces {
-        let at = *positions.entry(piece.name.clone()).or_insert(rows.len());
-        match rows.get_mut(at) {
-            Some(row) => row.seats.extend(piece.seats),
-            None => rows.push(piece),
+        if let Some(&at) = positions.get(&piece.name).filter(|at| continues(&rows[**at], &piece)) {
+            rows[at].seats.extend(piece.seats);
+        } else {
+            positions.insert(piece.name.clone(), rows.len());
+            rows.push(piece);
         }
     }
-    rows.into_iter().map(|row| Row { seats: lined_up(row.seats), ..row }).collect()
+    rows
 }
 
 /// pretix does not sell a seat without a category. A plan without any categories is still to be sold.
@@ -222,8 +236,22 @@ impl Row {
         Ok(Self { name, seats: lined_up(seats) })
     }
 
+    fn gap_to(&self, next: &Self) -> Option<f64> {
+        Some(distance(self.seats.last()?.at, next.seats.first()?.at))
+    }
+
+    /// The width of an aisle, if that is not to be judged by the usual gap.
+    fn aisle(&self, aisles: Aisles) -> Option<f64> {
+        match (aisles, gaps(self.seats.iter()).take(4).collect::<Vec<_>>().as_slice()) {
+            (Aisles::Wide(width), _) => Some(width),
+            (Aisles::Judged, &[left, pair, right]) if pair > 0.0 && left.min(right) >= 2.0 * pair => Some(AISLE * pair),
+            _ => None,
+        }
+    }
+
     /// Cuts it at its aisles, and where the category changes. A row of two seats is judged by the `usual` gap of the whole plan.
-    fn cut(self, usual: f64, aisle: Option<f64>, draft: &mut Draft) -> Result<(), Fault> {
+    fn cut(self, usual: f64, aisles: Aisles, draft: &mut Draft) -> Result<(), Fault> {
+        let aisle = self.aisle(aisles);
         let usual = if self.seats.len() > 2 { median(gaps(self.seats.iter()).collect()) } else { usual };
         let narrow = gaps(self.seats.iter()).find(|gap| *gap > 0.0 && AISLE * gap <= usual);
         if let Some(width) = narrow.filter(|_| self.seats.len() > 2 && aisle.is_none()).map(|gap| AISLE * gap) {

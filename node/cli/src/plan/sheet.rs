@@ -24,7 +24,7 @@ struct Reader<'a> {
     draft: &'a mut Draft,
     /// For each of [`NAMES`].
     merged: [Merged; 3],
-    /// Whether each line is one seat. The first line decides that.
+    /// Whether each line is one seat. The first line with seats decides that.
     is_list: Option<bool>,
     list: SeatList,
 }
@@ -113,7 +113,8 @@ impl<'a> Reader<'a> {
         for column in header.used() {
             self.guess.map(|guess| guess.check(row.line, row.cell(column))).transpose()?;
         }
-        let is_list = *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(header.cell(row, SEATS)));
+        let seats = header.cell(row, SEATS);
+        let is_list = !seats.is_empty() && *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(seats));
         let is_sold = self.is_sold(row).map_err(wrong)?;
         let [name, zone, category] = self.names(row, is_list, is_sold).map_err(wrong)?;
         let names = ranges::rows(&name).map_err(wrong)?;

@@ -187,7 +187,7 @@ fn what_only_resembles_a_mistake_is_read() {
 
 #[test]
 fn what_has_two_likely_meanings_gets_a_note() {
-    let wide = pretix(&[row("1", 0, &[("A", 0.0, "a"), ("C", 90.0, "a"), ("D", 120.0, "a"), ("F", 210.0, "a")])]);
+    let wide = pretix(&[row("1", 0, &[("A", 0.0, "a"), ("C", 50.0, "a"), ("D", 80.0, "a"), ("F", 130.0, "a")])]);
     let pieces = pretix(&[row("1", 0, &[("1", 0.0, "a")]), row("1", 0, &[("2", 30.0, "a")])]);
     for (file, note) in [
         ("row,seats\nA,1-4 WC", "Line 2: \"WC\" is read as the name of a seat."),

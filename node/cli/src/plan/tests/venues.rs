@@ -91,14 +91,40 @@ fn options_name_the_columns() {
 }
 
 #[test]
+fn an_empty_first_seat_is_the_only_fault_of_its_list() {
+    let reason = refused("Row,Seat\nA,\nA,2\nA,3");
+    assert!(reason.starts_with("line 2: ") && reason.lines().count() == 1, "{reason}");
+}
+
+#[test]
 fn a_file_that_was_read_before_keeps_its_plan_until_an_option_is_given() {
     let file = "Area,Row,Seats,Price Level\nPit,A,1..2,gold\nPit,B,1..2,tin";
     let venue = with("", file).unwrap();
     assert_eq!(runs(&venue), ["seats/A:1 2", "seats/B:1 2"]);
     assert!(has_note(&venue, "add --category-column 'Price Level'"), "{:?}", venue.notes);
     assert_eq!(runs(&with("--category-column pricelevel", file).unwrap()), ["gold/Pit-A:1 2", "tin/Pit-B:1 2"]);
+}
 
-    let wide = row("1", 0, &[("A", 0.0, "a"), ("C", 90.0, "a"), ("D", 120.0, "a"), ("F", 210.0, "a")]);
+#[test]
+fn a_pair_between_single_seats_has_two_aisles_and_a_piece_continues_its_row_unless_a_sale_has_the_plan_of_0_3_0() {
+    let wide = row("1", 0, &[("A", 0.0, "a"), ("D", 75.0, "a"), ("G", 100.0, "a"), ("K", 175.0, "a")]);
+    let piece = |y, first: f64, names: [&str; 3]| {
+        row("2", y, &[(names[0], first, "a"), (names[1], first + 25.0, "a"), (names[2], first + 50.0, "a")])
+    };
+    let pieces = [piece(40, 0.0, ["1", "2", "3"]), piece(40, 75.0, ["4", "5", "6"]), piece(40, 200.0, ["7", "8", "9"])];
+    let file = pretix(&[&[wide][..], &pieces].concat());
+    let (reader, bytes) = (PlanFile::default(), file.as_bytes());
+    let venue = reader.parse(bytes).unwrap();
+    assert_eq!(runs(&venue), ["a/Z-1:A", "a/Z-1:D G", "a/Z-1:K", "a/Z-2:1 2 3 4 5 6", "a/Z-2:7 8 9"]);
+
+    let earlier = reader.as_imported(bytes, &venue, &["91a47b6d09969948f425155e829e78b6"]).unwrap();
+    assert_eq!(runs(&earlier), ["a/Z-1:A D G K", "a/Z-2:1 2 3", "a/Z-2:4 5 6", "a/Z-2:7 8 9"]);
+    assert!(reader.as_imported(bytes, &venue, &[&venue.categories[0].id, "another"]).is_none());
+}
+
+#[test]
+fn gaps_that_may_be_aisles_are_noted_and_an_option_decides() {
+    let wide = row("1", 0, &[("A", 0.0, "a"), ("C", 50.0, "a"), ("D", 80.0, "a"), ("F", 130.0, "a")]);
     let file = pretix(&[wide, row("2", 40, &[("3", 60.0, "a")]), row("2", 40, &[("1", 0.0, "a"), ("2", 30.0, "a")])]);
     let venue = with("", &file).unwrap();
     assert_eq!(runs(&venue), ["a/Z-1:A C D F", "a/Z-2:3", "a/Z-2:1 2"]);
