@@ -61,6 +61,8 @@ async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart
                 .filter(|answer| answer.status < 500)
         };
         wait::until("an answer to the order", limits::READY_WITHIN, placed).await?.expect(201)?;
+        let console = http::call(shop, &Call::get("/demo/console")).await?;
+        ensure!(console.header("location") == Some(&format!("http://{}{}", dev.admin(2), paths::CONSOLE)), "the console of a dead node");
         ensure!(dev.interrupt().await?.is_some(), "Ctrl-C must end `dev`");
     }
     ensure!(left[0] == left[1] + 2, "the theatre had {left:?} seats");

@@ -11,6 +11,7 @@ use axum::{Json, Router};
 use holdfast_api::paths;
 use holdfast_node_server::config::Member;
 use serde_json::{Value, json};
+use tokio::net::TcpStream;
 
 use super::proxy::Proxy;
 use super::sales::Sales;
@@ -18,7 +19,8 @@ use super::sales::Sales;
 const HTML: &str = "text/html; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
-const FILES: [(&str, &str, &str); 5] = [
+const FILES: [(&str, &str, &str); 6] = [
+    ("/", HTML, include_str!("pages/start.html")),
     ("/demo/pay", HTML, include_str!("pages/pay.html")),
     ("/demo/pay.js", "text/javascript; charset=utf-8", include_str!("pages/pay.js")),
     ("/demo/style.css", "text/css; charset=utf-8", include_str!("pages/style.css")),
@@ -29,22 +31,32 @@ const FILES: [(&str, &str, &str); 5] = [
 struct Site {
     sales: Sales,
     proxy: Proxy,
+    admins: Vec<String>,
 }
 
 pub(super) fn router(members: &[Member], sales: Sales) -> Router {
-    let console = members.first().map(|member| format!("http://{}{}", member.admin, paths::CONSOLE)).unwrap_or_default();
-    let start = include_str!("pages/start.html").replace("{console}", &console);
+    let admins = members.iter().map(|member| member.admin.clone()).collect();
     let files = FILES.into_iter().fold(Router::new(), |router, (path, kind, text)| router.route(path, get(async move || file(kind, text))));
     files
-        .route("/", get(async move || file(HTML, start)))
+        .route("/demo/console", get(console))
         .route("/demo/draw", post(draw))
         .route("/shop/page/settings.json", get(settings))
         .fallback(async |State(site): State<Arc<Site>>, request: Request| site.proxy.pass(request).await)
-        .with_state(Arc::new(Site { sales, proxy: Proxy::new(members) }))
+        .with_state(Arc::new(Site { sales, proxy: Proxy::new(members), admins }))
 }
 
 fn file(kind: &'static str, content: impl IntoResponse) -> Response {
     ([(CONTENT_TYPE, kind), (CACHE_CONTROL, "no-store"), (CONTENT_SECURITY_POLICY, "default-src 'self' data:")], content).into_response()
+}
+
+/// Leads to the console of the first node that is up.
+async fn console(State(site): State<Arc<Site>>) -> Response {
+    for admin in &site.admins {
+        if TcpStream::connect(admin).await.is_ok() {
+            return Redirect::to(&format!("http://{admin}{}", paths::CONSOLE)).into_response();
+        }
+    }
+    (StatusCode::BAD_GATEWAY, "No node has answered.").into_response()
 }
 
 async fn draw(State(site): State<Arc<Site>>) -> Response {
