@@ -13,6 +13,8 @@ from playwright.sync_api import Locator, Page, Route, expect
 from seats import STOPS, add_from_list, lines_of, phone, sell_seats, take
 from shopping import after, choose, orders, patch, says, sell, set_up_shop, sign_in, start_nginx
 from stage import Stage, press, staged
+from trade import merchant
+from venue import SMALL_HALL, sell_file
 
 PRICES = {"gala-stalls-adult": "€59", "gala-stalls-child": "€29", "gala-balcony": "€35", "gala-programme": "€6"}
 
@@ -261,6 +263,36 @@ def names_stay_text_in_three_languages(stage: Stage) -> None:
         page.context.close()
 
 
+def a_sale_whose_items_are_closed_is_not_sold_out(stage: Stage) -> None:
+    ann = device(stage, sell_file(stage, "halted", SMALL_HALL, "--kinds", "Adult,Child"), "ann")
+    stage.run("sku", "close", "halted-Front")
+    says(ann, "On sale now")
+    stage.run("sku", "close", "halted-Back")
+    says(ann, "The sale is paused")
+    office = merchant(stage, "sales/halted")
+    says(office, "The sale is paused")
+    never_says(office, "sold out")
+    stage.look(office, "basket-halted")
+    says(merchant(stage, "sales"), "paused: items are stopped")
+
+    # One category is sold out, and the other could still sell.
+    stage.run("sku", "open", "halted-Back")
+    says(ann, "On sale now")
+    stage.run("sku", "set", "halted-Back-Adult", "--hold-ttl-ms", "0")
+    stage.run("buy", "halted-Back-Adult", "--seats", ",".join(f"B-{seat}" for seat in range(1, 7)), "--buyer", "bob")
+    says(ann, "The sale is paused")
+    stage.run("line", "set", "halted")
+    says(ann, "The sale is paused, but you can join.")
+    pick(ann, "Front: Adult")
+    choose(ann, "Join the line")
+    says(ann, "You keep your place in case it goes on.")
+
+    for category in ("Front", "Back"):
+        patch(stage, f"halted-{category}", closes_at=after(-1))
+    says(ann, "The sale is closed")
+    expect(office.locator(".heading")).to_contain_text("over")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -279,4 +311,5 @@ if __name__ == "__main__":
             a_ticket_keeps_its_journey_when_another_train_gets_one,
             seats_are_spelled_out_only_where_their_names_allow_it,
             names_stay_text_in_three_languages,
+            a_sale_whose_items_are_closed_is_not_sold_out,
         )

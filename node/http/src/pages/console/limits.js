@@ -3,6 +3,8 @@
 export const POLL_MS = 1000;
 /** How often it asks what the caller may do: the cluster may change its mode. */
 export const CALLER_EVERY_MS = 10_000;
+/** How often it asks why a sale has nothing left. A table may have many such sales. */
+export const CLOSED_ITEMS_EVERY_MS = 10_000;
 export const READ_WITHIN_MS = 10_000;
 export const OVERVIEW_WITHIN_MS = 4000;
 /** A node may take 15 s to answer a change of members. */

@@ -81,6 +81,8 @@ export interface Row {
   presale?: string;
   line?: "arrival" | "draw";
   seating?: Seating;
+  /** Added by `withClosedItems`: why a sale has nothing left although it is not sold out. */
+  closedItems?: "stopped" | "over";
 }
 
 /** Only the SKU that has the plan itself has this. */

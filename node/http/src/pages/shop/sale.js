@@ -1,6 +1,6 @@
 // What is for sale, and on which terms for this buyer. A cache may have answered, so times are judged by the clock.
 
-import { basketLines, hasBasket } from "./basket.js";
+import { basketLines, hasBasket, isGone } from "./basket.js";
 import { read, skuPath } from "./calls.js";
 import { msOf, now } from "./clock.js";
 import { t } from "./language.js";
@@ -24,7 +24,17 @@ export async function readSale() {
     page.sku = body.top_sale;
     return readSale();
   } else page.sale = { ...body, skus: body.skus && bySize(body.skus) };
+  if (page.sale?.kind === "sale") Object.assign(page.sale, stateOfGoods());
   return true;
+}
+
+/** The cluster counts no units of closed goods in their sale, so it calls a sale sold out that is only paused, or over. */
+function stateOfGoods() {
+  const [all, running] = [allGoods(), allGoods().filter((goods) => !isOver(goods))];
+  if (!running.length) return all.length ? { state: "closed", stopped: false } : {};
+  const left = running.filter((goods) => !isGone(goods));
+  if (left.length) return left.every((goods) => goods.stopped) ? { stopped: true, final: false } : {};
+  return running.every((goods) => goods.stopped) ? { stopped: true } : {};
 }
 
 /** A size that the shop added later belongs between its neighbours. Sizes are names that differ in a last number. @param {Offer[]} all */

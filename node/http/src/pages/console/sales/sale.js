@@ -17,7 +17,7 @@ import { lineTab } from "./line.js";
 import { presalesTab } from "./presales.js";
 import { settingsTab } from "./settings.js";
 import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip } from "./state.js";
-import { readTable, skuTable } from "./table.js";
+import { readTable, skuTable, withClosedItems } from "./table.js";
 
 /** @import { Row, Sku, Tab, View } from "../types.js" */
 
@@ -40,7 +40,7 @@ const needsSignIn = () => caller.mode === "keys";
 
 /** @param {string} name @param {string} part of the address that names the tab @returns {Promise<View>} */
 export async function saleView(name, part = "") {
-  const readRow = async () => (await readTable({ sku: name })).skus[0];
+  const readRow = async () => withClosedItems((await readTable({ sku: name })).skus[0]);
   const [first, sku] = await Promise.all([readRow(), readSku(name)]);
   const tabs = TABS.filter(({ has }) => has(first, sku));
   const chosen = tabs.find((tab) => tab.part === part);
@@ -79,6 +79,8 @@ export async function saleView(name, part = "") {
 function nextStep(row, job) {
   /** @type {(tone: string, text: string, needs: string, href: string, action: string) => HTMLElement} */
   const step = (tone, text, needs, href, action) => notice(tone, h("p", {}, text), may(needs) && button(href, action, true));
+  if (row.closedItems === "stopped" && row.state !== "closed" && !isDraft(row))
+    return notice("warn", h("p", {}, "The sale is paused: all items with units left are stopped. Resume them under “Items”."));
   if (row.sale) return undefined;
   if (isIncomplete(row)) {
     const text = "Creating this sale is not finished, so nobody can order.";

@@ -31,9 +31,10 @@ export const isTrain = (sku) => sku.seating?.stops !== undefined;
 export const isLimitless = (sku) => !sku.seating && (sku.unlimited === true || sku.stock > MAX_STOCK / 2);
 
 /** @param {Row} row */
-export const leftText = (row) => (isTrain(row) ? "by journey" : row.left === null ? "no limit" : number(row.left));
+export const leftText = (row) =>
+  row.closedItems ? "–" : isTrain(row) ? "by journey" : row.left === null ? "no limit" : number(row.left);
 
-/** @param {Row} row */
+/** @param {{closes_at?: string}} row */
 export const isOver = (row) => row.closes_at !== undefined && Date.parse(row.closes_at) <= now();
 
 /** @param {Row} row */
@@ -44,6 +45,7 @@ function state(row) {
   if (isDraft(row)) return isIncomplete(row) ? ["incomplete", "warn"] : ["draft", "quiet"];
   if (row.stopped) return ["stopped", "bad"];
   if (row.state === "closed") return isOver(row) || !row.sale ? ["over", "quiet"] : ["its sale is stopped", "bad"];
+  if (row.closedItems) return row.closedItems === "over" ? ["over", "quiet"] : ["paused: items are stopped", "bad"];
   if (row.awaits_number) return ["the draw needs its number", "warn"];
   if (row.presale) return [`presale ${row.presale}`, "good"];
   if (row.state === "not_open") return [opening(Date.parse(row.opens_at ?? "")), "info"];

@@ -1,15 +1,15 @@
 // The table of sales, or of the items of one. The node sorts, searches and pages it, and the address keeps these choices.
 
 import { adjust, changed, parameters, saleAddress } from "../address.js";
-import { call, may, withQuery } from "../api.js";
-import { ROWS_ON_A_PAGE } from "../limits.js";
+import { call, may, skuPath, unless, withQuery } from "../api.js";
+import { CLOSED_ITEMS_EVERY_MS, ROWS_ON_A_PAGE } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, link, pager, table, unseenHeading } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { rowButtons } from "./changes.js";
-import { bar, leftText, nameOf, stateChip } from "./state.js";
+import { bar, isOver, isTrain, leftText, nameOf, stateChip } from "./state.js";
 
-/** @import { Row, Table } from "../types.js" */
+/** @import { Row, Seating, Table } from "../types.js" */
 
 /** The orders of the table, as the address names them. A minus turns one round. */
 const SORTS = new Map([
@@ -30,6 +30,34 @@ const SORTS = new Map([
 
 /** @param {Record<string, string | number | undefined>} query @returns {Promise<Table>} */
 export const readTable = (query) => call(withQuery("/v1/overview/skus", query));
+
+/** The recent answers, by sale. @type {Map<string, Promise<Row["closedItems"]>>} */
+const closedItemsOf = new Map();
+
+/** @param {string} sale @returns {Promise<Row["closedItems"]>} */
+async function readClosedItems(sale) {
+  /** @type {{skus?: {kind?: string, stopped?: boolean, final: boolean, closes_at?: string, seating?: Seating}[]} | undefined} */
+  const read = await call(skuPath(sale, "/availability")).catch(unless());
+  const items = read?.skus?.filter(({ kind }) => kind !== "sale") ?? [];
+  if (items.length > 0 && items.every(isOver)) return "over";
+  const left = items.filter((item) => !isOver(item) && (!item.final || isTrain(item)));
+  return left.length > 0 && left.every(({ stopped }) => stopped) ? "stopped" : undefined;
+}
+
+/** The node counts no units of closed items in their sale. Its row then looks sold out, and its total is too small. @param {Row} row */
+export async function withClosedItems(row) {
+  const { sku } = row;
+  if (!row.is_sale || row.left !== 0 || row.goods === 0 || isOver(row)) {
+    closedItemsOf.delete(sku);
+    return row;
+  }
+  if (!closedItemsOf.has(sku)) {
+    closedItemsOf.set(sku, readClosedItems(sku));
+    setTimeout(() => closedItemsOf.delete(sku), CLOSED_ITEMS_EVERY_MS);
+  }
+  const closedItems = await closedItemsOf.get(sku);
+  return closedItems ? { ...row, closedItems, total: null } : row;
+}
 
 /** A field for the parameter `q`. @param {string} label */
 export function searchBox(label) {
@@ -62,6 +90,7 @@ export function skuTable(title, sale, whenEmpty) {
     if (sorter.value !== sort) sorter.value = sort;
     const order = { sort: sort.replace("-", "") || (sale && "created"), desc: sort.startsWith("-") ? "true" : "" };
     const read = await readTable({ sale, q: q?.slice(0, 200), ...order, offset, limit: ROWS_ON_A_PAGE });
+    read.skus = await Promise.all(read.skus.map(withClosedItems));
     if (offset > 0 && offset >= read.matching) adjust({ from: "" });
     const mayAct = may("adjustStock") || may("closeSku");
     const headings = [
