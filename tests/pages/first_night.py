@@ -2,6 +2,7 @@
 """A merchant puts a hall and a train on sale from their files, without a terminal, in mode `keys`. Needs chromium and axe-core."""
 
 import json
+import shlex
 from typing import Any
 
 from harness import TOP, call
@@ -213,6 +214,20 @@ def a_sale_whose_picture_is_refused_is_made_without_it(stage: Stage) -> None:
         assert picture is None and len(categories) == 2, (picture, categories)
 
 
+def a_category_that_was_left_out_is_added_by_the_command_shown(stage: Stage) -> None:
+    page = begin(stage, "Later", SMALL)
+    field(page, "rear").uncheck()
+    enter(page, {"Ticket kinds": "Adult\nChild under 12", "Time to pay, in minutes": "20"})
+    act(page, "Create the sale")
+    heads(page, "Later")
+    follow(page, "Add items")
+    says(page, "holdfast plan import FILE --sale later --apply")
+    stage.look(page, "night-add-category")
+    (stage.dir / "FILE").write_bytes(SMALL)
+    stage.run(*shlex.split(page.locator("code", has_text="plan import").inner_text())[1:])
+    assert made(stage, "later") == imported(stage, "early", SMALL, "--kinds=Adult,Child under 12", "--hold-ttl-ms=1200000")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -225,4 +240,5 @@ if __name__ == "__main__":
             what_the_file_leaves_open_is_asked_in_the_form,
             a_half_made_sale_is_finished_at_any_node,
             a_sale_whose_picture_is_refused_is_made_without_it,
+            a_category_that_was_left_out_is_added_by_the_command_shown,
         )

@@ -3,7 +3,7 @@
 import { address, go } from "../address.js";
 import { insist, unless } from "../api.js";
 import { MAX_LINE_SKUS, MAX_SALE_SKUS, MAX_STOCK, MAX_TITLE_CHARS } from "../limits.js";
-import { aboutPrices, isBesideSeats, wholeSale } from "../seats/hazards.js";
+import { aboutPrices, importCommand, isBesideSeats, wholeSale } from "../seats/hazards.js";
 import { seatingFields } from "../seats/new.js";
 import { itemsInput } from "../sheet/input.js";
 import { CHANGED } from "../sheet/upload.js";
@@ -192,8 +192,19 @@ export async function addTab(row, sale) {
       start({ label: `the items of ${quoted(nameOf(sale))}`, sale: sale.sku, schedule, shared, items: entries.map(itemOf) });
     },
   );
-  return { element: h("div", "narrow", guarded(adding.element)) };
+  const command = importCommand(sale, present);
+  return { element: h("div", "stack narrow", command && categoryCard(command), guarded(adding.element)) };
 }
+
+/** @param {string} command */
+const categoryCard = (command) =>
+  card(
+    "Add a category of seats",
+    h("p", {}, "This page cannot add seats. Run this in a terminal. It creates only the categories that are missing."),
+    h("p", {}, h("code", {}, command)),
+    h("p", {}, "FILE has only the new seats, under a new category. Or it is the sale’s own file, with the options of its upload."),
+    h("p", "soft", "Without --apply it only shows what it would do."),
+  );
 
 /** Finishes a sale from its file of seats. Another file might sell a seat twice. @param {Sku} sale @param {Sku[]} present @returns {Tab} */
 function finishSeatsTab(sale, present) {

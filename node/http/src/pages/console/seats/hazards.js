@@ -20,6 +20,23 @@ export const aboutPrices = (all) =>
       "To change a buyer’s seat, replace the order in your shop. New rows are a new category."
     : "To sell the same seats at several prices, delete this sale before any is sold, and create one with their seating plan.";
 
+/** @param {string} word */
+const forShell = (word) => (/^[\p{L}\p{N}_.,:-]+$/u.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+/** The command that adds a category like those that the sale has. None if it has no categories. @param {Sku} sale @param {Sku[]} under */
+export function importCommand(sale, under) {
+  const category = under.find((sku) => sku.sale === sale.sku && sku.seating);
+  if (sale.seating || !category) return undefined;
+  const kinds = under.filter((sku) => sku.sale === category.sku);
+  const options = {
+    kinds: kinds.map(({ sku }) => sku.replace(`${category.sku}-`, "")).join(","),
+    stops: category.seating?.stops?.join(","),
+    "hold-ttl-ms": (kinds[0] ?? category).hold_ttl_ms?.toString(),
+  };
+  const more = Object.entries(options).flatMap(([name, value]) => (value ? `--${name}=${forShell(value)}` : []));
+  return [`holdfast plan import FILE --sale ${forShell(sale.sku)} --apply`, ...more].join(" ");
+}
+
 /** The top sale of a SKU, and everything under that. @param {Sku} sku @returns {Promise<Sku[]>} */
 export const wholeSale = async (sku) =>
   sku.sale ? wholeSale(await readSku(sku.sale)) : [sku, ...(sku.kind ? await listSkus(sku.sku) : [])];
