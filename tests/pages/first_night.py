@@ -158,10 +158,12 @@ def what_the_file_leaves_open_is_asked_in_the_form(stage: Stage) -> None:
     says(page, "In “Width of an aisle”, write a number above 0")
     enter(page, {"Width of an aisle": "", "Name of the stage": "Screen"})
     stage.look(page, "night-pretix")
+    hint = page.get_by_text("needs --focus").inner_text()
     act(page, "Create the sale")
     heads(page, "Odd")
     [(x, y)] = [label["at"] for label in stage.call("GET", f"/v1/plans/{made(stage, 'odd')[0]}")["labels"] if label["kind"] == "stage"]
     assert made(stage, "odd") == imported(stage, "even", pretix, f"--focus={x},{y}", "--stage=Screen")
+    assert hint.endswith(f"--focus {x},{y}."), hint
 
 
 def a_half_made_sale_is_finished_at_any_node(stage: Stage) -> None:

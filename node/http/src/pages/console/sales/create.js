@@ -202,7 +202,7 @@ const categoryCard = (command) =>
     "Add a category of seats",
     h("p", {}, "This page cannot add seats. Run this in a terminal. It creates only the categories that are missing."),
     h("p", {}, h("code", {}, command)),
-    h("p", {}, "FILE has only the new seats, under a new category. Or it is the sale’s own file, with the options of its upload."),
+    h("p", {}, "FILE has only the new seats, in a new category. Or give the sale’s file with the options of its upload, such as --focus."),
     h("p", "soft", "Without --apply it only shows what it would do."),
   );
 

@@ -47,7 +47,10 @@ const OPTIONS = {
   stage: { label: "Name of the stage", hint: "Empty: Stage. “none” hides it.", isNeeded: stageOf },
   focus: {
     label: "Sell from the stage outwards",
-    hint: "Otherwise the first rows of the file count as the best.",
+    // A negative number after a space would be taken for an option.
+    hintFor: (value) =>
+      "Otherwise the first rows of the file count as the best. " +
+      `If you tick it, a later “holdfast plan import” of this file needs --focus${value.replace(/^=(?!-)/, " ")}.`,
     ticked: (read) => `=${stageOf(read)?.at}`,
     fits: (read) => hasPositions(read) && stageOf(read),
     isNeeded: () => true,

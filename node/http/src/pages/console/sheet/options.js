@@ -14,6 +14,7 @@ import { option, selectField, textField } from "../ui/forms.js";
  * @property {string} [hint]
  * @property {(read: R) => Choice[]} [choices]
  * @property {(read: R) => string} [ticked] what follows its name
+ * @property {(value: string) => string} [hintFor] the hint of a box, from what follows its name
  * @property {boolean} [isList] a text with commas between several values
  * @property {boolean} [isOfTable] it means nothing for a table with other columns
  * @property {(read: R) => unknown} [fits] whether it applies to this file at all
@@ -136,9 +137,9 @@ export function optionFields(options, follow) {
 }
 
 /** @template {Reading} R @param {Option<R>} about @param {() => void} follow */
-function fieldOf({ label, hint, choices, ticked, isList }, follow) {
+function fieldOf({ label, hint, hintFor, choices, ticked, isList }, follow) {
   const other = () => (ticked ? option(label, hint ?? "", {}) : textField(label, { hint }));
-  const { element, control } = choices ? selectField(label, [], "", { hint }) : other();
+  const { element, control, note } = choices ? selectField(label, [], "", { hint }) : other();
   const isTicked = () => control.matches(":checked");
   control.addEventListener("input", follow);
 
@@ -151,6 +152,7 @@ function fieldOf({ label, hint, choices, ticked, isList }, follow) {
   /** @param {R} read */
   function offer(read) {
     if (ticked && !isTicked()) control.value = ticked(read);
+    if (hintFor) patch(note, hintFor(control.value));
     if (!choices) return;
     const [chosen, all] = [control.value, choices(read)];
     if (!all.some(([value]) => value === chosen)) all.push([chosen, chosen.slice(1)]);
