@@ -14,7 +14,7 @@ from seats import STOPS, add_from_list, lines_of, phone, sell_seats, take
 from shopping import after, choose, orders, patch, says, sell, set_up_shop, sign_in, start_nginx
 from stage import Stage, press, staged
 from trade import merchant
-from venue import SMALL_HALL, sell_file
+from venue import SMALL_HALL, legend, sell_file
 
 PRICES = {"gala-stalls-adult": "€59", "gala-stalls-child": "€29", "gala-balcony": "€35", "gala-programme": "€6"}
 
@@ -293,6 +293,16 @@ def a_sale_whose_items_are_closed_is_not_sold_out(stage: Stage) -> None:
     expect(office.locator(".heading")).to_contain_text("over")
 
 
+def the_best_seats_of_two_categories_are_several(stage: Stage) -> None:
+    ann = device(stage, sell_file(stage, "both", SMALL_HALL), "ann")
+    plan_with(ann, "12 of 12 seats are free")
+    add(ann, "Front")
+    says(ann, "You get the best free seat.")
+    press(legend(ann).nth(1))
+    add(ann, "Back")
+    says(ann, "You get the best free seats of each category.")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -312,4 +322,5 @@ if __name__ == "__main__":
             seats_are_spelled_out_only_where_their_names_allow_it,
             names_stay_text_in_three_languages,
             a_sale_whose_items_are_closed_is_not_sold_out,
+            the_best_seats_of_two_categories_are_several,
         )

@@ -161,7 +161,9 @@ function seatScene({ choice, order, place }) {
   const scene = { sku, seating, isChoosing: Boolean(choice), most: page.most, mine, categories, sale: page.sale ?? undefined };
   if (!choice || !hasBasket()) return scene;
   const tickets = unitsOf(linesBeside(basketLines(), offer));
-  return { ...scene, tickets, most: Math.max(page.most - unitsOf(basketLines()), 0) + tickets };
+  const best = basketLines().filter(getsBestSeats);
+  const hasOtherBest = best.length > linesBeside(best, offer).length;
+  return { ...scene, tickets, hasOtherBest, most: Math.max(page.most - unitsOf(basketLines()), 0) + tickets };
 }
 
 /** @param {Moment} shown */

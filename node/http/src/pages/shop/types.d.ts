@@ -230,6 +230,8 @@ export interface SeatScene {
   mine: string[];
   /** With a basket: its tickets for these seats. */
   tickets?: number;
+  /** Whether the basket gets the best available seats of another category too. */
+  hasOtherBest?: boolean;
   /** Those that the buyer can turn to. */
   categories?: SeatCategory[];
   sale?: Availability;

@@ -99,7 +99,7 @@ function drawSeats(scene) {
   drawLegend(isChoosing);
   const maps = Array.from(venue?.covered.keys() ?? [], ({ seating }) => knownOf(seating).map);
   const states = categories.map(({ seating, mine, isGone }) => [mine, isGone, lostIn(seating), knownOf(seating).refused.size]);
-  const marked = JSON.stringify([scene?.mine, states, chosenSeats(), known.refused.size, scene?.tickets]);
+  const marked = JSON.stringify([scene?.mine, states, chosenSeats(), known.refused.size, scene?.tickets, scene?.hasOtherBest]);
   const facts = [isShown, isChoosing, layout, venue, known.map, picked, isOwn, objection, spotlight, marked, ...maps];
   if (!scene || facts.every((fact, at) => fact === drawnFor[at])) return;
   drawnFor = facts;
@@ -133,7 +133,8 @@ function drawPicked() {
   const added = buttons.find((button) => !before.includes(button.textContent));
   if (added) element("picked").scrollBy(added.getBoundingClientRect().right - element("picked").getBoundingClientRect().right + 4, 0);
   const count = scene?.tickets ?? 1;
-  write(element("none-picked"), chosen.length ? "" : say(choice.isOwn ? "noneChosen" : count ? "bestChosen" : "howToChoose", { count }));
+  const best = scene?.hasOtherBest ? "bestOfEach" : "bestChosen";
+  write(element("none-picked"), chosen.length ? "" : say(choice.isOwn ? "noneChosen" : count ? best : "howToChoose", { count }));
   const [lost, instead] = [aboutReplaced(lostIn), aboutReplaced(seatsIn)];
   const stranded = layout && !lost.count ? strandedBy(layout, isFree, picked) : [];
   const replaced = lost.count ? [say("seatsLost", lost), instead.count && say("nextBest", instead)] : [];
