@@ -8,7 +8,7 @@ from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 from devices import SHOP, add, device, never_says, pick, shop_key
-from plans import drawn, hall, plan_with, row
+from plans import drawn, hall, opera, plan_with, row
 from playwright.sync_api import Locator, Page, Route, expect
 from seats import STOPS, add_from_list, lines_of, phone, sell_seats, take
 from shopping import after, choose, orders, patch, says, sell, set_up_shop, sign_in, start_nginx
@@ -303,6 +303,27 @@ def the_best_seats_of_two_categories_are_several(stage: Stage) -> None:
     says(ann, "You get the best free seats of each category.")
 
 
+def beside_an_order_the_other_seats_do_not_look_taken(stage: Stage) -> None:
+    ann = device(stage, sell_file(stage, "beside", opera()), "ann")
+    plan_with(ann, "1,000 of 1,000 seats are free")
+    never_says(ann, "Other seats")
+    add(ann, "Gold")
+    choose(ann, "Hold for me")
+    says(ann, "Other seats")
+    stage.look(ann, "basket-beside")
+    ann = device(stage, sell_file(stage, "rings", SMALL_HALL), "ann")
+    add(ann, "Front")
+    choose(ann, "Hold for me")
+    says(ann, "Other seats")
+    others = drawn(ann, "--seat-taken")
+    is_filled = """(canvas, { x, y, width }) => {
+      const box = canvas.getBoundingClientRect(), pen = canvas.getContext("2d");
+      const at = (share) => String(pen.getImageData(x - box.x + share * width, y - box.y, 1, 1).data);
+      return at(0.27) === at(0.42);
+    }"""
+    assert len(others) == 11 and not ann.locator("canvas").evaluate(is_filled, others[0]), others
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -323,4 +344,5 @@ if __name__ == "__main__":
             names_stay_text_in_three_languages,
             a_sale_whose_items_are_closed_is_not_sold_out,
             the_best_seats_of_two_categories_are_several,
+            beside_an_order_the_other_seats_do_not_look_taken,
         )

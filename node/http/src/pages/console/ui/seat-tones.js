@@ -33,7 +33,8 @@ export const TONES = {
   taken: { fill: "--seat-taken", size: 0.5 },
   held: { fill: "--soft", size: 0.62, isHollow: true },
   blocked: { fill: "--seat-blocked", ink: "--card", size: 0.7, corners: [0.1], mark: "×" },
-  plain: { fill: "--seat-taken", ink: "--ink" },
+  /** Nothing is known of it, so it must look neither free nor taken. */
+  plain: { fill: "--seat-taken", ink: "--ink", size: 0.72, isHollow: true },
   mine: { fill: "--ink", ink: "--card", size: 0.96, mark: "★", standsOut: true },
   chosen: { fill: "--ink", ink: "--card", size: 0.96, mark: "✓", standsOut: true },
 };

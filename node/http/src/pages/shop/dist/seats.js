@@ -1,13 +1,13 @@
 // Made by .ci/bundle from node/http/src/pages/shop/seats/start.js.
-function I(e){let t=document.getElementById(e);if(!t)throw new Error(`The page lacks #${e}`);return t}function M(e,t=""){e.textContent!==t&&(e.textContent=t)}function z(e,t){I(e).hidden===!!t&&(I(e).hidden=
+function z(e){let t=document.getElementById(e);if(!t)throw new Error(`The page lacks #${e}`);return t}function M(e,t=""){e.textContent!==t&&(e.textContent=t)}function A(e,t){z(e).hidden===!!t&&(z(e).hidden=
 !t)}function Y(e,t,n){for(;e.children.length<t;)e.append(n());for(;e.children.length>t;)e.lastElementChild?.remove();return Array.from(e.children)}function Lt(e,t,n){let s=o=>[o-1,o+1].filter(i=>e.rowAt[i]===e.rowAt[o]&&t(i)&&!n.includes(i));return[...new Set(n.flatMap(s))].filter(o=>e.rowOf(o).seats.length>2&&!s(o).length)}function ee(e,t,n,s){
 let o={cost:1/0,run:[]};for(let i=0,a=0;i<e.count;i++){if(a=t(i)?e.rowOf(i).first===i?1:a+1:0,a<n)continue;let r=i-n+1,c=Math.hypot(e.x[r]-e.x[s],e.y[r]-e.y[s]);if(c>=o.cost)continue;let u=Array.from(
 {length:n},(p,h)=>r+h),l=c+3*Lt(e,t,u).length;l<o.cost&&(o={cost:l,run:u})}return o.run}function ne(e,t,n){let o=n.every((a,r)=>a===n[0]+r&&e.rowAt[a]===e.rowAt[n[0]])?ee(e,t,n.length,n[0]):[];if(o.length)
 return o;let i=n.filter(t);for(let a of n.filter(r=>!t(r)))i.push(...ee(e,r=>t(r)&&!i.includes(r),1,a));return i.sort((a,r)=>a-r)}var oe=(e="")=>Uint8Array.from(atob(e),t=>t.charCodeAt(0)),ie=(e,t)=>(e[t>>3]>>(t&7)&1)===1,rt=e=>/^(\d{1,4}[A-Za-z]?|[A-Z]{1,3}\d{0,3})$/.test(e);function it(e,t){let n=new Map;for(let s of e)n.get(t(
-s))?.push(s)||n.set(t(s),[s]);return n}function We(e,t){let n=e.lastIndexOf("-");for(let s=n;s>0;s=e.lastIndexOf("-",s-1))if(t.has(e.slice(0,s)))return e.slice(0,s);return n<e.length-1?e.slice(0,Math.
-max(n,0)):""}var W=(e,t,n,s=.5,o=.5)=>({left:Math.min(e?.left??1/0,t-s),top:Math.min(e?.top??1/0,n-o),right:Math.max(e?.right??-1/0,t+s),bottom:Math.max(e?.bottom??-1/0,n+o)}),se=(e,t)=>Math.floor(e)*
+s))?.push(s)||n.set(t(s),[s]);return n}function He(e,t){let n=e.lastIndexOf("-");for(let s=n;s>0;s=e.lastIndexOf("-",s-1))if(t.has(e.slice(0,s)))return e.slice(0,s);return n<e.length-1?e.slice(0,Math.
+max(n,0)):""}var H=(e,t,n,s=.5,o=.5)=>({left:Math.min(e?.left??1/0,t-s),top:Math.min(e?.top??1/0,n-o),right:Math.max(e?.right??-1/0,t+s),bottom:Math.max(e?.bottom??-1/0,n+o)}),se=(e,t)=>Math.floor(e)*
 65537+Math.floor(t),at=class{#e;#n=1;constructor({rows:t,labels:n=[]}){let s=i=>n.filter(({kind:a})=>a===i);this.rowTexts=new Map(s("row").map(({row:i,text:a})=>[i,a])),this.seatTexts=new Map(s("seats").
-map(({row:i,text:a})=>[i,a])),this.sections=new Set(s("section").map(({text:i})=>i)),this.count=0,this.rows=t.map(i=>{let[a,r]=[this.count,We(i.name,this.sections)];return this.count+=i.seats.length,{
+map(({row:i,text:a})=>[i,a])),this.sections=new Set(s("section").map(({text:i})=>i)),this.count=0,this.rows=t.map(i=>{let[a,r]=[this.count,He(i.name,this.sections)];return this.count+=i.seats.length,{
 ...i,first:a,zone:r,own:i.name.slice(r?r.length+1:0)}}),this.named=it(this.rows,({name:i})=>i),this.rowAt=new Uint32Array(this.count);for(let[i,{first:a,seats:r}]of this.rows.entries())this.rowAt.fill(
 i,a,a+r.length);this.x=new Float64Array(this.count),this.y=new Float64Array(this.count),this.#t(),this.#i(),this.signs=this.#a(s("section"));let[o]=s("stage");this.stage=o?.at&&{text:o.text,box:this.#r(
 o.at.map(i=>i/this.#n))},this.box=this.#c()}rowOf(t){return this.rows[this.rowAt[t]]}ownNameOf(t){let{seats:n,first:s}=this.rowOf(t);return n[t-s]}nameOf(t){return`${this.rowOf(t).name}-${this.ownNameOf(
@@ -16,23 +16,23 @@ own:n}){let s=this.rowTexts.get(t)??n;return s.endsWith(` ${n}`)?n:s}slantAt(t){
 0}seatAt(t,n,s=.5){this.#e??=it(this.x.keys(),a=>se(this.x[a],this.y[a]));let[o,i]=[-1,s];for(let a=Math.floor(t-s);a<=t+s;a++)for(let r=Math.floor(n-s);r<=n+s;r++)for(let c of this.#e.get(se(a,r))??[]){
 let u=Math.hypot(this.x[c]-t,this.y[c]-n);u<i&&([o,i]=[c,u])}return o}#t(){let t=this.rows.flatMap(a=>a.at??[]);if(!t.length)return;let n=a=>t.reduce((r,c)=>Math.min(r,(c[0]-a[0])**2+(c[1]-a[1])**2||1/0),
 1/0),s=t.length/31,i=Float64Array.from({length:31},(a,r)=>n(t[Math.floor(r*s)])).sort()[15];i<1/0&&(this.#n=Math.sqrt(i));for(let{at:a=[],first:r}of this.rows)for(let[c,[u,l]]of a.entries())[this.x[r+
-c],this.y[r+c]]=[u/this.#n,l/this.#n]}#i(){let t=[...this.named.values()].flatMap(He);if(!t.length)return;let n=2*this.#s()+1,s=h=>h.reduce((f,m)=>Math.max(f,m.length),0),o=[...it(t,({parts:h})=>h[0].
+c],this.y[r+c]]=[u/this.#n,l/this.#n]}#i(){let t=[...this.named.values()].flatMap(We);if(!t.length)return;let n=2*this.#s()+1,s=h=>h.reduce((f,m)=>Math.max(f,m.length),0),o=[...it(t,({parts:h})=>h[0].
 zone).values()].flatMap(h=>{let f=Math.max(Math.floor(Math.sqrt(1.5*h.length*1.2/(s(h)+n))),1),m=h.length>2*s(h)&&h.length<=30?h.length:Math.ceil(h.length/f);return Array.from({length:Math.ceil(h.length/
 m)},(k,w)=>h.slice(w*m,(w+1)*m))}),i=o.map(h=>[s(h)+n,h.length*1.2+2*1.5]),a=Math.sqrt(1.5*i.reduce((h,[f,m])=>h+f*m,0)),r=this.#o(this.rows.filter(({at:h})=>h?.length)),c=r?.left??0,[u,l]=[c,r?r.bottom+
-2*1.5:0],p=l;for(let[h,f]of o.entries()){let[m,k]=i[h];u>c&&u-c+m/2>a&&([u,l]=[c,p]);for(let[w,{parts:b,length:y}]of f.entries()){let S=u+(m-y)/2;for(let{first:T,seats:P}of b){for(let B of P.keys())[this.
-x[T+B],this.y[T+B]]=[S+B,l+w*1.2];S+=P.length+1}}[u,p]=[u+m,Math.max(p,l+k)]}}#a(t){let n=it(this.rows,({zone:a})=>a),s=t.flatMap(({text:a,at:r})=>a&&r?[{text:a,at:r.map(c=>c/this.#n)}]:[]),o=new Map(
+2*1.5:0],p=l;for(let[h,f]of o.entries()){let[m,k]=i[h];u>c&&u-c+m/2>a&&([u,l]=[c,p]);for(let[w,{parts:b,length:y}]of f.entries()){let S=u+(m-y)/2;for(let{first:E,seats:P}of b){for(let B of P.keys())[this.
+x[E+B],this.y[E+B]]=[S+B,l+w*1.2];S+=P.length+1}}[u,p]=[u+m,Math.max(p,l+k)]}}#a(t){let n=it(this.rows,({zone:a})=>a),s=t.flatMap(({text:a,at:r})=>a&&r?[{text:a,at:r.map(c=>c/this.#n)}]:[]),o=new Map(
 s.map(({text:a,at:r})=>[a,r]));return[...[...n].flatMap(([a,r])=>{let c=this.#o(r);if(!a||!c)return[];let[u,l]=o.get(a)??[(c.left+c.right)/2,c.top-1],p=r.flatMap(({first:f,seats:m})=>m.map((k,w)=>f+w)).
 filter(f=>Math.abs(this.x[f]-u)<3),h=p.reduce((f,m)=>Math.min(f,this.y[m]),1/0);return[{text:a,zone:c,at:[u,l<c.top&&p.length?h-1.5:l]}]}),...s.filter(({text:a})=>!n.has(a))]}#r([t,n]){let{left:s=0,top:o=0,
-right:i=0,bottom:a=0}=this.#o(this.rows)??{},r=Math.max(i-s,a-o),c=Math.max(r/40,.8),u=(m,k,[w,b])=>m.reduce((y,S,T)=>Math.abs(k[T]-b)<c+.6?Math.min(y,Math.abs(S-w)-1):y,r),[l,p]=[u(this.x,this.y,[t,n]),
-u(this.y,this.x,[n,t])],h=Math.max(Math.min(Math.max(l,p),r/4.5),2);if(l<h&&p>l)return W(void 0,t,n,c,h);let f=l<r&&p<r&&n>o&&n<a;return W(void 0,t,n,h,f?Math.max(Math.min(p/2,h*.6),c):c)}#c(){let t=this.#o(
-this.rows)??W(void 0,0,0),n={...t,left:t.left-this.#s(),right:t.right+this.#s()};for(let{text:o,at:i}of this.signs)n=W(n,i[0],i[1],Math.min(o.length*.3,4),.8);let{box:s}=this.stage??{};return s?W(W(n,
-s.left,s.top,0,0),s.right,s.bottom,0,0):n}#o(t){let n;for(let{first:s,seats:o}of t)for(let i of o.keys())n=W(n,this.x[s+i],this.y[s+i]);return n}#s(){return Math.min(this.rows.reduce((t,n)=>Math.max(t,
-this.labelOf(n).length),0)*.3,4)+.5}};function He(e){let t=[];for(let n of e.filter(({at:s})=>!s?.length))(!t.length||t[t.length-1].length+n.seats.length>130)&&t.push({parts:[],length:-1}),t[t.length-
+right:i=0,bottom:a=0}=this.#o(this.rows)??{},r=Math.max(i-s,a-o),c=Math.max(r/40,.8),u=(m,k,[w,b])=>m.reduce((y,S,E)=>Math.abs(k[E]-b)<c+.6?Math.min(y,Math.abs(S-w)-1):y,r),[l,p]=[u(this.x,this.y,[t,n]),
+u(this.y,this.x,[n,t])],h=Math.max(Math.min(Math.max(l,p),r/4.5),2);if(l<h&&p>l)return H(void 0,t,n,c,h);let f=l<r&&p<r&&n>o&&n<a;return H(void 0,t,n,h,f?Math.max(Math.min(p/2,h*.6),c):c)}#c(){let t=this.#o(
+this.rows)??H(void 0,0,0),n={...t,left:t.left-this.#s(),right:t.right+this.#s()};for(let{text:o,at:i}of this.signs)n=H(n,i[0],i[1],Math.min(o.length*.3,4),.8);let{box:s}=this.stage??{};return s?H(H(n,
+s.left,s.top,0,0),s.right,s.bottom,0,0):n}#o(t){let n;for(let{first:s,seats:o}of t)for(let i of o.keys())n=H(n,this.x[s+i],this.y[s+i]);return n}#s(){return Math.min(this.rows.reduce((t,n)=>Math.max(t,
+this.labelOf(n).length),0)*.3,4)+.5}};function We(e){let t=[];for(let n of e.filter(({at:s})=>!s?.length))(!t.length||t[t.length-1].length+n.seats.length>130)&&t.push({parts:[],length:-1}),t[t.length-
 1].parts.push(n),t[t.length-1].length+=n.seats.length+1;return t}var re=[["#2563eb","#6ea8fe"],["#d12d6b","#f783ac"],["#15803d","#51cf66"],["#b86000","#fcb33d"],["#8b3fe0","#c19bfc"],["#0b7f94","#3bd0e0"],["#6b7a0b","#c5d94a"],["#8a4b38","#dba58f"]],$e={taken:["#b9\
-bcbd","#50555f"],blocked:["#4b4f57","#b4b9c2"]},ae=[[.5],[.2],[.12,.12,.5,.5]],E={unsold:{fill:"--seat-taken",size:.22},taken:{fill:"--seat-taken",size:.5},held:{fill:"--soft",size:.62,isHollow:!0},blocked:{
-fill:"--seat-blocked",ink:"--card",size:.7,corners:[.1],mark:"×"},plain:{fill:"--seat-taken",ink:"--ink"},mine:{fill:"--ink",ink:"--card",size:.96,mark:"★",standsOut:!0},chosen:{fill:"--ink",ink:"-\
--card",size:.96,mark:"✓",standsOut:!0}},ct=e=>({fill:`--seat-${e%re.length+1}`,ink:"--card",size:.84,corners:ae[e%ae.length]});function lt({fill:e,ink:t,mark:n="",size:s=.86,corners:o=[.5],isHollow:i}){
-let a=document.createElement("i");return a.ariaHidden="true",a.style.cssText=`display: inline-block; flex: none; box-sizing: border-box; width: 16px; height: 16px; scale: ${s/.86};
+bcbd","#50555f"],blocked:["#4b4f57","#b4b9c2"]},ae=[[.5],[.2],[.12,.12,.5,.5]],C={unsold:{fill:"--seat-taken",size:.22},taken:{fill:"--seat-taken",size:.5},held:{fill:"--soft",size:.62,isHollow:!0},blocked:{
+fill:"--seat-blocked",ink:"--card",size:.7,corners:[.1],mark:"×"},plain:{fill:"--seat-taken",ink:"--ink",size:.72,isHollow:!0},mine:{fill:"--ink",ink:"--card",size:.96,mark:"★",standsOut:!0},chosen:{
+fill:"--ink",ink:"--card",size:.96,mark:"✓",standsOut:!0}},ct=e=>({fill:`--seat-${e%re.length+1}`,ink:"--card",size:.84,corners:ae[e%ae.length]});function lt({fill:e,ink:t,mark:n="",size:s=.86,corners:o=[
+.5],isHollow:i}){let a=document.createElement("i");return a.ariaHidden="true",a.style.cssText=`display: inline-block; flex: none; box-sizing: border-box; width: 16px; height: 16px; scale: ${s/.86};
     border-radius: ${o.map(r=>`${100*r}%`).join(" ")}; font: 700 11px/16px system-ui; text-align: center;
     ${i?"border: 3px solid":"background:"} var(${e}); color: var(${t??e}); forced-color-adjust: none`,a.textContent=n,a}var ht=matchMedia("(prefers-color-scheme: dark)");function ce(){let[{style:e},t]=[
 document.documentElement,Number(ht.matches)];for(let[n,s]of re.entries())e.setProperty(`--seat-${n+1}`,s[t]);for(let[n,s]of Object.entries($e))e.setProperty(`--seat-${n}`,s[t])}ht.addEventListener("ch\
@@ -43,17 +43,17 @@ seating?.sku===h.sku&&a(h)).filter(h=>i(h)===i(o)||h.sale===o.sale),u=({seating:
 t.count);for(let s of n){let{layout:o}=s,i=new Int32Array(o.count).map((a,r)=>o===t?r:t.numberOf(o.nameOf(r)));if(!i.some(a=>a<0||this.categoryAt[a])){this.covered.set(s,i);for(let[a,r]of i.entries())
 [this.categoryAt[r],this.ownAt[r]]=[s,a]}}}};var q=new Map,F=new Map,Q=({stops:e=[]})=>e.join(`
 `),dt=({sku:e,plan:t})=>`${t} ${e}`;function J(e){let{stops:t}=e;if(!t)return{};let n=({from:s="",to:o=""})=>t.includes(s)&&t.indexOf(s)<t.indexOf(o);return q.get(Q(e))??[...q.values()].find(n)??{from:t[0],
-to:t.at(-1)}}function le(e,t){q.set(Q(e),t);for(let n of F.values())n.route===Q(e)&&Object.assign(n,{seats:[],lost:[]})}var A=e=>F.get(dt(e))?.seats,ut=e=>F.get(dt(e))?.lost??[];function Rt(e){e.stops&&
-q.set(Q(e),J(e))}function tt(e,t,n){if(!t)return void F.delete(dt(e));F.set(dt(e),{route:Q(e),seats:t,lost:n}),Rt(e)}var he=()=>F.clear(),_t=e=>({...J(e),seats:A(e)}),fe=()=>({journeys:[...q],chosen:[
-...F]});function de(e){q=new Map(e?.journeys),F=new Map(e?.chosen)}var Ge=12e4,O=new Map,jt,Ft=new Set,Bt=new Set,ue=new Map,me=e=>`plans/${e}`,pt=({categories:e=[],seating:t})=>e.find(n=>n.seating.sku===t.sku);function Wt(e){let{sku:t,top_sale:n=t}=e.sale??{};return n&&
-n!==t&&e.isChoosing&&pt(e)?.picture?`skus/${encodeURIComponent(n)}/availability`:""}function Ht({sale:e,seating:t,categories:n=[]}){let s=e?Nt(e,t.sku,O):[];return n.filter(o=>s.includes(o.seating.sku))}
-function ge(e){let t=pt(e)?.picture;return[e.seating.plan,...t?[t,...Ht(e).map(({seating:n})=>n.plan)]:[]]}function we(e,t){async function n(i,a){if(!i||Ft.has(i))return;Ft.add(i);let{status:r,body:c}=await e.
-read(i,{signal:AbortSignal.timeout(Ge)});r===200?a(c):Ft.delete(i)&&Bt.add(i),e.changed()}let s=(t.categories??[]).filter(({seating:i,mine:a})=>a.length||A(i)?.length),o=[...ge(t),...s.flatMap(({seating:i,
-picture:a})=>a?[i.plan,a]:[i.plan])];for(let i of o)n(me(i),a=>O.set(i,new at(a)));n(Wt(t),i=>{jt=i})}function pe(e,t,n){let s=JSON.stringify([t,n.map(([{sku:a,plan:r,stops:c},u])=>[a,r,c,u])]),o=()=>n.
+to:t.at(-1)}}function le(e,t){q.set(Q(e),t);for(let n of F.values())n.route===Q(e)&&Object.assign(n,{seats:[],lost:[]})}var I=e=>F.get(dt(e))?.seats,ut=e=>F.get(dt(e))?.lost??[];function Rt(e){e.stops&&
+q.set(Q(e),J(e))}function tt(e,t,n){if(!t)return void F.delete(dt(e));F.set(dt(e),{route:Q(e),seats:t,lost:n}),Rt(e)}var he=()=>F.clear(),_t=e=>({...J(e),seats:I(e)}),fe=()=>({journeys:[...q],chosen:[
+...F]});function de(e){q=new Map(e?.journeys),F=new Map(e?.chosen)}var Ge=12e4,O=new Map,jt,Ft=new Set,Bt=new Set,ue=new Map,me=e=>`plans/${e}`,pt=({categories:e=[],seating:t})=>e.find(n=>n.seating.sku===t.sku);function Ht(e){let{sku:t,top_sale:n=t}=e.sale??{};return n&&
+n!==t&&e.isChoosing&&pt(e)?.picture?`skus/${encodeURIComponent(n)}/availability`:""}function Wt({sale:e,seating:t,categories:n=[]}){let s=e?Nt(e,t.sku,O):[];return n.filter(o=>s.includes(o.seating.sku))}
+function ge(e){let t=pt(e)?.picture;return[e.seating.plan,...t?[t,...Wt(e).map(({seating:n})=>n.plan)]:[]]}function we(e,t){async function n(i,a){if(!i||Ft.has(i))return;Ft.add(i);let{status:r,body:c}=await e.
+read(i,{signal:AbortSignal.timeout(Ge)});r===200?a(c):Ft.delete(i)&&Bt.add(i),e.changed()}let s=(t.categories??[]).filter(({seating:i,mine:a})=>a.length||I(i)?.length),o=[...ge(t),...s.flatMap(({seating:i,
+picture:a})=>a?[i.plan,a]:[i.plan])];for(let i of o)n(me(i),a=>O.set(i,new at(a)));n(Ht(t),i=>{jt=i})}function pe(e,t,n){let s=JSON.stringify([t,n.map(([{sku:a,plan:r,stops:c},u])=>[a,r,c,u])]),o=()=>n.
 flatMap(([a,r])=>{let[c,u]=[O.get(a.plan),ct(r)];return c?[{seating:a,layout:c,tone:u,faintTone:{...u,isFaint:!0}}]:[]}),i=ue.get(s)??new ft(e,o());return ue.set(s,i),i}function $t(e){let{seating:t,sale:n}=e,
-[s,o=""]=[O.get(t.plan),pt(e)?.picture],i=ge(e).some(f=>!O.has(f)&&!Bt.has(me(f)));if(!s||i||Wt(e)&&!jt&&!Bt.has(Wt(e)))return;let[a,r]=[O.get(o),jt??n],c=r?Nt(r,t.sku,O):[],u=f=>[f,c.includes(f.sku)?
-c.indexOf(f.sku):c.length],l=Ht(e).flatMap(f=>O.has(f.seating.plan)?[u(f.seating)]:[]),p=a&&pe(a,o,l);return p&&[...p.covered.keys()].some(f=>f.seating.sku===t.sku)?p:pe(s,t.plan,[[t,0]])}var et=e=>e.
-tickets===void 0?[pt(e)??{seating:e.seating,mine:e.mine}]:e.categories??[];function xe(e){let t=[...$t(e)?.covered.keys()??Ht(e)],n=et(e).filter(({seating:o})=>A(o)?.length),s=[...t,...n].map(({seating:o})=>o.
+[s,o=""]=[O.get(t.plan),pt(e)?.picture],i=ge(e).some(f=>!O.has(f)&&!Bt.has(me(f)));if(!s||i||Ht(e)&&!jt&&!Bt.has(Ht(e)))return;let[a,r]=[O.get(o),jt??n],c=r?Nt(r,t.sku,O):[],u=f=>[f,c.includes(f.sku)?
+c.indexOf(f.sku):c.length],l=Wt(e).flatMap(f=>O.has(f.seating.plan)?[u(f.seating)]:[]),p=a&&pe(a,o,l);return p&&[...p.covered.keys()].some(f=>f.seating.sku===t.sku)?p:pe(s,t.plan,[[t,0]])}var et=e=>e.
+tickets===void 0?[pt(e)??{seating:e.seating,mine:e.mine}]:e.categories??[];function xe(e){let t=[...$t(e)?.covered.keys()??Wt(e)],n=et(e).filter(({seating:o})=>I(o)?.length),s=[...t,...n].map(({seating:o})=>o.
 sku);return(e.categories??[]).filter(({seating:{sku:o}})=>o!==e.seating.sku&&s.includes(o))}var Ue=3,Ye=3e4,Dt=new Map;function v(e){let{from:t,to:n=""}=J(e),s=t?`?from=${encodeURIComponent(t)}&to=${encodeURIComponent(n)}`:"",o=`${e.plan} ${e.sku}`;return Dt.get(o)?.query!==s&&Dt.set(o,{query:s,
 refused:new Map,askedAt:-1/0}),Dt.get(o)}var X=({map:e,refused:t,isGone:n},s)=>!n&&e!==void 0&&ie(e.free,s)&&(t.get(s)??0)<=e.index,mt=({map:e,isGone:t})=>t?0:e?.available;async function Gt(e,t){let n=Object.
 assign(v(t),{askedAt:performance.now()}),s=await e.read(`skus/${encodeURIComponent(t.sku)}/map${n.query}`),{plan:o,free:i,available:a,index:r}=s.body;return s.status===200&&o===t.plan&&r>(n.map?.index??
@@ -63,66 +63,67 @@ v(s).readFor=[o,i[0]];await Promise.all(n.map(({seating:s})=>Gt(e,s))),n.length&
 ""].flatMap(o=>O.get(o)??[]).filter(o=>n.every(i=>o.numberOf(i)>=0))}var Yt=(e,t)=>t.find(({named:n})=>n.has(e));function Xe(e,t){for(let n of t){let s=n.numberOf(e);if(s>=0)return[n.rowOf(s).name,n.ownNameOf(
 s)]}return ye(e)}var qt=()=>!!d.scene?.seating.stops,gt=(e,t=qt())=>rt(e)?x(t?"namedCoach":"namedSection",{zone:e}):e;function xt(e,t=qt(),n=Ut()){let s=Yt(e,n),[o]=s?.named.get(e)??[],[i,a]=o?[o.zone,
 o.own]:ye(e),r=s?.rowTexts.get(e);return!r&&rt(a)?i?x("rowInZone",{zone:gt(i,t),row:a}):x("namedRow",{row:a}):s?.sections.has(i)?x("partOf",{whole:gt(i,t),part:r??a}):r??e}var wt=(e,t,n=Ut())=>Yt(e,n)?.
-seatTexts.get(e)?.split("%s").join(t);function H(e,t=qt(),n=void 0){let s=n?Je(n,e):Ut(),o=new Map;for(let i of e){let[a,r]=Xe(i,s),c=a&&(rt(r)||wt(a,r,s)||Yt(a,s)?.rowTexts.has(a)),[u,l]=c?[a,r]:["",
+seatTexts.get(e)?.split("%s").join(t);function W(e,t=qt(),n=void 0){let s=n?Je(n,e):Ut(),o=new Map;for(let i of e){let[a,r]=Xe(i,s),c=a&&(rt(r)||wt(a,r,s)||Yt(a,s)?.rowTexts.has(a)),[u,l]=c?[a,r]:["",
 i];o.set(u,[...o.get(u)??[],l])}return Array.from(o,([i,a])=>{let[r,c]=[xt(i,t,s),a.flatMap(u=>wt(i,u,s)??[])];return c.length?x("partOf",{whole:r,part:c.join(", ")}):x(i?"seatsInRow":"seatNames",{row:r,
-count:a.length,names:a.join(", ")})})}function nt(e){return{count:e.length,names:H(e.map(t=>d.layout?.nameOf(t)??"")).join("; ")}}var Ze={from:"From",to:"To",whichSeats:"Which seats?",bestSeats:"Best available",bestSeatsHint:"side by side",ownSeats:"Choose myself",ownSeatsHint:"in the plan or the list",planOfFree:"Seating plan: \
+count:a.length,names:a.join(", ")})})}function nt(e){return{count:e.length,names:W(e.map(t=>d.layout?.nameOf(t)??"")).join("; ")}}var Ze={from:"From",to:"To",whichSeats:"Which seats?",bestSeats:"Best available",bestSeatsHint:"side by side",ownSeats:"Choose myself",ownSeatsHint:"in the plan or the list",planOfFree:"Seating plan: \
 {count} of {all} seats is free|Seating plan: {count} of {all} seats are free",planOfMine:"Seating plan with your seats",planLoading:"Loading the seating plan …",zoomIn:"Zoom in",zoomOut:"Zoom out",wholePlan:"\
-Whole plan",seatFree:"Free",seatGone:"Taken",seatChosen:"Chosen",seatMine:"Yours",seatList:"List of rows and seats",findRow:"Find a row",rowsFound:"{count} row has free seats.|{count} rows have free s\
-eats.",rowsCut:"The list has the best {shown} of {count} rows with free seats.",row:"Row",rowOption:"{name} ({count} free)",seat:"Seat",addSeat:"Add this seat",removeSeat:"Remove {name}",noneChosen:"N\
-o seat is chosen yet.",bestChosen:"You get the best free seat.|You get the best free seats, side by side.",bestOfEach:"You get the best free seats of each category.",chooseSeats:"Choose your seats",seatsChosen:"\
-{count} seat is chosen: {names}.|{count} seats are chosen: {names}.",seatNotFree:"{name} is not free.",mostSeats:"You can choose at most {count} seat.|You can choose at most {count} seats.",basketFull:"\
-You cannot add another seat to this order.",strands:"That leaves a single seat free: {names}.|That leaves single seats free: {names}.",moveOver:"Please move over if you can.",seatsLost:"Just taken: {n\
-ames}.",nextBest:"Next best: {names}.",takeInstead:"Take this seat instead|Take these {count} seats instead",category:"Show the seats of",categories:"Categories",countFree:"{count} free",noneFree:"Non\
-e free",stage:"Stage",seatUnsold:"Not sold here",howToChoose:"Pick seats, or just say how many.",partOf:"{whole}, {part}",namedRow:"Row {row}",rowInZone:"{zone}, row {row}",namedSection:"Section {zone\
-}",namedCoach:"Coach {zone}",seatsInRow:"{row}, seat {names}|{row}, seats {names}",seatNames:"Seat {names}|Seats {names}"},Ke={from:"Von",to:"Nach",whichSeats:"Welche Plätze?",bestSeats:"Beste verfüg\
-bare",bestSeatsHint:"nebeneinander",ownSeats:"Selbst wählen",ownSeatsHint:"in Plan oder Liste",planOfFree:"Sitzplan: {count} von {all} Plätzen ist frei|Sitzplan: {count} von {all} Plätzen sind frei",
-planOfMine:"Sitzplan mit Ihren Plätzen",planLoading:"Der Sitzplan wird geladen …",zoomIn:"Vergrößern",zoomOut:"Verkleinern",wholePlan:"Ganzer Plan",seatFree:"Frei",seatGone:"Vergeben",seatChosen:"\
-Gewählt",seatMine:"Ihre Plätze",seatList:"Liste der Reihen und Plätze",findRow:"Reihe suchen",rowsFound:"{count} Reihe hat freie Plätze.|{count} Reihen haben freie Plätze.",rowsCut:"Die Liste zei\
-gt die besten {shown} von {count} Reihen mit freien Plätzen.",row:"Reihe",rowOption:"{name} ({count} frei)",seat:"Platz",addSeat:"Diesen Platz hinzufügen",removeSeat:"{name} entfernen",noneChosen:"N\
-och ist kein Platz gewählt.",bestChosen:"Sie erhalten den besten freien Platz.|Sie erhalten die besten freien Plätze nebeneinander.",bestOfEach:"Sie erhalten die besten freien Plätze jeder Kategorie\
-.",chooseSeats:"Bitte Plätze wählen",seatsChosen:"{count} Platz ist gewählt: {names}.|{count} Plätze sind gewählt: {names}.",seatNotFree:"{name} ist nicht frei.",mostSeats:"Sie können höchstens {\
-count} Platz wählen.|Sie können höchstens {count} Plätze wählen.",basketFull:"Mehr Plätze passen nicht in diese Bestellung.",strands:"So bleibt ein einzelner Platz frei: {names}.|So bleiben einz\
-elne Plätze frei: {names}.",moveOver:"Bitte rücken Sie auf, wenn es geht.",seatsLost:"Gerade vergeben: {names}.",nextBest:"Nächstbeste Wahl: {names}.",takeInstead:"Stattdessen diesen Platz nehmen|S\
-tattdessen diese {count} Plätze nehmen",category:"Plätze anzeigen für",categories:"Kategorien",countFree:"{count} frei",noneFree:"Nichts frei",stage:"Bühne",seatUnsold:"Hier nicht im Verkauf",howToChoose:"\
-Wählen Sie Plätze oder nur die Anzahl.",partOf:"{whole}, {part}",namedRow:"Reihe {row}",rowInZone:"{zone}, Reihe {row}",namedSection:"Block {zone}",namedCoach:"Wagen {zone}",seatsInRow:"{row}, Platz\
- {names}|{row}, Plätze {names}",seatNames:"Platz {names}|Plätze {names}"},Ve={from:"出发站",to:"到达站",whichSeats:"选座方式",bestSeats:"最佳可选座位",bestSeatsHint:"连座",ownSeats:"\
-自行选座",ownSeatsHint:"在座位图或列表中选择",planOfFree:"座位图：共 {all} 个座位，{count} 个可选",planOfMine:"标有您座位的座位图",planLoading:"正在加载座位图……",
-zoomIn:"放大",zoomOut:"缩小",wholePlan:"全图",seatFree:"可选",seatGone:"已订",seatChosen:"已选",seatMine:"您的座位",seatList:"排与座位列表",findRow:"查找排",rowsFound:"{count}\
- 排有空座。",rowsCut:"共 {count} 排有空座，列表显示最佳的 {shown} 排。",row:"排",rowOption:"{name}（{count} 个可选）",seat:"座位",addSeat:"添加此座位",removeSeat:"移除 {\
-name}",noneChosen:"尚未选座。",bestChosen:"将为您分配最佳空座。",bestOfEach:"将为您分配各票档的最佳空座。",chooseSeats:"请选择座位",seatsChosen:"已选 {count} 个座位：{names\
-}。",seatNotFree:"{name} 不可选。",mostSeats:"最多可选 {count} 个座位。",basketFull:"此订单无法再添加座位。",strands:"这样会使 {names} 成为单独的空座。",moveOver:"请\
-尽量靠拢选座。",seatsLost:"{names} 刚刚被订走。",nextBest:"为您推荐 {names}。",takeInstead:"改订 {names}|改订这 {count} 个座位",category:"查看以下区域的座位",categories:"\
-票档",countFree:"{count} 个可选",noneFree:"暂无空座",stage:"舞台",seatUnsold:"此处不售",howToChoose:"在座位图中选座，或只选数量。",partOf:"{whole} {part}",namedRow:"{row}排",
-rowInZone:"{zone} {row}排",namedSection:"{zone}区",namedCoach:"{zone}号车厢",seatsInRow:"{row} {names}座",seatNames:"座位：{names}"},ke={en:Ze,de:Ke,zh:Ve};var d={host:{},scene:void 0,layout:void 0,venue:void 0,spotlight:"",known:{query:"",refused:new Map,askedAt:0},journey:{},left:void 0,isOwn:!1,picked:[],lostAt:-1/0,objection:""},x=(e,t)=>d.host.phrase(
+Whole plan",seatFree:"Free",seatGone:"Taken",seatChosen:"Chosen",seatMine:"Yours",seatOther:"Other seats",seatList:"List of rows and seats",findRow:"Find a row",rowsFound:"{count} row has free seats.|\
+{count} rows have free seats.",rowsCut:"The list has the best {shown} of {count} rows with free seats.",row:"Row",rowOption:"{name} ({count} free)",seat:"Seat",addSeat:"Add this seat",removeSeat:"Remo\
+ve {name}",noneChosen:"No seat is chosen yet.",bestChosen:"You get the best free seat.|You get the best free seats, side by side.",bestOfEach:"You get the best free seats of each category.",chooseSeats:"\
+Choose your seats",seatsChosen:"{count} seat is chosen: {names}.|{count} seats are chosen: {names}.",seatNotFree:"{name} is not free.",mostSeats:"You can choose at most {count} seat.|You can choose at\
+ most {count} seats.",basketFull:"You cannot add another seat to this order.",strands:"That leaves a single seat free: {names}.|That leaves single seats free: {names}.",moveOver:"Please move over if y\
+ou can.",seatsLost:"Just taken: {names}.",nextBest:"Next best: {names}.",takeInstead:"Take this seat instead|Take these {count} seats instead",category:"Show the seats of",categories:"Categories",countFree:"\
+{count} free",noneFree:"None free",stage:"Stage",seatUnsold:"Not sold here",howToChoose:"Pick seats, or just say how many.",partOf:"{whole}, {part}",namedRow:"Row {row}",rowInZone:"{zone}, row {row}",
+namedSection:"Section {zone}",namedCoach:"Coach {zone}",seatsInRow:"{row}, seat {names}|{row}, seats {names}",seatNames:"Seat {names}|Seats {names}"},Ke={from:"Von",to:"Nach",whichSeats:"Welche Plätze\
+?",bestSeats:"Beste verfügbare",bestSeatsHint:"nebeneinander",ownSeats:"Selbst wählen",ownSeatsHint:"in Plan oder Liste",planOfFree:"Sitzplan: {count} von {all} Plätzen ist frei|Sitzplan: {count} vo\
+n {all} Plätzen sind frei",planOfMine:"Sitzplan mit Ihren Plätzen",planLoading:"Der Sitzplan wird geladen …",zoomIn:"Vergrößern",zoomOut:"Verkleinern",wholePlan:"Ganzer Plan",seatFree:"Frei",seatGone:"\
+Vergeben",seatChosen:"Gewählt",seatMine:"Ihre Plätze",seatOther:"Andere Plätze",seatList:"Liste der Reihen und Plätze",findRow:"Reihe suchen",rowsFound:"{count} Reihe hat freie Plätze.|{count} Rei\
+hen haben freie Plätze.",rowsCut:"Die Liste zeigt die besten {shown} von {count} Reihen mit freien Plätzen.",row:"Reihe",rowOption:"{name} ({count} frei)",seat:"Platz",addSeat:"Diesen Platz hinzufüg\
+en",removeSeat:"{name} entfernen",noneChosen:"Noch ist kein Platz gewählt.",bestChosen:"Sie erhalten den besten freien Platz.|Sie erhalten die besten freien Plätze nebeneinander.",bestOfEach:"Sie er\
+halten die besten freien Plätze jeder Kategorie.",chooseSeats:"Bitte Plätze wählen",seatsChosen:"{count} Platz ist gewählt: {names}.|{count} Plätze sind gewählt: {names}.",seatNotFree:"{name} is\
+t nicht frei.",mostSeats:"Sie können höchstens {count} Platz wählen.|Sie können höchstens {count} Plätze wählen.",basketFull:"Mehr Plätze passen nicht in diese Bestellung.",strands:"So bleibt \
+ein einzelner Platz frei: {names}.|So bleiben einzelne Plätze frei: {names}.",moveOver:"Bitte rücken Sie auf, wenn es geht.",seatsLost:"Gerade vergeben: {names}.",nextBest:"Nächstbeste Wahl: {names}\
+.",takeInstead:"Stattdessen diesen Platz nehmen|Stattdessen diese {count} Plätze nehmen",category:"Plätze anzeigen für",categories:"Kategorien",countFree:"{count} frei",noneFree:"Nichts frei",stage:"\
+Bühne",seatUnsold:"Hier nicht im Verkauf",howToChoose:"Wählen Sie Plätze oder nur die Anzahl.",partOf:"{whole}, {part}",namedRow:"Reihe {row}",rowInZone:"{zone}, Reihe {row}",namedSection:"Block {z\
+one}",namedCoach:"Wagen {zone}",seatsInRow:"{row}, Platz {names}|{row}, Plätze {names}",seatNames:"Platz {names}|Plätze {names}"},Ve={from:"出发站",to:"到达站",whichSeats:"选座方式",bestSeats:"\
+最佳可选座位",bestSeatsHint:"连座",ownSeats:"自行选座",ownSeatsHint:"在座位图或列表中选择",planOfFree:"座位图：共 {all} 个座位，{count} 个可选",planOfMine:"标有您座位的座位图",
+planLoading:"正在加载座位图……",zoomIn:"放大",zoomOut:"缩小",wholePlan:"全图",seatFree:"可选",seatGone:"已订",seatChosen:"已选",seatMine:"您的座位",seatOther:"其他座位",seatList:"\
+排与座位列表",findRow:"查找排",rowsFound:"{count} 排有空座。",rowsCut:"共 {count} 排有空座，列表显示最佳的 {shown} 排。",row:"排",rowOption:"{name}（{count} 个可选）",
+seat:"座位",addSeat:"添加此座位",removeSeat:"移除 {name}",noneChosen:"尚未选座。",bestChosen:"将为您分配最佳空座。",bestOfEach:"将为您分配各票档的最佳空座。",chooseSeats:"\
+请选择座位",seatsChosen:"已选 {count} 个座位：{names}。",seatNotFree:"{name} 不可选。",mostSeats:"最多可选 {count} 个座位。",basketFull:"此订单无法再添加座位。",strands:"\
+这样会使 {names} 成为单独的空座。",moveOver:"请尽量靠拢选座。",seatsLost:"{names} 刚刚被订走。",nextBest:"为您推荐 {names}。",takeInstead:"改订 {names}|改订这 {count} 个座位",
+category:"查看以下区域的座位",categories:"票档",countFree:"{count} 个可选",noneFree:"暂无空座",stage:"舞台",seatUnsold:"此处不售",howToChoose:"在座位图中选座，或只选数量。",
+partOf:"{whole} {part}",namedRow:"{row}排",rowInZone:"{zone} {row}排",namedSection:"{zone}区",namedCoach:"{zone}号车厢",seatsInRow:"{row} {names}座",seatNames:"座位：{names}"},ke={en:Ze,de:Ke,
+zh:Ve};var d={host:{},scene:void 0,layout:void 0,venue:void 0,spotlight:"",known:{query:"",refused:new Map,askedAt:0},journey:{},left:void 0,isOwn:!1,picked:[],lostAt:-1/0,objection:""},x=(e,t)=>d.host.phrase(
 ke,e,t),Z=e=>X(d.known,e),Jt=()=>[...d.venue?.covered.keys()??[]].find(({seating:e})=>e.sku===d.scene?.seating.sku);function st(e){d.host.showCategory?.(e),d.host.changed()}function $(){let{venue:e,scene:t}=d;
-return[...e?.covered??[]].flatMap(([n,s])=>((t?.tickets!==void 0||n===Jt()?A(n.seating):[])??[]).map(i=>{let a=n.layout.numberOf(i);return{sku:n.seating.sku,name:i,own:a,seat:s[a]}}))}function bt(e,t=d.
-isOwn){let{scene:n,layout:s}=d;n&&tt(n.seating,t?e.sort((o,i)=>o-i).map(o=>s?.nameOf(o)??""):void 0),D()}function D(){let{scene:e,layout:t}=d,n=e&&A(e.seating),s=(t&&n?.map(o=>t.numberOf(o)))??[];Object.
+return[...e?.covered??[]].flatMap(([n,s])=>((t?.tickets!==void 0||n===Jt()?I(n.seating):[])??[]).map(i=>{let a=n.layout.numberOf(i);return{sku:n.seating.sku,name:i,own:a,seat:s[a]}}))}function bt(e,t=d.
+isOwn){let{scene:n,layout:s}=d;n&&tt(n.seating,t?e.sort((o,i)=>o-i).map(o=>s?.nameOf(o)??""):void 0),D()}function D(){let{scene:e,layout:t}=d,n=e&&I(e.seating),s=(t&&n?.map(o=>t.numberOf(o)))??[];Object.
 assign(d,{isOwn:n!==void 0,picked:s,objection:""})}function Xt(e){let{picked:t,scene:n}=d,s=n?.most??1;t.includes(e)?bt(t.filter(o=>o!==e)):Z(e)?s!==1&&t.length>=s?d.objection=s?x("mostSeats",{count:s}):
 x("basketFull"):bt(s>1?[...t,e]:[e],!0):d.objection=x("seatNotFree",{name:nt([e]).names})}function yt(e,t){let{lostAt:n}=d;st(e),d.scene?.seating.sku===e&&d.lostAt===n&&Xt(t)}function Se(e){Object.assign(
 d,{journey:J(e),known:v(e),left:void 0}),D()}function ve(e){d.scene&&(le(d.scene.seating,e),Se(d.scene.seating))}function Oe(e){let{scene:t,layout:n}=d;if(!e)return!1;d.scene=e,d.layout=O.get(e.seating.
 plan),d.venue=$t(e),e.tickets&&Rt(e.seating);for(let{seating:s,isGone:o}of e.categories??[])v(s).isGone=o;return e.seating.sku!==t?.seating.sku||e.seating.plan!==t.seating.plan?(Se(e.seating),!0):(d.layout!==
 n&&D(),e.sku!==t.sku&&(d.left=void 0),e.sku!==t.sku||e.isChoosing!==t.isChoosing)}function Me(){let{scene:e}=d;if(!e?.isChoosing)return!1;let t=({sku:s})=>s===e.seating.sku;return et(e).filter(({seating:s,
-mine:o})=>Qe(s,o,t(s)?e.most:1/0)).some(({seating:s})=>t(s))}function Qe(e,t,n){let[s,o,i]=[O.get(e.plan),v(e),A(e)];if(!s||!o.map||!i)return!1;let a=l=>X(o,l),r=i.filter(l=>a(s.numberOf(l))||!t.includes(
+mine:o})=>Qe(s,o,t(s)?e.most:1/0)).some(({seating:s})=>t(s))}function Qe(e,t,n){let[s,o,i]=[O.get(e.plan),v(e),I(e)];if(!s||!o.map||!i)return!1;let a=l=>X(o,l),r=i.filter(l=>a(s.numberOf(l))||!t.includes(
 l)).slice(0,n),c=r.filter(l=>!a(s.numberOf(l)));if(r.length===i.length&&!c.length)return!1;let u=r.map(l=>s.numberOf(l));return tt(e,(c.length?ne(s,a,u):u).map(l=>s.nameOf(l)),c),D(),c.length&&(d.lostAt=
 performance.now()),c.length>0}async function kt(){let{scene:e,known:t,host:n}=d;if(!e||(we(n,e),!e.isChoosing))return!0;let s=t.query?n.read(`skus/${encodeURIComponent(e.sku)}/availability${t.query}`):
 void 0,o=Gt(n,e.seating);be(n,xe(e));let[i,a]=await Promise.all([o,s]);return a?.status===200&&t===d.known&&e.sku===d.scene?.sku&&(d.left=a.body),n.changed(),(a??i).status===200}function g(e,t={},...n){let s=document.createElement(e);return Object.assign(s,t),s.append(...n),s}var L=(e,t)=>g("div",{className:"field"},g("label",{htmlFor:t.id},x(e)),t);function j(e,t,n=e.value){
 for(let[o,i]of Y(e,t.length,()=>new Option).entries())i.getAttribute("value")!==t[o][0]&&i.setAttribute("value",t[o][0]),M(i,t[o][1]);let s=t.findIndex(([o])=>o===n);e.selectedIndex!==Math.max(s,0)&&(e.
 selectedIndex=Math.max(s,0))}var St=g("select",{id:"from"}),vt=g("select",{id:"to"});function Ae(e){return g("div",{id:"journey",className:"pair",onchange:()=>{let n=d.scene?.seating.stops??[],s=n.indexOf(St.value)<n.indexOf(vt.value);
-ve({from:St.value,to:s?vt.value:n.at(-1)}),e()}},L("from",St),L("to",vt))}function Ie(e){let{from:t="",to:n}=d.journey,s=e.map(o=>[o,o]);z("journey",e.length),e.length&&(j(St,s.slice(0,-1),t),j(vt,s.slice(
+ve({from:St.value,to:s?vt.value:n.at(-1)}),e()}},L("from",St),L("to",vt))}function Ie(e){let{from:t="",to:n}=d.journey,s=e.map(o=>[o,o]);A("journey",e.length),e.length&&(j(St,s.slice(0,-1),t),j(vt,s.slice(
 e.indexOf(t)+1),n))}var Zt=g("div");function ze(e){return Zt.onclick=({target:t})=>{let n=t.closest("button")?.value;n&&(d.spotlight=d.spotlight===n?"":n,st(n),e())},g("fieldset",{id:"seat-legend"},g("legend",{},x("categ\
 ories")),Zt)}function G(){let{scene:e,venue:t,layout:n}=d,s=e?.isChoosing&&t&&t.layout!==n?[...t.covered.keys()]:[],o=i=>e?.categories?.filter(({seating:a})=>a.sku===i)??[];return s.flatMap(({seating:i,
-tone:a})=>o(i.sku).map(r=>({...r,tone:a})))}function Ce(e){let t=e?G():[];z("seat-legend",t.length);let n=()=>g("button",{type:"button"},g("i"),g("b")," ",g("small")," ",g("span"));for(let[s,o]of Y(Zt,
+tone:a})=>o(i.sku).map(r=>({...r,tone:a})))}function Ce(e){let t=e?G():[];A("seat-legend",t.length);let n=()=>g("button",{type:"button"},g("i"),g("b")," ",g("small")," ",g("span"));for(let[s,o]of Y(Zt,
 t.length,n).entries()){let{seating:i,ownName:a,price:r,available:c,tone:u}=t[s],[l,p,h,f]=Array.from(o.children);l.getAttribute("data-fill")!==u.fill&&l.replaceWith(lt(u)),o.children[0].setAttribute("\
-data-fill",u.fill);let m=i.stops?mt(v(i)):c;M(p,a),M(h,m===void 0?"":x(m?"countFree":"noneFree",{count:m})),M(f,r),Object.assign(o,{value:i.sku,ariaPressed:String(i.sku===d.scene?.seating.sku)})}}var Kt=100,tn=200,Ot=g("input",{id:"find-row",type:"search",autocomplete:"off"}),Vt=g("p",{id:"rows-found"}),U=g("select",{id:"row"}),C=g("select",{id:"seat"}),ot={entries:[]};function Te(e,t){let n=()=>C.
-value&&t(Number(C.value));Ot.setAttribute("aria-describedby",Vt.id),Ot.oninput=()=>{U.value="",Mt()},U.onchange=()=>{Mt(),n()},C.onchange=n;let s=()=>{if(!C.value)return;let a=Number(C.value);t(a),d.picked.
-includes(a)||Xt(a),d.picked.includes(a)&&C.selectedIndex+1<C.length&&C.selectedIndex++,e()},o=g("div",{className:"pair"},L("row",U),L("seat",C)),i=[L("findRow",Ot),Vt,o,g("button",{type:"button",onclick:s},
+data-fill",u.fill);let m=i.stops?mt(v(i)):c;M(p,a),M(h,m===void 0?"":x(m?"countFree":"noneFree",{count:m})),M(f,r),Object.assign(o,{value:i.sku,ariaPressed:String(i.sku===d.scene?.seating.sku)})}}var Kt=100,tn=200,Ot=g("input",{id:"find-row",type:"search",autocomplete:"off"}),Vt=g("p",{id:"rows-found"}),U=g("select",{id:"row"}),T=g("select",{id:"seat"}),ot={entries:[]};function Te(e,t){let n=()=>T.
+value&&t(Number(T.value));Ot.setAttribute("aria-describedby",Vt.id),Ot.oninput=()=>{U.value="",Mt()},U.onchange=()=>{Mt(),n()},T.onchange=n;let s=()=>{if(!T.value)return;let a=Number(T.value);t(a),d.picked.
+includes(a)||Xt(a),d.picked.includes(a)&&T.selectedIndex+1<T.length&&T.selectedIndex++,e()},o=g("div",{className:"pair"},L("row",U),L("seat",T)),i=[L("findRow",Ot),Vt,o,g("button",{type:"button",onclick:s},
 x("addSeat"))];return g("fieldset",{id:"seat-list"},g("legend",{},x("seatList")),...i)}function en(e){return Array.from(e.named).flatMap(([t,n])=>{let s=n.map(({first:i,seats:a})=>a.map((r,c)=>i+c));return s.
 flat().length<=tn?[{name:t,label:xt(t),seats:s.flat()}]:n.map(({seats:i})=>`, ${i[0]}–${i.at(-1)}`).map((i,a)=>({name:t+i,label:xt(t)+i,seats:s[a]}))})}function Mt(){let{layout:e,venue:t,picked:n}=d;
 if(!e)return;(ot.layout!==e||ot.picture!==t?.layout)&&(ot={layout:e,picture:t?.layout,entries:en(e)});let s=Ot.value.trim().toLowerCase(),o=(l="",p="")=>(s.length>1?`${l}
 ${p}`:l).toLowerCase().includes(s),i=ot.entries.map(({name:l,label:p,seats:h},f)=>({name:l,label:p,at:f,count:o(l,p)?h.filter(Z).length:0})).filter(({count:l})=>l).sort((l,p)=>+(p.name.toLowerCase()===
-s)-+(l.name.toLowerCase()===s));if(M(Vt,x(i.length>Kt?"rowsCut":"rowsFound",{count:i.length,shown:Kt})),document.activeElement===C)return;let a=i.slice(0,Kt).map(({label:l,at:p,count:h})=>[String(p),x(
+s)-+(l.name.toLowerCase()===s));if(M(Vt,x(i.length>Kt?"rowsCut":"rowsFound",{count:i.length,shown:Kt})),document.activeElement===T)return;let a=i.slice(0,Kt).map(({label:l,at:p,count:h})=>[String(p),x(
 "rowOption",{name:l,count:h})]);document.activeElement!==U&&j(U,a);let c=(U.value?ot.entries[Number(U.value)].seats:[]).filter(l=>Z(l)&&!n.includes(l)),u=l=>wt(e.rowOf(l).name,e.ownNameOf(l))??e.ownNameOf(
-l);j(C,c.map(l=>[String(l),u(l)]))}var N={shaped:5,marked:11,rows:12,named:20},R=26,nn=9,sn=5e3,At=6,It=class{constructor(t,n,s,o){this.pen=t,this.layout=n,this.camera=s,this.wording=o,this.style=getComputedStyle(t.canvas),this.width=t.
+l);j(T,c.map(l=>[String(l),u(l)]))}var N={shaped:5,marked:11,rows:12,named:20},R=26,nn=9,sn=5e3,At=6,It=class{constructor(t,n,s,o){this.pen=t,this.layout=n,this.camera=s,this.wording=o,this.style=getComputedStyle(t.canvas),this.width=t.
 canvas.clientWidth,this.height=t.canvas.clientHeight}draw(t,n){let{pen:s,layout:o}=this,{scale:i,x:a,y:r}=this.camera;Object.assign(s,{textAlign:"center",textBaseline:"middle",lineJoin:"round"});let c=new Map,
 [u,l]=[this.width/2/i+At,this.height/2/i+1];for(let f=0;f<t.length;f++)Math.abs(o.x[f]-a)<u&&Math.abs(o.y[f]-r)<l&&!c.get(t[f])?.push(f)&&c.set(t[f],[f]);this.wording.hasCoaches&&this.#a(),this.#r();let p=i>=
 N.shaped&&[...c.values()].reduce((f,m)=>f+m.length,0)<=sn;for(let[f,m]of c)f.standsOut||this.#o(f,m,p);let h=new Set(i<N.rows?[]:[...c.values()].flat().map(f=>o.rowOf(f)));for(let f of h)this.#s(f);this.#l();
@@ -137,8 +138,8 @@ mark:s,size:o=.86,corners:i=[.5],isHollow:a,isFaint:r,standsOut:c},u,l){let{pen:
 k),a?p.stroke():p.fill(),p.restore()}if(p.globalAlpha=1,!(!n||f<(s?N.marked:N.named))){this.#t(r?"--soft":n,s?m*.62:Math.max(f*.36,9));for(let w of u){let[b,y]=this.#n(w);p.fillText(s??h.ownNameOf(w),
 b,y+f*.02,m*.86)}}}#s(t){let{pen:n,layout:s,wording:o}=this,{scale:i}=this.camera,{x:a,y:r}=s,c=s.labelOf(t);this.#t("--soft",Math.max(Math.min(i*.4,13),10));let u=Math.min(n.measureText(c).width/i,At-
 2),l=t.first+t.seats.length-1;for(let[p,h]of l===t.first?[[l,l]]:[[t.first,t.first+1],[l,l-1]]){let f=p===h?Math.PI:Math.atan2(r[p]-r[h],a[p]-a[h]),m=P=>[a[p]+P*Math.cos(f),r[p]+P*Math.sin(f)],k=Math.
-cos(f)>0,[w,b]=[.5,-1];for(;b<0&&w<At;){w+=.25;let[P,B]=m(w);b=s.seatAt(P,B,.7)}if(b>=0&&(s.rowOf(b).name===t.name||w<(k?2*u+1.5:u+.5))||k&&o.hasCoaches)continue;let[S,T]=m((o.hasCoaches?1.05:.7)+u/2);
-this.#c(c,this.#e(S,T),c.length>3?Math.atan(Math.tan(f)):0,u*i)}}#l(){let{pen:t,layout:n}=this,{scale:s}=this.camera,o=Math.max(Math.min(s*.8,15),11);this.#t("--ink",o,"--bg"),t.lineWidth=4;let i=[];for(let{
+cos(f)>0,[w,b]=[.5,-1];for(;b<0&&w<At;){w+=.25;let[P,B]=m(w);b=s.seatAt(P,B,.7)}if(b>=0&&(s.rowOf(b).name===t.name||w<(k?2*u+1.5:u+.5))||k&&o.hasCoaches)continue;let[S,E]=m((o.hasCoaches?1.05:.7)+u/2);
+this.#c(c,this.#e(S,E),c.length>3?Math.atan(Math.tan(f)):0,u*i)}}#l(){let{pen:t,layout:n}=this,{scale:s}=this.camera,o=Math.max(Math.min(s*.8,15),11);this.#t("--ink",o,"--bg"),t.lineWidth=4;let i=[];for(let{
 text:a,at:r,zone:c}of n.signs){let u=c&&(s>=N.shaped||this.wording.hasCoaches)?this.wording.zone(a):a,l=Math.min(t.measureText(u).width,this.width/2),p=s>=N.shaped&&this.#h(r,l/s,o/s),h=p||!c&&s<N.shaped?
 r:c&&s<N.rows&&on(c);if(!h)continue;let[f,m]=this.#e(h[0],h[1]),k=f<-l||f>this.width+l||m<-o||m>this.height+o,w=b=>Math.abs(b[0]-f)<b[2]+l/2&&Math.abs(b[1]-m)<o;k||i.some(w)||(i.push([f,m,l/2+4]),p||t.
 strokeText(u,f,m,l),t.fillText(u,f,m,l))}}#h([t,n],s,o){let i=.3+o/2.5;for(let a=-s/2;a<=s/2;a+=.5)if(this.layout.seatAt(t+a,n,i)>=0)return!1;return!0}#d(t){let{pen:n,layout:s,camera:o}=this,i=s.rowOf(
@@ -161,18 +162,18 @@ map(l=>Math.max(Math.hypot(l.x-o.x,l.y-o.y),1));this.zoom(u/c,o)}#m(t,n){if(!thi
 return[o+n.x/s,i+n.y/s]}#w(t){!this.#e&&!t.ctrlKey||(t.preventDefault(),this.zoom(2**Math.max(-.5,Math.min(-t.deltaY/(t.deltaMode?6:100),.5)),this.#h(t)))}#x(t,n){let[s,o]=[0,1/0];for(let i=0;i<this.layout.
 count;i++){let a=(this.layout.x[i]-t)**2+(this.layout.y[i]-n)**2;a<o&&([s,o]=[i,a])}return s}#f(){this.#a||=requestAnimationFrame(()=>{this.#a=0,this.#b()})}#b(){let{canvas:t}=this,{clientWidth:n,clientHeight:s}=t,
 o=t.getContext("2d");!o||!n||!s||(t.style.touchAction=this.#e?"none":"pan-y",t.width=Math.round(n*devicePixelRatio),t.height=Math.round(s*devicePixelRatio),o.scale(devicePixelRatio,devicePixelRatio),new It(
-o,this.layout,this.#s(),this.wording).draw(this.toneAt,this.#e>0))}};var Pe=2,Le={seatFree:ct(0),seatGone:E.taken,seatUnsold:E.unsold,seatChosen:E.chosen,seatMine:E.mine},Ct=g("canvas",{role:"img"}),_;function Qt(e){let t=Jt(),n=t&&d.venue?.covered.get(t)?.[e];n!==void 0&&
-_?.showSeat(n)}var Tt=()=>_?.showAll();function Ne(){let t=Object.keys(Le).map(a=>g("li",{id:a},lt(Le[a]),x(a))),n=(a,r,c)=>g("button",{type:"button",ariaLabel:r,onclick:c},a),s=()=>{d.spotlight="",d.
-host.changed(),Tt()},o=[n("+",x("zoomIn"),()=>_?.zoom(Pe)),n("−",x("zoomOut"),()=>_?.zoom(1/Pe)),n(x("wholePlan"),x("wholePlan"),s)],i=g("div",{id:"plan-bar"},g("ul",{},...t),g("div",{},...o));return g(
-"div",{id:"plan"},g("div",{},g("p",{id:"plan-loading"},x("planLoading")),Ct,i))}var Re=e=>H([d.venue?.layout.nameOf(e)??""])[0];function rn(e){let{ownName:t,price:n}=G().find(({seating:s})=>s.sku===d.
-venue?.categoryAt[e]?.seating.sku)??{};return[Re(e),t,n].filter(Boolean).join(" · ")}function cn(e){let{scene:t,venue:n,host:s}=d;if(!t?.isChoosing||!n)return;let[o,i]=[n.categoryAt[e],n.ownAt[e]];o&&
-!v(o.seating).map||(o&&(X(v(o.seating),i)||$().some(a=>a.seat===e))?(d.spotlight="",yt(o.seating.sku,i)):d.objection=x("seatNotFree",{name:Re(e)}),s.changed())}function _e(e){let{venue:t,scene:n,spotlight:s}=d,
+o,this.layout,this.#s(),this.wording).draw(this.toneAt,this.#e>0))}};var Pe=2,Le={seatFree:ct(0),seatGone:C.taken,seatUnsold:C.unsold,seatChosen:C.chosen,seatMine:C.mine,seatOther:C.plain},Ct=g("canvas",{role:"img"}),_;function Qt(e){let t=Jt(),n=t&&d.venue?.covered.get(
+t)?.[e];n!==void 0&&_?.showSeat(n)}var Tt=()=>_?.showAll();function Ne(){let t=Object.keys(Le).map(a=>g("li",{id:a},lt(Le[a]),x(a))),n=(a,r,c)=>g("button",{type:"button",ariaLabel:r,onclick:c},a),s=()=>{
+d.spotlight="",d.host.changed(),Tt()},o=[n("+",x("zoomIn"),()=>_?.zoom(Pe)),n("−",x("zoomOut"),()=>_?.zoom(1/Pe)),n(x("wholePlan"),x("wholePlan"),s)],i=g("div",{id:"plan-bar"},g("ul",{},...t),g("div",
+{},...o));return g("div",{id:"plan"},g("div",{},g("p",{id:"plan-loading"},x("planLoading")),Ct,i))}var Re=e=>W([d.venue?.layout.nameOf(e)??""])[0];function rn(e){let{ownName:t,price:n}=G().find(({seating:s})=>s.
+sku===d.venue?.categoryAt[e]?.seating.sku)??{};return[Re(e),t,n].filter(Boolean).join(" · ")}function cn(e){let{scene:t,venue:n,host:s}=d;if(!t?.isChoosing||!n)return;let[o,i]=[n.categoryAt[e],n.ownAt[e]];
+o&&!v(o.seating).map||(o&&(X(v(o.seating),i)||$().some(a=>a.seat===e))?(d.spotlight="",yt(o.seating.sku,i)):d.objection=x("seatNotFree",{name:Re(e)}),s.changed())}function _e(e){let{venue:t,scene:n,spotlight:s}=d,
 o=new Map(Array.from(t?.covered.keys()??[],w=>[w,v(w.seating)])),i=n?.categories?.filter(({seating:w})=>[...o.keys()].some(b=>b.seating.sku===w.sku)),a=new Set((i?.flatMap(w=>w.mine)??n?.mine)?.map(w=>t?.
-layout.numberOf(w))),r={seatFree:!G().length,seatGone:!0,seatUnsold:t?.categoryAt.includes(void 0),seatChosen:!0};for(let[w,b]of Object.entries(r))z(w,e&&t&&b);if(z("seatMine",a.size),z("plan-loading",
-!t),Ct.style.visibility=t?"":"hidden",!t)return;let{layout:c,categoryAt:u,ownAt:l}=t,p=!!n?.seating.stops;(_?.layout!==c||_.wording.hasCoaches!==p)&&(_?.end(),_=new zt(Ct,c,{stage:x("stage"),zone:gt,hasCoaches:p},
-rn,cn));let h=[...o.values()].reduce((w,b)=>w+(mt(b)??0),0),f=[...o.keys()].reduce((w,b)=>w+b.layout.count,0);Ct.ariaLabel=e?x("planOfFree",{count:h,all:f}):x("planOfMine");let m=new Set(e?$().map(({seat:w})=>w):
-[]),k=s===n?.seating.sku;_.paint(w=>{let b=u[w],y=e&&b?o.get(b):void 0;return m.has(w)?E.chosen:b&&y&&X(y,l[w])?k&&b.seating.sku!==s?b.faintTone:b.tone:a.has(w)?E.mine:y?.map?E.taken:e&&!b?E.unsold:E.
-plain})}var Fe=`
+layout.numberOf(w))),r={seatFree:!G().length,seatGone:!0,seatUnsold:t?.categoryAt.includes(void 0),seatChosen:!0};for(let[w,b]of Object.entries(r))A(w,e&&t&&b);if(A("seatMine",a.size),A("seatOther",!e&&
+t),A("plan-loading",!t),Ct.style.visibility=t?"":"hidden",!t)return;let{layout:c,categoryAt:u,ownAt:l}=t,p=!!n?.seating.stops;(_?.layout!==c||_.wording.hasCoaches!==p)&&(_?.end(),_=new zt(Ct,c,{stage:x(
+"stage"),zone:gt,hasCoaches:p},rn,cn));let h=[...o.values()].reduce((w,b)=>w+(mt(b)??0),0),f=[...o.keys()].reduce((w,b)=>w+b.layout.count,0);Ct.ariaLabel=e?x("planOfFree",{count:h,all:f}):x("planOfMin\
+e");let m=new Set(e?$().map(({seat:w})=>w):[]),k=s===n?.seating.sku;_.paint(w=>{let b=u[w],y=e&&b?o.get(b):void 0;return m.has(w)?C.chosen:b&&y&&X(y,l[w])?k&&b.seating.sku!==s?b.faintTone:b.tone:a.has(
+w)?C.mine:y?.map?C.taken:e&&!b?C.unsold:C.plain})}var Fe=`
 #seats fieldset { min-width: 0; padding: 0; border: 0 }
 #seats legend { padding: 12px 0 6px }
 #seats :is(select, input[type="search"], button) { min-height: 44px }
@@ -241,21 +242,21 @@ plain})}var Fe=`
 }`;var ln=1e3,Be=g("input",{type:"radio",name:"way"}),Pt=g("input",{type:"radio",name:"way"}),Et=g("select",{id:"category"}),V=!1,je=[];function _s(e){d.host=e,de(e.draft),document.head.append(g("style",
 {},Fe));let t=()=>{e.changed(),kt()},n=g("div",{id:"seat-status",role:"status"},g("p",{id:"seats-said"}),g("p",{id:"seat-advice"})),s=g("div",{id:"chosen"},g("p",{id:"none-picked"}),g("div",{id:"picke\
 d"})),o=[ze(Tt),...e.goods??[],fn(),Te(e.changed,Qt),n];return e.root.append(hn(),Ae(t),e.quantity,s,Ne(),...o),{draw:dn,refresh:async()=>!V||kt(),wish:()=>d.scene?_t(d.scene.seating):{},button:wn,answered:xn,
-journeyLeft:()=>d.left,wishFor:_t,keepSeats:gn,labels:H,draft:fe,folded:un}}function hn(){return Et.onchange=()=>st(Et.value),g("div",{id:"categories"},L("category",Et))}function fn(){let e=[g("label",
+journeyLeft:()=>d.left,wishFor:_t,keepSeats:gn,labels:W,draft:fe,folded:un}}function hn(){return Et.onchange=()=>st(Et.value),g("div",{id:"categories"},L("category",Et))}function fn(){let e=[g("label",
 {className:"option"},Be,g("b",{},x("bestSeats")),g("small",{},x("bestSeatsHint"))),g("label",{className:"option"},Pt,g("b",{},x("ownSeats")),g("small",{},x("ownSeatsHint")))];return g("fieldset",{id:"\
 ways",onchange:()=>{bt([],Pt.checked),d.host.changed()}},g("legend",{},x("whichSeats")),g("div",{className:"pair"},...e))}function dn(e){e&&!e.isChoosing&&d.scene?.isChoosing&&Tt(),(Oe(e)||e&&!V)&&kt(),
 V=e!==void 0,e&&Me()&&d.picked.length&&Qt(d.picked[0]);let{layout:t,venue:n,known:s,picked:o,isOwn:i,objection:a,spotlight:r}=d,c=e?.isChoosing??!1;document.querySelector("main")?.classList.toggle("se\
 ated",V),Ie(c&&e?.seating.stops||[]);let u=c&&(i||e?.most===1||e?.tickets!==void 0),{categories:l=[]}=e??{},p=l.map(({seating:y,name:S})=>[y.sku,S]);j(Et,p,e?.seating.sku);let h=(!c||e?.tickets!==void 0)&&
-l.length>(n?.covered.size??1),f={plan:V,categories:h,ways:c,chosen:u,"seat-status":c};z("seat-list",c&&i&&t);for(let[y,S]of Object.entries(f))z(y,S);(i?Pt:Be).checked=!0,Ce(c);let m=Array.from(n?.covered.
-keys()??[],({seating:y})=>v(y).map),k=l.map(({seating:y,mine:S,isGone:T})=>[S,T,ut(y),v(y).refused.size]),w=JSON.stringify([e?.mine,k,$(),s.refused.size,e?.tickets,e?.hasOtherBest]),b=[V,c,t,n,s.map,o,
+l.length>(n?.covered.size??1),f={plan:V,categories:h,ways:c,chosen:u,"seat-status":c};A("seat-list",c&&i&&t);for(let[y,S]of Object.entries(f))A(y,S);(i?Pt:Be).checked=!0,Ce(c);let m=Array.from(n?.covered.
+keys()??[],({seating:y})=>v(y).map),k=l.map(({seating:y,mine:S,isGone:E})=>[S,E,ut(y),v(y).refused.size]),w=JSON.stringify([e?.mine,k,$(),s.refused.size,e?.tickets,e?.hasOtherBest]),b=[V,c,t,n,s.map,o,
 i,a,r,w,...m];!e||b.every((y,S)=>y===je[S])||(je=b,_e(c),pn(),c&&i&&Mt())}var un=()=>G().flatMap(({seating:{sku:e}})=>e===d.scene?.seating.sku?[]:[e]);function te(e){let t=(d.scene?et(d.scene):[]).filter(
-({seating:s})=>ut(s).length),n=t.flatMap(s=>H(e(s.seating)??[],!!s.seating.stops,s));return{count:t.flatMap(({seating:s})=>e(s)??[]).length,names:n.join("; ")}}function pn(){let{layout:e,picked:t,objection:n,
-host:s,scene:o}=d,[i,a]=[$(),G()],r=Array.from(I("picked").children,b=>b.textContent),c=Y(I("picked"),i.length,()=>g("button",{type:"button",onclick:mn}));for(let[b,y]of c.entries()){let[S]=H([i[b].name]);
-M(y,S),y.ariaLabel=x("removeSeat",{name:S});let{ownName:T,price:P}=a.find(({seating:B})=>B.sku===i[b].sku)??{};y.setAttribute("data-category",[T,P].filter(Boolean).join(" · "))}let u=c.find(b=>!r.includes(
-b.textContent));u&&I("picked").scrollBy(u.getBoundingClientRect().right-I("picked").getBoundingClientRect().right+4,0);let l=o?.tickets??1,p=o?.hasOtherBest?"bestOfEach":"bestChosen";M(I("none-picked"),
-i.length?"":x(d.isOwn?"noneChosen":l?p:"howToChoose",{count:l}));let[h,f]=[te(ut),te(A)],m=e&&!h.count?Lt(e,Z,t):[],k=h.count?[x("seatsLost",h),f.count&&x("nextBest",f)]:[],w=m.length?[x("strands",nt(
-m)),x("moveOver")]:[];M(I("seats-said"),t.length?x("seatsChosen",nt(t)):""),M(I("seat-advice"),s.sentences(n,...k,...w))}function mn({currentTarget:e}){let t=Array.from(I("picked").querySelectorAll("b\
-utton")),n=t.indexOf(e);n===t.length-1&&(t[n-1]??Pt).focus({preventScroll:!0});let{sku:s,own:o}=$()[n];yt(s,o),d.host.changed()}function gn(e,t){let n=A(e);!n||n.length<=t||(tt(e,n.slice(0,t)),D())}function wn(){
-let{isOwn:e,picked:t,lostAt:n,scene:s}=d;if(e&&!t.length&&s?.tickets===void 0)return{text:x("chooseSeats"),isAsleep:!0};let o=te(A);return o.count?{text:x("takeInstead",o),isAsleep:performance.now()-n<
+({seating:s})=>ut(s).length),n=t.flatMap(s=>W(e(s.seating)??[],!!s.seating.stops,s));return{count:t.flatMap(({seating:s})=>e(s)??[]).length,names:n.join("; ")}}function pn(){let{layout:e,picked:t,objection:n,
+host:s,scene:o}=d,[i,a]=[$(),G()],r=Array.from(z("picked").children,b=>b.textContent),c=Y(z("picked"),i.length,()=>g("button",{type:"button",onclick:mn}));for(let[b,y]of c.entries()){let[S]=W([i[b].name]);
+M(y,S),y.ariaLabel=x("removeSeat",{name:S});let{ownName:E,price:P}=a.find(({seating:B})=>B.sku===i[b].sku)??{};y.setAttribute("data-category",[E,P].filter(Boolean).join(" · "))}let u=c.find(b=>!r.includes(
+b.textContent));u&&z("picked").scrollBy(u.getBoundingClientRect().right-z("picked").getBoundingClientRect().right+4,0);let l=o?.tickets??1,p=o?.hasOtherBest?"bestOfEach":"bestChosen";M(z("none-picked"),
+i.length?"":x(d.isOwn?"noneChosen":l?p:"howToChoose",{count:l}));let[h,f]=[te(ut),te(I)],m=e&&!h.count?Lt(e,Z,t):[],k=h.count?[x("seatsLost",h),f.count&&x("nextBest",f)]:[],w=m.length?[x("strands",nt(
+m)),x("moveOver")]:[];M(z("seats-said"),t.length?x("seatsChosen",nt(t)):""),M(z("seat-advice"),s.sentences(n,...k,...w))}function mn({currentTarget:e}){let t=Array.from(z("picked").querySelectorAll("b\
+utton")),n=t.indexOf(e);n===t.length-1&&(t[n-1]??Pt).focus({preventScroll:!0});let{sku:s,own:o}=$()[n];yt(s,o),d.host.changed()}function gn(e,t){let n=I(e);!n||n.length<=t||(tt(e,n.slice(0,t)),D())}function wn(){
+let{isOwn:e,picked:t,lostAt:n,scene:s}=d;if(e&&!t.length&&s?.tickets===void 0)return{text:x("chooseSeats"),isAsleep:!0};let o=te(I);return o.count?{text:x("takeInstead",o),isAsleep:performance.now()-n<
 ln}:void 0}function xn({seats:e=[]},{status:t,kind:n,body:s},o=d.scene?.seating){if(t===201)he(),D();else if(n==="seat-taken"&&o){let i=e[Number(s.pointer?.split("/").pop())]??"";v(o).refused.set(O.get(
 o.plan)?.numberOf(i)??-1,s.index)}}export{_s as startSeats};

@@ -10,7 +10,14 @@ import { seatLabels, zoneLabel } from "./names.js";
 import { make } from "./parts.js";
 
 const ZOOM_STEP = 2;
-const KEYS = { seatFree: freeTone(0), seatGone: TONES.taken, seatUnsold: TONES.unsold, seatChosen: TONES.chosen, seatMine: TONES.mine };
+const KEYS = {
+  seatFree: freeTone(0),
+  seatGone: TONES.taken,
+  seatUnsold: TONES.unsold,
+  seatChosen: TONES.chosen,
+  seatMine: TONES.mine,
+  seatOther: TONES.plain,
+};
 
 const canvas = make("canvas", { role: "img" });
 /** @type {PlanView | undefined} */
@@ -74,6 +81,7 @@ export function drawPicture(isChoosing) {
   const keys = { seatFree: !legendEntries().length, seatGone: true, seatUnsold: venue?.categoryAt.includes(undefined), seatChosen: true };
   for (const [id, isWanted] of Object.entries(keys)) show(id, isChoosing && venue && isWanted);
   show("seatMine", mine.size);
+  show("seatOther", !isChoosing && venue);
   show("plan-loading", !venue);
   canvas.style.visibility = venue ? "" : "hidden";
   if (!venue) return;
