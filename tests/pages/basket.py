@@ -324,6 +324,14 @@ def beside_an_order_the_other_seats_do_not_look_taken(stage: Stage) -> None:
     assert len(others) == 11 and not ann.locator("canvas").evaluate(is_filled, others[0]), others
 
 
+def a_category_that_the_picture_lacks_is_named_in_the_legend(stage: Stage) -> None:
+    url = sell_file(stage, "grown", SMALL_HALL)
+    sell_seats(stage, "grown-extra", [row("Pit-A", 4)], sale="grown", title="Pit")
+    ann = device(stage, url, "ann")
+    expect(ann.get_by_role("group", name="Categories")).to_contain_text("With a separate seating plan: Pit")
+    stage.look(ann, "basket-outside")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -345,4 +353,5 @@ if __name__ == "__main__":
             a_sale_whose_items_are_closed_is_not_sold_out,
             the_best_seats_of_two_categories_are_several,
             beside_an_order_the_other_seats_do_not_look_taken,
+            a_category_that_the_picture_lacks_is_named_in_the_legend,
         )

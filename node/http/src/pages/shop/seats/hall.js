@@ -35,7 +35,7 @@ function topPath(scene) {
 }
 
 /** Those that share their picture with the category that is shown. @param {SeatScene} scene @returns {SeatCategory[]} */
-function categoriesAround({ sale, seating, categories = [] }) {
+export function categoriesAround({ sale, seating, categories = [] }) {
   const neighbours = sale ? neighboursOf(sale, seating.sku, layouts) : [];
   return categories.filter((category) => neighbours.includes(category.seating.sku));
 }

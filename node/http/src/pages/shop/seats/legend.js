@@ -3,10 +3,12 @@
 import { swatch } from "../../console/ui/seat-tones.js";
 import { resize, show, write } from "../dom.js";
 import { choice, say, turnTo } from "./choice.js";
+import { categoriesAround } from "./hall.js";
 import { countFreeIn, knownOf } from "./maps.js";
 import { make } from "./parts.js";
 
 const entries = make("div");
+const outside = make("p", { id: "seats-outside" });
 
 /** @param {() => void} showAll */
 export function makeLegend(showAll) {
@@ -17,7 +19,7 @@ export function makeLegend(showAll) {
     turnTo(sku);
     showAll();
   };
-  return make("fieldset", { id: "seat-legend" }, make("legend", {}, say("categories")), entries);
+  return make("fieldset", { id: "seat-legend" }, make("legend", {}, say("categories")), entries, outside);
 }
 
 /** None for a plan that is drawn alone. */
@@ -32,6 +34,9 @@ export function legendEntries() {
 export function drawLegend(isChoosing) {
   const all = isChoosing ? legendEntries() : [];
   show("seat-legend", all.length);
+  const around = all.length && choice.scene ? categoriesAround(choice.scene) : [];
+  const names = around.filter(({ seating }) => !all.some((entry) => entry.seating.sku === seating.sku)).map(({ ownName }) => ownName);
+  write(outside, names.length ? say("notInPicture", { names: names.join(", ") }) : "");
   const newEntry = () => make("button", { type: "button" }, make("i"), make("b"), " ", make("small"), " ", make("span"));
   for (const [at, button] of resize(entries, all.length, newEntry).entries()) {
     const { seating, ownName, price, available, tone } = all[at];
