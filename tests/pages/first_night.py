@@ -230,6 +230,14 @@ def a_category_that_was_left_out_is_added_by_the_command_shown(stage: Stage) -> 
     assert made(stage, "later") == imported(stage, "early", SMALL, "--kinds=Adult,Child under 12", "--hold-ttl-ms=1200000")
 
 
+def an_image_is_no_file_of_seats(stage: Stage) -> None:
+    page = begin(stage, "Drawn", stage.page().screenshot(), "hall.png")
+    says(page, "This is an image or a PDF, not a sheet or a plan")
+    expect(field(page, "Encoding").filter(visible=True)).to_have_count(0)
+    give_plan(page, SMALL)
+    says(page, "8 seats in 2 categories")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
@@ -243,4 +251,5 @@ if __name__ == "__main__":
             a_half_made_sale_is_finished_at_any_node,
             a_sale_whose_picture_is_refused_is_made_without_it,
             a_category_that_was_left_out_is_added_by_the_command_shown,
+            an_image_is_no_file_of_seats,
         )

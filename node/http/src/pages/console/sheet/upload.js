@@ -26,6 +26,9 @@ import { lacksHeadings, optionFields } from "./options.js";
 export const CHANGED = "The form was changed while it was checked. Look at the preview, and try again.";
 export const NOT_READY = "The preview was not ready. Check it, and try again.";
 
+/** How PNG, JPEG, GIF, WebP and PDF files begin. The node would take them for text, and ask for their encoding. */
+const NO_TABLE = /^(\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP|%PDF-)/s;
+
 /** @param {Input | undefined} one @param {Input} other */
 const isSame = (one, other) => one?.source === other.source && one.options.join("\n") === other.options.join("\n");
 
@@ -139,6 +142,8 @@ async function ask({ path, command, options: known }, { source, options }) {
     return { failure: `This is more than ${MAX_UPLOAD_BYTES >> 20} MiB. Import it on the command line, with \`holdfast ${command}\`.` };
   const file = await base64Of(blob);
   if (file === undefined) return { failure: "This file has changed or cannot be read. Remove it, and choose it again." };
+  if (NO_TABLE.test(atob(file.slice(0, 16))))
+    return { failure: "This is an image or a PDF, not a sheet or a plan that can be read. Remove it, and choose a CSV or Excel file." };
   try {
     return { read: await insist(() => call(path, { method: "POST", body: { file, options }, within: UPLOAD_WITHIN_MS })) };
   } catch (error) {
