@@ -8,6 +8,7 @@ import socket
 import threading
 import time
 from collections import Counter
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
@@ -240,6 +241,26 @@ def partial_refund(shop: Shop) -> None:
     shop.reaches("shoe", 36, 0, "a partial refund: that unit returns")
 
 
+def during_charge(shop: Shop) -> None:
+    def overtake(what: str, change: Callable[[Session, str], object]) -> None:
+        jo = shop.guest("jo", {SHOE_42: 1})
+        order = jo.check_out()
+        (shop.faults / "pause").touch()
+        with ThreadPoolExecutor(1) as pool, ExitStack() as end:
+            end.callback((shop.faults / "paused").unlink, missing_ok=True)
+            payment = pool.submit(jo.pay)
+            until("the charge", (shop.faults / "paused").exists)
+            change(jo, order["id"])
+        payment.result()
+        until("the refund", lambda: shop.order(order["code"])["payments"][0]["refunds"])
+        shop.reaches("shoe", 36, 0, f"{what} during the charge: the payment is refunded, and the unit returns")
+
+    overtake("a cancel", lambda _, order: shop.admin.do(f"cancelOrder(input: {{ orderId: {order} }})"))
+    overtake("back to the cart", lambda jo, _: jo.do('transitionOrderToState(state: "AddingItems")'))
+    kim = '{ emailAddress: "kim@example.org", firstName: "", lastName: "" }'
+    overtake("another e-mail address", lambda jo, _: jo.do(f"setCustomerForOrder(input: {kim})"))
+
+
 def draw(shop: Shop) -> None:
     shop.cluster.run("sale", "create", "cap", "--per-buyer-limit", 1)
     for size in ("cap-s", "cap-m"):
@@ -323,7 +344,7 @@ def main() -> None:
         Rush(shop).run()
         # From here on two processes share the outbox, as a server and its worker do.
         Server(cluster, shop.settings | {"port": cluster.base_port + 1}, "again")
-        for scenario in (abandoned, changed_cart, limits, partial_refund, draw, down):
+        for scenario in (abandoned, changed_cart, limits, partial_refund, during_charge, draw, down):
             scenario(shop)
         shop.agree()
         cluster.run("order", "cancel", shop.read("orders?status=confirmed", "admin")["orders"][0]["id"])

@@ -6,19 +6,20 @@ import {
   IllegalOperationError,
   idsAreEqual,
   Logger,
-  type Order,
+  Order,
   OrderLine,
   type RequestContext,
   TransactionalConnection,
 } from "@vendure/core";
 import { Holdfast, RefusedError } from "holdfast-sdk";
-import { In } from "typeorm";
+import { In, Not } from "typeorm";
 import { Gate } from "./gate.js";
 import { type Goods, linesOf, surplus } from "./goods.js";
 import { fits, held, hold, isOffer } from "./hold.js";
-import { EXTEND_WITHIN_MS, REQUEST_TIMEOUT_MS } from "./limits.js";
+import { EXPIRY_TIMEOUT_MS, EXTEND_WITHIN_MS, REQUEST_TIMEOUT_MS } from "./limits.js";
 import { due, HoldfastLink } from "./link.js";
 import { release } from "./settle.js";
+import { Staff } from "./staff.js";
 import { LOG, Stock, skuOf } from "./stock.js";
 
 export const UNAVAILABLE = "holdfast-unavailable";
@@ -30,6 +31,7 @@ export class Checkout {
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Stock) private readonly stock: Stock,
+    @Inject(Staff) private readonly staff: Staff,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
 
@@ -56,7 +58,6 @@ export class Checkout {
       const last = link ?? { holdId: null, attempt: 0 };
       const next = await this.#gate.pass(soon(), (signal) => hold(this.holdfast.orders, cart, last, signal));
       if (!next) return UNAVAILABLE;
-      const { holdId, attempt } = next;
       // A double click inserts twice.
       if (!link)
         await links
@@ -66,7 +67,7 @@ export class Checkout {
           .orIgnore()
           .updateEntity(false)
           .execute();
-      return (await links.update(mine, { holdId, attempt, goods })).affected ? undefined : "holdfast-order-state";
+      return (await links.update(mine, { ...next, buyer: cart.buyer, goods })).affected ? undefined : "holdfast-order-state";
     } catch (error) {
       return reasonOf(error, `Order ${order.code}`);
     }
@@ -104,20 +105,41 @@ export class Checkout {
   /** When the hold of an unpaid order ends. */
   async expiry(ctx: RequestContext, orderId: ID): Promise<string | undefined> {
     const link = await this.#links(ctx).findOneBy({ orderId, status: "held" });
-    return (await held(this.holdfast.orders, link?.holdId ?? null, soon()))?.expires_at ?? undefined;
+    if (!link) return;
+    try {
+      return (await held(this.holdfast.orders, link.holdId, AbortSignal.timeout(EXPIRY_TIMEOUT_MS)))?.expires_at ?? undefined;
+    } catch {
+      return link.expiresAt ?? undefined;
+    }
   }
 
-  /** The buyer has been charged, so this refuses nothing. An order with more units than its hold is refunded. */
+  /** The buyer has been charged, so this refuses nothing. An order with more units than its hold, or another buyer, is refunded. */
   async paid(ctx: RequestContext, order: Order, isFirst: boolean): Promise<void> {
     const links = this.#links(ctx);
     const link = await links.findOneBy({ orderId: order.id });
     const goods = goodsOf(order.lines, link?.goods);
     const isCovered = surplus(goods, link?.goods ?? {}).length === 0;
     if (link) {
-      if (isCovered) await links.update({ id: link.id, status: "held" }, { status: "paid", goods, ...due() });
+      const isSameBuyer = !!order.customer && buyerOf(order.customer.id) === link.buyer;
+      if (isCovered && isSameBuyer) await links.update({ id: link.id, status: "held" }, { status: "paid", goods, ...due() });
       // Staff may have cancelled the order during its payment.
       await links.update({ id: link.id, status: In(["held", "abandoned"]) }, { status: "refunding", ...due() });
     } else if (isFirst && !isCovered) await links.insert({ orderId: order.id, status: "refunding", goods, dueMs: Date.now() });
+  }
+
+  /**
+   * A payment was taken, and Vendure has tried to place the order. It ignores a failure of that transition, so `paid` may not have run.
+   * `order` is from before the charge, and may lack its lines.
+   */
+  async charged(ctx: RequestContext, order: Order): Promise<void> {
+    const links = this.#links(ctx);
+    const link = await links.findOneBy({ orderId: order.id });
+    if (link ? link.status === "paid" || link.status === "confirmed" : linesOf(goodsOf(order.lines ?? [])).length === 0) return;
+    const { state, orderPlacedAt } = await this.connection.getRepository(ctx, Order).findOneByOrFail({ id: order.id });
+    if (!link) return orderPlacedAt ? undefined : this.staff.checkPayments(ctx, order);
+    // In any other state the rest of the price may follow, so the outbox only watches the hold.
+    if (link.status === "held" && state !== "Cancelled" && state !== "AddingItems") await links.update({ id: link.id }, due());
+    else await links.update({ id: link.id, status: Not(In(["paid", "confirmed"])) }, { status: "refunding", ...due() });
   }
 
   /** The order is cancelled. Once it is paid, Vendure cancels its lines first. */

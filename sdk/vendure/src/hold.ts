@@ -18,26 +18,28 @@ export interface Hold {
   holdId: string | null;
   /** Part of the idempotency key. The key of an ended hold is used up. */
   attempt: number;
+  expiresAt?: string | null;
 }
 
 /** Keeps, adopts, replaces or creates the hold. `last` is the last committed result. A refusal leaves the old hold as it was. */
 export async function hold(orders: Pick<Orders, "get" | "page" | "create">, cart: Cart, last: Hold, signal?: AbortSignal): Promise<Hold> {
   const { code, buyer, lines } = cart;
   const known = await held(orders, last.holdId, signal);
-  if (known && fits(known, cart)) return last;
+  const result = (order: Order, attempt = last.attempt) => ({ holdId: order.id, attempt, expiresAt: order.expires_at });
+  if (known && fits(known, cart)) return result(known);
 
   // An offer cannot be replaced. It stays the buyer's until it expires.
   let old = known && !isOffer(known) ? known : undefined;
   for (const order of (await orders.page({ buyer, status: "held" }, { signal })).orders) {
     const isOwn = order.reference === code;
-    if (fits(order, cart) && (isOwn || (isOffer(order) && (await cart.mayAdopt(order))))) return { ...last, holdId: order.id };
+    if (fits(order, cart) && (isOwn || (isOffer(order) && (await cart.mayAdopt(order))))) return result(order);
     if (isOwn) old ??= order;
   }
 
   const request = { buyer, lines, reference: code, ...(old && { replaces: old.id }) };
   for (let attempt = last.attempt; attempt <= last.attempt + MAX_ENDED_HOLDS; attempt++) {
     const order = await orders.create(request, { idempotencyKey: `${code}/${attempt}/${digest(request)}`, signal });
-    if (order.status === "held") return { holdId: order.id, attempt };
+    if (order.status === "held") return result(order, attempt);
     if (order.status === "confirmed") throw new Error(`Holdfast's order ${order.id} is confirmed before its payment.`);
   }
   throw new Error(`More than ${MAX_ENDED_HOLDS} holds of this order have ended.`);

@@ -1,6 +1,7 @@
 // Where Vendure calls the plugin.
 
 import {
+  defaultPaymentProcess,
   type EventBus,
   type FulfillmentHandler,
   LanguageCode,
@@ -45,6 +46,16 @@ export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
       if (to === "Cancelled") await checkout.cancelled(ctx, order);
     },
   });
+
+  // After the process that places the order. A capture brings no new money.
+  paymentOptions.process = [
+    ...(paymentOptions.process ?? [defaultPaymentProcess]),
+    {
+      async onTransitionEnd(from, to, { ctx, order }) {
+        if ((to === "Authorized" || to === "Settled") && from !== "Authorized" && !isCopy(order)) await checkout.charged(ctx, order);
+      },
+    },
+  ];
 
   orderOptions.orderInterceptors.push({
     async willAddItemToOrder(_ctx, _order, { productVariant, quantity }) {

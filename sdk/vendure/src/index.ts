@@ -6,6 +6,7 @@
 // plugin, hooks, shop-api   what Vendure calls
 // checkout, stock, gate     the work inside Vendure's requests
 // link, outbox, refund      an order's row, and the work after its commit
+// staff                     alerts
 // hold, settle, goods       the calls to Holdfast, which know nothing of Vendure
 
 export { HoldfastLink } from "./link.js";

@@ -2,6 +2,8 @@
 
 /** Longest wait for Holdfast in one step of a request, which keeps a transaction open. A failover is shorter. */
 export const REQUEST_TIMEOUT_MS = 3000;
+/** Longest wait for the current end of a hold. Storefronts ask for it with each read of an order. */
+export const EXPIRY_TIMEOUT_MS = 250;
 /** How long a SKU's availability is reused. */
 export const AVAILABILITY_KEPT_MS = 1000;
 /** For this long after a failed read, requests for the SKU fail at once. See also `Gate`. Longer than the two above together. */
@@ -17,5 +19,7 @@ export const MAX_SENT_AT_ONCE = 32;
 /** The backoff of a row grows by this with each try. */
 export const BACKOFF_STEP_MS = 5000;
 export const MAX_BACKOFF_MS = 30_000;
+/** Staff are alerted when a row has failed this often, which takes at least 75 s. */
+export const ALERT_AFTER_TRIES = 6;
 /** Most variants of one place in a line, as in Holdfast. */
 export const MAX_CHOICES = 4;

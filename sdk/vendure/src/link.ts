@@ -8,6 +8,7 @@ import type { Goods } from "./goods.js";
  * held → paid → confirmed
  * held → abandoned: cancelled before the payment
  * held, paid or abandoned → refunding → refunded: paid without the units
+ * refunded → refunding: paid once more
  */
 export type Status = "held" | "paid" | "confirmed" | "abandoned" | "refunding" | "refunded";
 
@@ -28,6 +29,14 @@ export class HoldfastLink extends VendureEntity {
   @Column("varchar", { nullable: true, unique: true })
   holdId!: string | null;
 
+  /** The buyer of the hold. A guest can change the order's customer afterwards. */
+  @Column("varchar", { nullable: true })
+  buyer!: string | null;
+
+  /** The end of the hold at the checkout, for when Holdfast does not answer. */
+  @Column("varchar", { nullable: true })
+  expiresAt!: string | null;
+
   @Column("int", { default: 0 })
   attempt!: number;
 
@@ -47,9 +56,13 @@ export class HoldfastLink extends VendureEntity {
   @Column("bigint", { nullable: true })
   dueMs!: number | null;
 
-  /** Tries since the last change. */
+  /** Tries since the last change or success. */
   @Column("int", { default: 0 })
   tries!: number;
+
+  /** Whether staff were alerted to failed tries since the last change. */
+  @Column("boolean", { default: false })
+  isReported!: boolean;
 
   /** Rises with each change and each try. The outbox finishes only the revision that it has sent. */
   @Column("int", { default: 0 })
@@ -58,5 +71,5 @@ export class HoldfastLink extends VendureEntity {
 
 /** The columns that hand a changed row to the outbox. */
 export function due() {
-  return { dueMs: Date.now(), tries: 0, revision: () => "revision + 1" };
+  return { dueMs: Date.now(), tries: 0, isReported: false, revision: () => "revision + 1" };
 }

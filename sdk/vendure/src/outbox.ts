@@ -2,14 +2,16 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from "@nestjs/common";
-import { Logger, Order, TransactionalConnection } from "@vendure/core";
+import { Logger, Order, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core";
 import { Holdfast } from "holdfast-sdk";
 import { type FindOptionsWhere, LessThanOrEqual, Not } from "typeorm";
 import { linesOf } from "./goods.js";
-import { BACKOFF_STEP_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
+import { held } from "./hold.js";
+import { ALERT_AFTER_TRIES, BACKOFF_STEP_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
 import { due, HoldfastLink } from "./link.js";
 import { Refunds } from "./refund.js";
 import { confirm, reduce, release } from "./settle.js";
+import { Staff } from "./staff.js";
 import { LOG } from "./stock.js";
 
 type Filter = FindOptionsWhere<HoldfastLink>["status"];
@@ -22,6 +24,8 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Refunds) private readonly refunds: Refunds,
+    @Inject(Staff) private readonly staff: Staff,
+    @Inject(RequestContextService) private readonly contexts: RequestContextService,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
 
@@ -62,12 +66,21 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
     ]);
     if (!claim.affected || !order) return false;
     try {
-      await this.#send(link, order);
-      await this.#links.update({ id: link.id, revision }, { dueMs: null });
+      // A partly paid order is watched until its hold ends.
+      const isWatched = link.status === "held" && !!(await held(this.holdfast.orders, link.holdId, this.#stop.signal));
+      if (!isWatched) await this.#send(Object.assign(link, { revision }), order);
+      await this.#links.update({ id: link.id, revision }, { dueMs: isWatched ? Date.now() + MAX_BACKOFF_MS : null, tries: 0 });
     } catch (error) {
-      if (!this.#stop.signal.aborted) Logger.warn(`Order ${order.code} is ${link.status}, and try ${tries} failed: ${error}`, LOG);
+      if (!this.#stop.signal.aborted) await this.#failed(link, order, tries, error);
     }
     return true;
+  }
+
+  async #failed({ id, status, isReported }: HoldfastLink, order: Order, tries: number, error: unknown): Promise<void> {
+    const failure = `Order ${order.code} is ${status}, and try ${tries} failed: ${error}`;
+    if (tries < ALERT_AFTER_TRIES || isReported) return Logger.warn(failure, LOG);
+    await this.staff.alert(await this.#context(order), order, `The Holdfast plugin keeps failing, and will try again. ${failure}`);
+    await this.#links.update({ id }, { isReported: true });
   }
 
   async #send(link: HoldfastLink, order: Order): Promise<void> {
@@ -75,7 +88,8 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
     const { signal } = this.#stop;
     const { id, holdId, status, goods } = link;
     if (status === "abandoned" || status === "refunding") await release(orders, holdId, signal);
-    if (status === "refunding") await this.refunds.refund(link, order);
+    if (status === "refunding") await this.refunds.refund(await this.#context(order), link, order);
+    if (status === "held" || status === "abandoned") await this.staff.checkPayments(await this.#context(order), order);
     if (holdId === null) return;
 
     if (status === "paid") {
@@ -87,6 +101,12 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
       if (!isSold) return;
     }
     if (status === "paid" || status === "confirmed") await reduce(orders, holdId, goods, signal);
+  }
+
+  #context(order: Order): Promise<RequestContext> {
+    // Every order is also in the default channel, which may lack its payment method.
+    const channelOrToken = order.channels.find((channel) => channel.code !== "__default_channel__")?.token;
+    return this.contexts.create({ apiType: "admin", channelOrToken });
   }
 
   get #links() {

@@ -9,6 +9,7 @@ import { HoldfastLink } from "./link.js";
 import { Outbox } from "./outbox.js";
 import { Refunds } from "./refund.js";
 import { ShopResolver, schema } from "./shop-api.js";
+import { Staff } from "./staff.js";
 import { Stock } from "./stock.js";
 
 let settings: HoldfastOptions | undefined;
@@ -24,7 +25,7 @@ function connect(): Holdfast {
   compatibility: "^3.8.2",
   imports: [PluginCommonModule],
   entities: [HoldfastLink],
-  providers: [{ provide: Holdfast, useFactory: connect }, Stock, Checkout, Refunds, Outbox],
+  providers: [{ provide: Holdfast, useFactory: connect }, Stock, Staff, Checkout, Refunds, Outbox],
   shopApiExtensions: { schema, resolvers: [ShopResolver] },
   configuration: configure,
 })

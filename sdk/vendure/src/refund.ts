@@ -4,16 +4,14 @@ import { Inject, Injectable } from "@nestjs/common";
 import {
   type ID,
   isGraphQlErrorResult,
-  Logger,
   type Order,
   OrderService,
   type Payment,
   type RequestContext,
-  RequestContextService,
   TransactionalConnection,
 } from "@vendure/core";
 import { HoldfastLink } from "./link.js";
-import { LOG } from "./stock.js";
+import { Staff, unrefunded } from "./staff.js";
 
 const REASON = "Holdfast had no hold for this order when it was paid.";
 
@@ -21,15 +19,11 @@ const REASON = "Holdfast had no hold for this order when it was paid.";
 export class Refunds {
   constructor(
     @Inject(OrderService) private readonly orders: OrderService,
-    @Inject(RequestContextService) private readonly contexts: RequestContextService,
+    @Inject(Staff) private readonly staff: Staff,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
 
-  /** `order` has its channels. */
-  async refund(link: HoldfastLink, order: Order): Promise<void> {
-    // Every order is also in the default channel, which may lack its payment method.
-    const channelOrToken = order.channels.find((channel) => channel.code !== "__default_channel__")?.token;
-    const outer = await this.contexts.create({ apiType: "admin", channelOrToken });
+  async refund(outer: RequestContext, link: HoldfastLink, order: Order): Promise<void> {
     // Each step commits alone, because no rollback brings money back. The update locks out other processes.
     const step = (work: (ctx: RequestContext) => Promise<unknown>) =>
       this.connection.withTransaction(outer, async (ctx) => {
@@ -46,12 +40,12 @@ export class Refunds {
       await step(async (ctx) => {
         const payment = (await this.orders.getOrderPayments(ctx, order.id)).find((payment) => payment.id === id);
         if (!payment || (await this.#payBack(ctx, payment, isFirst))) return;
-        const note = `Payment ${id} of order ${order.code} may not have been returned. Check it at its provider.`;
-        Logger.error(note, LOG);
-        await this.orders.addNoteToOrder(ctx, { id: order.id, note, isPublic: false });
+        await this.staff.alert(ctx, order, `Payment ${id} of order ${order.code} may not have been returned. Check it at its provider.`);
       });
     }
-    await step((ctx) => this.connection.getRepository(ctx, HoldfastLink).update({ id: link.id }, { status: "refunded" }));
+    // A payment that came meanwhile has raised the revision, and gets the next try.
+    const unchanged = { id: link.id, revision: link.revision };
+    await step((ctx) => this.connection.getRepository(ctx, HoldfastLink).update(unchanged, { status: "refunded" }));
   }
 
   async #cancel(ctx: RequestContext, order: Order): Promise<void> {
@@ -72,7 +66,7 @@ export class Refunds {
   /** False if the provider refused, if its handler cannot refund, or if the outcome of an earlier try is unknown. */
   async #payBack(ctx: RequestContext, payment: Payment, isFirst: boolean): Promise<boolean> {
     if (payment.state === "Authorized") return !isGraphQlErrorResult(await this.orders.cancelPayment(ctx, payment.id));
-    const amount = payment.refunds.reduce((rest, refund) => rest - (refund.state === "Failed" ? 0 : refund.total), payment.amount);
+    const amount = unrefunded(payment);
     if (payment.state !== "Settled" || amount <= 0) return true;
     if (!isFirst) return false;
     const refund = await this.orders.refundOrder(ctx, { paymentId: payment.id, amount, reason: REASON });

@@ -71,8 +71,7 @@ export class ShopResolver {
 
   @ResolveField()
   holdfastExpiresAt(@Ctx() ctx: RequestContext, @Parent() order: Order) {
-    // An error here would make a storefront lose the whole order.
-    return this.checkout.expiry(ctx, order.id).catch((error) => void reasonOf(error, `Order ${order.code}`));
+    return this.checkout.expiry(ctx, order.id);
   }
 
   @Mutation()

@@ -53,7 +53,7 @@ test("an ended hold needs the next attempt", async () => {
   const { calls, find } = fakeOrders();
   const first = await hold(calls, cart(1), NONE);
   find("o0").status = "expired";
-  assert.deepEqual(await hold(calls, cart(1), first), { holdId: "o1", attempt: 1 });
+  assert.deepEqual(await hold(calls, cart(1), first), { holdId: "o1", attempt: 1, expiresAt: find("o1").expires_at });
 });
 
 test("a cart takes neither the hold of another cart nor an offer that does not fit", async () => {

@@ -1,9 +1,11 @@
 // The shop of the trial in tests/vendure: PostgreSQL, the installed plugin, and a later plugin that throws or kills the process.
 //
 // The trial asks for a fault with a file in `faults`, named POINT.ACTION.NUMBER. The next request at that point removes it and fails.
+// A charge renames the file `pause` to `paused`, and lasts until that is removed.
 
-import { readdirSync, unlinkSync } from "node:fs";
-import { EventBus, OrderStateTransitionEvent, VendurePlugin } from "@vendure/core";
+import { existsSync, readdirSync, renameSync, unlinkSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ConfigService, EventBus, OrderStateTransitionEvent, VendurePlugin } from "@vendure/core";
 import { HoldfastPlugin } from "holdfast-vendure";
 import { open } from "../example/store.js";
 
@@ -49,6 +51,14 @@ open({
   password,
   products,
 }).then((app) => {
+  for (const provider of app.get(ConfigService).paymentOptions.paymentMethodHandlers) {
+    const charge = provider.createPayment.bind(provider);
+    provider.createPayment = async (...args) => {
+      if (existsSync("faults/pause")) renameSync("faults/pause", "faults/paused");
+      while (existsSync("faults/paused")) await sleep(50);
+      return charge(...args);
+    };
+  }
   const transitions = app.get(EventBus).ofType(OrderStateTransitionEvent);
   transitions.subscribe(({ toState }) => toState === "PaymentSettled" && pass("committed"));
   console.log("ready");

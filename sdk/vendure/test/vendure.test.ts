@@ -1,24 +1,28 @@
 // The plugin in a real Vendure on SQLite, through its APIs. Holdfast is a fake.
 
 import assert from "node:assert/strict";
-import { after, before, mock, test } from "node:test";
+import { after, before, mock, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { INestApplication } from "@nestjs/common";
 import {
   ConfigService,
+  Logger,
   manualFulfillmentHandler,
   type Order,
   OrderService,
+  PaymentService,
   type RequestContext,
+  RequestContextService,
   TransactionalConnection,
   VendurePlugin,
 } from "@vendure/core";
 import { Holdfast, UnavailableError } from "holdfast-sdk";
+import { MoreThan } from "typeorm";
 import { type Result, Session } from "../example/session.js";
 import { open } from "../example/store.js";
 import { HoldfastLink, HoldfastPlugin } from "../src/index.js";
 import { POLL_MS } from "../src/limits.js";
-import { fakeOrders } from "./fake.js";
+import { fakeOrders, refusal } from "./fake.js";
 
 const [TEE, SOCKS, INSTANT, GONE] = [1, 2, 3, 4];
 const fake = fakeOrders();
@@ -64,10 +68,12 @@ async function atCheckout(units: Record<number, number>) {
   return { guest, order, hold: () => fake.all.filter((hold) => hold.reference === order.code).at(-1) ?? assert.fail("no hold") };
 }
 
+const links = () => app.get(TransactionalConnection).rawConnection.getRepository(HoldfastLink);
+const provider = () => app.get(ConfigService).paymentOptions.paymentMethodHandlers[0] ?? assert.fail("no provider");
+
 async function sent(order: Result): Promise<string> {
-  const links = app.get(TransactionalConnection).rawConnection.getRepository(HoldfastLink);
   for (const end = Date.now() + 60_000; Date.now() < end; await sleep(50)) {
-    const link = await links.findOneByOrFail({ orderId: order.id });
+    const link = await links().findOneByOrFail({ orderId: order.id });
     if (link.dueMs === null) return link.status;
   }
   assert.fail("the outbox has not sent the order");
@@ -83,6 +89,31 @@ interface Placed {
 function read(order: Result): Promise<Placed> {
   const notes = 'history(options: { filter: { type: { eq: "ORDER_NOTE" } } }) { items { data } }';
   return admin.ask(`{ order(id: ${order.id}) { state lines { id } payments { state amount refunds { state total } } ${notes} } }`);
+}
+
+/** `meanwhile` runs in the next charge. It uses that transaction, because SQLite has no second one. */
+function duringCharge(t: TestContext, meanwhile: (ctx: RequestContext, orders: OrderService) => Promise<unknown>): void {
+  const charge = t.mock.method(provider(), "createPayment", async (...args: Parameters<ReturnType<typeof provider>["createPayment"]>) => {
+    charge.mock.restore();
+    await meanwhile(args[0], app.get(OrderService));
+    return provider().createPayment(...args);
+  });
+}
+
+/** Returns a function that checks that the order has one note, which was also logged as an error. */
+function alerts(t: TestContext) {
+  const errors = t.mock.method(Logger, "error", () => {});
+  return async (order: Result, text: RegExp) => {
+    const notes = (await read(order)).history.items.map((item) => item.data.note);
+    assert.match(notes.join(), text);
+    assert.deepEqual([notes.length, errors.mock.calls.map((call) => call.arguments[0])], [1, notes]);
+  };
+}
+
+/** Makes the outbox try the row now, and waits until that try has begun. */
+async function hurry(order: Result, tries: number): Promise<void> {
+  await links().update({ orderId: order.id }, { dueMs: 0, tries, revision: () => "revision + 1" });
+  while (await links().existsBy({ orderId: order.id, dueMs: 0 })) await sleep(50);
 }
 
 test("nothing is confirmed while a later hook runs, or after it has thrown", async () => {
@@ -130,8 +161,7 @@ test("confirms that have piled up are sent side by side", async (t) => {
   const carts = [await atCheckout({ [TEE]: 1 }), await atCheckout({ [TEE]: 1 })];
   for (const { guest } of carts) await guest.pay("hosted");
   while (new Set(down.mock.calls.map((call) => call.arguments[0])).size < 2) await sleep(50);
-  const links = app.get(TransactionalConnection).rawConnection.getRepository(HoldfastLink);
-  await links.update({ status: "paid" }, { dueMs: 0 });
+  await links().update({ status: "paid" }, { dueMs: 0 });
   let [running, most] = [0, 0];
   down.mock.mockImplementation(async (id, body) => {
     most = Math.max(most, ++running);
@@ -159,14 +189,97 @@ test("an expired hold stops a charge, and a late payment goes back", async () =>
 });
 
 test("a refund whose answer is lost is not asked for again", async (t) => {
-  const provider = app.get(ConfigService).paymentOptions.paymentMethodHandlers[0] ?? assert.fail("no provider");
-  const refund = t.mock.method(provider, "createRefund");
+  const refund = t.mock.method(provider(), "createRefund");
   refund.mock.mockImplementationOnce(() => Promise.reject(new Error("lost")));
   const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
   hold().status = "expired";
   await guest.pay("hosted");
   assert.deepEqual([await sent(order), refund.mock.callCount()], ["refunded", 1]);
   assert.match((await read(order)).history.items[0]?.data.note ?? "", /may not have been returned/);
+});
+
+test("a payment goes back if its order was cancelled or reopened during the charge", async (t) => {
+  for (const to of ["Cancelled", "AddingItems"] as const) {
+    const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+    duringCharge(t, (ctx, orders) => orders.transitionToState(ctx, order.id, to));
+    await guest.pay("card");
+    assert.deepEqual([await sent(order), hold().status], ["refunded", "released"]);
+    const { state, payments } = await read(order);
+    assert.deepEqual([state, payments[0]?.refunds], ["Cancelled", [{ state: "Settled", total: payments[0]?.amount }]]);
+  }
+});
+
+test("a payment that comes after a refund goes back too, and the first is not refunded again", async (t) => {
+  const refund = t.mock.method(provider(), "createRefund");
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  const ctx = await app.get(RequestContextService).create({ apiType: "admin" });
+  const stale = (await app.get(OrderService).findOne(ctx, order.id)) ?? assert.fail("no order");
+  hold().status = "expired";
+  await guest.pay("hosted");
+  await sent(order);
+  await app.get(PaymentService).createPayment(ctx, stale, 100, "hosted", {});
+  assert.deepEqual([await sent(order), refund.mock.callCount()], ["refunded", 2]);
+  for (const { amount, refunds } of (await read(order)).payments) assert.deepEqual(refunds, [{ state: "Settled", total: amount }]);
+});
+
+test("staff learn of a payment whose cart lost its hold during the charge", async (t) => {
+  const alerted = alerts(t);
+  const { guest, order } = await atCheckout({ [TEE]: 1, [SOCKS]: 1 });
+  duringCharge(t, async (ctx, orders) => {
+    await orders.transitionToState(ctx, order.id, "AddingItems");
+    const line = (await orders.findOne(ctx, order.id))?.lines.find((line) => line.productVariantId === TEE) ?? assert.fail("no line");
+    await orders.removeItemFromOrder(ctx, order.id, line.id);
+    await orders.transitionToState(ctx, order.id, "ArrangingPayment");
+    await orders.transitionToState(ctx, order.id, "AddingItems");
+  });
+  await guest.pay("card");
+  await alerted(order, /has a payment/);
+});
+
+test("a partial payment keeps its hold, and staff learn of it if the hold ends", async (t) => {
+  const alerted = alerts(t);
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  t.mock.method(provider(), "createPayment", async () => ({ method: "card", amount: 100, state: "Settled", metadata: {} }));
+  await guest.pay("card");
+  while (!(await links().existsBy({ orderId: order.id, tries: 0, revision: MoreThan(1) }))) await sleep(50);
+  assert.deepEqual([hold().status, (await read(order)).history.items], ["held", []]);
+  hold().status = "expired";
+  await hurry(order, 0);
+  assert.equal(await sent(order), "held");
+  await alerted(order, /has a payment/);
+});
+
+test("a payment goes back if the guest changed after the hold, unless she checked out again", async () => {
+  for (const isRenewed of [false, true]) {
+    const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+    await guest.fill(`other${guests++}`, {});
+    if (isRenewed) await guest.ask('mutation { transitionOrderToState(state: "AddingItems") { __typename } }').then(() => guest.checkOut());
+    await guest.pay("hosted");
+    assert.deepEqual([await sent(order), hold().status], isRenewed ? ["confirmed", "confirmed"] : ["refunded", "released"]);
+  }
+});
+
+test("staff learn once of a row that keeps failing, and it is still repeated", async (t) => {
+  const alerted = alerts(t);
+  const down = t.mock.method(holdfast.orders, "confirm", () => Promise.reject(refusal("unauthorized")));
+  const { guest, order } = await atCheckout({ [TEE]: 1 });
+  await guest.pay("hosted");
+  for (const tries of [100, 101]) await hurry(order, tries);
+  down.mock.restore();
+  await hurry(order, 102);
+  assert.equal(await sent(order), "confirmed");
+  await alerted(order, /keeps failing/);
+});
+
+test("the end of a hold is shown without waiting for a Holdfast that is down", async (t) => {
+  const { guest, order } = await atCheckout({ [TEE]: 1 });
+  // Timers fire in order, also on a busy machine.
+  t.mock.method(holdfast.orders, "get").mock.mockImplementation(async (id, options) => {
+    await sleep(1000, undefined, { signal: options?.signal });
+    return { ...(await fake.calls.get(id)), expires_at: "1999-01-01T00:00:00Z" };
+  });
+  assert.ok(order.holdfastExpiresAt);
+  assert.equal((await guest.ask("{ activeOrder { holdfastExpiresAt } }")).holdfastExpiresAt, order.holdfastExpiresAt);
 });
 
 test("a hold is extended before a charge only if it ends soon", async (t) => {
