@@ -76,13 +76,18 @@ class Server:
 
     def start(self, how: str) -> None:
         with self.log.open("a") as log:
+            # Its outbox may reach a planted kill before it is ready.
+            before = self.starts()
             self.process = subprocess.Popen(["node", "test/faulty.js", how], cwd=self.shop, env=self.env, stdout=log, stderr=log)
-        until("Vendure", lambda: self.log.read_text().splitlines().count("ready") > self.kills or self.process.poll() is not None)
+        until("Vendure", lambda: self.starts() > before or self.process.poll() is not None)
+
+    def starts(self) -> int:
+        return self.log.read_text().splitlines().count("ready")
 
     def revive(self) -> None:
         """Returns when it serves."""
         with self.lock:
-            if self.process.poll() is not None:
+            while self.process.poll() is not None:
                 assert self.process.returncode == -signal.SIGKILL, f"Vendure has ended with {self.process.returncode}"
                 self.kills += 1
                 self.start("again")
