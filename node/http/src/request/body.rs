@@ -62,6 +62,12 @@ pub(crate) async fn read_as_sent(body: Body, limit: usize) -> Result<Bytes, Repl
     }
 }
 
+/// Reads up to `limit` bytes and keeps none. Many clients read no answer before they have sent their whole body.
+pub(crate) async fn discard(body: Body, limit: usize) {
+    let mut body = Limited::new(body, limit);
+    while let Some(Ok(_)) = body.frame().await {}
+}
+
 /// Copies each piece of a body as it arrives. A kept piece would keep its whole read buffer, so that a body sent byte by byte would take
 /// thousands of times the memory that the listener counts.
 async fn gather(mut body: Limited<Body>) -> Result<Bytes, axum::BoxError> {

@@ -33,7 +33,10 @@ pub(crate) async fn plan<P: Port>(caller: Caller<P>, request: Request) -> Respon
 async fn run<P: Port>(caller: &Caller<P>, request: Request, kind: &str, command: &str) -> Result<Response, Reply> {
     let too_large = |what: &str| format!("This file {what}. Import it on the command line, with `holdfast {command}`.");
     // Before the body is read, so that waiting uploads take no memory.
-    let _turn = timeout(UPLOAD_WAIT, caller.uploads.lock()).await.map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
+    let Ok(_turn) = timeout(UPLOAD_WAIT, caller.uploads.lock()).await else {
+        body::discard(request.into_body(), caller.limits.max_upload_bytes()).await;
+        return Err(Reply::new(ProblemType::Overloaded, BUSY));
+    };
     let (_, bytes) = body::receive(request, caller.limits.max_upload_bytes()).await.map_err(|reply| match reply.kind {
         kind if kind == ProblemType::TooLarge => reply.with(|problem| problem.detail = too_large("is too large for an upload").into()),
         _ => reply,
