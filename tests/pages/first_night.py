@@ -224,10 +224,19 @@ def a_category_that_was_left_out_is_added_by_the_command_shown(stage: Stage) -> 
     heads(page, "Later")
     follow(page, "Add items")
     says(page, "holdfast plan import FILE --sale later --apply")
+    says(page, "open their category and add a ticket kind there")
     stage.look(page, "night-add-category")
     (stage.dir / "FILE").write_bytes(SMALL)
     stage.run(*shlex.split(page.locator("code", has_text="plan import").inner_text())[1:])
     assert made(stage, "later") == imported(stage, "early", SMALL, "--kinds=Adult,Child under 12", "--hold-ttl-ms=1200000")
+    follow(page, "Overview")
+    page.get_by_role("link", name="front", exact=True).click()
+    follow(page, "Add items")
+    enter(page, {"Sizes or ticket kinds": "Senior"})
+    act(page, "Add the items")
+    says(page, "1 item created")
+    senior = stage.ask("sku", "show", "later-front-senior")
+    assert senior["sale"] == "later-front" and senior["unlimited"], senior
 
 
 def an_image_is_no_file_of_seats(stage: Stage) -> None:

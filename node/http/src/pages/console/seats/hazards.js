@@ -14,11 +14,14 @@ import { namesOf } from "./map.js";
 const hasSoldSeats = (all) => all.some(({ seating, held, confirmed }) => seating && held + confirmed > 0);
 
 /** A new SKU or sale with the same plan would sell the sold seats again. @param {Sku[]} all */
-export const aboutPrices = (all) =>
-  hasSoldSeats(all)
+export function aboutPrices(all) {
+  if (all.every(({ seating, kind }) => !seating || kind))
+    return "For another price of the same seats, open their category and add a ticket kind there.";
+  return hasSoldSeats(all)
     ? "Orders have seats already, and a new sale or item with the same plan would sell them again. " +
       "To change a buyer’s seat, replace the order in your shop. New rows are a new category."
     : "To sell the same seats at several prices, delete this sale before any is sold, and create one with their seating plan.";
+}
 
 /** @param {string} word */
 const forShell = (word) => (/^[\p{L}\p{N}_.,:-]+$/u.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
