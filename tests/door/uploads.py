@@ -8,8 +8,9 @@ import io
 import json
 import time
 import zipfile
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import suppress
+from multiprocessing import get_context
 from pathlib import Path
 from threading import Event
 
@@ -64,6 +65,13 @@ def resident_mb(process: int) -> float:
     return total
 
 
+def upload(url: str, key: str, body: object) -> tuple[int, object, str]:
+    """The status, the fault found in the file, and the detail of a refusal. It repeats the call while the node reads another file."""
+    while (answer := http("POST", url, body, key)).status == 503:
+        pass
+    return answer.status, answer.body.get("problem"), answer.body.get("detail", "")
+
+
 def main() -> None:
     options, checks, ended = arguments(__doc__).parse_args(), Checks(), Event()
     uploads = [(name, kind, {"file": base64.b64encode(file).decode()}, due) for name, kind, file, due in files()]
@@ -92,16 +100,17 @@ def main() -> None:
                 most = max(most, resident_mb(process))
             return most
 
-        def upload(name: str, kind: str, body: object, due: int) -> None:
-            while (answer := http("POST", f"{site.url(leader, 'admin')}/v1/previews/{kind}", body, site.operator_key)).status == 503:
-                pass
-            checks.that(answer.status == due and not answer.body.get("problem"), f"{name}: {answer.status} {answer.body.get('detail', '')}")
-
         leader, term = cluster()
         process = int((site.data / f"node-{leader}.pid").read_text())
         buyers, before, memory = [threads.submit(buy, node) for node in NODES], resident_mb(process), threads.submit(most_memory)
         try:
-            list(threads.map(lambda one: upload(*one), uploads))
+            # In this process, megabytes of JSON would stop the buyers' threads, and count as the time of their orders.
+            with ProcessPoolExecutor(len(uploads), get_context("spawn")) as others:
+                url = f"{site.url(leader, 'admin')}/v1/previews"
+                sent = [(name, due, others.submit(upload, f"{url}/{kind}", site.operator_key, body)) for name, kind, body, due in uploads]
+                for name, due, outcome in sent:
+                    status, fault, detail = outcome.result()
+                    checks.that(status == due and not fault, f"{name}: {status} {detail}")
         finally:
             ended.set()
         answers = [answer for buyer in buyers for answer in buyer.result()]
