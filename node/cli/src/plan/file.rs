@@ -51,7 +51,7 @@ impl PlanFile {
         read_file(&self.file).map_err(|error| self.wrong(&error.to_string()))
     }
 
-    /// What 0.3.0 made of the aisles of `bytes`, if a sale with the plans `stored` was imported so. It is not how they are read for `venue`.
+    /// Reads the aisles as 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
