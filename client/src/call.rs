@@ -80,8 +80,14 @@ impl Call {
 impl Client {
     /// Makes `call` and parses its answer.
     pub(crate) async fn answer<T: DeserializeOwned>(&self, call: &Call) -> Result<T, ClientError> {
-        let mut tracked = self.identity(call).map(|identity| self.shared.open_steps.track(identity));
-        read_body(&self.reply(call, tracked.as_mut().map_or(&mut Fate::Settled, |tracked| &mut tracked.fate)).await?)
+        read_body(&self.tracked_reply(call, &mut Fate::Settled).await?)
+    }
+
+    /// Like [`reply`](Self::reply), and shares the open attempts with this client's earlier and later calls of the same request.
+    pub(crate) async fn tracked_reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
+        let Some(identity) = self.identity(call) else { return self.reply(call, fate).await };
+        let tracked = self.shared.open_steps.track(identity, fate);
+        self.reply(call, tracked.fate).await
     }
 
     /// What repetitions of a call with a deadline have in common.

@@ -170,8 +170,8 @@ impl OrderDraft {
 
     /// Uses this key instead: one that you stored before a restart, for example.
     ///
-    /// A draft that is rebuilt with a stored key does not know its earlier attempts. For
-    /// [`attempt_timeout`](crate::ClientConfig::attempt_timeout) after the last of them, one may still succeed after this draft was
+    /// A client knows the attempts of its own earlier calls with this key, but not those of another process. For
+    /// [`attempt_timeout`](crate::ClientConfig::attempt_timeout) after the last of those, one may still succeed after this draft was
     /// refused.
     #[must_use]
     pub fn under(mut self, key: IdempotencyKey) -> Self {

@@ -103,6 +103,11 @@ impl EventStream {
 
     /// Like [`next`](Self::next), which gives an accepted gap in history as an unknown event.
     pub async fn next_or_gap(&mut self) -> Result<FeedEvent, ClientError> {
+        self.next_from(|_| Ok(())).await
+    }
+
+    /// The next event. `accept` judges the cluster of each new connection, before an event of it is read.
+    pub(crate) async fn next_from<E: From<ClientError>>(&mut self, mut accept: impl FnMut(&str) -> Result<(), E>) -> Result<FeedEvent, E> {
         let mut empty_since = None;
         loop {
             while let Some(event) = self.ready.pop_front() {
@@ -112,7 +117,10 @@ impl EventStream {
                 }
             }
             match &mut self.connection {
-                None => self.connect().await?,
+                None => {
+                    self.connect().await?;
+                    self.cluster_id.as_deref().map_or(Ok(()), &mut accept).inspect_err(|_| self.disconnect())?;
+                }
                 Some(connection) => match connection.read().await {
                     Ok(Some(events)) => {
                         if self.cluster_id.is_some() || connection.reader.start.is_some() || !events.is_empty() {
@@ -126,12 +134,12 @@ impl EventStream {
                         // A node begins with an id. A proxy without nodes sends an empty feed, so that browsers come back.
                         let now = Instant::now();
                         if now - *empty_since.get_or_insert(now) > self.client.shared.config.retry_for {
-                            return Err(ClientError::Unavailable { problem: None, detail: "no node serves the feed".into() });
+                            return Err(ClientError::Unavailable { problem: None, detail: "no node serves the feed".into() }.into());
                         }
                     }
                     Err(error) => {
                         self.disconnect();
-                        return Err(error);
+                        return Err(error.into());
                     }
                 },
             }

@@ -7,7 +7,7 @@
 //! # async fn take_payment(_: &OrderInfo) -> Result<String, Box<dyn std::error::Error>> { Ok(String::new()) }
 //! # async fn refund(_: &str) {}
 //! # async fn buy() -> Result<(), Box<dyn std::error::Error>> {
-//! use holdfast_client::{ClientConfig, ClientError, Holdfast, OrderDraft};
+//! use holdfast_client::{ClientConfig, ClientError, Holdfast, OrderDraft, api::ConfirmOrder};
 //!
 //! let holdfast = Holdfast::new(ClientConfig::with_api(["http://127.0.0.1:7110", "http://127.0.0.1:7120"]))?;
 //! let mut draft = OrderDraft::new("buyer-17").line("tee-m", 1);
@@ -18,7 +18,7 @@
 //!     }
 //! };
 //! let payment = take_payment(&order).await?; // The units are held until `order.expires_at`.
-//! match holdfast.orders().confirm(&order.id, Some(&payment)).await {
+//! match holdfast.orders().confirm(&order.id, &ConfirmOrder::paid_by(&payment)).await {
 //!     Err(error) if error.refund_required() => refund(&payment).await,
 //!     confirmed => drop(confirmed?), // After any other error, confirm again.
 //! }
@@ -158,7 +158,7 @@ pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::ClientError;
 pub use events::EventStream;
-pub use holdfast::{CancelOptions, Feed, Holdfast, Lines, List, Orders, Places, Plans, Skus, WaitOptions};
+pub use holdfast::{CancelOptions, Feed, FeedError, Holdfast, Lines, List, Orders, Places, Plans, Skus, WaitOptions};
 pub use place::{Placed, PlacedInfo};
 pub use trust::Trust;
 

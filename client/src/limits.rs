@@ -38,7 +38,7 @@ pub const BACKUP_SILENCE: Duration = Duration::from_mins(1);
 /// How long a node that did not answer in time is passed over, while there are others.
 pub(crate) const SILENT_AVOIDED: Duration = Duration::from_secs(10);
 
-/// Most confirms and other steps whose open attempts are remembered. With this many, the older half is forgotten.
+/// Most orders, confirms and other steps whose open attempts are remembered. With this many, the older half is forgotten.
 pub(crate) const MAX_OPEN_STEPS: usize = 100_000;
 
 /// Pause between two reads that wait for a place, in case a node answers at once.

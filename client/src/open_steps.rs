@@ -1,11 +1,12 @@
-//! The open attempts of calls that have no draft to remember them, such as a confirm.
+//! The open attempts of calls that have ended.
 //!
 //! Without this, a confirm that is repeated after an unknown outcome could report `hold-expired` while its first attempt may still succeed.
+//! An order whose draft is rebuilt with the same key could report `sold-out`.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::fate::Fate;
+use crate::fate::{Effect, Fate};
 use crate::limits::MAX_OPEN_STEPS;
 use crate::successes::Identity;
 
@@ -13,18 +14,53 @@ use crate::successes::Identity;
 #[derive(Debug, Default)]
 pub(crate) struct OpenSteps(Mutex<HashMap<Identity, u64>>);
 
+/// What was remembered of a request when its call began.
+#[derive(Clone, Copy)]
+pub(crate) struct Recalled {
+    request: Identity,
+    until: Option<u64>,
+}
+
 /// The fate of one request during a call. It is kept when this is dropped, so also if the call is.
 pub(crate) struct Tracked<'a> {
-    pub(crate) fate: Fate,
-    before: Fate,
-    request: Identity,
+    pub(crate) fate: &'a mut Fate,
+    recalled: Recalled,
     all: &'a OpenSteps,
 }
 
 impl OpenSteps {
-    pub(crate) fn track(&self, request: Identity) -> Tracked<'_> {
-        let fate = self.locked().get(&request).map_or(Fate::Settled, |until| Fate::OpenUntil(*until));
-        Tracked { fate, before: fate, request, all: self }
+    pub(crate) fn track<'a>(&'a self, request: Identity, fate: &'a mut Fate) -> Tracked<'a> {
+        Tracked { recalled: self.recall(request, fate), fate, all: self }
+    }
+
+    /// Adds the open attempts of earlier calls to `fate`.
+    pub(crate) fn recall(&self, request: Identity, fate: &mut Fate) -> Recalled {
+        let until = self.locked().get(&request).copied();
+        if until.is_some() {
+            fate.note_sent(Effect::Bounded, until);
+        }
+        Recalled { request, until }
+    }
+
+    /// Remembers the fate with which a call has ended.
+    pub(crate) fn keep(&self, recalled: Recalled, fate: Fate) {
+        if fate.until_ms() == recalled.until {
+            return;
+        }
+        let mut all = self.locked();
+        let Some(until) = fate.until_ms() else {
+            // A call that ran at the same time may have left a later attempt.
+            if all.get(&recalled.request).copied() == recalled.until {
+                all.remove(&recalled.request);
+            }
+            return;
+        };
+        if all.len() >= MAX_OPEN_STEPS {
+            let mut ends: Vec<u64> = all.values().copied().collect();
+            let middle = *ends.select_nth_unstable(MAX_OPEN_STEPS / 2).1;
+            all.retain(|_, end| *end > middle);
+        }
+        all.entry(recalled.request).and_modify(|end| *end = until.max(*end)).or_insert(until);
     }
 
     fn locked(&self) -> MutexGuard<'_, HashMap<Identity, u64>> {
@@ -34,22 +70,6 @@ impl OpenSteps {
 
 impl Drop for Tracked<'_> {
     fn drop(&mut self) {
-        if self.fate == self.before {
-            return;
-        }
-        let mut all = self.all.locked();
-        let Some(until) = self.fate.until_ms() else {
-            // A call that ran at the same time may have left a later attempt.
-            if all.get(&self.request).copied() == self.before.until_ms() {
-                all.remove(&self.request);
-            }
-            return;
-        };
-        if all.len() >= MAX_OPEN_STEPS {
-            let mut ends: Vec<u64> = all.values().copied().collect();
-            let middle = *ends.select_nth_unstable(MAX_OPEN_STEPS / 2).1;
-            all.retain(|_, end| *end > middle);
-        }
-        all.entry(self.request).and_modify(|end| *end = until.max(*end)).or_insert(until);
+        self.all.keep(self.recalled, *self.fate);
     }
 }

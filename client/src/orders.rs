@@ -37,7 +37,11 @@ impl Client {
     /// Like [`confirm`](Self::confirm), and names the payment. The order keeps its first payment and refuses any other. Refund a payment if,
     /// and only if, the error says [`refund_required`](ClientError::refund_required).
     pub async fn confirm_payment(&self, id: &str, payment: &str) -> Result<OrderInfo, ClientError> {
-        self.answer(&step(paths::CONFIRM, id).with_body(&ConfirmOrder::paid_by(payment))?).await
+        self.confirm_order(id, &ConfirmOrder::paid_by(payment)).await
+    }
+
+    pub(crate) async fn confirm_order(&self, id: &str, body: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
+        self.answer(&step(paths::CONFIRM, id).with_body(body)?).await
     }
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm`].
@@ -101,8 +105,13 @@ impl Client {
         self.cancel_order(id, Some(key), &body).await
     }
 
-    /// Cancels a confirmed order, or some of its units, with any option of the call. `lines` need a `key`. See [`Client::confirm`].
-    pub async fn cancel_order(&self, id: &str, key: Option<&IdempotencyKey>, body: &CancelOrder<'_>) -> Result<OrderInfo, ClientError> {
+    /// A body with `lines` needs a `key`.
+    pub(crate) async fn cancel_order(
+        &self,
+        id: &str,
+        key: Option<&IdempotencyKey>,
+        body: &CancelOrder<'_>,
+    ) -> Result<OrderInfo, ClientError> {
         let call = key.map_or_else(|| step(paths::CANCEL, id), |key| keyed_step(paths::CANCEL, id, key));
         self.answer(&call.with_body(body)?).await
     }

@@ -42,7 +42,7 @@ impl Client {
             .with_header(headers::IDEMPOTENCY_KEY, draft.key.header());
         call.key = Some(draft.key.as_str().to_owned());
         call.identity = Some(draft.identity(&self.shared.successes));
-        let reply = self.reply(&call, &mut draft.fate).await?;
+        let reply = self.tracked_reply(&call, &mut draft.fate).await?;
         let replayed = reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true");
         Ok(PlacedInfo { order: read_body(&reply)?, replayed })
     }

@@ -9,6 +9,7 @@ use crate::call::{Attempt, Call, check_subject, give_up, read_body, read_problem
 use crate::copies::Recheck;
 use crate::endpoints::Listener;
 use crate::fate::{Effect, Fate};
+use crate::open_steps::{OpenSteps, Recalled};
 use crate::pace::Pace;
 use crate::successes::Successes;
 use crate::transport::{Fault, Reply};
@@ -29,10 +30,12 @@ struct DraftState {
     recheck: Recheck,
 }
 
-/// A batch in progress: `drafts` and `states` have the same order.
+/// A batch in progress: `drafts`, `states` and `recalled` have the same order.
 struct Batch<'a> {
     drafts: &'a mut [OrderDraft],
     states: Vec<DraftState>,
+    recalled: Vec<Recalled>,
+    open_steps: &'a OpenSteps,
     successes: &'a Successes,
     /// Longest pause that the last answer asked for.
     wait: Option<Duration>,
@@ -55,7 +58,7 @@ impl Client {
             return Err(ClientError::Usage { detail });
         }
         let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
-        let mut batch = Batch::new(drafts, &self.shared.successes);
+        let mut batch = Batch::new(drafts, &self.shared.open_steps, &self.shared.successes);
         loop {
             let call = batch.call()?;
             let attempt = self.attempt(&call, &pace, batch.repeated_deadline(), |effect, until| batch.note_sent(effect, until)).await?;
@@ -68,10 +71,11 @@ impl Client {
 }
 
 impl<'a> Batch<'a> {
-    fn new(drafts: &'a mut [OrderDraft], successes: &'a Successes) -> Self {
+    fn new(drafts: &'a mut [OrderDraft], open_steps: &'a OpenSteps, successes: &'a Successes) -> Self {
+        let recalled = drafts.iter_mut().map(|draft| open_steps.recall(draft.identity(successes), &mut draft.fate)).collect();
         let state = |draft: &OrderDraft| DraftState { before: draft.fate, ..DraftState::default() };
         let states = drafts.iter().map(state).collect();
-        Self { drafts, states, successes, wait: None, left: Duration::ZERO }
+        Self { drafts, states, recalled, open_steps, successes, wait: None, left: Duration::ZERO }
     }
 
     fn is_done(&self) -> bool {
@@ -178,8 +182,8 @@ impl<'a> Batch<'a> {
     }
 
     /// The results. A draft without a final answer is unavailable or unknown.
-    fn finish(self, call: &Call) -> Vec<Result<OrderInfo, ClientError>> {
-        let finished = self.drafts.iter().zip(self.states).map(|(draft, state)| {
+    fn finish(mut self, call: &Call) -> Vec<Result<OrderInfo, ClientError>> {
+        let finished = self.drafts.iter().zip(self.states.drain(..)).map(|(draft, state)| {
             state.result.unwrap_or_else(|| {
                 let (problem, detail) = state.last;
                 let call = Call { key: Some(draft.key.as_str().to_owned()), ..call.clone() };
@@ -187,5 +191,13 @@ impl<'a> Batch<'a> {
             })
         });
         finished.collect()
+    }
+}
+
+impl Drop for Batch<'_> {
+    fn drop(&mut self) {
+        for (draft, recalled) in self.drafts.iter().zip(&self.recalled) {
+            self.open_steps.keep(*recalled, draft.fate);
+        }
     }
 }

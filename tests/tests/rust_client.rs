@@ -26,13 +26,14 @@ async fn every_answer_about_an_order_has_its_seats() -> Result<()> {
     let order = orders.create(&mut draft(4)).await?.order;
     let (id, one) = (&order.id.clone(), || vec![ReturnLine::new("hall", 1)]);
     assert_eq!([seats(order), seats(orders.extend(id).await?), seats(orders.release_units(id, &key(), one()).await?)], [4, 4, 3]);
-    assert_eq!(orders.confirm(id, Some("pay-1")).await?.payment.as_deref(), Some("pay-1"));
+    assert_eq!(orders.confirm(id, &ConfirmOrder::paid_by("pay-1")).await?.payment.as_deref(), Some("pay-1"));
     let mut write_off = CancelOptions::default();
     write_off.restock = false;
     assert_eq!([seats(orders.cancel_units(id, &key(), one(), write_off).await?), seats(orders.get(id).await?)], [2, 2]);
     assert_eq!(seats(orders.cancel(id, CancelOptions::default()).await?), 2);
     let [held, paid] = <[_; 2]>::try_from(orders.create_many(&mut [draft(1), draft(2)]).await?).unwrap();
-    assert_eq!([seats(orders.release(&held?.id).await?), seats(orders.confirm(&paid?.id, None).await?)], [1, 2]);
+    assert_eq!([seats(orders.release(&held?.id).await?), seats(orders.confirm(&paid?.id, &ConfirmOrder::default()).await?)], [1, 2]);
+    assert!(orders.create_many(&mut []).await?.is_empty());
     let listed = orders.list(OrderQuery { limit: Some(1), ..OrderQuery::default() }).collect().await?;
     assert_eq!(listed.into_iter().map(seats).collect::<Vec<_>>(), [2, 1, 2]);
     assert!(orders.history(id).await?.events.len() >= 5);
@@ -73,7 +74,7 @@ async fn a_line_is_joined_waited_for_and_ended() -> Result<()> {
     assert_eq!([places.leave(&bob).await?.place.status, places.remove("cap", "cy").await?.place.status], [PlaceStatus::Left; 2]);
     let mut options = WaitOptions::default();
     (options.timeout, options.past_final) = (Some(Duration::from_millis(150)), true);
-    assert_eq!(places.wait(&ann, options).await?.place.status, PlaceStatus::Waiting);
+    assert_eq!(places.wait(&ann, options.clone()).await?.place.status, PlaceStatus::Waiting);
     options.timeout = None;
     let (key, more) = (IdempotencyKey::random(), NewAdjustment::set(1, "found"));
     let (served, _) = tokio::try_join!(places.wait(&ann, options), holdfast.skus().adjust("cap", &key, &more))?;

@@ -13,12 +13,12 @@ use crate::{Client, ClientError, line};
 #[derive(Clone, Copy, Debug)]
 pub struct Lines<'a>(pub(super) &'a Client);
 
-/// The calls of places in a line.
+/// The calls of places in a line. The seats of a place's order are in [`LinePlace::seats`].
 #[derive(Clone, Copy, Debug)]
 pub struct Places<'a>(pub(super) &'a Client);
 
 /// How long to wait for a place.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WaitOptions {
     /// Default: no limit.

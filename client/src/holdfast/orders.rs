@@ -1,6 +1,6 @@
 //! The calls of orders.
 
-use holdfast_api::{CancelOrder, OrderHistory, OrderInfo, OrderPage, OrderQuery, ReturnLine};
+use holdfast_api::{CancelOrder, ConfirmOrder, OrderHistory, OrderInfo, OrderPage, OrderQuery, ReturnLine};
 
 use super::List;
 use crate::{Client, ClientError, IdempotencyKey, OrderDraft, PlacedInfo};
@@ -10,7 +10,7 @@ use crate::{Client, ClientError, IdempotencyKey, OrderDraft, PlacedInfo};
 pub struct Orders<'a>(pub(super) &'a Client);
 
 /// How to cancel.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CancelOptions {
     /// Also cancel an order that is older than the cluster's cancel window, which is refused as [too old](ClientError::is_too_old) otherwise.
@@ -22,14 +22,15 @@ pub struct CancelOptions {
 impl<'a> Orders<'a> {
     /// Holds units, or buys them: all lines or none, and at most once for a draft. The answer has the seats.
     ///
-    /// It is refused only if no attempt of this draft can still take effect. After a dropped call too, pass the same draft again.
+    /// It is refused only if no attempt of this draft, or of an earlier call with its key, can still take effect. After a dropped call too,
+    /// pass the same draft again.
     pub async fn create(self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
         self.0.place_info(draft).await
     }
 
     /// Places up to 8,192 independent orders. Returns for each the order, or the error that [`create`](Self::create) would.
     pub async fn create_many(self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<OrderInfo, ClientError>>, ClientError> {
-        self.0.place_many_info(drafts).await
+        if drafts.is_empty() { Ok(Vec::new()) } else { self.0.place_many_info(drafts).await }
     }
 
     /// An order as it is now.
@@ -55,13 +56,11 @@ impl<'a> Orders<'a> {
         })
     }
 
-    /// Sells a held order. It keeps its first payment and refuses any other. Refund a payment if, and only if, the error says
-    /// [`refund_required`](ClientError::refund_required).
-    pub async fn confirm(self, id: &str, payment: Option<&str>) -> Result<OrderInfo, ClientError> {
-        match payment {
-            Some(payment) => self.0.confirm_payment(id, payment).await,
-            None => self.0.confirm_info(id).await,
-        }
+    /// Sells a held order, usually [`paid_by`](ConfirmOrder::paid_by) a payment. The order keeps its first payment and refuses any other.
+    /// Refund a payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
+    pub async fn confirm(self, id: &str, confirm: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
+        // Older nodes refuse a body.
+        if *confirm == ConfirmOrder::default() { self.0.confirm_info(id).await } else { self.0.confirm_order(id, confirm).await }
     }
 
     /// Extends a hold, once.
@@ -102,7 +101,7 @@ impl<'a> Orders<'a> {
 }
 
 impl CancelOptions {
-    fn body(self, lines: Option<Vec<ReturnLine<'_>>>) -> CancelOrder<'_> {
+    fn body<'a>(&self, lines: Option<Vec<ReturnLine<'a>>>) -> CancelOrder<'a> {
         let mut body = CancelOrder::any_age(lines);
         (body.any_age, body.restock) = (self.any_age, (!self.restock).then_some(false));
         body

@@ -1,7 +1,7 @@
 //! The change feed over several connections.
 
-use holdfast_client::ClientError;
 use holdfast_client::api::{Change, EventId, EventQuery, ProblemType, headers};
+use holdfast_client::{ClientError, FeedError, Holdfast};
 
 use crate::client;
 use crate::script::{Node, Step, answer, problem};
@@ -47,6 +47,22 @@ async fn each_event_has_the_cluster_of_its_connection() {
         assert_eq!((feed.next().await.unwrap().index, feed.cluster_id()), (index, Some(cluster)));
     }
     assert_eq!((first.seen().len(), older.seen()[1].target.as_str()), (1, "/v1/cluster"));
+}
+
+#[tokio::test]
+async fn a_feed_ends_at_another_cluster_before_that_has_an_event() {
+    let of = |cluster: &str, body| Step::Answer { status: 200, headers: vec![(headers::HOLDFAST_CLUSTER, cluster.into())], body };
+    let node = Node::start([of("a", event(7, 0)), of("b", String::new()), of("b", event(90, 0)), of("b", event(90, 0))]).await;
+    let holdfast = Holdfast::from(client(&[&node]));
+    let is_changed = |error| matches!(error, FeedError::ClusterChanged { cluster_id, .. } if cluster_id == "b");
+    let mut feed = holdfast.events(&EventQuery::default());
+    let last = feed.next().await.unwrap().id();
+    assert!(is_changed(feed.next().await.unwrap_err()));
+    assert_eq!((feed.last_id(), feed.cluster_id()), (Some(last), Some("a")));
+
+    let resumed = |cluster: &str| holdfast.events(&EventQuery::default()).after(Some(last)).of_cluster(Some(cluster.into()));
+    assert!(is_changed(resumed("a").next().await.unwrap_err()));
+    assert_eq!(resumed("b").next().await.unwrap().id().index, 90);
 }
 
 #[tokio::test]

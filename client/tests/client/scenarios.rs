@@ -1,13 +1,12 @@
 //! The scenarios that the clients of all languages pass. `sdk/README.md` describes their file.
 
-use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use holdfast_client::api::{
-    Consistency, Credential, EraseBuyer, EventQuery, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlace, NewPlan, OrderQuery,
-    RemovePlanQuery, RetireSku, ReturnLine, SeatBits,
+    ConfirmOrder, Consistency, Credential, EraseBuyer, EventQuery, JourneyQuery, MapQuery, NewAdjustment, NewLine, NewPlace, NewPlan,
+    OrderQuery, RemovePlanQuery, RetireSku, ReturnLine, SeatBits,
 };
-use holdfast_client::{CancelOptions, ClientConfig, ClientError, Holdfast, IdempotencyKey, OrderDraft, WaitOptions};
+use holdfast_client::{CancelOptions, ClientConfig, ClientError, FeedError, Holdfast, IdempotencyKey, OrderDraft, WaitOptions};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::net::TcpSocket;
@@ -49,10 +48,10 @@ async fn run(scenario: Value, answers: Value) {
         ..ClientConfig::with_api(urls.clone()).and_admin(urls).and_credential(settings["key"].as_str().map(Credential::new))
     };
     let bits = settings["max_puzzle_bits"].as_u64().unwrap_or(0).try_into().unwrap();
-    let (client, mut drafts) = (Holdfast::new(config).unwrap().with_max_puzzle_bits(bits), HashMap::new());
+    let client = Holdfast::new(config).unwrap().with_max_puzzle_bits(bits);
     for call in list(&scenario["calls"]) {
         let began = Instant::now();
-        let got = outcome(perform(&client, call, &mut drafts).await);
+        let got = outcome(perform(&client, call).await);
         assert!(has(&got, &call["expect"]), "{name}: {call} got {got}");
         assert!(began.elapsed() >= Duration::from_millis(call["at_least_ms"].as_u64().unwrap_or(0)), "{name}: {call} did not wait");
     }
@@ -64,26 +63,21 @@ async fn run(scenario: Value, answers: Value) {
     }
 }
 
-/// `drafts` keeps the draft of each key from call to call.
-async fn perform(client: &Holdfast, call: &Value, drafts: &mut HashMap<String, OrderDraft>) -> Result<Value, ClientError> {
+async fn perform(client: &Holdfast, call: &Value) -> Result<Value, ClientError> {
     let key = |key: &Value| IdempotencyKey::new(text(key)).unwrap();
-    let mut take = |name: &Value| drafts.remove(text(name)).unwrap_or_else(|| new_draft(&call["with"]).under(key(name)));
+    let draft = |name: &Value| new_draft(&call["with"]).under(key(name));
     let (id, sku) = (call["id"].as_str().unwrap_or_default(), call["sku"].as_str().unwrap_or_default());
     let (orders, skus, one) = (client.orders(), client.skus(), vec![ReturnLine::new("tee", 1)]);
     Ok(match text(&call["call"]) {
         "place" => {
-            let mut draft = take(&call["key"]);
-            let placed = orders.create(&mut draft).await;
-            drafts.insert(draft.key().to_string(), draft);
-            placed.map(|placed| json!({ "id": placed.order.id, "replayed": placed.replayed }))?
+            let placed = orders.create(&mut draft(&call["key"])).await?;
+            json!({ "id": placed.order.id, "replayed": placed.replayed })
         }
         "place_many" => {
-            let mut batch: Vec<_> = list(&call["keys"]).iter().map(take).collect();
-            let results = orders.create_many(&mut batch).await?;
-            drafts.extend(batch.into_iter().map(|draft| (draft.key().to_string(), draft)));
-            results.into_iter().map(outcome).collect()
+            let mut batch: Vec<_> = list(&call["keys"]).iter().map(draft).collect();
+            orders.create_many(&mut batch).await?.into_iter().map(outcome).collect()
         }
-        "confirm" => json!(orders.confirm(id, Some(text(&call["payment"]))).await?),
+        "confirm" => json!(orders.confirm(id, &ConfirmOrder::paid_by(text(&call["payment"]))).await?),
         "release" => json!(orders.release(id).await?),
         "cancel" => json!(orders.cancel(id, cancel(false, true)).await?),
         "extend" => json!(orders.extend(id).await?),
@@ -135,7 +129,11 @@ async fn perform(client: &Holdfast, call: &Value, drafts: &mut HashMap<String, O
         "events" => {
             let (mut feed, mut ids) = (client.events(&EventQuery { from: call["from"].as_u64(), buyer: None }), Vec::new());
             for _ in 0..call["count"].as_u64().unwrap() {
-                ids.push(feed.next().await?.id().to_string());
+                match feed.next().await {
+                    Ok(event) => ids.push(event.id().to_string()),
+                    Err(FeedError::Call(error)) => return Err(error),
+                    Err(other) => panic!("{other}"),
+                }
             }
             json!(ids)
         }

@@ -1,8 +1,8 @@
 //! `holdfast order release` and `cancel`: return an order, or some of its units.
 
 use clap::Args;
-use holdfast_client::api::{CancelOrder, LineInfo, OrderInfo, ReturnLine};
-use holdfast_client::{Client, ClientError, IdempotencyKey};
+use holdfast_client::api::{LineInfo, OrderInfo, ReturnLine};
+use holdfast_client::{CancelOptions, Client, ClientError, Holdfast, IdempotencyKey};
 
 use super::cancel_all::AllOrders;
 use crate::endpoints::Endpoints;
@@ -88,13 +88,14 @@ impl Return {
     }
 
     pub(super) async fn cancel(&self, client: &Client, id: &str, any_age: bool) -> Result<OrderInfo, ClientError> {
-        let is_part = !self.lines.is_empty();
-        if !is_part && !any_age && !self.is_written_off {
-            return client.cancel_info(id).await;
+        let (holdfast, mut options) = (Holdfast::from(client.clone()), CancelOptions::default());
+        (options.any_age, options.restock) = (any_age, !self.is_written_off);
+        let orders = holdfast.orders();
+        if self.lines.is_empty() {
+            orders.cancel(id, options).await
+        } else {
+            orders.cancel_units(id, &self.key, self.lines(), options).await
         }
-        let mut body = CancelOrder::any_age(is_part.then(|| self.lines()));
-        (body.any_age, body.restock) = (any_age, self.is_written_off.then_some(false));
-        client.cancel_order(id, is_part.then_some(&self.key), &body).await
     }
 
     fn lines(&self) -> Vec<ReturnLine<'_>> {

@@ -1,0 +1,90 @@
+//! The change feed of one cluster.
+
+use holdfast_api::{EventId, FeedEvent};
+use thiserror::Error;
+
+use crate::{ClientError, EventStream};
+
+/// The change feed. It goes on at another node when its own ends.
+///
+/// ```no_run
+/// # use holdfast_client::{Holdfast, api::{EventId, EventQuery, FeedEvent}};
+/// # async fn handle(_: &FeedEvent) -> std::io::Result<()> { Ok(()) }
+/// /// Store it together with your work.
+/// struct Handled {
+///     event: Option<EventId>,
+///     cluster: Option<String>,
+/// }
+///
+/// /// Call it again after an error, unless the cluster has changed.
+/// async fn follow(holdfast: &Holdfast, handled: &mut Handled) -> Result<(), Box<dyn std::error::Error>> {
+///     let all = EventQuery { from: Some(0), buyer: None };
+///     let mut feed = holdfast.events(&all).after(handled.event).of_cluster(handled.cluster.clone());
+///     loop {
+///         let event = feed.next().await?;
+///         handle(&event).await?;
+///         *handled = Handled { event: feed.last_id(), cluster: feed.cluster_id().map(str::to_owned) };
+///     }
+/// }
+/// ```
+#[derive(Debug)]
+pub struct Feed {
+    stream: EventStream,
+    cluster_id: Option<String>,
+}
+
+/// Why a feed gives no next event.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum FeedError {
+    /// No node serves the feed, or a node refuses it. The same feed can go on later.
+    #[error(transparent)]
+    Call(#[from] ClientError),
+    /// Another cluster serves the feed, as after a restore. Events that you have processed may be undone.
+    #[error("the feed is now that of the cluster {cluster_id}: compare your orders with it, then follow it anew")]
+    #[non_exhaustive]
+    ClusterChanged {
+        /// The cluster that answers now.
+        cluster_id: String,
+    },
+}
+
+impl Feed {
+    pub(super) fn new(stream: EventStream) -> Self {
+        Self { stream, cluster_id: None }
+    }
+
+    /// Continues after the event with a stored id. With `None` the feed begins where its query says.
+    #[must_use]
+    pub fn after(self, last: Option<EventId>) -> Self {
+        Self { stream: self.stream.after(last), ..self }
+    }
+
+    /// Accepts only the cluster with a stored id. With `None` that is the first cluster that answers.
+    #[must_use]
+    pub fn of_cluster(self, cluster_id: Option<String>) -> Self {
+        Self { cluster_id, ..self }
+    }
+
+    /// Waits for the next event, however long that takes. Dropping the future loses none.
+    ///
+    /// Fails if no node serves the feed for [`retry_for`](crate::ClientConfig::retry_for), if a node refuses it, or if the cluster changes.
+    pub async fn next(&mut self) -> Result<FeedEvent, FeedError> {
+        let expected = &mut self.cluster_id;
+        let accept = |found: &str| {
+            let is_same = expected.get_or_insert_with(|| found.to_owned()) == found;
+            if is_same { Ok(()) } else { Err(FeedError::ClusterChanged { cluster_id: found.to_owned() }) }
+        };
+        self.stream.next_from(accept).await
+    }
+
+    /// The id of the last event. Store it in the same transaction as your work.
+    pub fn last_id(&self) -> Option<EventId> {
+        self.stream.last_id()
+    }
+
+    /// The cluster whose events these are. Store it with [`last_id`](Self::last_id). Nodes of release 0.2.0 do not name it.
+    pub fn cluster_id(&self) -> Option<&str> {
+        self.cluster_id.as_deref()
+    }
+}
