@@ -15,6 +15,10 @@ on:
 permissions:
   contents: read
 
+# A runner has little disk, and builds only once.
+env:
+  CARGO_INCREMENTAL: 0
+
 # The scripts need root to cut power and to install Debian's packages. GitHub sets CI, so a skipped check fails.
 jobs:
   run:
@@ -38,4 +42,4 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
-      - run: xargs sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/long <<<"$PARTS"
+      - run: xargs -r sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/long <<<"$PARTS"
