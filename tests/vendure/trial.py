@@ -351,6 +351,7 @@ def main() -> None:
         until("the planted cancel", shop.differences)
         checks.that(len(shop.differences()) == 1, "a planted difference is found")
         checks.that(not any(shop.key in log.read_text() for log in cluster.dir.glob("*.log")), "no log has the shop's key")
+        checks.that(not any("MaxListenersExceeded" in log.read_text() for log in cluster.dir.glob("*.log")), "Node warns of no leak")
     checks.end()
 
 

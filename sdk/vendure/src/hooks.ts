@@ -30,6 +30,7 @@ export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
     public: false,
     label: english("Holdfast SKU"),
     description: english("Holdfast owns the stock of this variant. Switch off Vendure's tracking of it."),
+    validate: (sku: string | null, injector) => (sku ? injector.get(Stock).whyUnfit(sku) : undefined),
   });
 
   // Last, so that no hold is made for a checkout that another process refuses.
@@ -58,13 +59,9 @@ export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
   ];
 
   orderOptions.orderInterceptors.push({
-    async willAddItemToOrder(_ctx, _order, { productVariant, quantity }) {
-      const sku = skuOf(productVariant);
-      const units = sku === undefined ? undefined : await stock.of(sku);
-      // Held units count, because they may be this buyer's hold or offer. The checkout decides.
-      if (!units || quantity <= units.available + units.held) return;
-      return units.final ? "holdfast-sold-out" : "holdfast-insufficient-stock";
-    },
+    willAddItemToOrder: (_ctx, _order, { productVariant, quantity }) => stock.whyNotInCart(productVariant, quantity),
+    willAdjustOrderLine: (_ctx, _order, { orderLine, quantity }) =>
+      quantity > orderLine.quantity ? stock.whyNotInCart(orderLine.productVariant, quantity) : undefined,
   });
 
   const display = catalogOptions.stockDisplayStrategy;

@@ -6,8 +6,9 @@
 // plugin, hooks, shop-api   what Vendure calls
 // checkout, stock, gate     the work inside Vendure's requests
 // link, outbox, refund      an order's row, and the work after its commit
-// staff                     alerts
+// staff, confirmed          alerts, and the event for other plugins
 // hold, settle, goods       the calls to Holdfast, which know nothing of Vendure
 
+export { HoldfastConfirmedEvent } from "./confirmed.js";
 export { HoldfastLink } from "./link.js";
 export { HoldfastPlugin } from "./plugin.js";

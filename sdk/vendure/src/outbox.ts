@@ -1,10 +1,12 @@
 // Sends committed rows to Holdfast until it agrees. Every server and worker does this, so it needs no job queue.
 
+import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from "@nestjs/common";
-import { Logger, Order, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core";
+import { EventBus, Logger, Order, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core";
 import { Holdfast } from "holdfast-sdk";
 import { type FindOptionsWhere, LessThanOrEqual, Not } from "typeorm";
+import { HoldfastConfirmedEvent } from "./confirmed.js";
 import { linesOf } from "./goods.js";
 import { held } from "./hold.js";
 import { ALERT_AFTER_TRIES, BACKOFF_STEP_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
@@ -25,11 +27,14 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Refunds) private readonly refunds: Refunds,
     @Inject(Staff) private readonly staff: Staff,
+    @Inject(EventBus) private readonly events: EventBus,
     @Inject(RequestContextService) private readonly contexts: RequestContextService,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
 
   onApplicationBootstrap(): void {
+    // Each running call of both loops has up to two listeners on this signal. By default Node warns of a leak above ten.
+    setMaxListeners(2 * (MAX_SENT_AT_ONCE + 1), this.#stop.signal);
     // Two loops, so that a slow payment provider delays no confirm.
     this.#loops = [this.#run(Not("refunding"), MAX_SENT_AT_ONCE), this.#run("refunding", 1)];
   }
@@ -97,7 +102,9 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
       const isSold = await confirm(orders, holdId, order.code, signal);
       // If staff have cancelled Holdfast's units meanwhile, the buyer misses nothing.
       if (!isSold && linesOf(goods).length > 0) return void (await this.#links.update({ id, status }, { status: "refunding", ...due() }));
-      await this.#links.update({ id, status }, { status: "confirmed" });
+      const event = new HoldfastConfirmedEvent(await this.#context(order), order.id);
+      const { affected } = await this.#links.update({ id, status }, { status: "confirmed" });
+      if (affected && order.state !== "Cancelled") await this.events.publish(event);
       if (!isSold) return;
     }
     if (status === "paid" || status === "confirmed") await reduce(orders, holdId, goods, signal);

@@ -1,16 +1,16 @@
 // The entry for Vendure's configuration.
 
-import { Inject, type OnModuleInit } from "@nestjs/common";
-import { ConfigService, EventBus, PluginCommonModule, VendurePlugin } from "@vendure/core";
+import { Inject, type OnApplicationBootstrap, type OnModuleDestroy, type OnModuleInit } from "@nestjs/common";
+import { ConfigService, EventBus, Logger, PluginCommonModule, VendurePlugin } from "@vendure/core";
 import { Holdfast, type HoldfastOptions } from "holdfast-sdk";
-import { Checkout } from "./checkout.js";
+import { buyerOf, Checkout } from "./checkout.js";
 import { configure, guard, listen } from "./hooks.js";
 import { HoldfastLink } from "./link.js";
 import { Outbox } from "./outbox.js";
 import { Refunds } from "./refund.js";
 import { ShopResolver, schema } from "./shop-api.js";
 import { Staff } from "./staff.js";
-import { Stock } from "./stock.js";
+import { LOG, Stock } from "./stock.js";
 
 let settings: HoldfastOptions | undefined;
 
@@ -29,7 +29,9 @@ function connect(): Holdfast {
   shopApiExtensions: { schema, resolvers: [ShopResolver] },
   configuration: configure,
 })
-export class HoldfastPlugin implements OnModuleInit {
+export class HoldfastPlugin implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy {
+  readonly #stop = new AbortController();
+
   /** Takes the options of the SDK's client. `key` is a shop's key. */
   static init(options: HoldfastOptions): typeof HoldfastPlugin {
     settings = options;
@@ -40,6 +42,7 @@ export class HoldfastPlugin implements OnModuleInit {
     @Inject(ConfigService) private readonly config: ConfigService,
     @Inject(EventBus) private readonly events: EventBus,
     @Inject(Checkout) private readonly checkout: Checkout,
+    @Inject(Holdfast) private readonly holdfast: Holdfast,
   ) {}
 
   onModuleInit(): void {
@@ -47,5 +50,20 @@ export class HoldfastPlugin implements OnModuleInit {
     // Not in `configure`, which would miss the handlers of later plugins.
     const { shippingOptions } = this.config;
     shippingOptions.fulfillmentHandlers = shippingOptions.fulfillmentHandlers.map((handler) => guard(handler, this.checkout));
+  }
+
+  /**
+   * Logs a wrong address, certificate or key, without delaying the start. Availability needs no key, and a request's time-out hides why
+   * no node answered.
+   */
+  onApplicationBootstrap(): void {
+    const { signal } = this.#stop;
+    this.holdfast.orders.page({ buyer: buyerOf(0) }, { signal }).catch((error) => {
+      if (!signal.aborted) Logger.error(`Cannot use Holdfast. Check api, key and HOLDFAST_CA. ${error}`, LOG);
+    });
+  }
+
+  onModuleDestroy(): void {
+    this.#stop.abort();
   }
 }

@@ -16,7 +16,7 @@ import {
   UserInputError,
 } from "@vendure/core";
 import { parse } from "graphql";
-import { Holdfast, type LinePlace } from "holdfast-sdk";
+import { Holdfast, type LinePlace, RefusedError } from "holdfast-sdk";
 import { buyerOf, Checkout, reasonOf, soon, UNAVAILABLE } from "./checkout.js";
 import { MAX_CHOICES } from "./limits.js";
 import { Stock, skuOf } from "./stock.js";
@@ -118,5 +118,7 @@ function view({ status, ticket, receipt, rank, final, quantity, order }: LinePla
 }
 
 function refuse(error: unknown): never {
+  // Such as a larger quantity than the line allows.
+  if (error instanceof RefusedError && error.code === "malformed") throw new UserInputError(error.problem.detail ?? error.message);
   throw new IllegalOperationError(reasonOf(error, "A line"));
 }

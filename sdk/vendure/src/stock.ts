@@ -2,7 +2,7 @@
 
 import { Inject, Injectable } from "@nestjs/common";
 import { Logger, type ProductVariant } from "@vendure/core";
-import { type Availability, Holdfast } from "holdfast-sdk";
+import { type Availability, Holdfast, RefusedError } from "holdfast-sdk";
 import { AVAILABILITY_KEPT_MS, FAIL_FAST_MS, REQUEST_TIMEOUT_MS } from "./limits.js";
 
 export const LOG = "HoldfastPlugin";
@@ -30,8 +30,33 @@ export class Stock {
     return !last.value && age < FAIL_FAST_MS ? undefined : last.next;
   }
 
+  /** The code for the storefront, if a cart's line cannot have this many units. */
+  async whyNotInCart(variant: ProductVariant, quantity: number): Promise<string | undefined> {
+    const sku = skuOf(variant);
+    const units = sku === undefined ? undefined : await this.of(sku);
+    // Held units count, because they may be this buyer's hold or offer. The checkout decides.
+    if (!units || quantity <= units.available + units.held) return;
+    return units.final ? "holdfast-sold-out" : "holdfast-insufficient-stock";
+  }
+
+  /** The message for a merchant, if no variant can be sold as this SKU. An outage must not stop the editing of variants. */
+  async whyUnfit(sku: string): Promise<string | undefined> {
+    try {
+      const { kind, hold_ttl_ms } = await this.#ask(sku);
+      if (kind === "sale") return `Holdfast SKU: "${sku}" is a sale. Name one of the SKUs under it.`;
+      if (hold_ttl_ms === 0) return `Holdfast SKU: "${sku}" has no hold time, so Holdfast would sell it before the payment.`;
+    } catch (error) {
+      if (error instanceof RefusedError && (error.code === "unknown-sku" || error.code === "malformed"))
+        return `Holdfast SKU: ${error.problem.detail ?? error.message}`;
+    }
+  }
+
+  #ask(sku: string): Promise<Availability> {
+    return this.holdfast.skus.availability(sku, {}, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
+  }
+
   async #read(sku: string): Promise<Availability | undefined> {
-    const value = await this.holdfast.skus.availability(sku, {}, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) }).catch((error) => {
+    const value = await this.#ask(sku).catch((error) => {
       Logger.warn(`Cannot read the availability of ${sku}: ${error}`, LOG);
       return undefined;
     });

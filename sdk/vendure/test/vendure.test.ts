@@ -42,7 +42,10 @@ let laterHook = async (_: { ctx: RequestContext; order: Order }) => {};
 class Later {}
 
 before(async () => {
-  const plugins = [HoldfastPlugin.init({ api: "http://127.0.0.1", fetch: () => assert.fail("a call is not faked") }), Later];
+  // The plugin's check at the start comes before the fake.
+  const fetch = mock.fn<typeof globalThis.fetch>(() => assert.fail("a call is not faked"));
+  fetch.mock.mockImplementationOnce(async () => Response.json({ orders: [], index: 0 }));
+  const plugins = [HoldfastPlugin.init({ api: "http://127.0.0.1", fetch }), Later];
   const products = ["tee", "socks", "instant", "gone"];
   app = await open({ plugins, products, dbConnectionOptions: { type: "sqljs", synchronize: true }, port: 0, password: "for tests" });
   holdfast = app.get(Holdfast);
