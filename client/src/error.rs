@@ -1,6 +1,6 @@
 //! The five errors of a call.
 
-use holdfast_api::{Problem, ProblemType};
+use holdfast_api::{Problem, ProblemType, URN_PREFIX};
 use thiserror::Error;
 
 /// Why a call failed. The variant says whether the request had an effect.
@@ -51,9 +51,20 @@ impl ClientError {
         }
     }
 
+    /// The name of its problem's type, such as `sold-out` or `seat-taken`, also if this build does not know the type.
+    pub fn code(&self) -> Option<&str> {
+        self.problem().and_then(|problem| problem.urn.strip_prefix(URN_PREFIX))
+    }
+
     /// Whether the payment of a refused confirm must go back to the buyer. After any other error the order may be confirmed.
     pub fn refund_required(&self) -> bool {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(true))
+    }
+
+    /// Whether the payment of a refused confirm has bought this order, which was replaced or cancelled since. Neither refund it nor
+    /// confirm again.
+    pub fn is_payment_settled(&self) -> bool {
+        matches!(self, Self::Refused(problem) if problem.refund_required == Some(false))
     }
 
     /// Whether a cancel was refused only because the order is older than the cluster's cancel window.

@@ -197,7 +197,9 @@ impl EventStream {
     async fn open(&self, call: &Call, deadline: Instant) -> Result<Result<(Connection, Option<String>), OpenError>, ClientError> {
         let endpoints = self.client.shared.endpoints(self.listener);
         let Some((place, node)) = endpoints.current() else {
-            return Err(ClientError::Usage { detail: "no address is configured for this feed".into() });
+            return Err(ClientError::Usage {
+                detail: "no address is configured for this feed: without a buyer it needs the admin listener".into(),
+            });
         };
         let error = match timeout_at(deadline, self.client.shared.transport.open(node, &call.request)).await {
             Ok(Ok(answer)) if answer.status().is_success() && !is_feed(answer.headers()) => {

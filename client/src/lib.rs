@@ -7,19 +7,18 @@
 //! # async fn take_payment(_: &OrderInfo) -> Result<String, Box<dyn std::error::Error>> { Ok(String::new()) }
 //! # async fn refund(_: &str) {}
 //! # async fn buy() -> Result<(), Box<dyn std::error::Error>> {
-//! use holdfast_client::{ClientConfig, ClientError, Holdfast, OrderDraft, api::ConfirmOrder};
+//! use holdfast_client::{ClientConfig, Holdfast, OrderDraft, api::ConfirmOrder};
 //!
 //! let holdfast = Holdfast::new(ClientConfig::with_api(["http://127.0.0.1:7110", "http://127.0.0.1:7120"]))?;
 //! let mut draft = OrderDraft::new("buyer-17").line("tee-m", 1);
-//! let order = loop {
-//!     match holdfast.orders().create(&mut draft).await {
-//!         Err(ClientError::Unknown { .. }) => {} // Place the same draft again: it never buys twice.
-//!         placed => break placed?.order,
-//!     }
+//! let order = match holdfast.orders().create(&mut draft).await {
+//!     Err(error) if error.code() == Some("sold-out") => return Ok(()), // Tell the buyer.
+//!     placed => placed?.order, // After `Unknown`, place the same draft again later: it never buys twice.
 //! };
 //! let payment = take_payment(&order).await?; // The units are held until `order.expires_at`.
 //! match holdfast.orders().confirm(&order.id, &ConfirmOrder::paid_by(&payment)).await {
 //!     Err(error) if error.refund_required() => refund(&payment).await,
+//!     Err(error) if error.is_payment_settled() => {} // A repeated notice: the order was changed since.
 //!     confirmed => drop(confirmed?), // After any other error, confirm again.
 //! }
 //! # Ok(())

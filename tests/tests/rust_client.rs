@@ -31,6 +31,10 @@ async fn every_answer_about_an_order_has_its_seats() -> Result<()> {
     write_off.restock = false;
     assert_eq!([seats(orders.cancel_units(id, &key(), one(), write_off).await?), seats(orders.get(id).await?)], [2, 2]);
     assert_eq!(seats(orders.cancel(id, CancelOptions::default()).await?), 2);
+    for (payment, is_settled) in [("pay-1", true), ("pay-2", false)] {
+        let error = orders.confirm(id, &ConfirmOrder::paid_by(payment)).await.unwrap_err();
+        assert_eq!((error.code(), error.is_payment_settled(), error.refund_required()), (Some("order-state"), is_settled, !is_settled));
+    }
     let [held, paid] = <[_; 2]>::try_from(orders.create_many(&mut [draft(1), draft(2)]).await?).unwrap();
     assert_eq!([seats(orders.release(&held?.id).await?), seats(orders.confirm(&paid?.id, &ConfirmOrder::default()).await?)], [1, 2]);
     assert!(orders.create_many(&mut []).await?.is_empty());

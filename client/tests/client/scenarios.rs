@@ -185,7 +185,7 @@ fn outcome(result: Result<impl Serialize, ClientError>) -> Value {
         Ok(value) => return json!({ "ok": value }),
         Err(error) => error,
     };
-    let code = error.problem().and_then(|problem| problem.urn.rsplit(':').next());
+    let code = error.code();
     match &error {
         ClientError::Refused(_) => json!({ "error": "refused", "code": code, "refund_required": error.refund_required() }),
         ClientError::Unavailable { .. } => json!({ "error": "unavailable", "code": code }),
