@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """Makes the stock of a SKU follow a warehouse: sync.py SKU DATABASE. Run it as often as you like, also twice at once.
 
-A row in SQLite stands for the warehouse. A delivery adds to its column `unreserved`. HOLDFAST_ADMIN names the admin listeners, and
-HOLDFAST_KEY has the key of a merchant if the cluster asks for one.
+A row in SQLite stands for the warehouse. A delivery adds to its column `unreserved`. HOLDFAST_ADMIN names the admin listeners,
+HOLDFAST_KEY has the key of a merchant if the cluster asks for one, and HOLDFAST_CA names the file of its certificate authority.
 """
 
 import json
 import os
 import random
 import sqlite3
+import ssl
 import sys
 import time
 import uuid
@@ -23,6 +24,7 @@ from urllib.request import Request, urlopen
 ATTEMPTS = 50
 QUIET_SECONDS = 1
 WRITE_OFF = "returned and not restocked"
+TRUST = ssl.create_default_context(cafile=os.environ.get("HOLDFAST_CA") or None)
 
 
 def call(path: str, body: object = None, headers: dict[str, str] | None = None, timeout: float = 10) -> HTTPResponse:
@@ -31,7 +33,7 @@ def call(path: str, body: object = None, headers: dict[str, str] | None = None, 
     request.add_header("Content-Type", "application/json")
     if key := os.environ.get("HOLDFAST_KEY"):
         request.add_header("Authorization", f"Bearer {key}")
-    response: HTTPResponse = urlopen(request, timeout=timeout)
+    response: HTTPResponse = urlopen(request, timeout=timeout, context=TRUST)
     return response
 
 

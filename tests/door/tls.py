@@ -52,6 +52,8 @@ def call(cluster: Cluster, checks: Checks) -> None:
         "bench rate --plateau 100 --at 100 --connections 6 --seconds 1 --check": ": 0 violations",
     }.items():
         checks.that(says in cluster.run(*command.split(), CA), f"holdfast {command}")
+    job = f"HOLDFAST_ADMIN={cluster.urls('admin')} HOLDFAST_CA=ca.pem python3 '{TOP}/examples/warehouse/sync.py' {SKU} warehouse.db"
+    checks.that("for sale" in shell(cluster, job), "the warehouse's job trusts HOLDFAST_CA")
     settings = printed("nginx")[0].replace("/etc/nginx/", "")
     with nginx.in_front_of(cluster, cluster.run("deploy", "nginx", CA), settings) as port:
         checks.that("now_ms" in curl(cluster, "http", port), "nginx calls the nodes by https")
