@@ -20,7 +20,7 @@ pub struct NewAdjustment {
     pub delta: Option<i64>,
     /// The new stock, which includes the units of held and confirmed orders. Not for a SKU with a plan.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
-    #[schema(nullable = false)]
+    #[schema(nullable = false, maximum = 1_000_000_000_000_u64)]
     pub stock: Option<u64>,
     /// With `stock`: refuse the call unless this is the stock now. Selling never changes a stock.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]

@@ -13,6 +13,7 @@ use crate::{HistoryGap, OrderStatus, Time};
 pub struct OrderExportQuery {
     /// Only orders with a line of this SKU, or of any goods under this sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: Option<String>,
     /// Only orders that now have this status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -35,14 +36,15 @@ pub struct OrderExportQuery {
     pub cursor: Option<String>,
 }
 
-/// Query of `GET /v1/exports/stock` and `GET /v1/exports/places`.
+/// Query of `GET /v1/exports/stock`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
-pub struct ExportQuery {
-    /// For stock: only this SKU, or the goods under this sale. For places: the SKU that has the line, which is required.
+pub struct StockExportQuery {
+    /// Only this SKU, or the goods under this sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: Option<String>,
     /// Between the cells. Default: `comma`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -50,6 +52,27 @@ pub struct ExportQuery {
     pub separator: Option<Separator>,
     /// Start of the page: `next` of the previous page. Opaque.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[0-9]{1,9}$")]
+    pub cursor: Option<String>,
+}
+
+/// Query of `GET /v1/exports/places`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct PlaceExportQuery {
+    /// The SKU that has the line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(required = true, value_type = String, max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
+    pub sku: Option<String>,
+    /// Between the cells. Default: `comma`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub separator: Option<Separator>,
+    /// Start of the page: `next` of the previous page. Opaque.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[0-9]{1,9}$")]
     pub cursor: Option<String>,
 }
 

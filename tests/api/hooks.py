@@ -75,6 +75,8 @@ def breaks_a_rule_without_schema(case):
         # It is of a sale or of one SKU.
         names = [query[name] for name in ("sale", "sku") if name in query]
         return len(names) > 1 or any(is_text(ANY, name) and name and not SKU.fullmatch(name) for name in names)
+    if case.path.startswith("/v1/exports/"):
+        return is_text(ANY, query.get("sku")) and NOT_PLAIN.search(query["sku"]) is not None
     if case.path == "/v1/skus/{sku}/adjustments" and body:
         if body.get("stock") is None and (body.get("if_stock") is not None or body.get("close_if_short") is True):
             return True

@@ -102,6 +102,9 @@ async fn the_pages_of_an_export_are_the_file_of_the_command() -> Result<()> {
         assert_eq!(ask(&cluster, 1, &[command, &["--separator", "semicolon", "--out", &file]].concat()).await?.code, Some(0));
         assert_eq!(exported(path, query).await?, std::fs::read_to_string(&file)?);
     }
+    for path in [paths::ORDERS_EXPORT, paths::PLACES_EXPORT, paths::STOCK_EXPORT] {
+        assert_eq!(http::call(cluster.admin(1), &Call::get(format!("{path}?sku="))).await?.expect(400)?["pointer"], "query/sku");
+    }
     let stock = exported(paths::STOCK_EXPORT, "sku=%3Dcap").await?;
     assert_eq!(stock.lines().skip(1).collect::<Vec<_>>(), [r#""'=cap";"";"0";"0";"0";"""#]);
     let hall = cluster.dir().join("hall.csv").display().to_string();

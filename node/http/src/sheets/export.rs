@@ -2,7 +2,9 @@
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
-use holdfast_api::{ExportPage, ExportQuery, OrderExportQuery, OrderPage, OrderQuery, PlacesQuery, Separator, SkuQuery};
+use holdfast_api::{
+    ExportPage, OrderExportQuery, OrderPage, OrderQuery, PlaceExportQuery, PlacesQuery, Separator, SkuQuery, StockExportQuery,
+};
 use holdfast_node_export::orders::{Export, Zone};
 use holdfast_node_export::{Cell, csv, places, stock};
 use http::StatusCode;
@@ -20,12 +22,12 @@ pub(crate) async fn orders<P: Port>(caller: Caller<P>, query: QueryOf<OrderExpor
 }
 
 /// Exports stock.
-pub(crate) async fn stock<P: Port>(caller: Caller<P>, query: QueryOf<ExportQuery>) -> Response {
+pub(crate) async fn stock<P: Port>(caller: Caller<P>, query: QueryOf<StockExportQuery>) -> Response {
     caller.respond(async { of_stock(&caller, query.get()?).await }.await)
 }
 
 /// Exports the places of a line.
-pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<ExportQuery>) -> Response {
+pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<PlaceExportQuery>) -> Response {
     caller.respond(async { of_places(&caller, query.get()?).await }.await)
 }
 
@@ -49,7 +51,8 @@ async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Resu
     .await
 }
 
-async fn of_stock<P: Port>(caller: &Caller<P>, ExportQuery { sku, separator, cursor, .. }: ExportQuery) -> Result<Response, Reply> {
+async fn of_stock<P: Port>(caller: &Caller<P>, query: StockExportQuery) -> Result<Response, Reply> {
+    let StockExportQuery { sku, separator, cursor, .. } = query;
     caller.port.await_notice().await;
     let (is_first, mut query) = (cursor.is_none(), SkuQuery::default());
     let named = match &sku {
@@ -74,8 +77,11 @@ async fn of_stock<P: Port>(caller: &Caller<P>, ExportQuery { sku, separator, cur
     .await
 }
 
-async fn of_places<P: Port>(caller: &Caller<P>, ExportQuery { sku, separator, cursor, .. }: ExportQuery) -> Result<Response, Reply> {
+async fn of_places<P: Port>(caller: &Caller<P>, query: PlaceExportQuery) -> Result<Response, Reply> {
+    let PlaceExportQuery { sku, separator, cursor, .. } = query;
     let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The SKU that has the line is missing. Add ?sku=… to the URL."))?;
+    // The list would point at the path.
+    skus::known_sku(caller, &sku, "query/sku").await?;
     let mut query = PlacesQuery::default();
     (query.from, query.limit) = (cursor.as_deref().map(str::parse).transpose().map_err(|_| bad_cursor())?, Some(MAX_PAGE));
     let (listed, _) = line::list::page(caller, &sku, query).await?;

@@ -3,7 +3,7 @@
 mod export;
 mod preview;
 
-use holdfast_api::{ExportPage, ExportQuery, ItemsPreview, OrderExportQuery, PlanPreview, ProblemType as P, Upload};
+use holdfast_api::{ExportPage, ItemsPreview, OrderExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, StockExportQuery, Upload};
 
 use crate::gate::endpoints;
 use crate::spec::Permission::{Manage, ReadSales};
@@ -21,11 +21,11 @@ endpoints! {
     }
     /// Exports the stock of goods as CSV, a page at a time.
     EXPORT_STOCK = "exportStock" GET STOCK_EXPORT => export::stock {
-        may: ReadSales, query: query::<ExportQuery>(), answer: json::<ExportPage>(), problems: &[P::UnknownSku],
+        may: ReadSales, query: query::<StockExportQuery>(), answer: json::<ExportPage>(), problems: &[P::UnknownSku],
     }
     /// Exports the places of a line as CSV, a page at a time.
     EXPORT_PLACES = "exportPlaces" GET PLACES_EXPORT => export::places {
-        may: ReadSales, query: query::<ExportQuery>(), answer: json::<ExportPage>(),
+        may: ReadSales, query: query::<PlaceExportQuery>(), answer: json::<ExportPage>(),
         problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
     }
 }
