@@ -116,9 +116,9 @@ impl Links {
         self.directions.connections.each_ref().map(|count| count.load(Ordering::Relaxed))
     }
 
-    /// The nodes that have made a plain connection since the last call.
-    pub fn take_plain_callers(&self) -> BTreeSet<u64> {
-        std::mem::take(&mut self.directions.plain_callers.lock().unwrap_or_else(PoisonError::into_inner))
+    /// The nodes that have made a plain connection. Remove those that were allowed to.
+    pub fn plain_callers(&self) -> MutexGuard<'_, BTreeSet<u64>> {
+        self.directions.plain_callers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Number of pieces held, delayed, broken off and changed on all links since the start.

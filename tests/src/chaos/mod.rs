@@ -130,6 +130,7 @@ impl Chaos {
                 // The start of a round and its checks take no time from the faults of later ones.
                 left = left.saturating_sub(began.elapsed().min(lasting));
                 if tally.violations.len() > known {
+                    tally.violations[known..].iter().for_each(|violation| println!("violation: {violation}"));
                     println!("repeat with: {}", self.command(&plan, lasting, &first));
                 }
             }

@@ -90,7 +90,7 @@ impl Round<'_> {
         let ([encrypted, plain], is_closed) = (site.links.connections(), operator::peers_encrypted(site.nodes.pick().admin).await?);
         tally.connections = [tally.connections[0] + encrypted, tally.connections[1] + plain];
         tally.rounds[usize::from(!is_closed)] += 1;
-        let mut callers = site.links.take_plain_callers();
+        let mut callers = site.links.plain_callers().clone();
         callers.retain(|id| !missed_a_peer_before_admission(&std::fs::read_to_string(site.cluster.log(*id)).unwrap_or_default()));
         if self.plan.has_secret() && !self.plan.begins_at_level_0() && (!callers.is_empty() || !is_closed) {
             tally.violations.push(format!("a new cluster with a secret takes plain connections, or these nodes made one: {callers:?}"));
@@ -100,7 +100,7 @@ impl Round<'_> {
 
     async fn play_at(&self, site: &mut Site, nemesis: &mut Nemesis, tally: &mut Tally) -> Result<()> {
         site.open(self.plan).await?;
-        site.links.take_plain_callers();
+        site.links.plain_callers().clear();
         let crowd = Crowd::new(Arc::clone(&site.nodes), Some(self.plan), self.seed);
         let (recorder, stop) = (&crowd.recorder, &crowd.wires.stop);
         let mut routines = Box::pin(Routines::open(self.plan, site, &crowd)).await?;

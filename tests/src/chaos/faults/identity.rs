@@ -18,7 +18,8 @@ pub(super) async fn exchange(site: &mut Site, random: &mut StdRng) -> Result<Mad
     let id = site.any(random);
     let (data, other) = (site.cluster.data(id), site.note("other-copy"));
     site.kill(id).await?;
-    let told = if random.random() {
+    let (is_wiped, was_plain) = (random.random(), site.links.plain_callers().contains(&id));
+    let told = if is_wiped {
         std::fs::create_dir(&other)?;
         "a wiped disk"
     } else {
@@ -33,6 +34,10 @@ pub(super) async fn exchange(site: &mut Site, random: &mut StdRng) -> Result<Mad
     copy_dir(&other, &data)?;
     // Even with `--bootstrap`: an existing cluster must refuse the node.
     let refused = if random.random() { site.cluster.refused_bootstrap(id).await } else { site.cluster.refused(id).await };
+    // An empty directory records no level, so the node has tried plain connections to the founders that did not answer.
+    if is_wiped && !was_plain {
+        site.links.plain_callers().remove(&id);
+    }
     std::fs::remove_dir_all(&data)?;
     std::fs::rename(&own, &data)?;
     site.sync_data(id).await?;
