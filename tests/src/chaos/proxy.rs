@@ -5,14 +5,15 @@
 //! and what it answers on those of *b*.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use anyhow::Result;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::Instant;
@@ -25,6 +26,10 @@ const PIECES_UNDER_WAY: usize = 256;
 
 /// How long a piece waits for the next one to go first.
 const NEXT_WITHIN: Duration = Duration::from_millis(100);
+
+/// The proxies have threads of their own. Behind the tasks of thousands of buyers, they would delay all traffic between the nodes.
+static NETWORK: LazyLock<std::io::Result<Runtime>> =
+    LazyLock::new(|| Builder::new_multi_thread().thread_name("proxy").enable_all().build());
 
 /// What happens to bytes in one direction. Chances are per mille of the pieces that pass.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -122,7 +127,9 @@ impl Proxy {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        let address = listener.local_addr()?;
+        let (address, listener) = (listener.local_addr()?, listener.into_std()?);
+        let _on_network = NETWORK.as_ref()?.enter();
+        let listener = TcpListener::from_std(listener)?;
         let accepting = tokio::spawn(async move {
             let mut connections = JoinSet::new();
             loop {
