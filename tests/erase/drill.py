@@ -8,6 +8,7 @@ import base64
 import fcntl
 import mmap
 import os
+import re
 import secrets
 import struct
 import subprocess
@@ -121,17 +122,17 @@ def sell(cluster: Cluster, orders: int) -> str:
 def erase(cluster: Cluster, checks: Checks, orders: int) -> None:
     url = f"{cluster.url(2, 'admin')}/v1/erasures"
     checks.that(http("POST", url, {"buyer": LEAVERS[1]}).status == 409, "a buyer whose order still has its key is refused")
-    deadline = time.monotonic() + 10 * PATIENCE_SECONDS
-    while any(http("POST", url, {"buyer": buyer, "dry_run": True}).status != 200 for buyer in LEAVERS):
-        assert time.monotonic() < deadline, "the keys were not forgotten"
-        time.sleep(2)
+    refusals = "".join(http("POST", url, {"buyer": buyer, "dry_run": True}).text for buyer in LEAVERS)
+    # Without any request: each would make the leader log an entry, and each entry forgets keys.
+    due = max(map(datetime.fromisoformat, re.findall(r"Repeat the request at (\S+) or later", refusals)))
+    time.sleep(max(0, due.timestamp() - time.time()))
     began = time.monotonic()
     answers = [call(url, {"buyer": buyer}) for buyer in LEAVERS]
     took = time.monotonic() - began
     erased, places = (sum(answer[what] for answer in answers) for what in ("orders", "places"))
     won = erased - len(range(0, orders, EVERY)) - 1
     is_all = DRAWN_UNITS - len(STAYERS) <= won <= DRAWN_UNITS and places == len(LEAVERS)
-    checks.that(is_all, f"{len(LEAVERS)} buyers with {erased} orders and {places} places are erased in {took:.2f} s")
+    checks.that(is_all, f"at the time named, {len(LEAVERS)} buyers with {erased} orders and {places} places are erased in {took:.2f} s")
 
 
 def unscrubbed(cluster: Cluster, part: str) -> int:

@@ -16,6 +16,8 @@ pub trait Stock {
     fn sku_stock(&self, sku: SkuId) -> Option<SkuStock>;
     /// First stamp at which an entry would sweep a hold, or draw or serve a line.
     fn next_deadline(&self) -> Option<Stamp>;
+    /// First stamp at which an entry would forget a key, an order or an adjustment.
+    fn next_forgetting(&self) -> Option<Stamp>;
     /// A SKU becomes pooled below this many units per seller.
     fn pooled_below_per_node(&self) -> u64;
     /// A SKU becomes sliced at this many units per seller.
@@ -74,6 +76,10 @@ impl Stock for Inventory {
 
     fn next_deadline(&self) -> Option<Stamp> {
         Inventory::next_deadline(self)
+    }
+
+    fn next_forgetting(&self) -> Option<Stamp> {
+        Inventory::next_forgetting(self)
     }
 
     fn pooled_below_per_node(&self) -> u64 {

@@ -8,11 +8,13 @@ use crate::reconcile::{Action, Reconciler, Stock};
 use crate::{Command, Moment, Stamp};
 
 impl Reconciler {
-    /// Proposes a tick: soon if a hold or a line is due, at times while one will be, and rarely otherwise.
+    /// Proposes a tick: soon if anything is due, at times while a hold or a line will be, and rarely otherwise.
     pub(super) fn tick(&mut self, now: Moment, stamp: Stamp, stock: &impl Stock, actions: &mut Vec<Action>) {
         let config = &self.config;
         let pause = match stock.next_deadline() {
             Some(deadline) if deadline <= stamp => config.tick_at_least,
+            // An entry forgets a bounded number of records, and all keys of a sale come due together.
+            _ if stock.next_forgetting().is_some_and(|due| due <= stamp) => config.tick_at_least,
             Some(_) => config.tick_while_held,
             None => config.tick_idle,
         };

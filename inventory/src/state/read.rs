@@ -287,6 +287,12 @@ impl Inventory {
         self.hold_deadlines.next().into_iter().chain(self.lines.next_due()).min()
     }
 
+    /// First stamp at which an entry would forget a key, an order or an adjustment.
+    pub fn next_forgetting(&self) -> Option<Stamp> {
+        let firsts = [self.key_deadlines.next(), self.order_deadlines.next(), self.adjustment_deadlines.next(), self.part_deadlines.next()];
+        firsts.into_iter().flatten().min()
+    }
+
     /// Numbers of records.
     pub fn gauges(&self) -> Gauges {
         let (plans, maps) = self.maps.counts();

@@ -190,3 +190,30 @@ fn a_quiet_cluster_ticks_seldom_and_one_that_holds_ticks_when_a_hold_is_over() {
     bench.pass(600_000, &[1, 2, 3]);
     assert_eq!(bench.stock.sku(SHOE).map(|sku| sku.held), Some(0));
 }
+
+#[test]
+fn a_quiet_cluster_forgets_the_keys_and_orders_of_a_sale_when_they_are_due() {
+    const ORDERS: u64 = 10_000;
+    let mut bench = Bench::new(ORDERS, ReconcileConfig::default());
+    for seq in 1..=ORDERS / 1_000 {
+        let order = |number| OrderRequest {
+            caller: Cow::Borrowed(""),
+            key: format!("{seq}-{number}").into(),
+            buyer: format!("{seq}-{number}").into(),
+            lines: [Line { sku: SHOE, units: 1 }].into_iter().collect(),
+            confirm: true,
+            apply_before: bench.stamp() + Millis(1_000),
+        };
+        let requests = (0..1_000).map(order).map(Request::Order).collect();
+        bench.apply(&Command::Batch(Batch { session: bench.session(1), seq: Seq(seq), requests }));
+    }
+    let remembered = |bench: &Bench| (bench.stock.gauges().keys, bench.stock.gauges().orders);
+    assert_eq!(remembered(&bench), (ORDERS, ORDERS));
+    let params = bench.stock.params().clone();
+    for (kept, left) in [(params.idempotency_ttl, (0, ORDERS)), (params.cancel_window, (0, 0))] {
+        bench.now = Moment(0).after(kept).after(Millis(120_000));
+        bench.pass(1_000, &[1, 2, 3]);
+        assert_eq!(remembered(&bench), left);
+        assert!(!bench.pass(5_000, &[1, 2, 3]).contains(&Action::Propose(Command::Tick)), "nothing is due any more");
+    }
+}

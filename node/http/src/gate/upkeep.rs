@@ -67,7 +67,8 @@ impl<P: Port> Caller<P> {
 
 /// A time by which the order has lost its key, unless it takes another step. None while it is held.
 ///
-/// It is an upper bound, because the state does not tell the deadline. That is rounded up to a minute, and the sweep gets one more.
+/// It is an upper bound, because the state does not tell the deadline. That is rounded up to a minute. The sweep begins when that
+/// minute is past, and gets one more.
 pub(crate) fn key_gone_by(state: &Inventory, order: OrderRef) -> Option<Stamp> {
     const MINUTE_MS: u64 = 60_000;
     let params = state.params();
@@ -77,5 +78,5 @@ pub(crate) fn key_gone_by(state: &Inventory, order: OrderRef) -> Option<Stamp> {
         Some((Status::Confirmed | Status::Cancelled, since)) => since + params.idempotency_ttl.max(params.idempotency_after_end),
         None => state.clock(),
     };
-    Some(Stamp((end.0.div_ceil(MINUTE_MS) + 1).saturating_mul(MINUTE_MS)))
+    Some(Stamp((end.0.div_ceil(MINUTE_MS) + 2).saturating_mul(MINUTE_MS)))
 }

@@ -58,11 +58,11 @@ async fn a_refusal_names_the_time_at_which_all_orders_can_be_erased() {
     assert!(detail().await.contains(&format!("{held} is held")));
     assert_eq!(shop.api(json("POST", &format!("/v1/orders/{held}/confirm"), &[], r#"{"payment":"later"}"#)).await.status, 200);
     let now = shop.node.inventory().clock().0;
-    let at = (now + DAY).next_multiple_of(60_000) + 60_000;
+    let at = (now + DAY).next_multiple_of(60_000) + 120_000;
     let said = detail().await;
     assert!(said.contains(&held) && said.contains(&format!("at {} or later", Time(at))), "{said}");
-    shop.node.pass(at - now);
-    assert_eq!(erase(&shop, false).await.body["orders"], 2);
+    shop.node.pass(at - 60_000 - now);
+    assert_eq!(erase(&shop, false).await.body["orders"], 2, "a minute is left for the sweep of a large sale");
 }
 
 #[tokio::test]
