@@ -17,7 +17,7 @@ use openraft::raft::{
 
 use super::append::End;
 use super::notices::Waiting;
-use super::pace::{Newcomers, paced};
+use super::pace::{Deadline, Newcomers, paced};
 use super::snapshot::{self, SendError, Target};
 use super::spares::Spares;
 use super::transfers::Transfers;
@@ -51,11 +51,12 @@ pub(crate) struct PeerClient {
     address: String,
     /// Whether `stream_append` sends one heartbeat on the control connection instead of opening a stream.
     heartbeat: bool,
+    deadline: Deadline,
 }
 
 impl Network {
     fn client(&self, to: u64, node: &PeerNode, heartbeat: bool) -> PeerClient {
-        PeerClient { network: self.clone(), to, address: node.peer.clone(), heartbeat }
+        PeerClient { network: self.clone(), to, address: node.peer.clone(), heartbeat, deadline: Deadline::default() }
     }
 
     /// Reports why a snapshot was not sent. Returns when openraft may try again.
@@ -159,7 +160,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                 }
             };
             let newcomers = self.network.newcomers.clone();
-            let input = paced(futures_util::stream::iter([first]).chain(input), move || newcomers.has(to));
+            let input = paced(futures_util::stream::iter([first]).chain(input), self.deadline.clone(), move || newcomers.has(to));
             Ok(append::stream(connection, input, self.network.waiting.notices(to), ended))
         })
     }

@@ -6,12 +6,14 @@
 //! first probe at that response, so the rest of the probe is sent twice.
 //!
 //! **The pace never keeps a member behind.** Its lag must shrink evenly to nothing within [`limits::CATCH_UP_MS`]. While it is behind that
-//! schedule, because the log is long or grows fast, the pieces leave without pauses.
+//! schedule, because the log is long or grows fast, the pieces leave without pauses. The time runs from a leader's first piece, over all
+//! its streams: on a slow network, the probes for the end of the member's log take seconds of it.
 //!
 //! **A voter is never paced**, and neither is a member that has had a session. A member that becomes one of these gets the rest at once.
 
 use std::fmt;
-use std::sync::{Arc, OnceLock, PoisonError, RwLock};
+use std::ops::Range;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, stream};
@@ -52,25 +54,43 @@ impl fmt::Debug for Newcomers {
     }
 }
 
+/// The time by which one leader brings one member level; a cheap handle.
+#[derive(Clone, Default)]
+pub(super) struct Deadline(Arc<Mutex<Option<Instant>>>);
+
+impl Deadline {
+    /// The deadline of a stream that begins now. A member that comes back after its deadline gets a new one.
+    fn join(&self, now: Instant) -> Instant {
+        let mut end = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        end.take_if(|end| *end <= now);
+        *end.get_or_insert(now + Duration::from_millis(limits::CATCH_UP_MS))
+    }
+}
+
 /// The requests of `input`, in paced pieces for as long as `is_new` says so.
-pub(super) fn paced<S>(input: S, is_new: impl Fn() -> bool + Send + 'static) -> impl Stream<Item = Request> + Send + Unpin + 'static
+pub(super) fn paced<S>(
+    input: S,
+    deadline: Deadline,
+    is_new: impl Fn() -> bool + Send + 'static,
+) -> impl Stream<Item = Request> + Send + Unpin + 'static
 where
     S: Stream<Item = Request> + Send + Unpin + 'static,
 {
     if !is_new() {
         return input.left_stream();
     }
-    let pace = Pace { input, is_new, rest: None, start: None, due: Instant::now() };
+    let pace = Pace { input, is_new, deadline, rest: None, schedule: None, due: Instant::now() };
     stream::unfold(pace, |mut pace| async move { pace.next().await.map(|piece| (piece, pace)) }).boxed().right_stream()
 }
 
 struct Pace<S, F> {
     input: S,
     is_new: F,
+    deadline: Deadline,
     /// What is left of a request.
     rest: Option<Request>,
-    /// The time of the first piece, and the lag before it.
-    start: Option<(Instant, u64)>,
+    /// From the first piece of this stream to the deadline, and the lag before that piece.
+    schedule: Option<(Range<Instant>, u64)>,
     /// When the pause after the last piece ends.
     due: Instant,
 }
@@ -94,9 +114,10 @@ impl<S: Stream<Item = Request> + Unpin, F: Fn() -> bool> Pace<S, F> {
 
     /// Whether a member that lacks so many committed entries is ahead of its schedule.
     fn is_ahead(&mut self, lag: u64) -> bool {
-        let (began, first_lag) = *self.start.get_or_insert_with(|| (Instant::now(), lag));
-        let whole = Duration::from_millis(limits::CATCH_UP_MS);
-        lag > 0 && u128::from(lag) * whole.as_millis() < u128::from(first_lag) * whole.saturating_sub(began.elapsed()).as_millis()
+        let now = Instant::now();
+        let (span, first_lag) = self.schedule.get_or_insert_with(|| (now..self.deadline.join(now), lag));
+        let [whole, left] = [span.start, now].map(|from| span.end.saturating_duration_since(from).as_millis());
+        lag > 0 && u128::from(lag) * whole < u128::from(*first_lag) * left
     }
 }
 
@@ -143,6 +164,15 @@ mod tests {
     /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each request, and
     /// the time on the paused clock.
     async fn catch_up(length: u64, growth: u64, is_new: impl Fn() -> bool + Send + 'static) -> (Vec<usize>, Duration) {
+        catch_up_by(Deadline::default(), length, growth, is_new).await
+    }
+
+    async fn catch_up_by(
+        deadline: Deadline,
+        length: u64,
+        growth: u64,
+        is_new: impl Fn() -> bool + Send + 'static,
+    ) -> (Vec<usize>, Duration) {
         let (began, payload, mut sent) = (Instant::now(), Payload(Bytes::from(vec![0; ENTRY_BYTES])), 0);
         let requests = std::iter::from_fn(move || {
             let committed = length + growth * u64::try_from(began.elapsed().as_millis()).unwrap() / 1_000;
@@ -151,7 +181,7 @@ mod tests {
             let entries = (prev + 1..=last).map(|index| LogEntry { log_id: id(index), payload: EntryPayload::Normal(payload.clone()) });
             (prev < last).then(|| Request { entries: entries.collect(), leader_commit: Some(id(committed)), ..notice(prev) })
         });
-        let (mut pieces, mut sizes, mut has) = (paced(stream::iter(requests), is_new), Vec::new(), 0);
+        let (mut pieces, mut sizes, mut has) = (paced(stream::iter(requests), deadline, is_new), Vec::new(), 0);
         while let Some(piece) = pieces.next().await {
             assert_eq!(piece.prev_log_id, Some(id(has)));
             for entry in &piece.entries {
@@ -178,6 +208,19 @@ mod tests {
             let most = Duration::from_millis(limits::CATCH_UP_MS + limits::CATCH_UP_PAUSE_MS);
             assert!((most / 2..=most).contains(&took), "{length} s of log, growing {growth} times as fast as the pace: {took:?}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_probes_count_towards_the_time_and_a_member_that_comes_back_later_gets_it_anew() {
+        let (deadline, whole) = (Deadline::default(), Duration::from_millis(limits::CATCH_UP_MS));
+        let pause = Duration::from_millis(limits::CATCH_UP_PAUSE_MS);
+        catch_up_by(deadline.clone(), 1, 0, || true).await;
+        tokio::time::sleep(whole * 2 / 3).await;
+        let (_, took) = catch_up_by(deadline.clone(), 100 * ENTRIES_PER_SECOND, 0, || true).await;
+        assert!((whole / 4..=whole / 3 + pause).contains(&took), "{took:?}");
+        tokio::time::sleep(whole).await;
+        let (_, took) = catch_up_by(deadline, 100 * ENTRIES_PER_SECOND, 0, || true).await;
+        assert!((whole / 2..=whole + pause).contains(&took), "{took:?}");
     }
 
     #[tokio::test(start_paused = true)]
