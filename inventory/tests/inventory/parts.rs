@@ -165,3 +165,22 @@ fn a_snapshot_keeps_reduced_orders_and_the_keys_of_returns() {
     assert_eq!(world.request(1, Request::ReleasePart(part)), Outcome::Replayed { order: held });
     assert_eq!(release(&mut world, held, "s", &[(tee, 2)]), changed(held, Status::Released));
 }
+
+/// The leader ticks by this stamp, so a kind of record that it leaves out would be forgotten late in a quiet cluster.
+#[test]
+fn the_next_forgetting_names_each_kind_of_record_in_its_turn() {
+    let (mut world, tee, _) = world();
+    let paid = accepted(world.request(1, Request::Order(OrderRequest { confirm: true, ..order("ann", "order", &[(tee, 2)]) })));
+    world.clock += 10 * MINUTE;
+    cancel(&mut world, paid, "part", &[(tee, 1)]);
+    world.clock += 10 * MINUTE;
+    world.apply(Command::AdjustStock(AdjustStock { sku: tee, delta: 1, reason: "count".into(), reference: None, key: "count".into() }));
+    let remembered = |Gauges { keys, part_keys, adjustments, orders, .. }| [keys, part_keys, adjustments, orders];
+    assert_eq!(remembered(world.state.gauges()), [1, 1, 1, 1]);
+    for left in [[0, 1, 1, 1], [0, 0, 1, 1], [0, 0, 0, 1], [0, 0, 0, 0]] {
+        world.clock = world.state.next_forgetting().expect("a record is remembered").0;
+        world.apply(Command::Tick);
+        assert_eq!(remembered(world.state.gauges()), left);
+    }
+    assert_eq!(world.state.next_forgetting(), None);
+}
