@@ -8,7 +8,7 @@ on:
   workflow_dispatch:
     inputs:
       parts:
-        description: Parts of .ci/long, separated by spaces. Those of speed need a quiet machine.
+        description: Groups (faults, compat, deploy, speed) or parts of .ci/long, separated by spaces. The group speed needs a quiet machine.
         required: true
         default: simulation protocol chaos semver
 
