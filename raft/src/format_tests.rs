@@ -13,7 +13,7 @@ use holdfast_inventory::{
 };
 use holdfast_storage::{ClusterId, KnownMembers, Missing, Succession};
 use openraft::EntryPayload;
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
 use openraft::vote::RaftLeaderId;
 
 use crate::PeerNode;
@@ -82,8 +82,8 @@ fn frames() -> Vec<(&'static str, Bytes)> {
         ("verdict", pack(&Verdict { refused: Some(Refusal::OlderCopy), proof: [9; 32] })),
         ("append", pack(&Append::from(&append()))),
         ("appended", pack(&Appended::from(&Ok(Some(id(7)))))),
-        ("appended conflict", pack(&Appended::from(&Err(StreamAppendError::Conflict(id(7)))))),
-        ("appended higher vote", pack(&Appended::from(&Err(StreamAppendError::HigherVote(Vote::new(4, 1)))))),
+        ("appended conflict", pack(&Appended::from(&Err(AppendError::Conflict { log_id: id(7), hint: None })))),
+        ("appended higher vote", pack(&Appended::from(&Err(AppendError::HigherVote(Vote::new(4, 1)))))),
         ("ask append", pack(&ControlRequest::Append((&append()).into()))),
         ("ask vote", pack(&ControlRequest::Vote((&candidate).into()))),
         ("ask pre-vote", pack(&ControlRequest::PreVote((&candidate).into()))),

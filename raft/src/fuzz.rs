@@ -6,7 +6,7 @@ mod target;
 use bytes::{Bytes, BytesMut};
 use holdfast_inventory::codec;
 use holdfast_storage::LogRecord;
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult, TransferLeaderRequest, VoteRequest, VoteResponse};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -53,7 +53,7 @@ fn peer_frame(bytes: &[u8]) {
         read::<JoinRequest>(frame);
         read::<JoinResponse>(frame);
         read::<Append>(frame).map(AppendEntriesRequest::<TypeConfig>::from);
-        read::<Appended>(frame).map(StreamAppendResult::<TypeConfig>::from);
+        read::<Appended>(frame).map(AppendResult::<TypeConfig>::from);
         if let Some(request) = read::<ControlRequest>(frame) {
             convert(request);
         }
@@ -70,7 +70,7 @@ fn convert(request: ControlRequest) {
             let _converted: AppendEntriesRequest<TypeConfig> = append.into();
         }
         ControlRequest::Vote(candidacy) | ControlRequest::PreVote(candidacy) => {
-            let _converted: VoteRequest<TypeConfig> = candidacy.into();
+            let _converted: VoteRequest<TypeConfig> = candidacy.into_request(None);
         }
         ControlRequest::Transfer(transfer) => {
             let _converted: TransferLeaderRequest<TypeConfig> = transfer.into();

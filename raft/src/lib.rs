@@ -42,8 +42,7 @@
 //! | `start` | the order of a start |
 //! | `fuzz`, `simulated` | promises about arbitrary bytes; the network of a simulation; in no build of the product |
 //!
-//! **openraft 0.10**, a pinned alpha: 0.9 waits for each sync in its main loop, and has neither pipelined appends nor pre-vote. To limit
-//! the risk of an alpha, its types stay inside this crate, and its own test suite runs on our storage (`suite`).
+//! **openraft 0.10** has the group commit, pipelined appends and pre-vote that 0.9 lacks. Its own test suite runs on our storage (`suite`).
 
 mod ahead;
 mod alarm;

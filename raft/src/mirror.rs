@@ -173,8 +173,8 @@ pub(crate) enum BodyV1 {
     Members(MembershipV1),
 }
 
-impl From<&EntryPayload<Payload, u64, PeerNode>> for BodyV1 {
-    fn from(payload: &EntryPayload<Payload, u64, PeerNode>) -> Self {
+impl From<&EntryPayload<Payload, Membership>> for BodyV1 {
+    fn from(payload: &EntryPayload<Payload, Membership>) -> Self {
         match payload {
             EntryPayload::Blank => BodyV1::Blank,
             EntryPayload::Normal(payload) => BodyV1::Normal(payload.0.clone()),
@@ -183,7 +183,7 @@ impl From<&EntryPayload<Payload, u64, PeerNode>> for BodyV1 {
     }
 }
 
-impl From<BodyV1> for EntryPayload<Payload, u64, PeerNode> {
+impl From<BodyV1> for EntryPayload<Payload, Membership> {
     fn from(body: BodyV1) -> Self {
         match body {
             BodyV1::Blank => EntryPayload::Blank,

@@ -1,9 +1,4 @@
-//! openraft's runtime: Tokio, with our source of random numbers, with the core's task timed, and with patience for late answers.
-//!
-//! openraft drops a heartbeat after one heartbeat interval, and a vote or a transfer after the shortest election timeout. No setting
-//! separates these limits from the timers. On a slow network or disk no answer would ever count, so [`Runtime::timeout`] outlasts the limits
-//! of `network::control`. A late answer is safe: openraft credits it to the time when its request was made. The only other use of that
-//! function waits for a core that is stopping.
+//! openraft's runtime: Tokio, with our source of random numbers, and with the core's task timed.
 
 use std::any::type_name;
 use std::future::poll_fn;
@@ -13,7 +8,7 @@ use holdfast_storage::CpuTime;
 use openraft::{AsyncRuntime, OptionalSend};
 use openraft_rt_tokio::TokioRuntime;
 
-use crate::{chance, limits};
+use crate::chance;
 
 /// Processor time of openraft's core in this process: the one task through which every entry passes.
 pub static CONSENSUS_TIME: CpuTime = CpuTime::zero();
@@ -60,7 +55,7 @@ impl AsyncRuntime for Runtime {
     }
 
     fn timeout<R, F: Future<Output = R> + OptionalSend>(duration: Duration, future: F) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout(duration.max(Duration::from_millis(limits::CONNECT_MS + limits::CONTROL_RESPONSE_MS)), future)
+        TokioRuntime::timeout(duration, future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(deadline: Self::Instant, future: F) -> Self::Timeout<R, F> {

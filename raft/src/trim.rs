@@ -110,7 +110,7 @@ impl Trimmer {
         let entries = |last: &Option<LogId>| last.as_ref().map_or(0, |last| last.index() + 1);
         let acknowledged = |member| metrics.replication.as_ref()?.get(&member).map(entries);
         let membership = metrics.membership_config.membership();
-        let has_log = membership.learner_ids().filter_map(|learner| Some((learner, acknowledged(learner)?))).collect();
+        let has_log = membership.non_write_voter_ids().filter_map(|learner| Some((learner, acknowledged(learner)?))).collect();
         let purged = self.replica.log.store().bounds().purged.map_or(0, |(purged, _)| purged + 1);
         let least = [self.transfers.least(acknowledged, newest), learners.least(&has_log, purged, newest)].into_iter().flatten().min();
         Progress { applied: entries(&metrics.last_applied), least, newest, newest_bytes }

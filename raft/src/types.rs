@@ -11,7 +11,7 @@ use openraft::impls::leader_id_adv::LeaderId;
 use openraft::impls::{BoxedErrorSource, InlineBatch};
 use openraft::raft::responder::Responder;
 use openraft::vote::RaftLeaderId;
-use openraft::{EntryPayload, OptionalSend, RaftTypeConfig};
+use openraft::{ChangeMembers, EntryPayload, OptionalSend, RaftTypeConfig};
 
 use crate::PeerNode;
 use crate::runtime::Runtime;
@@ -65,7 +65,9 @@ impl RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = LeaderId<u64, u64>;
     type Vote = openraft::impls::Vote<Self::LeaderId>;
-    type Payload = EntryPayload<Payload, u64, PeerNode>;
+    type Membership = Membership;
+    type MembershipEdit = ChangeMembers<u64, PeerNode>;
+    type Payload = EntryPayload<Payload, Membership>;
     type Entry = openraft::Entry<<Self::LeaderId as RaftLeaderId>::Committed, Self::Payload>;
     type AsyncRuntime = Runtime;
     type Responder<T: OptionalSend + 'static> = Callback<T>;

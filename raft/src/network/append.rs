@@ -5,18 +5,7 @@
 //! of the connection, because some relays do not pass that on. If the responses end earlier, the connection is broken; that is never success.
 //!
 //! A request that only announces a commit may be sent late, or never: see `notices`.
-//!
-//! **A response counts for its own request only.** openraft identifies pending requests by the last entry of each, and counts a response
-//! for all requests up to that entry. A request without entries, which only announces a commit, has the same last entry as the one before
-//! it, so the response to that one would count for both. Suppose that a leader is paused and replaced, then reads such a response: it would
-//! believe that a quorum has confirmed it just now, and could answer from a state that is seconds old. So this file skips a response while
-//! a later request that it would count for is pending; the response to that request says the same. The price is that a part of openraft's
-//! bookkeeping is repeated here.
-//!
-//! To openraft, a notice that was never sent is pending too. So all responses of a follower that is slower than the quorum may be skipped.
-//! To show its progress, a skipped response is passed on once a later entry is confirmed: every request that it counts for is older then.
 
-use std::collections::VecDeque;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -25,16 +14,16 @@ use std::time::Duration;
 use futures_util::{Sink, Stream, StreamExt};
 use openraft::base::BoxStream;
 use openraft::errors::{RPCError, Unreachable};
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use tokio::time::{Instant, Sleep};
 
 use super::notices::Notices;
 use crate::limits;
-use crate::types::{LogId, TypeConfig};
+use crate::types::TypeConfig;
 use crate::wire::{Append, Appended, Connection, WireError, pack, unpack};
 
 /// An item of the response stream.
-type Item = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type Item = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// How a stream ended, unless the follower refused a request.
 pub(super) enum End {
@@ -53,15 +42,7 @@ pub(super) fn stream<S>(
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
 {
-    let exchange = Exchange {
-        connection,
-        input: Some(input),
-        notices,
-        pending: VecDeque::new(),
-        skipped: None,
-        respond_by: Instant::now(),
-        timer: None,
-    };
+    let exchange = Exchange { connection, input: Some(input), notices, pending: 0, respond_by: Instant::now(), timer: None };
     let mut running = Some((exchange, ended));
     Box::pin(futures_util::stream::poll_fn(move |cx| {
         let Some((exchange, _)) = &mut running else { return Poll::Ready(None) };
@@ -76,23 +57,13 @@ where
     }))
 }
 
-/// A request without a response.
-struct Sent {
-    /// See [`last_entry`].
-    last: Option<LogId>,
-    /// Whether a notice after it was held back.
-    precedes_notice: bool,
-}
-
 struct Exchange<S> {
     connection: Connection,
     /// None after its end.
     input: Option<S>,
     notices: Notices,
-    /// In the order of sending.
-    pending: VecDeque<Sent>,
-    /// The entry that the last response confirmed, if that response was skipped.
-    skipped: Option<LogId>,
+    /// Requests that were sent and have no response yet.
+    pending: usize,
     /// Deadline of the next response, if a request is pending.
     respond_by: Instant,
     /// Wakes the task to check `respond_by`.
@@ -104,7 +75,7 @@ where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
 {
     /// The next response; none after the last one.
-    fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<StreamAppendResult<TypeConfig>>, WireError>> {
+    fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<AppendResult<TypeConfig>>, WireError>> {
         match (self.poll_write(cx), self.poll_response(cx)) {
             // Responses that arrived before the connection broke come first.
             (_, Poll::Ready(Ok(response))) => Poll::Ready(Ok(response)),
@@ -118,10 +89,10 @@ where
         while self.input.is_some() {
             ready!(Pin::new(&mut self.connection).poll_ready(cx))?;
             let Poll::Ready(Some(request)) = self.poll_request(cx) else { break };
-            if self.pending.is_empty() {
+            if self.pending == 0 {
                 self.respond_by = Instant::now() + RESPOND_WITHIN;
             }
-            self.pending.push_back(Sent { last: last_entry(&request), precedes_notice: false });
+            self.pending += 1;
             Pin::new(&mut self.connection).start_send(pack(&Append::from(&request)))?;
         }
         Pin::new(&mut self.connection).poll_flush(cx).map_err(WireError::Io)
@@ -135,9 +106,6 @@ where
                     if let Some(request) = self.notices.offer(request) {
                         return Poll::Ready(Some(request));
                     }
-                    if let Some(sent) = self.pending.back_mut() {
-                        sent.precedes_notice = true;
-                    }
                 }
                 Poll::Ready(None) => self.input = None,
                 Poll::Pending => return self.notices.poll_due(cx).map(Some),
@@ -146,38 +114,23 @@ where
         Poll::Ready(self.notices.take())
     }
 
-    /// The next response that counts for no later request; none after the last one.
-    fn poll_response(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<StreamAppendResult<TypeConfig>>, WireError>> {
-        loop {
-            if self.input.is_none() && self.pending.is_empty() {
-                return Poll::Ready(Ok(None));
-            }
-            let Poll::Ready(frame) = self.connection.poll_next_unpin(cx) else { break };
-            let Some(frame) = frame else { return Poll::Ready(Err(WireError::Closed)) };
-            let response = StreamAppendResult::<TypeConfig>::from(unpack::<Appended>(&frame?)?);
-            let Some(sent) = self.pending.pop_front() else {
-                return Poll::Ready(Err(WireError::Malformed("it responds to no request".into())));
-            };
-            self.respond_by = Instant::now() + RESPOND_WITHIN;
-            let earlier = self.skipped.take();
-            match response {
-                Ok(matching) if sent.precedes_notice || self.pending.front().is_some_and(|next| next.last <= matching) => {
-                    self.skipped = matching;
-                    if earlier.is_some() && earlier < matching {
-                        return Poll::Ready(Ok(Some(Ok(earlier))));
-                    }
-                }
-                _ => return Poll::Ready(Ok(Some(response))),
-            }
+    /// The next response; none after the last one.
+    fn poll_response(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<AppendResult<TypeConfig>>, WireError>> {
+        if self.input.is_none() && self.pending == 0 {
+            return Poll::Ready(Ok(None));
         }
-        self.poll_timer(cx)
+        let Poll::Ready(frame) = self.connection.poll_next_unpin(cx) else { return self.poll_timer(cx) };
+        let response = unpack::<Appended>(&frame.ok_or(WireError::Closed)??)?;
+        self.pending = self.pending.checked_sub(1).ok_or_else(|| WireError::Malformed("it responds to no request".into()))?;
+        self.respond_by = Instant::now() + RESPOND_WITHIN;
+        Poll::Ready(Ok(Some(response.into())))
     }
 
     /// Fails when a response is late. Without a pending request the connection may stay idle.
     fn poll_timer<T>(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, WireError>> {
         loop {
             let now = Instant::now();
-            let is_pending = !self.pending.is_empty();
+            let is_pending = self.pending > 0;
             if is_pending && now >= self.respond_by {
                 return Poll::Ready(Err(WireError::Io(io::ErrorKind::TimedOut.into())));
             }
@@ -192,11 +145,6 @@ where
 
 const RESPOND_WITHIN: Duration = Duration::from_millis(limits::APPEND_RESPONSE_MS);
 
-/// The last entry that the follower has after it accepts the request.
-fn last_entry(request: &AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
-    request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id)
-}
-
 /// Reports a connection fault; openraft backs off and tries again.
 pub(crate) fn unreachable(error: &(impl std::error::Error + 'static)) -> RPCError<TypeConfig> {
     Unreachable::new(error).into()
@@ -205,7 +153,7 @@ pub(crate) fn unreachable(error: &(impl std::error::Error + 'static)) -> RPCErro
 #[cfg(test)]
 mod tests {
     use openraft::EntryPayload;
-    use openraft::raft::StreamAppendError;
+    use openraft::raft::AppendError;
     use tokio::net::{TcpListener, TcpStream};
     use tokio::sync::mpsc;
 
@@ -255,7 +203,7 @@ mod tests {
             assert_eq!(self.follower.next().await.unwrap().unwrap(), expected[..]);
         }
 
-        async fn respond(&mut self, response: StreamAppendResult<TypeConfig>) {
+        async fn respond(&mut self, response: AppendResult<TypeConfig>) {
             wire::send(&mut self.follower, &Appended::from(&response)).await.unwrap();
         }
 
@@ -265,15 +213,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn no_response_counts_for_a_later_request() {
+    async fn a_refusal_ends_the_stream() {
         let mut rig = Rig::new().await;
         rig.send(request(0, 3)).await;
-        // Only announces a commit: openraft would count the first response for this request too.
         rig.send(request(3, 3)).await;
+        let replaced = Err(AppendError::HigherVote(Vote::new_committed(2, 2)));
         rig.respond(Ok(Some(id(3)))).await;
-        let other = Vote::new_committed(2, 2);
-        rig.respond(Err(StreamAppendError::HigherVote(other))).await;
-        assert_eq!(rig.next().await.unwrap().unwrap(), Err(StreamAppendError::HigherVote(other)));
+        rig.respond(replaced.clone()).await;
+        assert_eq!(rig.next().await.unwrap().unwrap(), Ok(Some(id(3))));
+        assert_eq!(rig.next().await.unwrap().unwrap(), replaced);
         assert!(rig.next().await.is_none());
     }
 
@@ -282,34 +230,15 @@ mod tests {
         let mut rig = Rig::new().await;
         rig.send(request(0, 3)).await;
         rig.send(request(3, 5)).await;
-        rig.respond(Ok(Some(id(3)))).await;
-        assert_eq!(rig.next().await.unwrap().unwrap(), Ok(Some(id(3))));
-        rig.send(request(5, 5)).await;
-        rig.respond(Ok(Some(id(5)))).await;
-        rig.respond(Ok(Some(id(5)))).await;
-        assert_eq!(rig.next().await.unwrap().unwrap(), Ok(Some(id(5))));
-        // That was the second of the two responses: nothing is pending now.
+        for index in [3, 5] {
+            rig.respond(Ok(Some(id(index)))).await;
+            assert_eq!(rig.next().await.unwrap().unwrap(), Ok(Some(id(index))));
+        }
         rig.input = None;
         assert!(rig.next().await.is_none(), "the stream ends although the follower closes nothing, as behind some relays");
         let Ok(End::Complete(mut connection)) = rig.end.await else { panic!("the stream was complete") };
         wire::send(&mut connection, &Append::from(&request(5, 6))).await.unwrap();
         assert_eq!(rig.follower.next().await.unwrap().unwrap(), pack(&Append::from(&request(5, 6)))[..]);
-    }
-
-    #[tokio::test]
-    async fn no_response_counts_for_a_notice_that_was_never_sent() {
-        let mut rig = Rig::new().await;
-        rig.send(batch(5)).await;
-        for index in 5..7 {
-            rig.input.as_ref().unwrap().send(notice(index)).unwrap();
-            rig.send(batch(index + 1)).await;
-        }
-        rig.respond(Ok(Some(id(5)))).await;
-        rig.respond(Ok(Some(id(6)))).await;
-        assert_eq!(rig.next().await.unwrap().unwrap(), Ok(Some(id(5))), "entry 6 was sent after the notice of entry 5");
-        let replaced = Err(StreamAppendError::HigherVote(Vote::new_committed(2, 2)));
-        rig.respond(replaced.clone()).await;
-        assert_eq!(rig.next().await.unwrap().unwrap(), replaced, "nothing was confirmed after the notice of entry 6");
     }
 
     #[tokio::test]

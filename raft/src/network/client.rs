@@ -11,8 +11,8 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult, TransferLeaderError,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+    VoteResponse,
 };
 
 use super::append::End;
@@ -93,12 +93,12 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 }
 
 impl PeerClient {
-    /// Ignores openraft's time limit, which is too short: see `runtime`.
+    /// Ignores openraft's time limit, which is too short for slow links and disks. openraft counts a late response too.
     async fn request(&self, request: ControlRequest) -> Rpc<ControlResponse> {
         control::request(&self.network.spares, self.to, &self.address, &request).await.map_err(|error| append::unreachable(&error))
     }
 
-    async fn append_once(&self, request: &AppendEntriesRequest<TypeConfig>) -> Rpc<StreamAppendResult<TypeConfig>> {
+    async fn append_once(&self, request: &AppendEntriesRequest<TypeConfig>) -> Rpc<AppendResult<TypeConfig>> {
         match self.request(ControlRequest::Append(request.into())).await? {
             ControlResponse::Appended(appended) => Ok(appended.into()),
             other => Err(unexpected(&other)),
@@ -117,23 +117,15 @@ fn unexpected(response: &ControlResponse) -> RPCError<TypeConfig> {
 impl RaftNetworkV2<TypeConfig> for PeerClient {
     type SnapshotData = SnapshotFile;
 
-    async fn append_entries(
-        &mut self,
-        request: AppendEntriesRequest<TypeConfig>,
-        _option: RPCOption,
-    ) -> Rpc<AppendEntriesResponse<TypeConfig>> {
-        Ok(match self.append_once(&request).await? {
-            Ok(matched) => AppendEntriesResponse::PartialSuccess(matched),
-            Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
-            Err(StreamAppendError::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
-        })
+    async fn append_entries(&mut self, request: AppendEntriesRequest<TypeConfig>, _option: RPCOption) -> Rpc<AppendResult<TypeConfig>> {
+        self.append_once(&request).await
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         mut input: S,
         _option: RPCOption,
-    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<StreamAppendResult<TypeConfig>>>>>
+    ) -> BoxFuture<'s, Rpc<BoxStream<'s, Rpc<AppendResult<TypeConfig>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -146,10 +138,6 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                 };
                 return Ok(Box::pin(futures_util::stream::iter(response)) as BoxStream<'s, _>);
             }
-            // openraft waits for its backoff before it yields a request. Dialling first would skip the backoff and dial without a pause.
-            let Some(first) = input.next().await else {
-                return Ok(Box::pin(futures_util::stream::empty()) as BoxStream<'s, _>);
-            };
             let (spares, to) = (self.network.spares.clone(), self.to);
             let connection = spares.take(to, &self.address, Purpose::Append).await.map_err(|error| append::unreachable(&error))?;
             let ended = move |end| match end {
@@ -160,7 +148,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                 }
             };
             let newcomers = self.network.newcomers.clone();
-            let input = paced(futures_util::stream::iter([first]).chain(input), self.deadline.clone(), move || newcomers.has(to));
+            let input = paced(input, self.deadline.clone(), move || newcomers.has(to));
             Ok(append::stream(connection, input, self.network.waiting.notices(to), ended))
         })
     }

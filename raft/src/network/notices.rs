@@ -8,7 +8,6 @@
 //! * The follower waits for a batch of its own, or for a read index. With a delay of 1.5 ms it would lose 60 % of its rate.
 //! * An entry other than a batch is not announced yet. Every node should know a new SKU, a grant or a member when its caller does.
 //! * A batch has changed an order or a place. After a release, no node should go on saying "sold out".
-//! * Entries on the stream are not committed yet. Their response waits for that of the notice (see `append`), and a quorum may need it.
 //!
 //! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its reads wait for the notice.
 
@@ -101,7 +100,7 @@ impl Notices {
     /// Returns the request if it must be sent now, and holds it otherwise. Either way it replaces the notice that was held.
     pub(super) fn offer(&mut self, request: Request) -> Option<Request> {
         let is_known = self.urgent.is_some() && self.announced >= self.urgent;
-        if request.entries.is_empty() && is_known && request.leader_commit >= request.prev_log_id {
+        if request.entries.is_empty() && is_known {
             if self.held.replace(request).is_none() {
                 self.timer.as_mut().reset(Instant::now() + DELAY);
             }
@@ -200,7 +199,7 @@ pub(super) mod tests {
         assert!(notices.offer(notice(6)).is_some(), "entry 5 is no batch");
         notices.offer(batch(7));
         notices.offer(Request { leader_commit: Some(id(6)), ..batch(8) });
-        assert!(notices.offer(Request { leader_commit: Some(id(7)), ..notice(8) }).is_some(), "entry 8 needs its response");
+        assert!(notices.offer(Request { leader_commit: Some(id(7)), ..notice(8) }).is_none(), "entry 8 is in flight");
         assert!(notices.offer(notice(8)).is_none());
         assert!(notices.offer(batch(9)).is_some() && notices.take().is_none(), "entries replace the notice");
     }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use futures_util::StreamExt;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest};
-use tokio::time::Instant;
+use openraft::raft::{AppendEntriesRequest, TransferLeaderError, TransferLeaderRequest};
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::Running;
@@ -31,11 +31,13 @@ async fn respond(request: ControlRequest, peer: u64, running: &Running) -> Optio
     match request {
         ControlRequest::Append(append) => heartbeat(append.into(), running).await.map(ControlResponse::Appended),
         ControlRequest::Vote(candidacy) => {
-            let response = consensus.vote(candidacy.into()).await.ok()?;
+            // A transfer overrides the lease of whichever leader this node follows.
+            let from = if candidacy.transfer { Some(elections::read_core(consensus, |state| *state.vote_ref()).await?) } else { None };
+            let response = consensus.vote(candidacy.into_request(from)).await.ok()?;
             Some(ControlResponse::Ballot((&response).into()))
         }
         ControlRequest::PreVote(candidacy) => {
-            let mut response = consensus.pre_vote(candidacy.into()).await.ok()?;
+            let mut response = consensus.pre_vote(candidacy.into_request(None)).await.ok()?;
             response.vote_granted &= !elections::refuses_pre_votes(consensus, syncs, *timing);
             Some(ControlResponse::Ballot((&response).into()))
         }
@@ -44,35 +46,13 @@ async fn respond(request: ControlRequest, peer: u64, running: &Running) -> Optio
     }
 }
 
-/// openraft answers a heartbeat only when all earlier entries are synced. On a slow disk the leader's lease would end meanwhile, and this
-/// node would get no next heartbeat. So the answer leaves as soon as all that it claims is true:
-///
-/// * The vote and the log up to the heartbeat's entry are durable.
-/// * The core, asked after the heartbeat arrived, has voted for no later leader. Linearizable reads rest on this. Its metrics could be stale.
-///
-/// A node with a stalled disk answers late all the same: a leader must not count on it.
-async fn heartbeat(request: AppendEntriesRequest<TypeConfig>, Running { consensus, syncs, .. }: &Running) -> Option<Appended> {
-    let (vote, last) = (request.vote, request.prev_log_id);
-    let is_durable = consensus.watch_log_progress().get().is_some_and(|synced| synced.vote == vote && synced.last_log_id >= last);
-    let may_hurry = request.entries.is_empty() && is_durable && syncs.stall().is_none();
-    if !may_hurry {
-        let mut responses = std::pin::pin!(consensus.stream_append(futures_util::stream::iter([request])));
-        return Some(Appended::from(&responses.next().await?.ok()?));
+/// A node with a stalled disk responds only when the disk works again, because a leader must not count on it.
+async fn heartbeat(request: AppendEntriesRequest<TypeConfig>, Running { consensus, syncs, timing, .. }: &Running) -> Option<Appended> {
+    let response = consensus.append_entries(request).await.ok()?;
+    while syncs.stall().is_some() {
+        sleep(Duration::from_millis(timing.heartbeat_ms)).await;
     }
-    // The core still gets the heartbeat, first in its queue: it renews the lease and learns what is committed.
-    let delivered = consensus.append_entries(request);
-    tokio::select! {
-        biased;
-        response = delivered => match response.ok()? {
-            AppendEntriesResponse::Success => Some(Appended::Matched(last.as_ref().map(LogIdV1::from))),
-            AppendEntriesResponse::PartialSuccess(matched) => Some(Appended::Matched(matched.as_ref().map(LogIdV1::from))),
-            AppendEntriesResponse::Conflict => last.as_ref().map(|missing| Appended::Conflict(missing.into())),
-            AppendEntriesResponse::HigherVote(higher) => Some(Appended::HigherVote((&higher).into())),
-        },
-        Some(true) = elections::read_core(consensus, move |state| *state.vote_ref() == vote) => {
-            Some(Appended::Matched(last.as_ref().map(LogIdV1::from)))
-        }
-    }
+    Some(Appended::from(&response))
 }
 
 /// The chosen node takes over when its log is synced. openraft waits for that no longer than a lease, so it is asked again.

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use holdfast_inventory::{Addresses, Level, LogIndex, MemberCommand, MemberDone, NodeId, Who};
 use holdfast_storage::{KnownMembers, Missing};
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest, VoteResponse};
 use serde::{Deserialize, Serialize};
 
 use super::Pong;
 use super::frame::Message;
 use crate::mirror::{EntryV1, LogIdV1, SnapshotMetaV1, VoteV1};
-use crate::types::{LogEntry, TypeConfig};
+use crate::types::{LogEntry, TypeConfig, Vote};
 use crate::{MemberError, RecordList};
 
 /// Entries for a follower. A heartbeat has none.
@@ -64,22 +64,22 @@ impl Message for Appended {
     const KIND: u8 = 11;
 }
 
-impl From<&StreamAppendResult<TypeConfig>> for Appended {
-    fn from(result: &StreamAppendResult<TypeConfig>) -> Self {
+impl From<&AppendResult<TypeConfig>> for Appended {
+    fn from(result: &AppendResult<TypeConfig>) -> Self {
         match result {
             Ok(matched) => Appended::Matched(matched.as_ref().map(LogIdV1::from)),
-            Err(StreamAppendError::Conflict(at)) => Appended::Conflict(at.into()),
-            Err(StreamAppendError::HigherVote(vote)) => Appended::HigherVote(vote.into()),
+            Err(AppendError::Conflict { log_id, hint: _ }) => Appended::Conflict(log_id.into()),
+            Err(AppendError::HigherVote(vote)) => Appended::HigherVote(vote.into()),
         }
     }
 }
 
-impl From<Appended> for StreamAppendResult<TypeConfig> {
+impl From<Appended> for AppendResult<TypeConfig> {
     fn from(appended: Appended) -> Self {
         match appended {
             Appended::Matched(matched) => Ok(matched.map(Into::into)),
-            Appended::Conflict(at) => Err(StreamAppendError::Conflict(at.into())),
-            Appended::HigherVote(vote) => Err(StreamAppendError::HigherVote(vote.into())),
+            Appended::Conflict(at) => Err(AppendError::Conflict { log_id: at.into(), hint: None }),
+            Appended::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
         }
     }
 }
@@ -89,19 +89,22 @@ impl From<Appended> for StreamAppendResult<TypeConfig> {
 pub(crate) struct Candidacy {
     vote: VoteV1,
     pub(crate) last: Option<LogIdV1>,
-    transfer: bool,
+    /// Whether the election is part of a transfer, so that it waits for no lease.
+    pub(crate) transfer: bool,
 }
 
 impl From<&VoteRequest<TypeConfig>> for Candidacy {
     fn from(request: &VoteRequest<TypeConfig>) -> Self {
-        Self { vote: (&request.vote).into(), last: request.last_log_id.as_ref().map(LogIdV1::from), transfer: request.leadership_transfer }
+        let transfer = request.leadership_transfer_from.is_some();
+        Self { vote: (&request.vote).into(), last: request.last_log_id.as_ref().map(LogIdV1::from), transfer }
     }
 }
 
-impl From<Candidacy> for VoteRequest<TypeConfig> {
-    fn from(candidacy: Candidacy) -> Self {
-        let mut request = VoteRequest::new(candidacy.vote.into(), candidacy.last.map(Into::into));
-        request.leadership_transfer = candidacy.transfer;
+impl Candidacy {
+    /// The wire does not name the leader that a transfer comes from, so the receiver supplies it.
+    pub(crate) fn into_request(self, transfer_from: Option<Vote>) -> VoteRequest<TypeConfig> {
+        let mut request = VoteRequest::new(self.vote.into(), self.last.map(Into::into));
+        request.leadership_transfer_from = transfer_from;
         request
     }
 }
@@ -122,7 +125,7 @@ impl From<&VoteResponse<TypeConfig>> for Ballot {
 
 impl From<Ballot> for VoteResponse<TypeConfig> {
     fn from(ballot: Ballot) -> Self {
-        VoteResponse::new(crate::types::Vote::from(ballot.vote), ballot.last.map(Into::into), ballot.granted)
+        VoteResponse::new(Vote::from(ballot.vote), ballot.last.map(Into::into), ballot.granted)
     }
 }
 

@@ -60,9 +60,7 @@ fn the_consensus_crates_are_pinned_to_one_version() {
     };
     let openraft = version("openraft");
     assert!(openraft.starts_with('='), "openraft is not pinned: {openraft}");
-    for name in ["openraft-rt", "openraft-rt-tokio", "openraft-macros"] {
-        assert_eq!(version(name), openraft, "{name}");
-    }
+    assert_eq!(version("openraft-rt-tokio"), openraft);
     assert!(version("sled").starts_with('=') && version("bincode").starts_with('='), "formats on disk depend on these versions");
 }
 
