@@ -1,13 +1,16 @@
-//! Nodes that restart with a wiped disk, with an older copy of their disk, or far behind the log.
+//! Nodes that restart with a wiped disk, with an older copy of their disk, or far behind the log; copies beside the cluster.
+
+use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
-use holdfast_tests::cluster::{Cluster, left_with};
+use holdfast_tests::cluster::{Cluster, NewAddresses, left_with};
+use holdfast_tests::command_line::enter;
 use holdfast_tests::files::copy_dir;
-use holdfast_tests::limits::{LOG_TAIL_LINES, STOPPED_WITHIN};
+use holdfast_tests::limits::{LOG_TAIL_LINES, READY_WITHIN, STOPPED_WITHIN};
 use holdfast_tests::process::tail;
 use holdfast_tests::report::SaleReport;
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::{checks, operator};
+use holdfast_tests::{checks, operator, wait};
 
 const EXIT_DATA_DIRECTORY: i32 = 4;
 
@@ -93,24 +96,83 @@ async fn an_older_copy_of_a_followers_disk_is_refused() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_image_of_a_running_follower_is_refused_at_every_start() -> Result<()> {
+async fn an_image_of_a_running_follower_is_refused_at_every_start_and_the_real_disk_returns() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options()).await?;
     operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
-    let (node, image) = (cluster.follower().await?, cluster.dir().join("image"));
-    cluster.pause(node)?;
-    copy_dir(&cluster.data(node), &image)?;
-    cluster.resume(node)?;
+    let (node, real) = (cluster.follower().await?, cluster.dir().join("real"));
+    let image = cluster.image(node).await?;
     // A node answers an order when it has applied it, and has synced it before the next one.
     let mut report = Sale::begin(vec![cluster.api(node)], SalePlan::new("sneaker", 50).at_once(1)).finish().await?;
     cluster.kill(node).await?;
-    std::fs::remove_dir_all(cluster.data(node))?;
-    copy_dir(&image, &cluster.data(node))?;
+    std::fs::rename(cluster.data(node), &real)?;
+    std::fs::rename(image, cluster.data(node))?;
 
     for _ in 0..2 {
         left_with(cluster.refused(node).await?, EXIT_DATA_DIRECTORY)?;
         ensure_told(&cluster, node, &["older copy", "image", "new id"])?;
     }
 
+    std::fs::remove_dir_all(cluster.data(node))?;
+    std::fs::rename(real, cluster.data(node))?;
+    cluster.start_all().await?;
+    report.orders.extend(sell(&cluster, "after", 200).await?.orders);
+    checks::all(&cluster, "sneaker", &report).await?;
+    cluster.end().await
+}
+
+/// The record of node 3 has its address in production, because it joined later.
+#[tokio::test(flavor = "multi_thread")]
+async fn production_sells_on_beside_a_test_cluster_of_its_copies() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options().nodes(2)).await?;
+    operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
+    let joined = cluster.add()?;
+    cluster.join(joined, &["--vote"])?;
+    cluster.ready(joined).await?;
+    let mut images = Vec::new();
+    for id in cluster.ids() {
+        images.push((id, cluster.image(id).await?));
+    }
+    let mut report = sell(&cluster, "before", 100).await?;
+
+    let copies: Vec<_> = images.iter().map(|(id, image)| cluster.start_copy(*id, image, NewAddresses::All)).collect::<Result<_>>()?;
+    let has_decided = |image: &PathBuf| {
+        let log = std::fs::read_to_string(image.with_extension("log")).unwrap_or_default();
+        log.contains("has its new addresses") || log.contains("refused by node")
+    };
+    wait::until("each copy's move or refusal", READY_WITHIN, async || images.iter().all(|(_, image)| has_decided(image)).then_some(()))
+        .await?;
+    report.orders.extend(sell(&cluster, "meanwhile", 100).await?.orders);
+    drop(copies);
+
+    cluster.stop_all().await?;
+    cluster.start_all().await?;
+    report.orders.extend(sell(&cluster, "after", 100).await?.orders);
+    checks::all(&cluster, "sneaker", &report).await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn readmit_explains_its_risk_and_brings_back_a_disk_whose_copy_was_taken_for_it() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options()).await?;
+    operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
+    let (node, real) = (cluster.follower().await?, cluster.dir().join("real"));
+    let readmit = async |cluster: &Cluster, more: &str| enter(cluster, 1, "", &format!("readmit --data node-{node}{more}")).await;
+    let running = readmit(&cluster, " --yes").await?;
+    ensure!(running.code == Some(EXIT_DATA_DIRECTORY) && running.stderr.contains("stop its node"), "{running:?}");
+    cluster.stop(node).await?;
+    copy_dir(&cluster.data(node), &real)?;
+    cluster.start_all().await?;
+    let mut report = sell(&cluster, "with-the-copy", 200).await?;
+    cluster.stop(node).await?;
+    std::fs::remove_dir_all(cluster.data(node))?;
+    std::fs::rename(real, cluster.data(node))?;
+
+    let unconfirmed = readmit(&cluster, "").await?;
+    ensure!(unconfirmed.code == Some(1) && unconfirmed.stderr.contains("the order is lost"), "{unconfirmed:?}");
+    left_with(cluster.refused(node).await?, EXIT_DATA_DIRECTORY)?;
+    left_with(readmit(&cluster, " --yes").await?.code, 0)?;
+
+    cluster.start_all().await?;
     report.orders.extend(sell(&cluster, "after", 200).await?.orders);
     checks::all(&cluster, "sneaker", &report).await?;
     cluster.end().await

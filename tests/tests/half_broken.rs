@@ -1,14 +1,16 @@
-//! The links of the leader half work: the other nodes sell on, and `status` says why that node does not.
+//! The links of the leader half work, or nodes are short of processor time: the sound nodes sell on, and `status` says what is wrong.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::chaos::crowd::Crowd;
+use holdfast_tests::chaos::faults::{five, starved};
 use holdfast_tests::chaos::links::Links;
 use holdfast_tests::cluster::{Cluster, Start};
 use holdfast_tests::command_line::{self, against, ask};
 use holdfast_tests::http::{self, Call};
 use holdfast_tests::limits::READY_WITHIN;
+use holdfast_tests::process::{self, Signal};
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{operator, program, wait};
@@ -31,6 +33,56 @@ async fn a_leader_whose_peer_port_is_closed_is_replaced() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_links_are_slow_is_replaced() -> Result<()> {
     endure(&[JUST_TOO_SLOW], (1..=20).map(|step| Handicap::Slow(Duration::from_millis(50 * step)))).await
+}
+
+/// With the first handicap the leader commits nothing. With the second it commits, but two voters cannot send it their orders.
+#[tokio::test(flavor = "multi_thread")]
+async fn of_five_voters_the_three_sound_ones_sell_while_one_is_down() -> Result<()> {
+    let turn = Turn::quiet().await?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(5))?;
+    let links = Links::between(&cluster).await?;
+    cluster.start_all().await?;
+    let crowd = Crowd::new(cluster.nodes(), None, 1);
+    crowd.stock(&shop::wares(&crowd.scale)).await?;
+    let deeper = [Handicap::CannotDial, Handicap::Deaf, Handicap::Mute, JUST_TOO_SLOW, Handicap::Thin(8_000)];
+    let deeper = deeper.into_iter().filter(|_| std::env::var_os("HOLDFAST_DEEPER").is_some());
+    for handicap in [Handicap::LosesLarge, Handicap::PortClosed].into_iter().chain(deeper).collect::<Vec<_>>() {
+        println!("{:?}", five::two_faults(&mut cluster, &links, &crowd, handicap).await?);
+        cluster.start_all().await?;
+    }
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn starved_followers_ask_for_votes_soon_after_their_leader_has_died() -> Result<()> {
+    let turn = Turn::quiet().await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
+    println!("{:?}", starved::kill_leader(&mut cluster).await?);
+    cluster.start_all().await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_with_a_tenth_of_its_processor_time_is_an_alarm() -> Result<()> {
+    let turn = Turn::quiet().await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
+    let (leader, follower) = (cluster.leader().await?, cluster.follower().await?);
+    let (process, asked) = (cluster.process_id(leader).context("no leader")?, cluster.node(follower));
+    let starving = async {
+        loop {
+            for (signal, ms) in [(Signal::STOP, 90), (Signal::CONT, 10)] {
+                process::send(signal, process)?;
+                tokio::time::sleep(Duration::from_millis(ms)).await;
+            }
+        }
+    };
+    let status = async || command_line::run(against(program!(), &[asked], &["status", "--check"])).await.ok();
+    let is_alarm = |line: &str| line.contains(&format!("node {leader}")) && line.contains("short of processor time");
+    let alarmed = wait::until("the alarm", READY_WITHIN, async || status().await.filter(|said| said.stdout.lines().any(is_alarm)));
+    let alarmed = tokio::select! { failed = starving => failed, alarmed = alarmed => alarmed };
+    cluster.resume(leader)?;
+    alarmed?;
+    cluster.end().await
 }
 
 #[tokio::test(flavor = "multi_thread")]

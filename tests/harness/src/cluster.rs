@@ -1,6 +1,7 @@
 //! A cluster of child processes that a test starts, disturbs and stops.
 
 mod addresses;
+mod copies;
 mod starts;
 mod surroundings;
 
@@ -14,6 +15,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
 use tokio::process::Command;
 
+pub use self::copies::NewAddresses;
 pub use self::surroundings::caller;
 use crate::http::{self, Call};
 use crate::limits::{LEADER_WITHIN, LOG_TAIL_LINES, READY_WITHIN, STOPPED_WITHIN};
@@ -125,6 +127,10 @@ impl Cluster {
 
     /// `serve` for node `id`, as an operator restarts it.
     pub fn serve_without_bootstrap(&self, id: u64) -> Command {
+        self.serve_on(id, &self.config_of(id), &self.data(id))
+    }
+
+    fn serve_on(&self, id: u64, config: &Path, data: &Path) -> Command {
         let mut command = match self.options.host(id).and_then(|host| host.enter.split_first()) {
             Some((enter, args)) => {
                 let mut command = Command::new(enter);
@@ -133,7 +139,7 @@ impl Cluster {
             }
             None => Command::new(&self.options.program),
         };
-        command.arg("serve").arg("--config").arg(self.config_of(id)).args(["--node", &id.to_string()]).arg("--data").arg(self.data(id));
+        command.arg("serve").arg("--config").arg(config).args(["--node", &id.to_string()]).arg("--data").arg(data);
         command.args(self.options.founding_level.map(|level| format!("--founding-level={level}")));
         command
     }

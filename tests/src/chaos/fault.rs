@@ -84,6 +84,9 @@ kinds! {
     F43 => "halls and trains meanwhile",
     F44 => "the links of one node half work, and are not healed until the others sell",
     F45 => "orders replaced, stock set and plans removed meanwhile",
+    F46 => "copies and images of disks, beside their originals and in their place; a node of another cluster",
+    F47 => "the leader killed while all others are short of processor time",
+    F48 => "five voters: one down, and the leader's links to two others half work",
 }
 
 impl fmt::Display for FaultKind {
@@ -128,6 +131,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 45);
+        assert_eq!(FaultKind::ALL.len(), 48);
     }
 }

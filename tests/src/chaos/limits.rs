@@ -155,11 +155,11 @@ pub const SLOW_PROBED_BEYOND: Duration = Duration::from_secs(10);
 /// How long a slow cluster sells before each kill.
 pub const SLOW_STEADY: Duration = Duration::from_secs(12);
 
-/// One in so many rounds has a slow cluster before it.
-pub const SLOW_EVERY_ROUNDS: u64 = 8;
+/// One in so many rounds has a slow cluster and one of five voters before it.
+pub const APART_EVERY_ROUNDS: u64 = 8;
 
-/// That cluster gets the time of a round divided by this.
-pub const SLOW_SHARE: u32 = 2;
+/// Each of those gets the time of a round divided by this.
+pub const APART_SHARE: u32 = 2;
 
 /// One in so many rounds has no cluster secret. Not a multiple of four, so that each kind of round has its turn.
 pub const PLAIN_EVERY_ROUNDS: u64 = 5;
@@ -187,3 +187,18 @@ pub const STANDBY_FOLLOWS_FOR: Duration = Duration::from_secs(2);
 
 /// The lag that the leader must report afterwards.
 pub const STANDBY_LAGS_SECONDS: f64 = 1.0;
+
+/// How long a test cluster of copies runs, and how long a node goes on after its image was made.
+pub const COPIES_RUN_FOR: Duration = Duration::from_secs(4);
+
+/// A starved node runs once in this time.
+pub const STARVED_CYCLE: Duration = Duration::from_millis(400);
+
+/// How long it runs then.
+pub const STARVED_RUNS_FOR: Duration = Duration::from_millis(20);
+
+/// How long the followers are starved before their leader dies. Their pings show slow links by then.
+pub const STARVED_BEFORE_KILL: Duration = Duration::from_secs(5);
+
+/// Longest time from the leader's death until a starved node asks for votes.
+pub const VOTES_ASKED_WITHIN: Duration = Duration::from_secs(5);

@@ -92,6 +92,11 @@ impl Links {
 
     /// Gives all links of `node` this fault, and heals the others.
     pub fn handicap(&self, node: u64, handicap: Handicap) {
+        self.handicap_links(node, |_| true, handicap);
+    }
+
+    /// The same for its links to the peers that `is_hit` accepts.
+    pub fn handicap_links(&self, node: u64, is_hit: impl Fn(u64) -> bool, handicap: Handicap) {
         self.set(|from, to| {
             let weather = match handicap {
                 Handicap::LosesLarge => Weather { loses_above: Some(LARGEST_PACKET), ..FAIR },
@@ -102,7 +107,7 @@ impl Links {
                 Handicap::Slow(round_trip) => Weather { delay: round_trip / 2, ..FAIR },
                 Handicap::Thin(rate) => Weather { bytes_per_second: Some(rate), ..FAIR },
             };
-            (from == node || to == node).then_some(weather)
+            (from == node && is_hit(to) || to == node && is_hit(from)).then_some(weather)
         });
     }
 

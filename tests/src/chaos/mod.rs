@@ -110,14 +110,15 @@ impl Chaos {
             if due.is_empty() || is_spare && spare_rounds == 0 {
                 break;
             }
-            let (slow, usual) = (Plan::slow(&due, number), Plan::with(&due, &can, number));
+            let (apart, usual) = (Plan::apart(&due, number), Plan::with(&due, &can, number));
             // Both times are fixed first: a slow cluster may overrun, and must not take the round's place.
             let lasting = if is_spare { self.lasting } else { left }.min(limits::ROUND);
-            spare_rounds -= u32::from(is_spare && (slow.is_some() || usual.is_some()));
+            spare_rounds -= u32::from(is_spare && (!apart.is_empty() || usual.is_some()));
             let first = if number == self.first_round { self.first_kinds.clone() } else { tally.missing() };
-            let slow = slow.map(|plan| (plan, if usual.is_some() { lasting / limits::SLOW_SHARE } else { lasting }));
-            for (plan, lasting) in slow.into_iter().chain(usual.map(|plan| (plan, lasting))) {
-                println!("round {number}{}, seed {}", if plan.has(FaultKind::F32) { ", slow" } else { "" }, self.seed);
+            let share = if usual.is_some() { lasting / limits::APART_SHARE } else { lasting };
+            for (plan, lasting) in apart.into_iter().map(|plan| (plan, share)).chain(usual.map(|plan| (plan, lasting))) {
+                let slow = if plan.has(FaultKind::F32) { ", slow" } else { "" };
+                println!("round {number}{slow}, {} nodes, seed {}", plan.founders(), self.seed);
                 let seed = self.seed.wrapping_add(number);
                 let round = Round { turn: &turn, program: &self.program, machine: &machine, plan: &plan, lasting, seed, rate: self.rate };
                 let known = tally.violations.len();

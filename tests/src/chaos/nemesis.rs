@@ -185,7 +185,7 @@ async fn one(kind: FaultKind, site: &mut Site, around: &Surroundings, random: &m
     if faults::is_around(kind) {
         faults::make_around(kind, around, random).await
     } else {
-        faults::make(kind, site, &around.crowd.recorder, random).await
+        faults::make(kind, site, &around.crowd, random).await
     }
 }
 

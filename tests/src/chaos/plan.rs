@@ -1,10 +1,11 @@
 //! Which kinds of faults a round has, and how its cluster is built.
 //!
-//! The number of the round decides, and no chance: any four rounds in a row have every kind but F32, which has a cluster of its own.
+//! The number of the round decides, and no chance: any four rounds in a row have every kind but F32 and F48, which have clusters of
+//! their own.
 
 use super::fault::FaultKind::{self, F21, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41, F42, F43, F45};
 use super::faults;
-use super::limits::{PLAIN_EVERY_ROUNDS, SLOW_EVERY_ROUNDS};
+use super::limits::{APART_EVERY_ROUNDS, PLAIN_EVERY_ROUNDS};
 use super::machine::Machine;
 
 /// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
@@ -34,7 +35,7 @@ impl Plan {
         let on_cables = asked.contains(&F27) && (place >= 2 || !asked.iter().any(needs_proxies));
         let fits = |kind: &FaultKind| match *kind {
             F27 => on_cables,
-            F32 => false,
+            kind if faults::has_own_cluster(kind) => false,
             F40 => asked.contains(&F39) && ROUTINES[place].contains(&F39),
             // No node can join without a secret.
             F21 | F41 | F42 => has_secret(number),
@@ -48,16 +49,22 @@ impl Plan {
     /// The same for the kinds that are still `due`, if any of them belongs there. Every routine of `asked` goes on beside them. Routines
     /// begin their acts during faults, so without a due fault the round has all.
     pub fn with(due: &[FaultKind], asked: &[FaultKind], number: u64) -> Option<Plan> {
-        let has_fault = due.iter().any(|kind| !faults::is_routine(*kind) && *kind != F32);
+        let has_fault = due.iter().any(|kind| !faults::is_routine(*kind) && !faults::has_own_cluster(*kind));
         let kinds: Vec<FaultKind> =
             asked.iter().copied().filter(|kind| !has_fault || due.contains(kind) || faults::is_routine(*kind)).collect();
         Plan::of(&kinds, number).filter(|plan| due.iter().any(|kind| plan.has(*kind)))
     }
 
-    /// The slow cluster that comes before that round, if there is one.
-    pub fn slow(asked: &[FaultKind], number: u64) -> Option<Plan> {
-        let is_due = asked == [F32] || asked.contains(&F32) && number.is_multiple_of(SLOW_EVERY_ROUNDS);
-        is_due.then(|| Plan { number, kinds: vec![F32], on_cables: false })
+    /// The clusters of single kinds that come before that round.
+    pub fn apart(asked: &[FaultKind], number: u64) -> Vec<Plan> {
+        let is_due = asked.iter().all(|kind| faults::has_own_cluster(*kind)) || number.is_multiple_of(APART_EVERY_ROUNDS);
+        let kinds = asked.iter().filter(|kind| is_due && faults::has_own_cluster(**kind));
+        kinds.map(|kind| Plan { number, kinds: vec![*kind], on_cables: false }).collect()
+    }
+
+    /// How many nodes found its cluster.
+    pub fn founders(&self) -> u8 {
+        if self.has(FaultKind::F48) { 5 } else { 3 }
     }
 
     /// Whether the round has this kind.
@@ -114,12 +121,12 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::chaos::fault::FaultKind::{F1, F6};
+    use crate::chaos::fault::FaultKind::{F1, F6, F48};
 
     #[test]
     fn four_rounds_have_every_kind_and_never_proxies_with_cables() {
         let plans: Vec<Plan> = (0..4).filter_map(|number| Plan::of(FaultKind::ALL, number)).collect();
-        let all: BTreeSet<FaultKind> = plans.iter().flat_map(|plan| plan.kinds.clone()).chain([F32]).collect();
+        let all: BTreeSet<FaultKind> = plans.iter().flat_map(|plan| plan.kinds.clone()).chain([F32, F48]).collect();
         assert_eq!(all.len(), FaultKind::ALL.len());
         for plan in plans {
             assert_eq!(plan.on_cables, plan.has(F27));
@@ -142,10 +149,12 @@ mod tests {
     }
 
     #[test]
-    fn a_run_begins_with_the_slow_cluster_and_with_every_routine() {
-        assert!(Plan::slow(FaultKind::ALL, 0).is_some() && Plan::slow(FaultKind::ALL, 1).is_none() && Plan::slow(&[F1], 0).is_none());
+    fn a_run_begins_with_the_clusters_of_single_kinds_and_with_every_routine() {
+        let apart = |asked: &[FaultKind], number| Plan::apart(asked, number).into_iter().map(|plan| plan.kinds).collect::<Vec<_>>();
+        assert_eq!(apart(FaultKind::ALL, 0), [[F32], [F48]]);
+        assert!(apart(FaultKind::ALL, 1).is_empty() && apart(&[F1], 0).is_empty());
         let first = Plan::of(FaultKind::ALL, 0).unwrap();
         assert!(FaultKind::ALL.iter().filter(|kind| faults::is_routine(**kind)).all(|kind| first.has(*kind)));
-        assert!(Plan::slow(&[F32], 3).is_some() && Plan::of(&[F32], 3).is_none());
+        assert!(apart(&[F32], 3) == [[F32]] && Plan::of(&[F32], 3).is_none());
     }
 }

@@ -57,8 +57,12 @@ impl Site {
     pub async fn prepare(turn: &Turn, program: &str, plan: &Plan, on_disks: bool) -> Result<Site> {
         let on_cables = plan.on_cables;
         let room = TempDir::with_prefix("holdfast-chaos-")?;
-        let disks = PowerCutDisk::several(room.path(), if on_disks { 3 } else { 0 }).await?;
-        let options = ClusterOptions::new(program).on_disks(&disks).set("raft", "snapshot_every_entries", SNAPSHOT_EVERY);
+        let disks = PowerCutDisk::several(room.path(), if on_disks { plan.founders().into() } else { 0 }).await?;
+        let options = ClusterOptions::new(program).nodes(plan.founders().into()).on_disks(&disks).set(
+            "raft",
+            "snapshot_every_entries",
+            SNAPSHOT_EVERY,
+        );
         let mut options = options.set("raft", "log_keep_entries", KEEP_ENTRIES);
         if plan.forgets() {
             for key in ["idempotency_ttl_ms", "idempotency_after_end_ms", "cancel_window_ms"] {

@@ -101,8 +101,8 @@ pub async fn demand(actor: &Actor, handicap: Handicap, broken: u64, sound: &[u64
     Ok(format!("{told}: leaders {leaders:?}, the sound nodes paused for {longest:.2?}, and it for {own_pause:.2?}"))
 }
 
-/// The longest time in which a node acknowledges no new order.
-async fn longest_pause(actor: &Actor, node: u64, began: Instant) -> Duration {
+/// The longest time in which a node acknowledges no new order, from `began` until [`BLAMED_WITHIN`] later.
+pub async fn longest_pause(actor: &Actor, node: u64, began: Instant) -> Duration {
     let (buyer, mut sold_at, mut longest) = (actor.fork(), began, Duration::ZERO);
     while began.elapsed() < BLAMED_WITHIN {
         let wish = buyer.wish(None, &[(HELD, 1)], true).within(HALF_BROKEN_ATTEMPT);

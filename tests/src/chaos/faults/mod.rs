@@ -6,8 +6,10 @@
 mod cable;
 mod clients;
 mod clock;
+mod copies;
 pub mod crash;
 mod damage;
+pub mod five;
 mod full;
 mod half_broken;
 mod hostile;
@@ -23,13 +25,14 @@ mod scrub;
 pub mod slow;
 mod snapshot;
 mod standby;
+pub mod starved;
 mod sync;
 mod transfers;
 
 use std::sync::Arc;
 
 use anyhow::Result;
-use holdfast_workload::Recorder;
+use holdfast_workload::half_broken::Handicap;
 use rand::rngs::StdRng;
 
 use super::crowd::Crowd;
@@ -78,6 +81,11 @@ pub fn is_routine(kind: FaultKind) -> bool {
     matches!(kind, F28 | F29 | F30 | F31 | F33 | F34 | F35 | F36 | F37 | F38 | F39 | F43 | F45)
 }
 
+/// Whether a fault has a cluster of its own, which is slow or has five voters.
+pub fn has_own_cluster(kind: FaultKind) -> bool {
+    matches!(kind, FaultKind::F32 | FaultKind::F48)
+}
+
 /// Whether a fault affects the surroundings.
 pub fn is_around(kind: FaultKind) -> bool {
     use FaultKind::{F6, F7, F8, F9, F10, F11, F12, F24, F25, F26, F44};
@@ -86,8 +94,8 @@ pub fn is_around(kind: FaultKind) -> bool {
 
 /// Whether a fault needs working links, because it checks a node that must reach the others, or a change that they must complete.
 pub fn needs_fair_links(kind: FaultKind) -> bool {
-    use FaultKind::{F18, F19, F21, F22, F23, F27, F40, F42};
-    matches!(kind, F18 | F19 | F21 | F22 | F23 | F27 | F40 | F42)
+    use FaultKind::{F18, F19, F21, F22, F23, F27, F40, F42, F46, F47, F48};
+    matches!(kind, F18 | F19 | F21 | F22 | F23 | F27 | F40 | F42 | F46 | F47 | F48)
 }
 
 /// Whether a fault can be caused yet. A scrub needs an erasure.
@@ -101,7 +109,8 @@ pub fn is_often(kind: FaultKind) -> bool {
 }
 
 /// Causes a fault of nodes.
-pub async fn make(kind: FaultKind, site: &mut Site, recorder: &Recorder, random: &mut StdRng) -> Result<Made> {
+pub async fn make(kind: FaultKind, site: &mut Site, crowd: &Crowd, random: &mut StdRng) -> Result<Made> {
+    let recorder = &crowd.recorder;
     match kind {
         FaultKind::F1 => crash::kill(site, random).await,
         FaultKind::F2 => crash::at_a_point(site, random).await,
@@ -123,6 +132,9 @@ pub async fn make(kind: FaultKind, site: &mut Site, recorder: &Recorder, random:
         FaultKind::F40 => scrub::scrub(site, recorder, random).await,
         FaultKind::F41 => rotation::rotate(site, random).await,
         FaultKind::F42 => standby::follow(site, recorder).await,
+        FaultKind::F46 => copies::make(site, random).await,
+        FaultKind::F47 => starved::kill_leader(&mut site.cluster).await,
+        FaultKind::F48 => five::two_faults(&mut site.cluster, &site.links, crowd, Handicap::draw(random)).await,
         _ => Ok(Made::not_run(never(kind).unwrap_or("it is no fault of nodes"))),
     }
 }
