@@ -2,7 +2,7 @@
 //!
 //! | crate | holds |
 //! |---|---|
-//! | this one | `cli`, the root; `init` with `enroll`, `deploy`, `serve`, `dev`, `backup` with `restore`, `verify`, `scrub`; the generated help |
+//! | this one | `cli`, the root; `init` with `enroll`, `deploy`, `serve`, `dev`, `backup` with `restore`, `verify`, `scrub`, `readmit`; the generated help |
 //! | `node/cli` | every command that only calls a cluster |
 //! | `node/server` | one node: configuration, start, stop, runtime |
 //! | `node/http`, `node/listen`, `node/access` | the endpoints; connections; keys and tokens |
@@ -19,8 +19,10 @@ mod failure;
 pub mod fuzz;
 mod init;
 mod limits;
+mod readmit;
 mod scrub;
 mod serve;
+mod stopped;
 mod verify;
 
 pub use holdfast_node_http::metrics;

@@ -1,7 +1,6 @@
 //! `holdfast scrub`: removes the texts of erased buyers from the order log of a stopped node.
 
-use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
@@ -11,10 +10,11 @@ use holdfast_node_cli::output::{self, counted};
 use holdfast_node_cli::progress::Progress;
 use holdfast_node_server::ServeError;
 use holdfast_raft::{ScrubError, ScrubStep, Scrubbed, scrub};
-use holdfast_storage::{DataDir, Disk, OpenError, OpenMode};
+use holdfast_storage::Disk;
 use serde::Serialize;
 
 use crate::failure::{of_node, of_replay};
+use crate::stopped;
 
 /// Remove the texts of erased buyers from the disk of a stopped node.
 ///
@@ -53,7 +53,7 @@ struct Summary {
 /// Scrubs the directory. Blocks: the program has no other work.
 pub(crate) fn run(args: &ScrubArgs, disk: Disk) -> Result<(), Failure> {
     let began = Instant::now();
-    let data = open(&args.data)?.on_disk(disk);
+    let data = stopped::open(&args.data, "scrub")?.on_disk(disk);
     let (mut progress, mut is_copying) = (Progress::of_time("reading the state"), false);
     let scrubbed = scrub(&data, &mut |step| match step {
         ScrubStep::Copied(bytes) => {
@@ -82,30 +82,6 @@ pub(crate) fn run(args: &ScrubArgs, disk: Disk) -> Result<(), Failure> {
         took_ms: began.elapsed().as_millis(),
     };
     if args.json { output::json(&summary) } else { summary.show() }
-}
-
-/// Opening creates the lock file, so a wrong directory and a wrong user are refused before.
-fn open(path: &Path) -> Result<DataDir, Failure> {
-    let Ok(identity) = path.join("identity").metadata() else {
-        return Err(of_node(match path.read_dir() {
-            Ok(_) => OpenError::NoData(path.to_owned()),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => OpenError::Absent(path.to_owned()),
-            Err(error) => return Err(Failure::Failed(format!("cannot read {}: {error}; scrub as the user of the node", path.display()))),
-        }));
-    };
-    if identity.uid() != rustix::process::geteuid().as_raw() {
-        let (path, owner) = (path.display(), identity.uid());
-        return Err(Failure::Failed(format!(
-            "{path} belongs to user {owner}: scrub as that user, or the node could not open the new files"
-        )));
-    }
-    DataDir::open(path, OpenMode::Existing).map_err(|error| match error {
-        OpenError::InUse(path) => of_node(ServeError::DataDirectory(format!(
-            "data directory {} is in use: stop its node, scrub, and start the node again; the other nodes sell meanwhile",
-            path.display()
-        ))),
-        other => of_node(other),
-    })
 }
 
 fn failure(error: ScrubError) -> Failure {

@@ -32,6 +32,11 @@ impl Alarm {
         self.raise(Fatal::Fault(reason.into()));
     }
 
+    /// The reason to stop, if there is one.
+    pub(crate) fn raised(&self) -> Option<Fatal> {
+        self.0.borrow().clone()
+    }
+
     pub(crate) fn watch(&self) -> watch::Receiver<Option<Fatal>> {
         self.0.subscribe()
     }

@@ -23,7 +23,7 @@ pub enum StartError {
     /// The data directory belongs to a cluster of another name.
     #[error("the data directory belongs to another cluster than '{0}': give this node its own directory, or correct cluster.name")]
     OtherCluster(String),
-    /// Another member refused this disk.
+    /// A member did not let this node found or join a cluster.
     #[error("refused by node {by}: {reason}")]
     Refused {
         /// The member that refused.
@@ -31,9 +31,9 @@ pub enum StartError {
         /// Why, and what to do.
         reason: String,
     },
-    /// A member that called this node while it started refused its disk.
+    /// A member refused this node's disk in a hello. The text names that member.
     #[error("{0}")]
-    RefusedByCaller(String),
+    RefusedDisk(String),
     /// The configuration contradicts itself or the data directory.
     #[error("{0}")]
     Config(String),
@@ -67,7 +67,7 @@ impl StartError {
             StartError::EmptyDirectory
             | StartError::OtherCluster(_)
             | StartError::Refused { .. }
-            | StartError::RefusedByCaller(_)
+            | StartError::RefusedDisk(_)
             | StartError::Config(_)
             | StartError::ForeignSnapshot(_) => true,
             StartError::Storage(error) => error.refused(),

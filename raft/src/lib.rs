@@ -25,7 +25,7 @@
 //! | `runtime`, `types`, `mirror` | openraft's runtime and type parameters; versioned forms for disk and wire |
 //! | `links` | how well each link to another member works |
 //! | `wire` | TLS, frames and messages of peer connections |
-//! | `members` | founding a cluster and joining one, identifying and admitting members |
+//! | `members` | founding a cluster and joining one, identifying and admitting members, refusing copies of their disks |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
 //! | `replay`, `scrub` | checks a stopped node's directory; removes erased texts from its order log |
@@ -36,9 +36,9 @@
 //! | `pings` | measuring the links; replacing a leader with bad ones; refusing an older image of a disk |
 //! | `server` | the server side of peer connections |
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
-//! | `tenure` | how long this node has led, and when it has to fall silent |
+//! | `tenure` | how long this node has led |
 //! | `node`, `watcher` | the [`RaftNode`] handle; the leader and the first command |
-//! | `changes` | changes of members: the operators' calls, and the steward that carries them out |
+//! | `changes` | changes of members and of the leader: the operators' calls, the steward that carries them out, and a leader that is stuck |
 //! | `start` | the order of a start |
 //! | `fuzz`, `simulated` | promises about arbitrary bytes; the network of a simulation; in no build of the product |
 //!

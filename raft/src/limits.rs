@@ -194,7 +194,7 @@ pub const FALTER_MEMORY_MS: u64 = 30_000;
 /// After a leader has led for this long, earlier failed elections no longer lengthen the next one.
 pub const STEADY_MS: u64 = 1_000;
 
-/// Time that a new leader has to get its first answers from a majority.
+/// Time that a new leader has for its first commit, before a lack of progress counts against it.
 pub const FIRST_ANSWERS_MS: u64 = 3_000;
 
 /// Longest wait of the leader until a majority has confirmed it for a read.
@@ -208,6 +208,18 @@ pub const DISK_STALL_MS: u64 = 1_000;
 
 /// Longest wait of a starting node for each member that may know a later start of its disk.
 pub const INQUIRY_MS: u64 = 1_000;
+
+/// Longest inquiry at a caller's address. The caller's hello waits for it, and must still end within [`CONNECT_MS`].
+pub const CALL_BACK_MS: u64 = 3_000;
+
+/// Shortest interval between two checks of a caller's claim that this node must stop.
+pub const CLAIM_CHECK_EVERY_MS: u64 = 250;
+
+/// A look of the election timer that is delayed by this much is late.
+pub const LATE_TIMER_MS: u64 = 25;
+
+/// A node is short of processor time if so many of its latest 64 looks were late.
+pub const LATE_LOOKS: u32 = 48;
 
 /// Pause between two attempts to send entries to an unreachable peer. Without it, a node would dial a dead peer thousands of times a
 /// second.

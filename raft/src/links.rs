@@ -70,6 +70,8 @@ struct Link {
     pinged: Option<(Instant, Instant)>,
     /// The lasting fault that the peer's pings show, and since when it has said so.
     inbound: Option<(LinkFault, Instant)>,
+    /// Whether the peer says that it has no working links to a majority.
+    lacks_majority: bool,
 }
 
 const ALARM_AFTER: Duration = Duration::from_millis(limits::LINK_ALARM_MS);
@@ -148,6 +150,16 @@ impl Links {
         let mut all = self.lock();
         let link = all.entry(peer).or_default();
         link.inbound = fault.map(|fault| (fault, link.inbound.map_or(now, |(_, since)| since)));
+    }
+
+    /// Records whether the peer says that it has working links to a majority.
+    pub(crate) fn told_reach(&self, peer: u64, reaches_majority: bool) {
+        self.lock().entry(peer).or_default().lacks_majority = !reaches_majority;
+    }
+
+    /// Whether the peer has last said that it has none.
+    pub(crate) fn lacks_majority(&self, peer: u64) -> bool {
+        self.lock().get(&peer).is_some_and(|link| link.lacks_majority)
     }
 
     /// This node pings the peer no longer.

@@ -34,7 +34,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::alarm::Alarm;
 use crate::cleanliness::{Cleaning, Cleanliness};
-use crate::elections::Voters;
+use crate::elections::{Starvation, Voters};
 use crate::entry_ages::EntryAges;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Levels, Roll, membership};
@@ -80,6 +80,7 @@ pub(crate) struct Handle {
     pub(crate) syncs: SyncTimes,
     pub(crate) ages: EntryAges,
     pub(crate) tenure: Arc<Tenure>,
+    pub(crate) starvation: Starvation,
     pub(crate) pings: Arc<Pings>,
     pub(crate) alarm: Alarm,
     /// Cancelled to stop serving peers.
@@ -224,9 +225,6 @@ impl RaftNode {
     /// On the leader: an index up to which the log holds everything that was acknowledged before this call. A quorum has confirmed the
     /// leader since. The index may not be applied here yet.
     pub async fn read_index(&self) -> Result<LogIndex, ProposeError> {
-        if self.0.tenure.is_silent() {
-            return Err(ProposeError::NotLeader { leader: None });
-        }
         // An age of zero asks for a new round of heartbeats. Any other would be a lease read, which trusts clocks.
         let confirmed = LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(Duration::from_millis(limits::READ_INDEX_MS));
         match self.0.consensus.get_read_linearizer(confirmed).await {
@@ -276,9 +274,11 @@ impl RaftNode {
         self.voters().explain()
     }
 
-    /// Advice if the network is too slow for the configured timeouts. Only a leader has it: the measurements of a follower are old.
-    pub fn network_alarm(&self) -> Option<String> {
-        self.voters().too_far().filter(|_| self.0.leader.borrow().is_self)
+    /// Advice if this node is short of processor time, or the network is too slow for the configured timeouts. Only a leader says the latter:
+    /// the measurements of a follower are old.
+    pub fn timing_alarms(&self) -> Vec<String> {
+        let leads = self.0.leader.borrow().is_self;
+        self.0.starvation.alarm(leads).into_iter().chain(self.voters().too_far().filter(|_| leads)).collect()
     }
 
     /// Which cluster this one replaces and which one has replaced it, and notice of changes.

@@ -29,6 +29,16 @@ pub enum Planted {
     KeepBadLeader,
     /// No bad link is reported.
     HideBadLinks,
+    /// A caller is admitted without an inquiry at its address.
+    AdmitAnyCaller,
+    /// A node stops on the word of any caller.
+    ObeyAnyCaller,
+    /// A node asks what a peer remembers of its disk only on a connection that records its start.
+    RecordBeforeAsking,
+    /// Each delay of a follower's timer lengthens its wait for the leader, without a bound.
+    WaitWithoutBound,
+    /// A leader that commits nothing stays, unless a majority has bad links to it.
+    KeepStuckLeader,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

@@ -3,8 +3,8 @@
 //! 1. The incarnation is durable and the stores are open.
 //! 2. Peers can say hello; nothing else is served yet.
 //! 3. The roster is durable, if the cluster or this member is new.
-//! 4. No member that can be reached knows a later start of this disk.
-//! 5. Consensus runs, and no member that can be reached knows a later state of this disk.
+//! 4. No member that can be reached knows a later start or state of this disk. None has recorded this start yet.
+//! 5. Consensus runs, and members of older builds are asked for the state too.
 //! 6. Peers are served.
 
 use std::collections::BTreeMap;
@@ -12,8 +12,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
-use holdfast_inventory::{Level, NodeId};
-use holdfast_storage::{DataDir, Identity, KnownMembers, Roster, Succession};
+use holdfast_inventory::Level;
+use holdfast_storage::{DataDir, Identity, KnownMembers, Roster, Succession, is_readmission};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
@@ -21,19 +21,20 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
 use crate::changes::keep::{self, Keeper};
-use crate::changes::{NodeMembers, steward};
+use crate::changes::{NodeMembers, steward, stuck};
 use crate::clean::Cleaner;
+use crate::elections::Starvation;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
 use crate::members::strangers::{self, Strangers};
-use crate::members::{ClusterKeys, Dialer, Gate, HandshakeError, Known, Purpose, Roll, founding, join};
+use crate::members::{ClusterKeys, Dialer, Gate, Known, Roll, Vetting, founding, join};
 use crate::network::{Calls, Network, Newcomers, Spares, Transfers, Waiting};
 use crate::node::{Handle, RaftNode};
 use crate::pings::Pings;
 use crate::replica::Replica;
 use crate::server::{self, Host, Running};
 use crate::stores::Stores;
-use crate::tenure::{self, Tenure};
+use crate::tenure::Tenure;
 use crate::trim::Trimmer;
 use crate::wire::{Admitted, BootstrapInfo, Tls};
 use crate::{Fatal, LeaderView, Observer, PeerNode, RaftConfig, Service, StampSource, StartError, backfill, elections, limits, watcher};
@@ -70,8 +71,11 @@ async fn start(
     let alarm = Alarm::new();
     let (mut identity, mut stores) = Stores::open(&data, config.node).await?;
     stores.alarm_on_fault(&alarm);
-    let (gate, succession) = (Gate::new(&identity, keys(&config), data.peers(&identity)?, alarm.clone()), data.succession()?);
+    let vetting = Vetting::new(Some(stores.content()?).filter(|_| !is_readmission(identity.incarnation)), config.timing);
+    let (gate, succession) = (Gate::new(&identity, keys(&config), data.peers(&identity)?, vetting, alarm.clone()), data.succession()?);
     let dialer = dialer(&config, gate, succession, &roll)?;
+    let configured = config.members.get(&config.node).map(PeerNode::addresses).unwrap_or_default();
+    dialer.set_moving(last_known.as_ref().is_some_and(|known| known.own.peer != configured.peer));
     let roster = identity.cluster.as_ref().map(bootstrap::to_wire);
     let own = BootstrapInfo { members: config.members.keys().map(|id| id.0).collect(), roster };
     let host = Arc::new(Host::new(&dialer, Arc::clone(&service), &stores, alarm.clone(), own));
@@ -87,7 +91,11 @@ async fn start(
             enter(&config, &data, &mut identity, &host, &roll, admitted)?;
         }
     }
-    inquire(&dialer).await?;
+    inquire(&dialer).await;
+    if let Some(Fatal::Refused(reason)) = alarm.raised() {
+        data.forget_start(&identity)?;
+        return Err(StartError::RefusedDisk(reason));
+    }
     let levels = Arc::clone(host.gate.levels());
     let replica = Replica::new(&stores, observer, Arc::clone(&levels), Arc::clone(&roll), alarm.clone(), config.snapshots);
     let machine = Machine::new(replica.clone(), stores.loaded.take());
@@ -103,26 +111,29 @@ async fn start(
     let consensus = run(&config, machine, network).await?;
     let pings = Pings::new(consensus.clone(), spares.clone(), replica.log.syncs.clone(), config.timing);
     if !is_first_start {
-        Box::pin(pings.check_own_disk()).await?;
+        Box::pin(pings.check_own_disk()).await;
+    }
+    if let Some(Fatal::Refused(reason)) = host.alarm.raised() {
+        return Err(StartError::RefusedDisk(reason));
     }
     host.open(Running { consensus: consensus.clone(), syncs: replica.log.syncs.clone(), timing: config.timing, pings: Arc::clone(&pings) });
     initialize(&config, &identity, &consensus).await?;
 
     let calls = Arc::new(Calls::new(spares.clone()));
-    let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &pings, spares);
+    let starvation = Starvation::default();
+    let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &pings, spares, starvation.clone());
     let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers };
     tasks.push(AbortOnDropHandle::new(tokio::spawn(trimmer.run(Cleaner::open(data.clone(), replica.clone())))));
     tasks.push(AbortOnDropHandle::new(tokio::spawn(record_level(data.clone(), levels.watch(), replica.alarm.clone()))));
     let recorded = strangers::record(data.clone(), succession, host.gate.strangers.watch(), replica.alarm.clone());
     tasks.push(AbortOnDropHandle::new(tokio::spawn(recorded)));
-    let configured = config.members.get(&config.node).map(PeerNode::addresses).unwrap_or_default();
     let has_recorded = last_known.is_some();
     let own = watch::Sender::new(last_known.map_or_else(|| configured.clone(), |known| known.own));
     let keeper = Keeper { data, gate: Arc::clone(&host.gate), known: roll.watch(), own: own.subscribe(), alarm: replica.alarm.clone() };
     tasks.push(AbortOnDropHandle::new(tokio::spawn(keeper.run())));
     tasks.push(AbortOnDropHandle::new(tokio::spawn(keep::look_out(dialer.clone(), config.node.0, leader.clone(), roll.watch()))));
     let tenure = Arc::new(Tenure::default());
-    tasks.push(AbortOnDropHandle::new(tokio::spawn(tenure::run(consensus.clone(), leader.clone(), Arc::clone(&tenure), config.timing))));
+    tasks.push(AbortOnDropHandle::new(tokio::spawn(Arc::clone(&tenure).follow(leader.clone()))));
     let node = RaftNode::new(Handle {
         own: config.node,
         identity,
@@ -140,6 +151,7 @@ async fn start(
         syncs: replica.log.syncs,
         ages: replica.log.ages,
         tenure,
+        starvation,
         pings,
         alarm: replica.alarm,
         stopping: host.stopping.clone(),
@@ -154,6 +166,7 @@ async fn start(
     });
     host.members.get_or_init(|| Box::new(NodeMembers(node.downgrade())));
     node.add_task(tokio::spawn(steward::run(node.downgrade(), node.leader(), node.0.roll.watch())));
+    node.add_task(tokio::spawn(stuck::hand_over_when_stuck(node.downgrade(), config.timing)));
     if !has_recorded && !is_first_start && config.join.is_none() {
         node.add_task(tokio::spawn(keep::tell_first_addresses(node.downgrade(), configured.clone())));
     }
@@ -212,7 +225,7 @@ async fn until_refused<T>(host: &Host, work: impl Future<Output = Result<T, Star
         fatal = fatal.wait_for(Option::is_some) => {
             let fatal = fatal.ok().and_then(|fatal| fatal.clone());
             Err(match fatal {
-                Some(Fatal::Refused(reason)) => StartError::RefusedByCaller(reason),
+                Some(Fatal::Refused(reason)) => StartError::RefusedDisk(reason),
                 fault => StartError::Raft(fault.map_or_else(String::new, |fault| fault.to_string())),
             })
         }
@@ -248,20 +261,11 @@ fn enter(
     Ok(())
 }
 
-/// Asks every other member for the latest start of this disk that it has seen. So an older copy of the disk is recognised before any member
-/// records its start. Members that do not answer in time are skipped.
-async fn inquire(dialer: &Dialer) -> Result<(), StartError> {
+/// Makes an inquiry at every other member at once, which raises the alarm if this disk is an older copy. So one member that knows better
+/// stops the copy before another records its start. Members that do not answer in time are asked before the first connection to them.
+async fn inquire(dialer: &Dialer) {
     let limit = Duration::from_millis(limits::INQUIRY_MS);
-    let others = dialer.others().into_iter();
-    let asked = others.map(async |id| (NodeId(id), tokio::time::timeout(limit, dialer.dial(id, "", Purpose::Inquiry)).await));
-    for (by, answer) in join_all(asked).await {
-        if let Ok(Err(HandshakeError::Refused(refusal))) = answer
-            && refusal.is_final()
-        {
-            return Err(StartError::Refused { by, reason: refusal.to_refused().into() });
-        }
-    }
-    Ok(())
+    join_all(dialer.others().into_iter().map(|id| tokio::time::timeout(limit, dialer.inquire(id, "")))).await;
 }
 
 async fn run(config: &RaftConfig, machine: Machine, network: Network) -> Result<Consensus, StartError> {
@@ -283,7 +287,7 @@ fn settings(config: &RaftConfig) -> openraft::Config {
         election_timeout_max: config.timing.lease_ms(),
         heartbeat_min_interval: None,
         enable_pre_vote: Some(true),
-        // `tenure` does the same for the voters of the moment.
+        // It would also silence a leader that was only paused. `changes::stuck` hands over if another voter can lead.
         quorum_loss_probe_interval: None,
         // A leader that resumed its term after a restart would have lost proposals without notice to their proposers.
         enable_leader_restore: Some(false),
@@ -323,6 +327,7 @@ fn spawn_tasks(
     calls: &Arc<Calls>,
     pings: &Arc<Pings>,
     spares: Spares,
+    starvation: Starvation,
 ) -> (watch::Receiver<LeaderView>, Vec<AbortOnDropHandle<()>>) {
     let (publish, leader) = watch::channel(LeaderView::default());
     let (dialer, syncs) = (spares.dialer.clone(), replica.log.syncs.clone());
@@ -330,8 +335,8 @@ fn spawn_tasks(
         tokio::spawn(watcher::follow(consensus.clone(), config.node.0, publish, replica.alarm.clone())),
         tokio::spawn(backfill::run(replica.orders.clone(), Arc::clone(calls), dialer.clone(), leader.clone(), replica.alarm.clone())),
         tokio::spawn(spares.keep(consensus.clone(), config.node.0)),
-        tokio::spawn(elections::run(consensus.clone(), syncs, Arc::clone(dialer.contacts()), pings.links.clone(), config.timing)),
-        tokio::spawn(Arc::clone(pings).run(replica.alarm.clone())),
+        tokio::spawn(elections::run(consensus.clone(), syncs, dialer, pings.links.clone(), starvation, config.timing)),
+        tokio::spawn(Arc::clone(pings).run()),
     ];
     (leader, tasks.map(AbortOnDropHandle::new).into())
 }

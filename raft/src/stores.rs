@@ -7,8 +7,10 @@ use holdfast_storage::{DataDir, DiskId, Identity, Loaded, LogStore, OpenError, O
 
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
-use crate::mirror::{SnapshotMetaV1, from_disk};
+use crate::mirror::{SnapshotMetaV1, VoteV1, from_disk};
 use crate::snapshot::read_state;
+use crate::types::Vote;
+use crate::wire::Confirmed;
 use crate::{StartError, threads};
 
 pub(crate) struct Stores {
@@ -62,6 +64,17 @@ impl Stores {
     /// The index of the newest good snapshot.
     pub(crate) fn snapshot(&self) -> Option<LogIndex> {
         self.loaded.as_ref().map(|loaded| loaded.value.last_index())
+    }
+
+    /// The term of the stored vote, and the last entry in the log or the snapshot.
+    pub(crate) fn content(&self) -> Result<Confirmed, StartError> {
+        let vote = self.log.vote().map(|bytes| from_disk::<VoteV1>(&bytes)).transpose();
+        let vote = vote.map_err(|error| StartError::Raft(format!("cannot read the stored vote: {error}")))?;
+        let last = self.log.bounds().last.map_or_else(|| last_purged(&self.log), |(last, _)| LogIndex(last + 1));
+        Ok(Confirmed {
+            term: vote.map_or(0, |vote| Vote::from(vote).leader_id.term),
+            index: last.max(self.snapshot().unwrap_or_default()).0,
+        })
     }
 
     /// A snapshot file that somebody copied from another cluster would replace this cluster's state, and the log before it.

@@ -52,7 +52,7 @@ pub use directory::cleaning::CleaningNote;
 pub use directory::data_dir::{DataDir, OpenMode};
 pub use directory::identity::{ClusterId, Identity, Roster};
 pub use directory::members::KnownMembers;
-pub use directory::own_starts::OwnStarts;
+pub use directory::own_starts::{OwnStarts, is_readmission};
 pub use directory::peers::{AdmitError, PeerStart, Peers};
 pub use directory::succession::Succession;
 pub use disk::abort;

@@ -184,6 +184,9 @@ pub const SNAPSHOT_SYNC_BYTES: usize = 4 << 20;
 /// Most of its own starts that a disk remembers.
 pub const STARTS_KEPT: usize = 4_096;
 
+/// A readmission raises the number of a disk's next start to a multiple of this. No copy is started that often.
+pub const READMISSION_LEAP: u64 = 1_000_000;
+
 /// Longest body of a small durable file (identity, starts, peers).
 pub const DURABLE_FILE_BYTES: usize = 1 << 20;
 

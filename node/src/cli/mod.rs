@@ -17,7 +17,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
-use crate::{backup, deploy, dev, init, scrub, serve, verify};
+use crate::{backup, deploy, dev, init, readmit, scrub, serve, verify};
 pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
@@ -41,6 +41,7 @@ enum Command {
     Restore(backup::restore::RestoreArgs),
     Verify(verify::VerifyArgs),
     Scrub(scrub::ScrubArgs),
+    Readmit(readmit::ReadmitArgs),
     Completions(shell_help::CompletionsArgs),
     Man(shell_help::ManArgs),
     #[command(hide = true)]
@@ -80,9 +81,14 @@ pub fn main_on(disk: Disk) -> ExitCode {
 impl Command {
     fn json(&self) -> bool {
         match self {
-            Self::Dev(_) | Self::Init(_) | Self::Enroll(_) | Self::Serve(_) | Self::Completions(_) | Self::Man(_) | Self::ReadUpload(_) => {
-                false
-            }
+            Self::Dev(_)
+            | Self::Init(_)
+            | Self::Enroll(_)
+            | Self::Serve(_)
+            | Self::Readmit(_)
+            | Self::Completions(_)
+            | Self::Man(_)
+            | Self::ReadUpload(_) => false,
             Self::Call(command) => command.json(),
             Self::Deploy(args) => args.json(),
             Self::Backup(args) => args.json(),
@@ -103,6 +109,7 @@ impl Command {
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,
             Self::Restore(args) => backup::restore::run(&args),
             Self::Scrub(args) => scrub::run(&args, disk),
+            Self::Readmit(args) => readmit::run(&args),
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),
             Self::ReadUpload(_) => unreachable!("it runs without threads"),

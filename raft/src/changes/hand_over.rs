@@ -54,6 +54,11 @@ impl RaftNode {
         }
         let (among, takes_any) = (to.map_or(voters, |to| vec![to]), to.is_none() || !self.0.pings.reaches_majority());
         let next = self.next_leader(records, &among, takes_any).await.ok_or(MemberError::NoNextLeader { node: to })?;
+        self.transfer_to(next).await
+    }
+
+    /// On the leader: hands over to this voter, and waits for the next leader.
+    pub(super) async fn transfer_to(&self, next: NodeId) -> Result<NodeId, MemberError> {
         let mut leader = self.leader();
         tracing::info!(to = next.0, "handing the leadership over");
         self.0.consensus.trigger().transfer_leader(next.0).await.map_err(|_| MemberError::Unknown)?;
@@ -68,11 +73,7 @@ impl RaftNode {
     async fn next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId], takes_any: bool) -> Option<NodeId> {
         let until = Instant::now() + Duration::from_millis(limits::SILENCE_MS);
         loop {
-            let look = self.look(Arc::clone(&records)).await;
-            let best = |among: &[NodeId]| self.steward().next_leader(&look.view(), among);
-            let able = among.iter().copied().filter(|node| best(&[*node]).is_some());
-            let well = self.that_lead_well(able.collect()).await;
-            let next = best(&well).or_else(|| best(among).filter(|_| takes_any));
+            let next = self.best_next_leader(Arc::clone(&records), among, takes_any).await;
             if next.is_some() || Instant::now() >= until {
                 return next;
             }
@@ -80,7 +81,16 @@ impl RaftNode {
         }
     }
 
-    /// Those of `voters` that have working links to a majority, and a disk that is not much slower than this node's.
+    /// The voter `among` these that can take over best at this moment. With `takes_any` that may be one that would not lead well.
+    pub(super) async fn best_next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId], takes_any: bool) -> Option<NodeId> {
+        let look = self.look(records).await;
+        let best = |among: &[NodeId]| self.steward().next_leader(&look.view(), among);
+        let able = among.iter().copied().filter(|node| best(&[*node]).is_some());
+        let well = self.that_lead_well(able.collect()).await;
+        best(&well).or_else(|| best(among).filter(|_| takes_any))
+    }
+
+    /// Those of `voters` that have working links to a majority, and a disk that is neither stalled nor much slower than this node's.
     pub async fn that_lead_well(&self, voters: Vec<NodeId>) -> Vec<NodeId> {
         let asked: Vec<_> = voters.into_iter().map(|node| self.if_it_leads_well(node)).collect();
         join_all(asked).await.into_iter().flatten().collect()
@@ -92,7 +102,8 @@ impl RaftNode {
             return Some(node);
         }
         let pong = self.0.pings.ask(node.0, self.0.timing.lease()).await?;
-        let is_slow = Duration::from_millis(pong.sync_ms) > self.0.timing.too_slow().max(2 * self.sync_time());
+        let is_slow = pong.sync_ms >= limits::DISK_STALL_MS
+            || Duration::from_millis(pong.sync_ms) > self.0.timing.too_slow().max(2 * self.sync_time());
         (pong.reaches_majority && !is_slow).then_some(node)
     }
 }

@@ -83,7 +83,11 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
     while *own.borrow() != configured {
         let Some(node) = node.upgrade() else { return };
         match node.move_to(&configured).await {
-            Ok(()) => drop(own.send_replace(configured.clone())),
+            Ok(()) => {
+                tracing::info!("this node has its new addresses in the cluster's records");
+                node.0.dialer.set_moving(false);
+                own.send_replace(configured.clone());
+            }
             Err(MemberError::Refused(refusal)) if refusal != MemberRefusal::Level => {
                 tracing::warn!(%refusal, "the other nodes go on to look for this one at its old addresses");
                 return;
@@ -100,13 +104,13 @@ impl RaftNode {
         if self.level() < Level::MEMBERS {
             return Err(MemberError::NoLeader);
         }
-        let command = MemberCommand::Set { node: self.0.own, change: RecordChange::Addresses(addresses.clone()) };
-        match self.ask_leader(&MemberRequest::Change { command, no_spare: false }, limits::RECORDS_CALL_MS).await {
+        // Any member passes it on. The leader itself admits this node only when it has the new address.
+        match self.tell_members(addresses).await {
             Err(MemberError::NoLeader | MemberError::Unknown) => {}
-            answer => return answer.map(drop),
+            answer => return answer,
         }
-        // A new leader may dial this node's old address, and this node may not know that leader. The others do.
-        self.tell_members(addresses).await
+        let command = MemberCommand::Set { node: self.0.own, change: RecordChange::Addresses(addresses.clone()) };
+        self.ask_leader(&MemberRequest::Change { command, no_spare: false }, limits::RECORDS_CALL_MS).await.map(drop)
     }
 
     /// Has another member pass the addresses to the leader. Older builds do not know the request.

@@ -22,6 +22,7 @@
 //! | `look` | what the leader knows of the members |
 //! | `steward` | the task that carries out the steps |
 //! | `hand_over` | passing the leadership on |
+//! | `stuck` | when a leader does that because it commits nothing |
 //! | `keep` | what a node does when the members have changed; how it notices that it was removed, or that it has moved |
 
 mod ask;
@@ -32,5 +33,6 @@ mod lead;
 mod level;
 mod look;
 pub(crate) mod steward;
+pub(crate) mod stuck;
 
 pub(crate) use ask::NodeMembers;

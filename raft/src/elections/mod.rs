@@ -9,6 +9,7 @@
 //!
 //! Timing decides only when somebody is elected. Raft's safety does not depend on it.
 
+mod starvation;
 mod timer;
 mod why;
 
@@ -21,24 +22,34 @@ use rand::RngExt;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+pub(crate) use self::starvation::Starvation;
 use self::timer::{Seen, Timer};
 pub(crate) use self::why::Voters;
 use crate::links::Links;
 use crate::machine::Consensus;
-use crate::members::{Contacts, membership};
+use crate::members::{Dialer, membership};
 use crate::sync_times::SyncTimes;
 use crate::types::TypeConfig;
 use crate::{Timing, chance, limits};
 
 /// Runs until consensus stops.
-pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, contacts: Arc<Contacts>, links: Links, timing: Timing) {
+pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, links: Links, starvation: Starvation, timing: Timing) {
     let (mut timer, began) = (Timer::new(timing), Instant::now());
     let draw_jitter = || Duration::from_millis(chance::rng().random_range(0..=timing.election_max_ms.saturating_sub(timing.lease_ms())));
     let (mut jitter, mut planned) = (draw_jitter(), began);
+    let mut logged = None;
     while let Some(seen) = look(&consensus, began).await {
         let now = Instant::now();
         timer.note_look(seen, planned, now);
-        let members = Arc::clone(&consensus.metrics().borrow_watched().membership_config);
+        starvation.note(now.saturating_duration_since(planned));
+        let (members, leads, acked) = {
+            let metrics = consensus.metrics();
+            let metrics = metrics.borrow_watched();
+            (Arc::clone(&metrics.membership_config), metrics.state == ServerState::Leader, metrics.last_quorum_acked)
+        };
+        if let Some(at) = if leads { acked.map(|at| now - at.elapsed()) } else { seen.has_leader.then_some(seen.contact) } {
+            dialer.gate.vetting.saw_leader(at);
+        }
         let handicap = if links.reach_a_majority(members.membership(), now) { Duration::ZERO } else { timing.lasting() };
         let due = timer.due(seen, syncs.election(), jitter) + handicap;
         if now < due {
@@ -47,7 +58,12 @@ pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, contacts: Arc<Co
             sleep_until(planned).await;
             continue;
         }
-        let refused = contacts.next_refusal();
+        if members.voter_ids().any(|voter| voter == dialer.gate.node())
+            && logged.replace(seen.contact).is_none_or(|at| at + timing.lease() <= seen.contact)
+        {
+            tracing::info!(term = seen.term, silent_ms = (now - seen.contact).as_millis(), "no leader answers: asking for votes");
+        }
+        let refused = dialer.contacts().next_refusal();
         if consensus.trigger().elect(true).await.is_err() {
             return;
         }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::planted::{self, Planted};
 use crate::sync_times::Election;
 use crate::{Timing, limits};
 
@@ -35,6 +36,8 @@ pub(super) struct Timer {
     looked: Option<(Seen, Instant)>,
     /// By how much this node's own looks were late since the last contact.
     paused: Duration,
+    /// The first look since the last contact that found the leader's lease ended.
+    overdue_at: Option<Instant>,
     /// The term of a leader that came back after missing heartbeats, and when it last did.
     faltered: Option<(u64, Instant)>,
 }
@@ -46,27 +49,32 @@ pub(super) fn patience(timing: Timing, election: Election) -> Duration {
 
 impl Timer {
     pub(super) fn new(timing: Timing) -> Self {
-        Self { timing, term: None, unsteady_terms: 0, looked: None, paused: Duration::ZERO, faltered: None }
+        Self { timing, term: None, unsteady_terms: 0, looked: None, paused: Duration::ZERO, overdue_at: None, faltered: None }
     }
 
     /// Notes a look that was `planned` and happened `now`. Its delay does not count as the leader's silence: a paused or starved node has not
     /// listened, and after a pause of all nodes each would take a sound leader for dead.
     pub(super) fn note_look(&mut self, seen: Seen, planned: Instant, now: Instant) {
         if let Some((before, at)) = self.looked.replace((seen, now)).filter(|(_, at)| *at < seen.contact) {
-            self.paused = Duration::ZERO;
+            (self.paused, self.overdue_at) = (Duration::ZERO, None);
             if before.has_leader && at >= before.contact + self.timing.lease() * 2 / 5 {
                 self.faltered = Some((before.term, now));
             }
         }
         self.paused += now.saturating_duration_since(planned.max(seen.contact));
+        if now >= seen.contact + self.timing.lease() {
+            self.overdue_at.get_or_insert(now);
+        }
     }
 
-    /// The silence after which the leader is taken for dead. One that has just faltered is overloaded or far away, and gets twice as long:
-    /// its successor would fare no better.
-    fn silence(&self, seen: Seen) -> Duration {
+    /// When a silent leader is taken for dead. One that has just faltered is overloaded or far away, and gets twice as long: its successor
+    /// would fare no better. A starved node is late at every look, so its own delays count only for six leases after it noticed the silence.
+    fn leader_is_dead_at(&self, seen: Seen) -> Instant {
         let memory = Duration::from_millis(limits::FALTER_MEMORY_MS);
         let has_faltered = self.faltered.is_some_and(|(term, at)| term == seen.term && seen.contact < at + memory);
-        self.paused + self.timing.lease() * if has_faltered { 2 } else { 1 }
+        let dead_at = seen.contact + self.paused + self.timing.lease() * if has_faltered { 2 } else { 1 };
+        let bound = self.overdue_at.filter(|_| !planted::is(Planted::WaitWithoutBound)).map(|at| at + self.timing.lasting());
+        bound.map_or(dead_at, |bound| bound.min(dead_at))
     }
 
     /// When to start an election if nothing else happens. `jitter` keeps nodes from starting together.
@@ -74,7 +82,7 @@ impl Timer {
         if self.term.replace(seen.term).is_some_and(|before| before != seen.term) {
             self.unsteady_terms += 1;
         }
-        let silent = if seen.is_sole_candidate { seen.contact } else { seen.contact + self.silence(seen) + jitter };
+        let silent = if seen.is_sole_candidate { seen.contact } else { self.leader_is_dead_at(seen) + jitter };
         let Some(election) = election else { return silent };
         if seen.has_leader && seen.contact >= election.at + Duration::from_millis(limits::STEADY_MS) {
             self.unsteady_terms = 0;
@@ -146,6 +154,14 @@ mod tests {
         assert_eq!(rig.due_after_look(1, 10, 5_150, 5_180), 10 + 5_030 + 250, "delays add up");
         assert_eq!(rig.due_after_look(2, 5_200, 5_230, 5_230), 5_200 + 250, "a contact ends them");
         assert_eq!(rig.due_after_look(2, 5_400, 5_280, 5_420), 5_400 + 20 + 250, "only the delay after a contact counts");
+    }
+
+    #[test]
+    fn a_node_that_is_late_at_every_look_waits_for_a_bounded_time() {
+        let mut rig = Rig::new();
+        let mut looks = (400..60_000).step_by(400);
+        let elects_at = looks.find(|now| rig.due_after_look(1, 0, now - 399, *now) <= *now);
+        assert_eq!(elects_at, Some(2_000), "the first look after 400 + 1,500 ms");
     }
 
     #[test]

@@ -69,7 +69,7 @@ async fn ask(peer: u64, own: &BootstrapInfo, dialer: &Dialer) -> Result<(Bootstr
     let (mut connection, proved) = dialer.dial(peer, "", Purpose::Bootstrap).await?;
     let exchange = async {
         wire::send(&mut connection, own).await?;
-        Ok((wire::receive(&mut connection).await?, proved.disk))
+        Ok((wire::receive(&mut connection).await?, proved.start.disk))
     };
     wire::within(Duration::from_millis(limits::CONNECT_MS), exchange).await
 }

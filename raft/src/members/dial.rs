@@ -6,10 +6,14 @@
 //! A member may have two addresses: that in its record, which it named itself, and that in this node's configuration. Both are tried in
 //! turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder
 //! that never moved has none in its record.
+//!
+//! A node that runs on another address than its recorded one may be a copy in a test cluster, whose records lead to production. So it dials
+//! only configured addresses until its cluster has accepted the move.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -17,7 +21,8 @@ use holdfast_inventory::{Level, NodeId};
 use tokio::time::Instant;
 
 use super::contacts::Contacts;
-use super::handshake::{Gate, HandshakeError, Peer, initiate};
+use super::gate::Gate;
+use super::handshake::{Call, HandshakeError, Peer, initiate};
 use super::hello::{FIRST_PROTOCOL, PROTOCOL, Purpose, Refusal};
 use super::roll::Roll;
 use crate::net::{Names, Stream, tune};
@@ -33,6 +38,7 @@ pub(crate) struct Dialer {
     contacts: Arc<Contacts>,
     roll: Arc<Roll>,
     configured: Arc<BTreeMap<u64, String>>,
+    is_moving: Arc<AtomicBool>,
     /// For each peer with several addresses, the one to try first.
     turns: Arc<Mutex<BTreeMap<u64, usize>>>,
     outages: Arc<Mutex<BTreeMap<u64, Outage>>>,
@@ -55,6 +61,7 @@ impl Dialer {
             contacts: Arc::default(),
             roll,
             configured: Arc::new(configured),
+            is_moving: Arc::default(),
             turns: Arc::default(),
             outages: Arc::default(),
         }
@@ -85,7 +92,16 @@ impl Dialer {
         &self.contacts
     }
 
+    /// Says whether this node's address differs from the one that its cluster has accepted.
+    pub(crate) fn set_moving(&self, is_moving: bool) {
+        self.is_moving.store(is_moving, Ordering::Relaxed);
+    }
+
     fn addresses(&self, to: u64, fallback: &str) -> Vec<String> {
+        // A configuration that names no other member would leave nobody to ask.
+        if self.is_moving.load(Ordering::Relaxed) && self.others().iter().any(|other| self.configured.contains_key(other)) {
+            return Vec::from_iter(self.configured.get(&to).cloned());
+        }
         let known = self.roll.now();
         let own = known.records.get(NodeId(to)).and_then(|record| record.addresses.as_ref()).map(|addresses| addresses.peer.to_string());
         let founded = || known.peers.get(&NodeId(to)).cloned().or_else(|| (!fallback.is_empty()).then(|| fallback.to_owned()));
@@ -93,11 +109,24 @@ impl Dialer {
         own.into_iter().chain(configured).collect()
     }
 
-    /// Connects to node `to`, at `fallback` if no other address is known. Both sides have admitted each other when this returns; it takes
-    /// [`limits::CONNECT_MS`] at most.
+    /// Connects to node `to`, at `fallback` if no other address is known. Both sides have admitted each other when this returns. It takes
+    /// [`limits::CONNECT_MS`] at most. The first connection to a start of the peer takes longer, because an inquiry precedes it.
     pub(crate) async fn dial(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
+        if !purpose.needs_admission() || self.gate.vetting.passed(to).is_some() {
+            match self.dial_once(to, fallback, purpose).await {
+                Err(HandshakeError::Restarted) => {}
+                result => return result,
+            }
+        }
+        Box::pin(self.inquire(to, fallback)).await?;
+        Box::pin(self.dial_once(to, fallback, purpose)).await
+    }
+
+    pub(super) async fn dial_once(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         let result = wire::within(Duration::from_millis(limits::CONNECT_MS), self.connect_twice(to, fallback, purpose)).await;
         match &result {
+            // The connection that follows an inquiry may still be refused.
+            Ok(_) if purpose == Purpose::Inquiry => {}
             Ok(_) => self.report_recovery(to),
             Err(error) => self.report_failure(to, error),
         }
@@ -125,8 +154,10 @@ impl Dialer {
         for turn in (0..addresses.len()).map(|turn| (first + turn) % addresses.len()) {
             // If the time runs out during this attempt, the next call begins with the other address.
             self.begin_with(to, turn + 1, addresses.len());
-            result = self.connect_at(&addresses[turn], to, purpose).await;
-            let is_elsewhere = matches!(&result, Err(HandshakeError::Wire(_) | HandshakeError::Rejected(Refusal::WrongNode)));
+            let is_configured_elsewhere = self.configured.get(&to).is_some_and(|configured| *configured != addresses[turn]);
+            result = self.connect_at(&addresses[turn], Call { to, purpose, is_configured_elsewhere }).await;
+            let is_elsewhere =
+                matches!(&result, Err(HandshakeError::Wire(_) | HandshakeError::Rejected(Refusal::WrongNode | Refusal::OlderCopy)));
             if !is_elsewhere {
                 self.begin_with(to, turn, addresses.len());
                 break;
@@ -141,41 +172,41 @@ impl Dialer {
         }
     }
 
-    async fn connect_at(&self, address: &str, to: u64, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
+    async fn connect_at(&self, address: &str, call: Call) -> Result<(Connection, Peer), HandshakeError> {
         if self.gate.traffic() == PeerTraffic::Plain {
-            return Box::pin(self.connect_plainly(address, to, purpose)).await;
+            return Box::pin(self.connect_plainly(address, call)).await;
         }
-        let failure = match self.tls.connect(self.open(address, to, purpose).await?).await {
-            Ok(connection) => return self.greet(connection, (to, purpose), PROTOCOL).await,
+        let failure = match self.tls.connect(self.open(address, call).await?).await {
+            Ok(connection) => return self.greet(connection, call, PROTOCOL).await,
             Err(error) => HandshakeError::Wire(error.into()),
         };
         if self.gate.traffic() == PeerTraffic::Encrypted {
             return Err(failure);
         }
-        match Box::pin(self.connect_plainly(address, to, purpose)).await {
+        match Box::pin(self.connect_plainly(address, call)).await {
             // The peer knows TLS, so the first connection just broke.
             Err(HandshakeError::Rejected(Refusal::Plain)) => Err(failure),
             result => result,
         }
     }
 
-    async fn connect_plainly(&self, address: &str, to: u64, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
-        let connection = wire::connection(self.open(address, to, purpose).await?);
-        match self.greet(connection, (to, purpose), PROTOCOL).await {
+    async fn connect_plainly(&self, address: &str, call: Call) -> Result<(Connection, Peer), HandshakeError> {
+        let connection = wire::connection(self.open(address, call).await?);
+        match self.greet(connection, call, PROTOCOL).await {
             // Builds of the first protocol hang up on any other.
             Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::RELEASED => {}
             result => return result,
         }
-        let connection = wire::connection(self.open(address, to, purpose).await?);
-        self.greet(connection, (to, purpose), FIRST_PROTOCOL).await
+        let connection = wire::connection(self.open(address, call).await?);
+        self.greet(connection, call, FIRST_PROTOCOL).await
     }
 
-    async fn greet(&self, mut connection: Connection, call: (u64, Purpose), protocol: u16) -> Result<(Connection, Peer), HandshakeError> {
+    async fn greet(&self, mut connection: Connection, call: Call, protocol: u16) -> Result<(Connection, Peer), HandshakeError> {
         let peer = initiate(&mut connection, &self.gate, call, protocol).await?;
         Ok((connection, peer))
     }
 
-    async fn open(&self, address: &str, to: u64, purpose: Purpose) -> Result<Stream, WireError> {
+    async fn open(&self, address: &str, Call { to, purpose, .. }: Call) -> Result<Stream, WireError> {
         let connecting = async { self.names.connect(to, address).await.map_err(WireError::Io) };
         let stream = wire::within(Duration::from_millis(limits::TCP_CONNECT_MS), connecting).await?;
         let unacknowledged = if purpose == Purpose::Snapshot { limits::SNAPSHOT_STALL_MS } else { limits::UNACKNOWLEDGED_MS };
@@ -191,7 +222,10 @@ impl Dialer {
     pub(crate) fn report_failure(&self, to: u64, error: &HandshakeError) {
         self.contacts.failed(to, error);
         // A peer that is starting needs no warning.
-        if matches!(error, HandshakeError::Refused(Refusal::NotReady) | HandshakeError::Rejected(Refusal::NotReady)) {
+        if matches!(
+            error,
+            HandshakeError::Refused(Refusal::NotReady) | HandshakeError::Rejected(Refusal::NotReady) | HandshakeError::Restarted
+        ) {
             tracing::debug!(peer = to, %error, "no connection");
             return;
         }

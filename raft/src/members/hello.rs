@@ -41,7 +41,7 @@ pub(crate) enum Purpose {
     Forward,
     /// Founding a cluster; the only purpose that needs no cluster id.
     Bootstrap,
-    /// A starting node asks which of its starts the peer has seen. Nothing follows the hello.
+    /// Finds out which start answers at a member's address, and what it knows of the caller's disk. One ping may follow the hello.
     Inquiry,
     /// A new node asks for a member record. It has no cluster id yet.
     Join,
@@ -65,7 +65,13 @@ pub(crate) struct NodeIdentity {
     pub(crate) cluster: Option<u128>,
 }
 
-/// The latest start of one node that another node has recorded.
+impl NodeIdentity {
+    pub(crate) fn start(&self) -> SeenStart {
+        SeenStart { disk: self.disk, incarnation: self.incarnation, start_nonce: self.start_nonce }
+    }
+}
+
+/// One start of a node's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SeenStart {
     pub(crate) disk: u128,
@@ -127,7 +133,7 @@ impl Message for Verdict {
 pub(crate) enum Refusal {
     /// Not a peer of this protocol, or another version of it.
     Protocol,
-    /// The hello was meant for another node.
+    /// The hello was meant for another node, or the caller does not answer at its address.
     WrongNode,
     /// The node belongs to another cluster.
     WrongCluster,
@@ -164,7 +170,7 @@ impl Refusal {
                 return Cow::Owned(format!("{why}. Put the original disk back, or {MEMBER_LOST}"));
             }
             Refusal::OlderCopy => {
-                let why = "this is an older copy of the data directory: the cluster has seen a later start of this node";
+                let why = "this is an older copy of the data directory: the cluster has seen another start of this node, which is later or still runs";
                 return Cow::Owned(format!("{why}. Put the current directory back, or {MEMBER_LOST}"));
             }
             Refusal::Fault => "it could not record this node on its disk",
@@ -173,7 +179,10 @@ impl Refusal {
             }
             Refusal::Protocol => "the cluster uses what this build does not know: start the build that the other nodes run",
             Refusal::Superseded => "its cluster was restored to replace this one",
-            Refusal::WrongNode | Refusal::WrongCluster | Refusal::NotReady | Refusal::Plain => self.of_peer(),
+            Refusal::WrongNode => {
+                "it cannot reach this node at the address that it has for it: check the firewalls and both configurations"
+            }
+            Refusal::WrongCluster | Refusal::NotReady | Refusal::Plain => self.of_peer(),
         })
     }
 

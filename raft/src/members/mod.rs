@@ -4,8 +4,10 @@
 //! |---|---|
 //! | `bootstrap` | how the members of a new cluster agree on its roster |
 //! | `founding` | the first entries of a new cluster: its parameters and its level |
-//! | `hello`, `proof`, `handshake` | the messages of the hello; proof of the shared secret; the exchange and its checks |
+//! | `hello`, `proof`, `handshake` | the messages of the hello; proof of the shared secret; the exchange |
+//! | `gate` | this node's identity, and the checks of a peer's |
 //! | `dial`, `contacts` | outgoing connections: TCP, TLS, then the hello; the result of the last attempt to reach each peer |
+//! | `vetting` | how a member is told from a copy of its disk |
 //! | `join` | how a new node gets its member record |
 //! | `levels` | what the cluster uses, and what each member's build knows |
 //! | `roll` | the members as this node knows them |
@@ -20,6 +22,7 @@ pub(crate) mod bootstrap;
 mod contacts;
 mod dial;
 pub(crate) mod founding;
+mod gate;
 mod handshake;
 mod hello;
 pub(crate) mod join;
@@ -34,10 +37,12 @@ mod roll;
 pub(crate) mod strangers;
 #[cfg(test)]
 mod tls_tests;
+mod vetting;
 
-pub(crate) use contacts::{Contact, Contacts};
+pub(crate) use contacts::Contact;
 pub(crate) use dial::Dialer;
-pub(crate) use handshake::{Gate, HandshakeError, Peer, respond};
+pub(crate) use gate::Gate;
+pub(crate) use handshake::{HandshakeError, Peer, respond};
 #[cfg(test)]
 pub(crate) use hello::{FIRST_PROTOCOL, MAGIC, NodeIdentity, SeenStart};
 #[cfg(any(test, feature = "fuzzing"))]
@@ -46,3 +51,4 @@ pub(crate) use hello::{Purpose, Refusal};
 pub(crate) use levels::Levels;
 pub(crate) use proof::ClusterKeys;
 pub(crate) use roll::{Known, Roll};
+pub(crate) use vetting::Vetting;

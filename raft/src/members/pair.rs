@@ -9,16 +9,19 @@ use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
 
 use super::dial::Dialer;
-use super::handshake::{Gate, HandshakeError, Peer, initiate, respond};
+use super::gate::Gate;
+use super::handshake::{Call, HandshakeError, Peer, initiate, respond};
 use super::hello::Purpose;
 use super::proof::ClusterKeys;
+use super::vetting::Vetting;
+use crate::Timing;
 use crate::alarm::Alarm;
 use crate::wire::{self, Connection, Tls, WireError};
 
 /// The secret with which a node proves, and the other one that it accepts.
 pub(crate) type Secrets = (&'static str, Option<&'static str>);
 
-/// Nodes 1 and 2, whose disks exist as long as this does.
+/// Nodes 1 and 2, whose disks exist as long as this does. They have made their inquiries.
 pub(crate) struct Pair {
     pub(crate) gates: [Arc<Gate>; 2],
     _disks: [TempDir; 2],
@@ -41,9 +44,14 @@ impl Pair {
         let members: BTreeMap<_, _> = nodes.iter().map(|identity| (identity.node, identity.disk)).collect();
         let mut gates = nodes.iter_mut().zip(&dirs).zip(secrets).zip(clusters).map(|(((identity, dir), (own, other)), cluster)| {
             dir.set_roster(identity, Roster { cluster, members: members.clone() }).unwrap();
-            Arc::new(Gate::new(identity, ClusterKeys::new("test", own, other), dir.peers(identity).unwrap(), Alarm::new()))
+            let (keys, vetting) = (ClusterKeys::new("test", own, other), Vetting::new(None, Timing::default()));
+            Arc::new(Gate::new(identity, keys, dir.peers(identity).unwrap(), vetting, Alarm::new()))
         });
-        Self { gates: [gates.next().unwrap(), gates.next().unwrap()], _disks: disks }
+        let gates = [gates.next().unwrap(), gates.next().unwrap()];
+        for (gate, other) in gates.iter().zip(gates.iter().rev()) {
+            gate.vetting.pass(other.node(), other.identity().start());
+        }
+        Self { gates, _disks: disks }
     }
 
     /// Node 1 calls node 2 and offers `protocol`.
@@ -57,11 +65,11 @@ impl Pair {
             result
         };
         let calling = async {
-            let result = initiate(near, own, (2, Purpose::Control), protocol).await;
+            let result = initiate(near, own, Call { to: 2, purpose: Purpose::Control, is_configured_elsewhere: false }, protocol).await;
             ended(near, result).await
         };
         let answering = async {
-            let result = respond(far, other, true).await;
+            let result = respond(far, &without_addresses(other), true).await;
             ended(far, result).await
         };
         tokio::join!(Box::pin(calling), Box::pin(answering)).into()
@@ -78,9 +86,13 @@ impl Pair {
     pub(crate) async fn answer(&self, listener: &TcpListener) -> Result<Connection, HandshakeError> {
         let stream = listener.accept().await.unwrap().0;
         let mut connection = Tls::new().unwrap().accept(stream).await.map_err(WireError::Io)?;
-        respond(&mut connection, &self.gates[1], true).await?;
+        respond(&mut connection, &without_addresses(&self.gates[1]), true).await?;
         Ok(connection)
     }
+}
+
+fn without_addresses(gate: &Arc<Gate>) -> Dialer {
+    Dialer::new(Arc::clone(gate), Tls::new().unwrap(), Arc::default(), BTreeMap::new())
 }
 
 async fn sockets() -> [TcpStream; 2] {

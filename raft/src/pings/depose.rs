@@ -5,6 +5,9 @@
 //! links too, and so would the next one. A voter that objects asks those to which its links are good. If they make a majority and all object,
 //! it starts the election of a transfer, which waits for no lease.
 //!
+//! With five voters, the majority may need a voter whose own link to the leader is good. That voter joins the objection if the leader says
+//! itself that it has no working links to a majority.
+//!
 //! If its log is too short, it loses. The new term still ends the old leader's, and an ordinary election follows. In that one the old leader
 //! starts last (`elections`). Timing decides only who leads: no read rests on a lease.
 
@@ -70,9 +73,10 @@ impl Pings {
                 watch = Watch::new(vote, now);
             }
             let fault = self.links.fault(leader, now).filter(|_| !planted::is(Planted::KeepBadLeader));
-            let objection = watch.objects(applied, fault, now, self.timing).then(|| VoteV1::from(&vote));
-            *self.objection.lock().unwrap_or_else(PoisonError::into_inner) = objection;
-            if objection.is_some() && self.majority_objects((&vote).into()).await {
+            let objects = watch.objects(applied, fault, now, self.timing);
+            let joins = self.links.is_good(leader, now) && self.links.lacks_majority(leader) && !planted::is(Planted::KeepStuckLeader);
+            *self.objection.lock().unwrap_or_else(PoisonError::into_inner) = (objects || joins).then(|| VoteV1::from(&vote));
+            if objects && self.majority_objects((&vote).into()).await {
                 tracing::warn!(leader, ?fault, "a majority has bad links to the leader and good ones to each other: electing another");
                 if self.consensus.handle_transfer_leader(TransferLeaderRequest::new(vote, self.own(), None)).await.is_err() {
                     return;

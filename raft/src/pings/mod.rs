@@ -23,7 +23,6 @@ use holdfast_inventory::Level;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::alarm::Alarm;
 use crate::links::{Grade, LinkFault, Links};
 use crate::machine::Consensus;
 use crate::members::Purpose;
@@ -31,8 +30,8 @@ use crate::mirror::VoteV1;
 use crate::network::{Spares, control};
 use crate::sync_times::SyncTimes;
 use crate::types::StoredMembership;
-use crate::wire::{self, Confirmed, Connection, ControlRequest, ControlResponse, Pong, WireError};
-use crate::{Fatal, Timing, limits};
+use crate::wire::{Confirmed, Connection, ControlRequest, ControlResponse, Pong, ping};
+use crate::{Timing, limits};
 
 /// Sends and answers the pings of one node.
 pub(crate) struct Pings {
@@ -53,21 +52,23 @@ impl Pings {
         Arc::new(Self { links, consensus, spares, syncs, timing, confirmed: Mutex::default(), objection: Mutex::default() })
     }
 
-    /// Runs until the node stops. A disk that turns out to be an older image raises the `alarm`.
-    pub(crate) async fn run(self: Arc<Self>, alarm: Alarm) {
+    /// Runs until the node stops. A disk that turns out to be an older image stops it.
+    pub(crate) async fn run(self: Arc<Self>) {
         let (mut following, mut followed) = (FuturesUnordered::new(), Vec::new());
         let mut deposing = pin!(self.depose_bad_leaders());
+        let mut readmitting = pin!(self.follow_readmissions());
         loop {
             for peer in self.targets() {
                 if !followed.contains(&peer) {
                     followed.push(peer);
-                    following.push(self.follow(peer, &alarm));
+                    following.push(self.follow(peer));
                 }
             }
             tokio::select! {
                 biased;
                 Some(done) = following.next() => followed.retain(|peer| *peer != done),
                 () = &mut deposing => return,
+                () = &mut readmitting => return,
                 () = sleep(Duration::from_millis(limits::PING_EVERY_MS)) => {}
             }
         }
@@ -75,16 +76,20 @@ impl Pings {
 
     /// The response to a ping of `peer`, with its padding.
     pub(crate) fn answer(&self, peer: u64, padding: bytes::Bytes) -> Pong {
-        let now = Instant::now();
-        self.links.pinged(peer, now);
+        self.links.pinged(peer, Instant::now());
+        self.pong(peer, padding)
+    }
+
+    /// What this node has to tell `peer`.
+    pub(crate) fn pong(&self, peer: u64, padding: bytes::Bytes) -> Pong {
         Pong {
             padding,
             own: self.own_disk(),
             yours: self.disk_of(peer),
-            fault: self.links.fault(peer, now),
+            fault: self.links.fault(peer, Instant::now()),
             objection: self.objection(),
             reaches_majority: self.reaches_majority(),
-            sync_ms: u64::try_from(self.syncs.typical().unwrap_or_default().as_millis()).unwrap_or(u64::MAX),
+            sync_ms: u64::try_from(self.syncs.typical().max(self.syncs.stall()).unwrap_or_default().as_millis()).unwrap_or(u64::MAX),
             succession: self.spares.dialer.gate.strangers.succession(),
         }
     }
@@ -129,7 +134,7 @@ impl Pings {
     }
 
     /// Pings `peer` for as long as it is a target, and returns it.
-    async fn follow(&self, peer: u64, alarm: &Alarm) -> u64 {
+    async fn follow(&self, peer: u64) -> u64 {
         let mut connection = None;
         while self.targets().contains(&peer) {
             let began = Instant::now();
@@ -137,11 +142,10 @@ impl Pings {
             let since = self.links.record(peer, grade, began, Instant::now());
             let inbound = pong.as_ref().and_then(|pong| pong.fault);
             self.links.told(peer, inbound, Instant::now());
+            self.links.told_reach(peer, pong.as_ref().is_none_or(|pong| pong.reaches_majority));
             if let Some(pong) = pong {
                 self.spares.dialer.gate.strangers.learn(pong.succession);
-                if let Some(reason) = self.check_disks(peer, &pong).await {
-                    alarm.raise(Fatal::Refused(format!("refused by node {peer}: {reason}")));
-                }
+                self.check_disks(peer, &pong).await;
             }
             // A change is confirmed or refuted soon. Lasting slowness gets no more traffic than a good link.
             let is_news = (grade != Grade::Good || inbound.is_some()) && since.elapsed() < self.timing.lasting();
@@ -187,15 +191,4 @@ impl Pings {
         };
         result.map(|value| (value, began.elapsed())).map_err(|_| fault)
     }
-}
-
-async fn ping(connection: &mut Connection, bytes: usize) -> Result<Pong, WireError> {
-    wire::within(Duration::from_millis(limits::CONTROL_RESPONSE_MS), async {
-        wire::send(connection, &ControlRequest::Ping(vec![0; bytes].into())).await?;
-        match wire::receive(connection).await? {
-            ControlResponse::Pong(pong) => Ok(pong),
-            _ => Err(WireError::Closed),
-        }
-    })
-    .await
 }

@@ -2,48 +2,60 @@
 //!
 //! Such a disk lists the right starts, so the hello admits it. But it has forgotten votes and entries that the others count on. Each member
 //! therefore remembers the highest term and the last committed entry that every other one had on its disk, and tells it in each response to a
-//! ping. Neither ever goes back on a sound disk. A node that has less stops.
+//! ping. Neither ever goes back on a sound disk. A node that has less stops. It first asks in an inquiry, before the peer records its start
+//! (`members::vetting`). The pings here cover older builds, and a machine that is put back together with its memory.
 //!
 //! The memory is not on disk. An image is recognised as long as one member that saw the later state is running: the leader knows of every
 //! commit, and the others of those until the last ping.
 
+use std::collections::BTreeSet;
 use std::sync::PoisonError;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_inventory::NodeId;
-use holdfast_storage::MEMBER_LOST;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::Pings;
 use crate::elections::read_core;
+use crate::limits;
 use crate::types::{LogId, log_index};
 use crate::wire::{Confirmed, Pong};
-use crate::{StartError, limits};
 
 impl Pings {
     /// Asks the members that have said hello. Must run before this node votes or takes entries, which would hide what it lacks.
-    pub(crate) async fn check_own_disk(&self) -> Result<(), StartError> {
-        let within = Duration::from_millis(limits::INQUIRY_MS);
-        let check = async |peer: u64| Some((peer, self.check_disks(peer, &self.ask(peer, within).await?).await?));
-        match join_all(self.spares.dialer.others().into_iter().map(check)).await.into_iter().flatten().next() {
-            Some((by, reason)) => Err(StartError::Refused { by: NodeId(by), reason }),
-            None => Ok(()),
+    pub(crate) async fn check_own_disk(&self) {
+        let check = async |peer: u64| {
+            if let Some(pong) = self.ask(peer, Duration::from_millis(limits::INQUIRY_MS)).await {
+                self.check_disks(peer, &pong).await;
+            }
+        };
+        join_all(self.spares.dialer.others().into_iter().map(check)).await;
+    }
+
+    /// Remembers what the peer has on its disk. Stops this node if it lacks what the peer remembers.
+    pub(super) async fn check_disks(&self, peer: u64, pong: &Pong) {
+        self.remember(peer, pong.own);
+        let gate = &self.spares.dialer.gate;
+        let has =
+            read_core(&self.consensus, |state| Confirmed { term: state.vote_ref().leader_id.term, index: index(state.log_ids.last()) });
+        if let Some(reason) = has.await.filter(|_| gate.vetting.checks_own_disk()).and_then(|has| has.lack(pong.yours)) {
+            gate.stop(peer, &reason);
         }
     }
 
-    /// Remembers what the peer has on its disk. Returns the reason to stop if this node lacks what the peer remembers.
-    pub(super) async fn check_disks(&self, peer: u64, pong: &Pong) -> Option<String> {
-        self.remember(peer, pong.own);
-        let had = pong.yours;
-        let has =
-            read_core(&self.consensus, |state| Confirmed { term: state.vote_ref().leader_id.term, index: index(state.log_ids.last()) });
-        let has = has.await.filter(|has| has.term < had.term || has.index < had.index)?;
-        Some(format!(
-            "this is an older copy of the data directory, as from an image of the machine: it has term {} and log entry {}, but this node \
-             had confirmed term {} and entry {}. Put the current directory back, or {MEMBER_LOST}",
-            has.term, has.index, had.term, had.index
-        ))
+    /// A readmitted member may lack entries that its copy has acknowledged. Makes a leader send them again. Runs until consensus stops.
+    pub(super) async fn follow_readmissions(&self) {
+        let readmitted = &self.spares.dialer.gate.vetting.readmitted;
+        let mut waiting = readmitted.subscribe();
+        while waiting.wait_for(|peers| !peers.is_empty()).await.is_ok() {
+            for peer in readmitted.send_replace(BTreeSet::new()) {
+                tracing::warn!(peer, "an operator has readmitted this member, which may lack votes and entries");
+                // A node that does not lead has nothing to reset.
+                if self.consensus.trigger().allow_next_revert(&peer, true).await.is_err() {
+                    return;
+                }
+            }
+        }
     }
 
     /// What this node has synced and can never drop.

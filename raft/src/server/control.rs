@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::StreamExt;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderError, TransferLeaderRequest};
 use tokio::time::{Instant, sleep};
@@ -22,6 +23,14 @@ pub(crate) async fn serve(mut connection: Connection, peer: u64, running: &Runni
         };
         let response = respond(request, peer, running).await.unwrap_or(ControlResponse::Stopped);
         wire::send(&mut connection, &response).await?;
+    }
+}
+
+/// Responds to the one ping that may follow an inquiry. The caller is not admitted, so its ping says nothing about a link.
+pub(crate) async fn serve_inquiry(mut connection: Connection, peer: u64, running: &Running) -> Result<(), WireError> {
+    match wire::within(Duration::from_millis(limits::CONTROL_RESPONSE_MS), wire::receive(&mut connection)).await? {
+        ControlRequest::Ping(_) => wire::send(&mut connection, &ControlResponse::Pong(running.pings.pong(peer, Bytes::new()))).await,
+        _ => Err(WireError::Malformed("only a ping may follow an inquiry".into())),
     }
 }
 

@@ -18,11 +18,11 @@ use tokio_util::sync::CancellationToken;
 use crate::alarm::Alarm;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Gate, HandshakeError, Peer, Purpose, respond};
-use crate::net::{Listener, Names, Source, Stream, tune};
+use crate::net::{Listener, Source, Stream, tune};
 use crate::pings::Pings;
 use crate::stores::Stores;
 use crate::sync_times::SyncTimes;
-use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, Tls, WireError};
+use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, WireError};
 use crate::{MemberError, Service, Timing, limits};
 
 /// Answers requests about the members, once the node runs.
@@ -45,8 +45,7 @@ pub(crate) struct Running {
 /// What the connections share.
 pub(crate) struct Host {
     pub(crate) gate: Arc<Gate>,
-    names: Arc<Names>,
-    tls: Tls,
+    dialer: Dialer,
     pub(crate) service: Arc<dyn Service>,
     pub(crate) orders: OrderLog,
     pub(crate) snapshots: Snapshots,
@@ -64,8 +63,7 @@ impl Host {
     pub(crate) fn new(dialer: &Dialer, service: Arc<dyn Service>, stores: &Stores, alarm: Alarm, bootstrap: BootstrapInfo) -> Self {
         Self {
             gate: Arc::clone(&dialer.gate),
-            names: Arc::clone(&dialer.names),
-            tls: dialer.tls.clone(),
+            dialer: dialer.clone(),
             service,
             orders: stores.orders.clone(),
             snapshots: stores.snapshots.clone(),
@@ -121,14 +119,14 @@ async fn accept(listener: Listener, host: &Arc<Host>, connections: &mut JoinSet<
 async fn serve_connection(stream: Stream, source: Source, host: &Arc<Host>) -> Result<(), HandshakeError> {
     tune(&stream, Duration::from_millis(limits::UNACKNOWLEDGED_MS)).map_err(WireError::Io)?;
     let hello = wire::within(Duration::from_millis(limits::CONNECT_MS), async {
-        let mut connection = host.tls.accept(stream).await.map_err(WireError::Io)?;
-        let peer = respond(&mut connection, &host.gate, host.running.get().is_some()).await?;
+        let mut connection = host.dialer.tls.accept(stream).await.map_err(WireError::Io)?;
+        let peer = respond(&mut connection, &host.dialer, host.running.get().is_some()).await?;
         Ok::<_, HandshakeError>((connection, peer))
     });
     let Some(greeted) = host.stopping.run_until_cancelled(hello).await else { return Ok(()) };
     let (connection, peer) = greeted?;
     if peer.purpose.needs_admission() {
-        host.names.saw(peer.node, source);
+        host.dialer.names.saw(peer.node, source);
     }
     Ok(dispatch(connection, peer, host).await?)
 }
@@ -136,7 +134,9 @@ async fn serve_connection(stream: Stream, source: Source, host: &Arc<Host>) -> R
 async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> Result<(), WireError> {
     let (stopping, running) = (&host.stopping, host.running.get().ok_or(WireError::Closed));
     match peer.purpose {
-        Purpose::Inquiry => Ok(()),
+        // What this node remembers of the member says nothing about another disk.
+        Purpose::Inquiry if host.gate.knows_other_disk(peer.node, peer.start.disk) => Ok(()),
+        Purpose::Inquiry => stopping.run_until_cancelled(control::serve_inquiry(connection, peer.node, running?)).await.unwrap_or(Ok(())),
         Purpose::Join => {
             let request: JoinRequest = wire::receive(&mut connection).await?;
             let response = stopping.run_until_cancelled(admit(&peer, request, host)).await;
@@ -163,5 +163,5 @@ async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> R
 
 async fn admit(peer: &Peer, request: JoinRequest, host: &Host) -> Result<Admitted, MemberError> {
     let members = host.members.get().ok_or(MemberError::NoLeader)?;
-    members.admit(NodeId(peer.node), DiskId(peer.disk), request).await
+    members.admit(NodeId(peer.node), DiskId(peer.start.disk), request).await
 }

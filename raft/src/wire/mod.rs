@@ -14,5 +14,5 @@ pub(crate) use frame::{Connection, WireError, connection, pack, receive, send, u
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) use frame::{Message, seal};
 pub(crate) use message::*;
-pub(crate) use pong::{Confirmed, Pong};
+pub(crate) use pong::{Confirmed, Pong, ping};
 pub(crate) use tls::Tls;

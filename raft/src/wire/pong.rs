@@ -1,11 +1,14 @@
-//! What a member tells in the response to a ping.
+//! A ping, and what a member tells in the response.
+
+use std::time::Duration;
 
 use bytes::Bytes;
-use holdfast_storage::Succession;
+use holdfast_storage::{MEMBER_LOST, Succession};
 use serde::{Deserialize, Serialize};
 
-use crate::LinkFault;
+use super::{Connection, ControlRequest, ControlResponse, WireError, receive, send, within};
 use crate::mirror::VoteV1;
+use crate::{LinkFault, limits};
 
 /// The response to a ping.
 #[derive(Debug, Serialize, Deserialize)]
@@ -22,7 +25,7 @@ pub(crate) struct Pong {
     pub(crate) objection: Option<VoteV1>,
     /// Whether it has working links to a majority.
     pub(crate) reaches_majority: bool,
-    /// The typical time of its syncs.
+    /// The typical time of its syncs, or that of its current one if its disk is stalled.
     pub(crate) sync_ms: u64,
     /// What it knows of the clusters before and after this one.
     pub(crate) succession: Succession,
@@ -33,4 +36,29 @@ pub(crate) struct Pong {
 pub(crate) struct Confirmed {
     pub(crate) term: u64,
     pub(crate) index: u64,
+}
+
+impl Confirmed {
+    /// The reason to stop, if a disk with this content lacks what a peer remembers of it.
+    pub(crate) fn lack(self, remembered: Self) -> Option<String> {
+        (self.term < remembered.term || self.index < remembered.index).then(|| {
+            format!(
+                "this is an older copy of the data directory, as from an image of the machine: it has term {} and log entry {}, but this node \
+                 had confirmed term {} and entry {}. Put the current directory back, or {MEMBER_LOST}",
+                self.term, self.index, remembered.term, remembered.index
+            )
+        })
+    }
+}
+
+/// Sends a ping with so many bytes of padding, and waits for its response.
+pub(crate) async fn ping(connection: &mut Connection, bytes: usize) -> Result<Pong, WireError> {
+    within(Duration::from_millis(limits::CONTROL_RESPONSE_MS), async {
+        send(connection, &ControlRequest::Ping(vec![0; bytes].into())).await?;
+        match receive(connection).await? {
+            ControlResponse::Pong(pong) => Ok(pong),
+            _ => Err(WireError::Closed),
+        }
+    })
+    .await
 }

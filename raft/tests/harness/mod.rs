@@ -19,7 +19,7 @@ use holdfast_inventory::{
     Applied, Command, CommandOutcome, CreateSku, Level, LogIndex, Millis, NodeId, Params, SettingsPatch, SkuName, Stamp, codec,
 };
 use holdfast_raft::{
-    Join, Observer, PeerNode, ProposeError, RaftConfig, RaftNode, Service, SnapshotPolicy, StampSource, StartError, Timing,
+    Fatal, Join, Observer, PeerNode, ProposeError, RaftConfig, RaftNode, Service, SnapshotPolicy, StampSource, StartError, Timing,
 };
 use holdfast_storage::{DataDir, Disk, OpenError, OpenMode};
 use tempfile::TempDir;
@@ -185,6 +185,14 @@ impl Cluster {
         }
     }
 
+    /// The unchanged configuration of a node with a listener at another address, and that address.
+    pub fn config_elsewhere(&mut self, id: NodeId) -> (RaftConfig, String) {
+        let listener = listener();
+        let address = member(&listener).peer;
+        self.listeners.insert(id, listener);
+        (self.config(id, false), address)
+    }
+
     pub async fn try_start(&mut self, id: NodeId, bootstrap: bool) -> Result<Running, StartError> {
         let config = self.config(id, bootstrap);
         let running = start_on(config, self.dirs[&id].path(), self.disk.clone(), Arc::clone(&self.clock)).await?;
@@ -279,6 +287,20 @@ pub async fn start(config: RaftConfig, path: &Path) -> Result<Running, StartErro
     start_on(config, path, Disk::default(), Arc::default()).await
 }
 
+/// Starts a directory that must be refused, at its start or soon after. Returns the reason, or nothing if the node runs on.
+pub async fn refused(config: RaftConfig, dir: &TempDir) -> String {
+    match start(config, dir.path()).await {
+        Ok(running) => {
+            let mut fatal = running.node.fatal();
+            drop(tokio::time::timeout(DEADLINE, fatal.wait_for(Option::is_some)).await);
+            running.node.shutdown().await;
+            if let Some(Fatal::Refused(reason)) = &*fatal.borrow() { reason.clone() } else { String::new() }
+        }
+        Err(StartError::RefusedDisk(reason)) => reason,
+        Err(other) => panic!("{other}"),
+    }
+}
+
 async fn start_on(config: RaftConfig, path: &Path, disk: Disk, clock: Arc<Counter>) -> Result<Running, StartError> {
     let observed = Arc::new(Observed::default());
     let data = opened(path).await.on_disk(disk);
@@ -307,6 +329,19 @@ pub fn rebound(address: &str) -> TcpListener {
             Err(error) => assert!(Instant::now() < deadline, "{address}: {error}"),
         }
         std::thread::sleep(Duration::from_millis(5));
+    }
+}
+
+pub fn copy_dir(from: &Path, to: &Path) {
+    for entry in std::fs::read_dir(from).unwrap() {
+        let entry = entry.unwrap();
+        let target = to.join(entry.file_name());
+        if entry.file_type().unwrap().is_dir() {
+            std::fs::create_dir(&target).unwrap();
+            copy_dir(&entry.path(), &target);
+        } else if entry.file_name() != "lock" {
+            std::fs::copy(entry.path(), &target).unwrap();
+        }
     }
 }
 

@@ -1,12 +1,11 @@
 //! Founding a cluster, and the disks, secrets and clusters that a member refuses.
 
-use std::path::Path;
 use std::time::Duration;
 
 use holdfast_inventory::{LogIndex, NodeId};
-use holdfast_raft::{Fatal, SnapshotPolicy, StartError};
+use holdfast_raft::{SnapshotPolicy, StartError};
 
-use crate::harness::{self, Cluster, DEADLINE, eventually};
+use crate::harness::{self, Cluster, copy_dir, eventually};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_empty_directory_needs_the_bootstrap_flag() {
@@ -81,16 +80,12 @@ async fn a_member_on_an_unknown_disk_is_refused_before_any_vote() {
         data.set_roster(&mut identity, roster).unwrap();
     }
     cluster.try_start(NodeId(1), false).await.unwrap();
-    cluster.dirs.insert(NodeId(3), forged);
-    let stranger = cluster.try_start(NodeId(3), false).await.unwrap();
-    cluster.running.remove(&NodeId(3));
-    let mut fatal = stranger.node.fatal();
-    let reason =
-        tokio::time::timeout(DEADLINE, fatal.wait_for(Option::is_some)).await.expect("the alarm stayed silent").unwrap().clone().unwrap();
-    assert!(matches!(&reason, Fatal::Refused(why) if why.starts_with("refused by node ") && why.contains("another disk")), "{reason}");
+    let reason = harness::refused(cluster.config(NodeId(3), false), &forged).await;
+    assert!(reason.starts_with("refused by node ") && reason.contains("another disk"), "the disk was believed: {reason}");
     let index = cluster.create_sku("ticket").await;
     cluster.everyone_has(index).await;
-    assert_eq!(stranger.node.status().committed, LogIndex(0));
+    let log = harness::opened(forged.path()).await.log().unwrap();
+    assert!(log.bounds().last.is_none(), "it received an entry");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -116,7 +111,7 @@ async fn an_older_copy_of_a_disk_is_refused() {
     // Each attempt counts as a start of the copy, so its count passes the one that the others have recorded.
     for _ in 0..3 {
         let refused = cluster.try_start(NodeId(3), false).await.err().expect("an older copy started");
-        assert!(matches!(&refused, StartError::Refused { reason, .. } if reason.contains("older copy")), "{refused}");
+        assert!(matches!(&refused, StartError::RefusedDisk(reason) if reason.contains("older copy")), "{refused}");
     }
 }
 
@@ -138,7 +133,7 @@ async fn an_older_copy_that_was_started_alone_is_refused_and_the_disk_itself_is_
     }
     let disk = cluster.dirs.insert(NodeId(3), copy).unwrap();
     let refused = cluster.try_start(NodeId(3), false).await.err().expect("an older copy started");
-    assert!(matches!(&refused, StartError::Refused { reason, .. } if reason.contains("older copy")), "{refused}");
+    assert!(matches!(&refused, StartError::RefusedDisk(reason) if reason.contains("older copy")), "{refused}");
 
     cluster.dirs.insert(NodeId(3), disk);
     cluster.try_start(NodeId(3), false).await.unwrap();
@@ -164,7 +159,7 @@ async fn one_member_that_knows_better_is_enough_to_refuse_an_older_copy() {
     let disk = cluster.dirs.insert(NodeId(3), copy).unwrap();
     for _ in 0..3 {
         let refused = cluster.try_start(NodeId(3), false).await.err().expect("an older copy started");
-        assert!(matches!(&refused, StartError::Refused { reason, .. } if reason.contains("older copy")), "{refused}");
+        assert!(matches!(&refused, StartError::RefusedDisk(reason) if reason.contains("older copy")), "{refused}");
     }
     cluster.dirs.insert(NodeId(3), disk);
     cluster.try_start(NodeId(3), false).await.unwrap();
@@ -225,19 +220,6 @@ async fn the_bootstrap_flag_has_no_effect_on_a_member() {
     assert!(cluster.create_sku("later").await > index);
 }
 
-fn copy_dir(from: &Path, to: &Path) {
-    for entry in std::fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let target = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            std::fs::create_dir(&target).unwrap();
-            copy_dir(&entry.path(), &target);
-        } else if entry.file_name() != "lock" {
-            std::fs::copy(entry.path(), &target).unwrap();
-        }
-    }
-}
-
 #[cfg(feature = "planted-bugs")]
 #[test]
 #[ignore = "plants a bug in the whole process, and runs alone"]
@@ -245,5 +227,5 @@ fn a_planted_bug_of_the_hello_is_caught() {
     use holdfast_inventory::planted::not_caught;
     use holdfast_raft::planted::{Planted, plant};
     let test = a_member_on_an_unknown_disk_is_refused_before_any_vote as fn();
-    assert_eq!(not_caught(plant, &[(Planted::BelieveAnyDisk, test, "the alarm stayed silent")]), []);
+    assert_eq!(not_caught(plant, &[(Planted::BelieveAnyDisk, test, "the disk was believed")]), []);
 }

@@ -18,7 +18,7 @@ async fn a_lost_disk_is_replaced_and_never_comes_back() {
     all_agree(&cluster, "after").await;
 
     let refused = cluster.try_start(NodeId(2), false).await.err().expect("a removed node started");
-    assert!(matches!(&refused, StartError::Refused { reason, .. } if reason.contains("was removed")), "{refused}");
+    assert!(matches!(&refused, StartError::RefusedDisk(reason) if reason.contains("was removed")), "{refused}");
     cluster.dirs.insert(NodeId(2), tempfile::tempdir().expect("a directory"));
     let refused = cluster.try_join(2, VOTER).await.err().expect("an id was used again");
     assert!(refused.to_string().contains("take 5"), "{refused}");
@@ -83,19 +83,19 @@ async fn two_lost_disks_among_five_are_replaced() {
     all_agree(&cluster, "after").await;
 }
 
-/// Its heartbeats would keep the other node from voting for a leader that reaches a majority.
+/// The leader is stuck for long enough to look for a successor, and may take the last follower for one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_without_a_majority_falls_silent_also_if_the_cluster_grew_since_its_start() {
+async fn two_of_four_voters_go_on_when_a_third_one_returns() {
     let mut cluster = four().await;
     let leader = cluster.leader().await;
     let others: Vec<NodeId> = cluster.running.keys().copied().filter(|node| *node != leader).collect();
     for node in &others[1..] {
         cluster.stop(*node).await;
     }
-    let silence = Some(cluster.timing.election_max_ms);
-    eventually("silence towards the last follower", || {
+    let stuck = Some(10 * cluster.timing.election_max_ms);
+    eventually("ten leases without a majority", || {
         let status = cluster.running[&leader].node.status();
-        (status.members[&others[0]].last_heard_ms > silence).then_some(())
+        (status.last_quorum_ack_ms > stuck || status.leader != Some(leader)).then_some(())
     })
     .await;
     cluster.try_start(others[1], false).await.expect("it is a member");

@@ -7,6 +7,7 @@
 #[path = "../harness/mod.rs"]
 mod harness;
 
+mod copies;
 mod erasing;
 mod identity;
 mod links;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use holdfast_inventory::{Incarnation, Level, LogIndex, NodeId, codec};
 
 use super::identity::{IdentityV1, IdentityV2};
+use super::own_starts::before_readmission;
 use crate::disk::chance;
 use crate::disk::durable_file::{DurableFile, VERSION, VERSION_WITH_LEVEL, sync_dir};
 use crate::disk::files::{self, DirBuilder};
@@ -107,14 +108,39 @@ impl DataDir {
 
     /// Adds a start to those of this disk. It is synced before this returns, so that no peer learns of a start that the disk does not know.
     fn note_start(&self, incarnation: Incarnation, nonce: u64) -> Result<OwnStarts, OpenError> {
-        let file = DurableFile::new(self.path.join("starts"), STARTS_KIND);
+        let file = self.starts_file();
         let mut starts: OwnStarts = match file.read()? {
             None => OwnStarts::default(),
             Some(body) => codec::decode(&body).map_err(|e| OpenError::Damaged { path: file.path().to_owned(), reason: e.to_string() })?,
         };
         starts.add(incarnation, nonce);
-        file.write(&codec::encode(&starts)).map_err(OpenError::io(file.path()))?;
+        self.write_starts(&starts)?;
         Ok(starts)
+    }
+
+    /// Removes this start from the disk's list. No peer may have recorded it. Otherwise an older copy that is refused again and again would
+    /// push out the starts that expose it.
+    pub fn forget_start(&self, identity: &Identity) -> Result<(), OpenError> {
+        self.write_starts(&identity.starts.without_latest())
+    }
+
+    /// Makes the peers accept the next start, whichever starts of this disk they have seen. Returns the node that the directory belongs to.
+    pub fn readmit(&self) -> Result<NodeId, OpenError> {
+        let mut stored = self.read_identity()?.ok_or_else(|| OpenError::NoData(self.path.clone()))?;
+        stored.identity.incarnation = before_readmission(stored.identity.incarnation);
+        // The count first: after a power cut in between, the list still makes the peers refuse the disk.
+        self.write_identity(&stored).map_err(OpenError::io(self.identity_file().path()))?;
+        self.write_starts(&OwnStarts::default())?;
+        Ok(stored.identity.node)
+    }
+
+    fn write_starts(&self, starts: &OwnStarts) -> Result<(), OpenError> {
+        let file = self.starts_file();
+        file.write(&codec::encode(starts)).map_err(OpenError::io(file.path()))
+    }
+
+    fn starts_file(&self) -> DurableFile {
+        DurableFile::new(self.path.join("starts"), STARTS_KIND)
     }
 
     /// The identity at the last start; none if the directory is empty. Changes nothing: for inspection of a stopped node.

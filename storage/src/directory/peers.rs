@@ -108,6 +108,11 @@ impl Peers {
         self.lock().starts.get(&node).copied()
     }
 
+    /// Checks a start as [`admit`](Self::admit) does, but records nothing. Returns whether it is recorded already.
+    pub fn check(&self, node: NodeId, start: PeerStart) -> Result<bool, AdmitError> {
+        self.lock().judge(node, start)
+    }
+
     /// Checks the start that a peer names in its hello. `Ok` means that the peer may talk, and that no earlier start of that member is
     /// admitted from now on, not even after a power cut here: a new start is synced before this returns.
     ///

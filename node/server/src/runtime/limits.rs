@@ -72,8 +72,6 @@ pub const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
 pub const HAND_OVER_LOOK: Duration = Duration::from_millis(250);
 /// Pause after such a leader has handed over, or has tried to.
 pub const HAND_OVER_PAUSE: Duration = Duration::from_secs(5);
-/// A leader hands over if its disk has taken nothing for this long while the others commit. Syncs of a busy disk take less.
-pub const STALL_BEFORE_HAND_OVER: Duration = Duration::from_secs(1);
 /// Interval at which a busy node samples its delay.
 pub const DELAY_LOOK: Millis = Millis(25);
 /// The least of this many samples is the wait for a processor.

@@ -1,0 +1,236 @@
+//! This node's identity towards its peers, and the checks of theirs that the hello makes.
+//!
+//! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The proofs cover what each side knows, so nobody
+//! in between can hide that, except by forcing the first protocol at level 0. From [`Level::YEARS`] on only such builds are admitted,
+//! and a node that is [`tls_only`](crate::RaftConfig::tls_only) admits no other at any level.
+//!
+//! **Older copies of a disk.** Each side sends the latest start of the other that it has seen. A disk lists its own starts: if the list
+//! lacks that one, the disk is an older copy, and would vote without the promises that the original made. A count of starts is not enough,
+//! because a copy that was started often enough passes the count of the original. The price is that a start
+//! syncs one more small file. `vetting` decides whose word on that counts.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use holdfast_inventory::{Incarnation, Level, MemberRecords, NodeId, Stay};
+use holdfast_storage::{AdmitError, ClusterId, DiskId, Identity, OwnStarts, PeerStart, Peers, Roster};
+
+use super::handshake::HandshakeError;
+use super::hello::{NodeIdentity, Purpose, Refusal, SeenStart, level_of};
+use super::levels::Levels;
+use super::proof::ClusterKeys;
+use super::strangers::Strangers;
+use super::vetting::Vetting;
+use crate::alarm::Alarm;
+use crate::blocking::blocking;
+use crate::planted::{self, Planted};
+use crate::wire::Connection;
+use crate::wire::link::PeerStarts;
+use crate::{Fatal, PeerTraffic, limits};
+
+/// This node's identity towards its peers, and the rules by which it admits them. Shared by all connections.
+#[derive(Debug)]
+pub(crate) struct Gate {
+    node: u64,
+    disk: u128,
+    incarnation: u64,
+    start_nonce: u64,
+    own_starts: OwnStarts,
+    cluster: OnceLock<u128>,
+    pub(super) keys: ClusterKeys,
+    /// Whether it refuses plain connections also below [`Level::YEARS`].
+    pub(crate) is_tls_only: bool,
+    pub(crate) strangers: Strangers,
+    pub(crate) vetting: Vetting,
+    peers: Peers,
+    peer_starts: PeerStarts,
+    levels: Arc<Levels>,
+    alarm: Alarm,
+}
+
+impl Gate {
+    pub(crate) fn new(identity: &Identity, keys: ClusterKeys, peers: Peers, vetting: Vetting, alarm: Alarm) -> Self {
+        let cluster = OnceLock::new();
+        if let Some(roster) = &identity.cluster {
+            cluster.get_or_init(|| roster.cluster.0);
+        }
+        Self {
+            node: identity.node.0,
+            disk: identity.disk.0,
+            incarnation: identity.incarnation.0,
+            start_nonce: identity.start_nonce,
+            own_starts: identity.starts.clone(),
+            cluster,
+            keys,
+            is_tls_only: false,
+            strangers: Strangers::default(),
+            vetting,
+            peers,
+            peer_starts: PeerStarts::default(),
+            levels: Arc::new(Levels::new(identity.level)),
+            alarm,
+        }
+    }
+
+    /// Admits members from here on; `roster` must be durable.
+    pub(crate) fn join(&self, roster: &Roster) {
+        self.peers.set_roster(roster);
+        self.cluster.get_or_init(|| roster.cluster.0);
+    }
+
+    /// Judges by these member records from here on, and ends the connections of removed members.
+    pub(crate) fn set_member_records(&self, records: &MemberRecords) {
+        if records.is_empty() {
+            return;
+        }
+        self.peers.set_records(records);
+        for gone in records.iter().filter(|record| record.stay == Stay::Gone) {
+            self.peer_starts.end(gone.node.0);
+        }
+    }
+
+    pub(crate) fn node(&self) -> u64 {
+        self.node
+    }
+
+    pub(crate) fn disk(&self) -> u128 {
+        self.disk
+    }
+
+    pub(crate) fn levels(&self) -> &Arc<Levels> {
+        &self.levels
+    }
+
+    /// Whether this node encrypts its connections.
+    pub(crate) fn traffic(&self) -> PeerTraffic {
+        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::YEARS) {
+            (false, _) => PeerTraffic::Plain,
+            (true, false) => PeerTraffic::Preferred,
+            (true, true) => PeerTraffic::Encrypted,
+        }
+    }
+
+    pub(crate) fn accepts_other_secret(&self) -> bool {
+        self.keys.other.is_some()
+    }
+
+    /// Refuses a peer of this protocol if it cannot follow what the cluster writes, or does without TLS although it must not.
+    pub(super) fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
+        let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
+        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::YEARS)).then_some(Refusal::Plain)
+    }
+
+    fn lacks_tls(&self, connection: &Connection) -> bool {
+        self.keys.is_secret && connection.get_ref().exporter().is_none() && !planted::is(Planted::FallBackAtLevel)
+    }
+
+    pub(super) fn identity(&self) -> NodeIdentity {
+        NodeIdentity {
+            node: self.node,
+            disk: self.disk,
+            incarnation: self.incarnation,
+            start_nonce: self.start_nonce,
+            cluster: self.cluster.get().copied(),
+        }
+    }
+
+    /// The latest start of `node` that this node has recorded. Founders of a cluster and new members have recorded none.
+    pub(super) fn last_seen(&self, node: u64, purpose: Purpose) -> Option<SeenStart> {
+        let seen = self.peers.latest_start(NodeId(node)).filter(|_| !matches!(purpose, Purpose::Bootstrap | Purpose::Join))?;
+        Some(SeenStart { disk: seen.disk.0, incarnation: seen.incarnation.0, start_nonce: seen.nonce })
+    }
+
+    /// Whether this disk lists the start that a peer has seen. A start of another disk says nothing about this one.
+    pub(super) fn is_own(&self, seen: Option<SeenStart>) -> bool {
+        seen.is_none_or(|seen| seen.disk != self.disk || self.own_starts.has(Incarnation(seen.incarnation), seen.start_nonce))
+    }
+
+    /// Checks a side whose proof held. Returns whether its start is recorded already.
+    pub(super) fn check(&self, peer: &NodeIdentity, purpose: Purpose) -> Result<bool, Refusal> {
+        if !purpose.needs_admission() {
+            // A removed member that gets no more messages asks for the reason. A disk that has not joined yet gets its answer from the leader.
+            let is_of_cluster = peer.cluster.is_some() && self.cluster.get().copied() == peer.cluster;
+            return if is_of_cluster && self.peers.is_removed(NodeId(peer.node)) { Err(Refusal::Removed) } else { Ok(false) };
+        }
+        match (self.cluster.get(), peer.cluster) {
+            (None, _) | (_, None) => return Err(Refusal::NotReady),
+            (Some(own), Some(theirs)) if *own != theirs => return Err(Refusal::WrongCluster),
+            _ => {}
+        }
+        let start = PeerStart { disk: DiskId(peer.disk), incarnation: Incarnation(peer.incarnation), nonce: peer.start_nonce };
+        self.peers.check(NodeId(peer.node), start).or_else(|error| self.refusal(&error).map_or(Ok(false), Err))
+    }
+
+    /// Makes the start of a checked peer durable, if the purpose needs that.
+    pub(super) async fn record(self: &Arc<Self>, peer: NodeIdentity, purpose: Purpose) -> Option<Refusal> {
+        if !purpose.needs_admission() {
+            return None;
+        }
+        let gate = Arc::clone(self);
+        let admit = move || gate.peers.admit(NodeId(peer.node), DiskId(peer.disk), Incarnation(peer.incarnation), peer.start_nonce);
+        blocking(admit).await.map_or(Some(Refusal::Fault), |admitted| self.refusal(&admitted.err()?))
+    }
+
+    fn refusal(&self, error: &AdmitError) -> Option<Refusal> {
+        match error {
+            AdmitError::OlderCopy { .. } => Some(Refusal::OlderCopy),
+            AdmitError::UnknownDisk { .. } => Some(Refusal::UnknownDisk).filter(|_| !planted::is(Planted::BelieveAnyDisk)),
+            AdmitError::Removed { .. } => Some(Refusal::Removed),
+            AdmitError::Io(error) => {
+                self.alarm.fault(format!("cannot record a peer: {error}"));
+                Some(Refusal::Fault)
+            }
+        }
+    }
+
+    /// Whether the cluster knows `node`, and with another disk than this one.
+    pub(crate) fn knows_other_disk(&self, node: u64, disk: u128) -> bool {
+        self.peers.knows_other_disk(NodeId(node), DiskId(disk))
+    }
+
+    /// Why a called node that does not run consensus is refused. A wiped founder may wait for other founders that are gone meanwhile. Only the
+    /// members that call it can say so.
+    pub(super) fn why_not(&self, starting: &NodeIdentity) -> Refusal {
+        let is_wiped = starting.cluster.is_none() && self.knows_other_disk(starting.node, starting.disk);
+        if is_wiped { Refusal::UnknownDisk } else { Refusal::NotReady }
+    }
+
+    /// Records what an admitted peer knows, and sets when its connection ends. One without admission is short, and outlasts no start.
+    pub(super) fn admitted(&self, connection: &mut Connection, peer: &NodeIdentity, protocol: u16, purpose: Purpose) {
+        if let Some(level) = level_of(protocol) {
+            // A start without admission may be a copy's, and must not outrank the member's next one.
+            self.levels.record(peer.node, if purpose.needs_admission() { peer.incarnation } else { 0 }, level);
+        }
+        if purpose.needs_admission() {
+            connection.get_mut().end_with(self.peer_starts.record(peer.node, peer.incarnation));
+        }
+        if self.lacks_tls(connection) {
+            connection.get_mut().end_with(self.levels.all_know_tls().clone());
+        }
+        if purpose == Purpose::Snapshot {
+            connection.get_mut().wait_for_records(Duration::from_millis(limits::SNAPSHOT_STALL_MS));
+        }
+    }
+
+    /// The cluster of `peer`, if both nodes have one and they differ.
+    pub(super) fn other_cluster(&self, peer: &NodeIdentity) -> Option<ClusterId> {
+        peer.cluster.filter(|theirs| self.cluster.get().is_some_and(|own| own != theirs)).map(ClusterId)
+    }
+
+    /// Node `by` refused this one, which stops if the refusal is final.
+    pub(super) fn refused(&self, refusal: Refusal, by: u64) -> HandshakeError {
+        if refusal.is_final() {
+            self.stop(by, &refusal.to_refused());
+        }
+        HandshakeError::Refused(refusal)
+    }
+
+    /// Stops this node, because node `by` refuses its disk.
+    pub(crate) fn stop(&self, by: u64, reason: &str) {
+        self.alarm.raise(Fatal::Refused(format!("refused by node {by}: {reason}")));
+    }
+
+    pub(super) fn is_stopped(&self) -> bool {
+        self.alarm.raised().is_some()
+    }
+}

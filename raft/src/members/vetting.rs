@@ -1,0 +1,186 @@
+//! Tells a member from a copy of its disk, before either side of a connection records the other.
+//!
+//! A copy has the cluster's secret and the member's disk id, so its hello proves nothing. Only the address differs. The rule is:
+//! **a member is the process that answers at the member's address.** Before a node admits a start of a peer, it makes an *inquiry*: it dials
+//! that address, with a hello that records nothing. This has two results:
+//!
+//! * The node learns which start runs there. A caller with another start is a copy, and is refused for good.
+//! * The peer says what it knows of this node's own disk. An older copy stops at that point, so no peer records it, and the real disk can
+//!   return.
+//!
+//! A caller may also claim that this node's disk is an older copy. The node checks that by an inquiry too.
+//!
+//! **If nothing answers at the address**, the caller may be a copy, or a member that has moved or joined while this node was away. A node
+//! with a working leader knows every member's address, so it refuses the caller until the address answers. A node without one admits the
+//! caller, whose vote or log it may need. A caller's claim then stops this node, because an older copy that goes on can lose orders.
+//!
+//! Limits:
+//!
+//! * A copy that starts while no member that knows better is up is taken for the disk. The original is refused from then on, until
+//!   `holdfast readmit` overrules that.
+//! * A copy on a new address whose configuration names the real peers cannot be told from a member that moves, unless the original answers.
+//! * A peer of release 0.4.0 or earlier says in an inquiry only which start it has seen. `pings::rollback` asks it for the rest, which it
+//!   records as a start.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use holdfast_inventory::Incarnation;
+use holdfast_storage::is_readmission;
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout};
+
+use super::dial::Dialer;
+use super::handshake::HandshakeError;
+use super::hello::{Purpose, Refusal, SeenStart};
+use crate::planted::{self, Planted};
+use crate::wire::{self, Confirmed, WireError};
+use crate::{Timing, limits};
+
+/// The results of one node's inquiries.
+#[derive(Debug)]
+pub(crate) struct Vetting {
+    /// What this node's disk had when the node started. None if it is exempt from the comparison.
+    own_disk: Option<Confirmed>,
+    /// How long after its last contact with a working leader this node still relies on the addresses that it knows.
+    informed_for: Duration,
+    /// Peers that an operator has readmitted, until consensus has taken note.
+    pub(crate) readmitted: watch::Sender<BTreeSet<u64>>,
+    state: Mutex<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    /// The start of each peer that needs no further inquiry.
+    passed: BTreeMap<u64, SeenStart>,
+    /// The last contact with a leader that a majority follows, or the start of this node.
+    leader_at: Instant,
+    /// When a claim was last checked.
+    claim_at: Option<Instant>,
+}
+
+/// Which process answers at a caller's address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Answer {
+    Caller,
+    /// Another start of the caller's disk.
+    OtherStart,
+    Nobody,
+}
+
+impl Vetting {
+    pub(crate) fn new(own_disk: Option<Confirmed>, timing: Timing) -> Self {
+        let state = State { passed: BTreeMap::new(), leader_at: Instant::now(), claim_at: None };
+        Self { own_disk, informed_for: timing.lasting(), readmitted: watch::Sender::default(), state: Mutex::new(state) }
+    }
+
+    /// Records a contact with a leader that a majority follows.
+    pub(crate) fn saw_leader(&self, at: Instant) {
+        let mut state = self.lock();
+        state.leader_at = state.leader_at.max(at);
+    }
+
+    /// Whether this node must stop if a peer remembers more of its disk than the disk has.
+    pub(crate) fn checks_own_disk(&self) -> bool {
+        self.own_disk.is_some()
+    }
+
+    /// The start of `peer` that this node may admit.
+    pub(super) fn passed(&self, peer: u64) -> Option<SeenStart> {
+        self.lock().passed.get(&peer).copied()
+    }
+
+    pub(super) fn pass(&self, peer: u64, start: SeenStart) {
+        let is_new = self.lock().passed.insert(peer, start) != Some(start);
+        if is_new && is_readmission(Incarnation(start.incarnation)) {
+            self.readmitted.send_modify(|peers| peers.extend([peer]));
+        }
+    }
+
+    /// The reason to stop, if this node started with less than `peer` remembers. Once the two have talked, the peer remembers this run too.
+    fn own_lack(&self, peer: u64, remembered: Confirmed) -> Option<String> {
+        self.own_disk.filter(|_| self.passed(peer).is_none())?.lack(remembered)
+    }
+
+    fn is_informed(&self) -> bool {
+        self.lock().leader_at.elapsed() < self.informed_for
+    }
+
+    /// Limits the rate of checks. Two nodes that refuse each other would otherwise call each other back without a pause.
+    fn may_check_claim(&self) -> bool {
+        let mut state = self.lock();
+        state.claim_at.take_if(|at| at.elapsed() >= Duration::from_millis(limits::CLAIM_CHECK_EVERY_MS));
+        let is_due = state.claim_at.is_none();
+        state.claim_at.get_or_insert_with(Instant::now);
+        is_due
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Dialer {
+    /// Makes an inquiry, and returns the start that answers at the address of `to`. Raises the alarm if that peer refuses this node's disk.
+    pub(crate) async fn inquire(&self, to: u64, fallback: &str) -> Result<SeenStart, HandshakeError> {
+        let (mut connection, peer) = self.dial_once(to, fallback, Purpose::Inquiry).await?;
+        let vetting = &self.gate.vetting;
+        if vetting.passed(to).is_none() && !planted::is(Planted::RecordBeforeAsking) {
+            match wire::ping(&mut connection, 0).await {
+                Ok(pong) => {
+                    if let Some(reason) = vetting.own_lack(to, pong.yours) {
+                        self.gate.stop(to, &reason);
+                        return Err(HandshakeError::Refused(Refusal::OlderCopy));
+                    }
+                }
+                Err(WireError::Io(error)) if error.kind() == ErrorKind::TimedOut => return Err(WireError::Io(error).into()),
+                // An older build hangs up. So does a peer that is starting, which remembers nothing.
+                Err(_) => {}
+            }
+        }
+        vetting.pass(to, peer.start);
+        Ok(peer.start)
+    }
+
+    async fn call_back(&self, caller: u64, start: SeenStart) -> Answer {
+        let inquiry = timeout(Duration::from_millis(limits::CALL_BACK_MS), Box::pin(self.inquire(caller, "")));
+        match inquiry.await {
+            Ok(Ok(found)) if found == start => Answer::Caller,
+            Ok(Ok(found)) if found.disk == start.disk => Answer::OtherStart,
+            _ => Answer::Nobody,
+        }
+    }
+
+    /// Why a caller is not admitted. `is_recorded` says whether this node has admitted that start before, perhaps in an earlier run.
+    pub(super) async fn vet(&self, caller: u64, start: SeenStart, is_recorded: bool) -> Option<Refusal> {
+        let vetting = &self.gate.vetting;
+        if vetting.passed(caller) == Some(start) {
+            return None;
+        }
+        let answer = if planted::is(Planted::AdmitAnyCaller) { Answer::Nobody } else { self.call_back(caller, start).await };
+        match answer {
+            _ if self.gate.is_stopped() => Some(Refusal::NotReady),
+            Answer::Caller => None,
+            Answer::OtherStart => Some(Refusal::OlderCopy),
+            Answer::Nobody if is_recorded || !vetting.is_informed() || planted::is(Planted::AdmitAnyCaller) => {
+                vetting.pass(caller, start);
+                None
+            }
+            Answer::Nobody => Some(Refusal::WrongNode),
+        }
+    }
+
+    /// Refuses a member's request to move while another start of its disk answers at its old address.
+    pub(super) async fn vet_move(&self, caller: u64, start: SeenStart) -> Option<Refusal> {
+        let is_copy = !planted::is(Planted::AdmitAnyCaller) && self.call_back(caller, start).await == Answer::OtherStart;
+        is_copy.then_some(Refusal::OlderCopy)
+    }
+
+    /// A caller has refused this node's disk. If the member at the caller's address does so too, the inquiry stops this node. Returns whether
+    /// nothing answers there, so that the claim cannot be checked.
+    pub(super) async fn check_claim(&self, caller: u64, start: SeenStart) -> bool {
+        planted::is(Planted::ObeyAnyCaller) || self.gate.vetting.may_check_claim() && self.call_back(caller, start).await == Answer::Nobody
+    }
+}
