@@ -3,6 +3,7 @@
 //! Each `released-COMMIT.tar.gz` has the directories of two clusters of `holdfast dev` of that commit, `clean` stopped by Ctrl-C and
 //! `killed` by SIGKILL, each with a JSON file that says what it holds. Those of 0.2.0 are at level 4, with lines, throw-away access keys, an
 //! order with deeply nested metadata, and a backup. Those of 0.3.0 are at level 10, and add sales, seats, payments and a retired SKU.
+//! Those of 0.4.0 are at level 11, with packed history, and add replaced orders, a house seat and a picture.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -34,6 +35,7 @@ type Release = (&'static str, u64);
 const FIRST: Release = ("6df38a6", 0);
 const SECOND: Release = ("d2a2593", 4);
 const THIRD: Release = ("5fd77aa", 10);
+const FOURTH: Release = ("c2ccf60", 11);
 
 /// Stands for the [`nested`] arrays, which a `Value` cannot read inside a list.
 const NESTED: &str = r#""nested arrays""#;
@@ -112,6 +114,16 @@ async fn a_killed_cluster_with_sales_and_seats_opens_whole_and_sells_on() -> Res
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_stopped_cluster_with_replaced_orders_opens_whole_and_sells_on() -> Result<()> {
+    opens_whole_and_sells_on(FOURTH, "clean").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_killed_cluster_with_replaced_orders_opens_whole_and_sells_on() -> Result<()> {
+    opens_whole_and_sells_on(FOURTH, "killed").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_backup_of_a_released_version_is_restored_whole() -> Result<()> {
     is_restored_whole(SECOND).await
 }
@@ -119,6 +131,11 @@ async fn the_backup_of_a_released_version_is_restored_whole() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_with_sales_and_seats_is_restored_whole() -> Result<()> {
     is_restored_whole(THIRD).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_with_replaced_orders_is_restored_whole() -> Result<()> {
+    is_restored_whole(FOURTH).await
 }
 
 async fn is_restored_whole(release: Release) -> Result<()> {
@@ -130,11 +147,13 @@ async fn is_restored_whole(release: Release) -> Result<()> {
     command_line::run_within(restore, READY_WITHIN).await?.json()?;
     let cluster = start(&turn, &dir).await?;
     // A restore closes the SKUs that have seats.
-    for sku in written.reads.keys().filter_map(|path| path.split_once("/map")).map(|(sku, _)| sku) {
-        http::call(cluster.admin(1), &Call::new(hyper::Method::POST, format!("{sku}/open"))).await?.expect(200)?;
+    for sku in written.skus_with_seats() {
+        http::call(cluster.admin(1), &Call::new(hyper::Method::POST, format!("/v1/skus/{sku}/open"))).await?.expect(200)?;
     }
     ensure_whole(&cluster, 1, &written).await?;
     sell_seats_on(&cluster, &written).await?;
+    ensure_pictures(&cluster, &written).await?;
+    replace_on(&cluster, &written).await?;
     ensure_access(&cluster, &written).await?;
     cluster.end().await
 }
@@ -153,6 +172,8 @@ async fn opens_whole_and_sells_on(release: Release, name: &str) -> Result<()> {
     ensure_exported(&cluster, &written).await?;
     sell_on(&cluster, &written).await?;
     sell_seats_on(&cluster, &written).await?;
+    ensure_pictures(&cluster, &written).await?;
+    replace_on(&cluster, &written).await?;
     ensure_verified(&mut cluster).await?;
     cluster.end().await
 }
@@ -198,6 +219,13 @@ fn includes(now: &Value, was: &Value) -> bool {
 impl Written {
     fn read(room: &Path, name: &str) -> Result<Self> {
         read_flat(&std::fs::read(room.join(name).with_extension("json"))?)
+    }
+
+    /// Those that `reads` has a map of, or shows in a sale.
+    fn skus_with_seats(&self) -> BTreeSet<&str> {
+        let maps = self.reads.iter().filter(|(path, _)| path.contains("/map")).map(|(_, map)| map);
+        let goods = self.reads.values().filter_map(|sale| sale["skus"].as_array()).flatten().map(|goods| &goods["seating"]);
+        maps.chain(goods).filter_map(|seats| seats["sku"].as_str()).collect()
     }
 
     /// Whether `now` is one of the orders, as it was left.
@@ -382,4 +410,31 @@ async fn sell_seats_on(cluster: &Cluster, written: &Written) -> Result<()> {
     let refused = ride("A").await?.expect(409)?;
     ensure!(refused["type"] == "urn:holdfast:problem:seat-taken", "{refused}");
     ride("B").await?.expect(201).map(drop)
+}
+
+/// The picture of a sale can be read, and has the seats of all its categories.
+async fn ensure_pictures(cluster: &Cluster, written: &Written) -> Result<()> {
+    for (sale, picture) in written.reads.values().filter_map(|sale| Some((sale["skus"].as_array()?, sale["picture"].as_str()?))) {
+        let plan = get(cluster.admin(1), &format!("/v1/plans/{picture}")).await?;
+        let drawn = plan["rows"].as_array().into_iter().flatten().filter_map(|row| row["seats"].as_array()).flatten().count();
+        let sold: u64 = sale.iter().filter_map(|goods| goods["seating"]["seats"].as_u64()).sum();
+        ensure!(drawn as u64 == sold, "the sale has {sold} seats, and its picture is {plan}");
+    }
+    Ok(())
+}
+
+/// A replaced order cannot be replaced again. Its successor can, although its buyer is at the limit or its seat is taken.
+async fn replace_on(cluster: &Cluster, written: &Written) -> Result<()> {
+    for successor in written.reads.values().filter(|order| order["replaces"].is_string()) {
+        let replace = async |old: &Value| {
+            let order = json!({ "buyer": successor["buyer"], "lines": successor["lines"], "confirm": true, "replaces": old });
+            let call = Call::post("/v1/orders", &order).header("idempotency-key", old.as_str().context("an order without an id")?);
+            http::definite(cluster.api(1), &call, AGREED_WITHIN).await
+        };
+        let refused = replace(&successor["replaces"]).await?.expect(409)?;
+        ensure!(refused["type"] == "urn:holdfast:problem:order-replaced", "{refused}");
+        let third = replace(&successor["id"]).await?.expect(201)?;
+        ensure!(third["replaces"] == successor["id"] && third["lines"] == successor["lines"], "{successor} became {third}");
+    }
+    Ok(())
 }
