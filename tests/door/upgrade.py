@@ -2,11 +2,13 @@
 
 The cluster has a secret, so its traffic ends up encrypted. The upgrade without kills must not pause sales for more than a second.
 A release that knows seats sells those of a concert throughout. With an earlier one, a sale and a plan are refused while an old member is
-there. Afterwards SKUs of the old release enter a sale, and a train sells seats.
+there. Afterwards SKUs of the old release enter a sale, and a train sells seats. Orders are replaced whenever the level allows it.
+If the new program has no newer level, the old one must still start at the end.
 """
 
 import os
 import secrets
+import shutil
 import ssl
 import subprocess
 import time
@@ -14,11 +16,12 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from copy import copy
+from itertools import cycle
 from pathlib import Path
 from typing import Any
 
 from buyers import buying
-from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, Cluster, Site, arguments, http, run, running, until
+from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, Cluster, Site, arguments, call, http, order_of, run, running, until
 
 LOAD = ("bench", "mix", "--check", "--skus=4", "--connections=18")
 # How long each mixture of builds sells.
@@ -28,6 +31,8 @@ ELECTIONS = 10
 DIRECTORY_REFUSED = 4
 # From this level on, nodes refuse plain connections of peers.
 ONLY_ENCRYPTED = 9
+# From this level on, orders can be replaced.
+CHANGES = 11
 SALE = {"sku": "drop", "kind": "sale", "stock": 3, "per_buyer_limit": 2}
 # The old release creates them, with ample stock.
 SIZES = ("size-41", "size-42")
@@ -53,14 +58,17 @@ def outcome(answer: Answer) -> str:
 class Upgrade:
     """A cluster whose nodes run two builds."""
 
-    def __init__(self, cluster: Cluster, newer: Path, checks: Checks) -> None:
+    def __init__(self, cluster: Cluster, newer: Path, newest: int, checks: Checks) -> None:
         self.cluster, self.checks = cluster, checks
+        self.level, self.newest = 0, newest
         self.programs = {"old": cluster.program, "new": newer.resolve()}
         self.builds = dict.fromkeys(NODES, "old")
         self.shop_key = ""
         self.has_seats = knows(cluster.program, "plan")
         # The paid orders of the concert, as they were answered.
         self.tickets: list[dict[str, Any]] = []
+        # By path, some fields that changes of orders have left.
+        self.changed: dict[str, dict[str, object]] = {}
 
     def start(self, node: int, build: str) -> None:
         self.cluster.program, self.builds[node] = self.programs[build], build
@@ -168,6 +176,57 @@ class Upgrade:
         told = f"{', '.join(self.builds.values())}: {sold} paid orders have {len(seats)} seats; wrong by node and order: {wrong}"
         self.checks.that(len(seats) == sold and not wrong, told)
 
+    def change_box(self, first: int) -> None:
+        """Uses each feature of level 11 on a new SKU. The nodes take the steps in turn, from `first` on."""
+        box, nodes = f"box-{secrets.token_hex(4)}", cycle(NODES[first - 1 :] + NODES[: first - 1])
+
+        def ask(method: str, path: str, **body: object) -> Answer:
+            return self.send(next(nodes), "admin", method, path, body or None)
+
+        def order(seat: str, buyer: str = "ann", **fields: object) -> str:
+            lines = [{"sku": box, "quantity": 1, "seats": [f"1-{seat}"]}]
+            return str(ask("POST", "/v1/orders", buyer=buyer, lines=lines, **fields).body["id"])
+
+        plan, picture, spare = (
+            ask("POST", "/v1/plans", rows=[{"name": row, "seats": ["A", "B", "C"]}]).body["id"] for row in ("1", box, f"{box}-spare")
+        )
+        ask("POST", "/v1/skus", sku=box, plan=plan, picture=picture)
+        ask("DELETE", f"/v1/plans/{spare}")
+        ask("POST", f"/v1/skus/{box}/adjustments", block=["1-C"], reason="press")
+        cart = order("A")
+        paid = order("B", replaces=cart)
+        ask("POST", f"/v1/orders/{paid}/confirm", payment=box)
+        house = order("C", "bob", replaces=paid, confirm=True, house=True, restock=False)
+        ask("POST", "/v1/skus", sku=f"{box}-programme", stock=5)
+        counts = [ask("POST", f"/v1/skus/{box}-programme/adjustments", stock=stock, if_stock=5, reason="count") for stock in (7, 9)]
+        refusals = [outcome(answer).split()[0] for answer in (counts[1], ask("POST", f"/v1/orders/{paid}/cancel"))]
+        if refusals != ["stock-stale", "order-replaced"]:
+            self.checks.that(False, f"a stale count and the cancel of a replaced order get {refusals}")
+        self.changed |= {
+            # Seat A is free again, B is written off, and C is sold.
+            f"/v1/skus/{box}/audit": {"stock": 2, "held": 0, "confirmed": 1, "conserved": True},
+            f"/v1/skus/{box}-programme/audit": {"stock": 7},
+            f"/v1/skus/{box}": {"picture": picture},
+            f"/v1/plans/{spare}": {"status": 404},
+            f"/v1/orders/{cart}": {"status": "released", "replaced_by": paid},
+            f"/v1/orders/{paid}": {"status": "cancelled", "payment": box, "replaces": cart, "replaced_by": house},
+            f"/v1/orders/{house}": {"status": "confirmed", "buyer": "bob", "replaces": paid},
+        }
+
+    def orders_change(self) -> None:
+        """Each node takes each step of a change. Then every node shows all changes so far."""
+        if self.level < CHANGES:
+            return
+        for node in NODES:
+            self.change_box(node)
+        wrong = [
+            (node, path, now)
+            for node in NODES
+            for path, due in self.changed.items()
+            if not due.items() <= (now := self.send(node, "admin", "GET", path).body).items()
+        ]
+        self.checks.that(not wrong, f"{', '.join(self.builds.values())}: {len(self.changed)} reads after changes; wrong: {wrong}")
+
     def level_is_refused(self) -> None:
         for node in (node for node in NODES if self.builds[node] == "new"):
             answer = self.send(node, "admin", "POST", "/v1/cluster/level")
@@ -227,8 +286,10 @@ class Upgrade:
                 if killed == "new":
                     self.transfer("old", "new")
             self.kill_leader(killed)
-            self.level_is_refused()
+            if self.level < self.newest:
+                self.level_is_refused()
             self.concert_sells()
+            self.orders_change()
             if not self.has_seats:
                 self.sale_is_refused()
         self.replace_one("new")
@@ -237,6 +298,7 @@ class Upgrade:
         for _ in NODES:
             self.replace_one(build)
         self.concert_sells()
+        self.orders_change()
 
     def old_build_is_refused(self) -> None:
         with suppress(RuntimeError):
@@ -244,7 +306,6 @@ class Upgrade:
         code, reason = self.cluster.processes[1].poll(), self.cluster.log("node-1").splitlines()[-1]
         is_told = "format version" in reason or "knows levels up to" in reason
         self.checks.that(code == DIRECTORY_REFUSED and is_told, f"the old build is refused: {reason}")
-        self.sells("the new build starts on that directory again", lambda: self.start(1, "new"))
 
 
 def sells_from_old_folders(older: Path, newer: Path, base_port: int) -> bool:
@@ -260,9 +321,32 @@ def sells_from_old_folders(older: Path, newer: Path, base_port: int) -> bool:
         return "held" in run("bash", "-ec", script, newer, cwd=site.dir, env={"PATH": os.defpath}, seconds=PATIENCE_SECONDS)
 
 
+def obeys_old_succession(older: Path, newer: Path, base_port: int) -> bool:
+    """Whether the new program obeys the old one's files `succession`: that of a restored node, and those of the nodes that it stops."""
+    restored, *superseded = NODES
+    with running(older, base_port) as cluster:
+        cluster.run("backup", "--out", "saved")
+        old_id = call(f"{cluster.url(restored, 'admin')}/v1/cluster")["cluster_id"]
+        cluster.kill_all()
+        cluster.run("restore", "saved", "--out", "restored", "--supersede", old_id)
+        shutil.rmtree(cluster.dir / f"node-{restored}")
+        shutil.move(cluster.dir / f"restored/node-{restored}", cluster.dir)
+        for node in NODES:
+            cluster.program = newer if node == restored else older
+            cluster.launch(node, "--bootstrap")
+        until("the old cluster to learn of it", lambda: all((cluster.dir / f"node-{node}/succession").exists() for node in superseded))
+        # Without the restored node, only their files keep this majority from selling.
+        cluster.kill_all()
+        cluster.program = newer
+        for node in superseded:
+            cluster.launch(node, "--bootstrap")
+        until("a read by the majority", lambda: all(call(f"{cluster.url(node, 'admin')}/v1/skus/{SKU}/audit") for node in superseded))
+        return all(outcome(http("POST", f"{cluster.url(node)}/v1/orders", order_of("ann"))) == "draining" for node in superseded)
+
+
 def main() -> None:
     parser = arguments(__doc__)
-    parser.add_argument("older", type=Path, help="path of the program of release 0.1.0, 0.2.0 or 0.3.0")
+    parser.add_argument("older", type=Path, help="path of the program of release 0.1.0 or later")
     parser.add_argument("--seconds", type=int, default=60, help="length of the load, which must outlast all steps")
     parser.add_argument("--rate", type=int, default=2000, help="its requests in a second")
     args, checks = parser.parse_args(), Checks()
@@ -270,19 +354,22 @@ def main() -> None:
         newest = raise_level(cluster)
     if knows(args.older, "init"):
         checks.that(sells_from_old_folders(args.older, args.holdfast, args.base_port), "the folders of the old `init` make a cluster")
+    if knows(args.older, "restore") and "--supersede" in run(args.older, "restore", "--help"):
+        checks.that(obeys_old_succession(args.older, args.holdfast, args.base_port), "a superseded cluster sells nothing")
     has_keys = knows(args.older, "access")
     with running(args.older, args.base_port, access_secret=has_keys) as cluster, ThreadPoolExecutor() as pool:
-        upgrade = Upgrade(cluster, args.holdfast, checks)
+        upgrade = Upgrade(cluster, args.holdfast, newest, checks)
         for size in SIZES:
             cluster.run("sku", "create", size, "--stock", "1000")
         old_level = 0
         if has_keys:
             upgrade.shop_key = cluster.ask_for_keys()
-            old_level = raise_level(cluster)
+            upgrade.level = old_level = raise_level(cluster)
             print(f"the old cluster asks for keys, at level {old_level}")
         if upgrade.has_seats:
             upgrade.open_concert()
             upgrade.concert_sells()
+        upgrade.orders_change()
         # The buyers keep the older client. It compares all answers with the feed, and a violation makes the command fail.
         words = (*LOAD, f"--rate={args.rate}", f"--seconds={args.seconds}")
         load = pool.submit(copy(cluster).run, *words, seconds=args.seconds + 2 * PATIENCE_SECONDS)
@@ -298,12 +385,18 @@ def main() -> None:
             level, encrypted = upgrade.send(1, "admin", "GET", "/v1/cluster").body["level"], cluster.peers_encrypted()
             checks.that(level == old_level, f"the upgrade alone leaves the level at {level}")
             checks.that(set(encrypted) == {level >= ONLY_ENCRYPTED}, f"at that level the nodes refuse plain connections: {encrypted}")
-            checks.that((level := raise_level(cluster)) == newest, f"the level rises to {level}, and the newest is {newest}")
+            upgrade.level = raise_level(cluster)
+            checks.that(upgrade.level == newest, f"the level rises to {upgrade.level}, and the newest is {newest}")
             until("only encrypted connections", lambda: cluster.peers_encrypted() == [True] * len(NODES))
             time.sleep(MIXED_SECONDS)
             buyers.check_gap(checks, began, "from the first restart until all traffic is encrypted")
-            upgrade.old_build_is_refused()
+            if old_level < newest:
+                upgrade.old_build_is_refused()
+            else:
+                upgrade.sells("the level is the same, so the old build starts", lambda: upgrade.start(1, "old"))
+            upgrade.sells("the new build starts on that directory again", lambda: upgrade.start(1, "new"))
             upgrade.concert_sells()
+            upgrade.orders_change()
             upgrade.old_skus_enter_a_sale()
             upgrade.train_sells_seats()
         checks.that(not load.done(), "all this came while it sold")

@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
-"""Shops that still have the shop.conf and a copy of the page of 0.2.0 or 0.3.0. Needs what shop.py needs, and a clone with both."""
+"""Shops that still have the shop.conf and a copy of the page of a release. Needs what shop.py needs, and a clone with its history."""
 
 import posixpath
 import re
 
-from devices import SHOP, device, pick
+from devices import SHOP, add, device, pick
 from harness import TOP, run
 from plans import hall, plan_with
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 from seats import STOPS, add_from_list, lines_of, sell_seats
 from shopping import choose, orders, saved_page, says, sell, set_up_shop, sign_in, start_nginx
-from stage import Stage, staged
+from stage import Stage, press, staged
+from venue import SMALL_HALL, legend, sell_file, written
 
-RELEASE_0_2, RELEASE_0_3 = "d2a2593", "5fd77aa"
+RELEASE_0_2, RELEASE_0_3, RELEASE_0_4 = "d2a2593", "5fd77aa", "c2ccf60"
 
 
 def released(release: str, path: str) -> str:
@@ -32,6 +33,10 @@ def script_of_0_3(table: str) -> str:
 def page_of_0_3() -> str:
     page = source_of_0_3("page.html").replace(' src="main.js">', f">{script_of_0_3('MODULES')}")
     return page.replace('<link rel="stylesheet" href="page.css">', f"<style>{source_of_0_3('page.css')}</style>")
+
+
+def bundle_of_0_4(name: str) -> str:
+    return released(RELEASE_0_4, f"node/http/src/pages/shop/dist/{name}")
 
 
 def sell_kinds(stage: Stage, sale: str, **settings: object) -> str:
@@ -119,6 +124,37 @@ def its_copy_sells_seats_with_the_new_script(stage: Stage) -> None:
     assert (len(line["seats"]), line["from"]) == (3, "Berlin")
 
 
+def fill_basket_in_the_picture(stage: Stage, page: Page, sale: str) -> None:
+    """Holds a chosen seat of one category and the best of another, in one order."""
+    plan_with(page, "12 of 12 seats are free")
+    assert "Stage" in written(page)
+    add_from_list(page, "a", "3")
+    press(legend(page).nth(1))
+    add(page, "Back: Child")
+    choose(page, "Hold for me")
+    says(page, "2 are yours, for now")
+    front, back = lines_of(stage, sale, "ann")
+    assert front == {"sku": f"{sale}-Front-Adult", "quantity": 1, "seats": ["A-3"]}
+    assert (back["sku"], [seat[0] for seat in back["seats"]]) == (f"{sale}-Back-Child", ["B"])
+
+
+def the_new_page_fills_a_basket_with_a_cached_script_of_0_4(stage: Stage) -> None:
+    ann, script = device(stage, "about:blank", "ann"), bundle_of_0_4("seats.js")
+    ann.route("**/seats.js*", lambda route: route.fulfill(body=script, content_type="text/javascript"))
+    ann.goto(sell_file(stage, "cached", SMALL_HALL, "--kinds", "Adult,Child"))
+    fill_basket_in_the_picture(stage, ann, "cached")
+
+
+def its_copy_fills_a_basket_with_the_new_script(stage: Stage) -> None:
+    copy, url = bundle_of_0_4("page.html"), sell_file(stage, "copied", SMALL_HALL, "--kinds", "Adult,Child")
+    (stage.dir / "shop.html").write_text(copy)
+    ann = device(stage, "about:blank", "ann")
+    ann.route(url, lambda route: route.continue_())  # Past --from-disk.
+    answer = ann.goto(url)
+    assert answer and answer.text() == copy
+    fill_basket_in_the_picture(stage, ann, "copied")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         start_nginx(running, released(RELEASE_0_2, "deploy/nginx/shop.conf"))
@@ -131,4 +167,13 @@ if __name__ == "__main__":
             its_shop_conf_sells_seats_with_the_new_page,
             the_new_page_sells_seats_with_a_cached_script_of_0_3,
             its_copy_sells_seats_with_the_new_script,
+        )
+    with staged(__doc__) as running:
+        running.ask_for_keys()
+        start_nginx(running, released(RELEASE_0_4, "deploy/nginx/shop.conf"))
+        set_up_shop(running, **SHOP)
+        running.play(
+            its_shop_conf_sells_seats_with_the_new_page,
+            the_new_page_fills_a_basket_with_a_cached_script_of_0_4,
+            its_copy_fills_a_basket_with_the_new_script,
         )

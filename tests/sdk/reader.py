@@ -34,7 +34,7 @@ def refusal(call: Callable[[], object]) -> object:
     return "accepted"
 
 
-# The release has no types for these fields, and passes them on.
+# Release 0.3.0 has no types for these fields, and passes them on.
 same: dict[str, Any] = {"buyer": "ann", "lines": [{"sku": "hall", "quantity": 1, "seats": ["1-C"]}], "confirm": True}
 again: dict[str, Any] = same | {"replaces": ids[1]}
 write_off: dict[str, Any] = same | {"replaces": ids[2], "restock": False}
@@ -49,6 +49,7 @@ calls: list[Callable[[], object]] = [
 seen = {
     "feed": feed(),
     "orders": {order_id: state(orders.get(order_id)) for order_id in ids},
+    "links": [[getattr(order, link, None) for link in ("replaces", "replaced_by")] for order in map(orders.get, ids)],
     "list": {order.id: state(order) for order in orders.list(buyer="ann", limit=1)},
     "histories": {order_id: [event.type for event in orders.history(order_id).events] for order_id in ids},
     "release": orders.release(ids[0]).status,

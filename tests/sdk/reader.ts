@@ -14,8 +14,11 @@ for await (const event of holdfast.events({ from: 0 })) {
   if ("order" in event && event.order instanceof Object) feed[event.order.id] = [...(feed[event.order.id] ?? []), event.type];
 }
 for await (const order of holdfast.orders.list({ buyer: "ann", limit: 1 })) list[order.id] = state(order);
+const links: unknown[][] = [];
 for (const id of ids) {
-  orders[id] = state(await holdfast.orders.get(id));
+  const order: Order & { replaces?: unknown; replaced_by?: unknown } = await holdfast.orders.get(id);
+  orders[id] = state(order);
+  links.push([order.replaces, order.replaced_by]);
   histories[id] = (await holdfast.orders.history(id)).events.map(({ type }) => type);
 }
 
@@ -24,7 +27,7 @@ function refusal(error: unknown): unknown {
   throw error;
 }
 
-// The release has no types for these fields, and passes them on.
+// Release 0.3.0 has no types for these fields, and passes them on.
 const same = { buyer: "ann", lines: [{ sku: "hall", quantity: 1, seats: ["1-C"] }], confirm: true };
 const [again, writeOff] = [{ ...same, replaces: paid }, { ...same, replaces: upgraded, restock: false }];
 const stale = { stock: 9, if_stock: 8, reason: "count" };
@@ -35,4 +38,4 @@ const refusals = [
   await holdfast.orders.create(writeOff).catch(refusal),
   await holdfast.skus.adjust("demo", stale).catch(refusal),
 ];
-console.log(JSON.stringify({ feed, orders, list, histories, release: (await holdfast.orders.release(cart)).status, refusals }));
+console.log(JSON.stringify({ feed, orders, links, list, histories, release: (await holdfast.orders.release(cart)).status, refusals }));

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The SDKs of a release that knows no replacements read replaced orders and house orders, and get the newer problems as refusals."""
+"""The SDKs of a release read replaced orders and house orders, and get the problems of replacements as refusals."""
 
 import json
 import os
@@ -40,17 +40,25 @@ def change_orders(site: Site) -> list[str]:
 
 def main() -> None:
     parser = arguments(__doc__)
+    parser.add_argument("--release", required=True, help="its version")
     parser.add_argument("--commit", required=True, help="of the release")
     args, checks = parser.parse_args(), Checks()
+    has_links = args.release != "0.3.0"
     with Site(args.holdfast, args.base_port) as site:
         installed = Installed(site.dir / "installed", commit=args.commit, programs=("reader.py", "reader.ts"))
         sources = [installed.dir / "node_modules/holdfast-sdk/dist/contract.js", *installed.dir.glob("venv/**/holdfast/_contract.py")]
-        checks.that(["order-replaced" in source.read_text() for source in sources] == [False, False], "neither SDK knows replacements")
+        knows = ["order-replaced" in source.read_text() for source in sources]
+        checks.that(knows == [has_links] * 2, f"whether the SDKs know replacements: {knows}")
+        versions = [json.loads((installed.dir / "node_modules/holdfast-sdk/package.json").read_text())["version"]]
+        versions += [info.stem.rpartition("-")[2] for info in installed.dir.glob("venv/**/holdfast*.dist-info")]
+        checks.that(versions == [args.release] * 2, f"the SDKs have the versions {versions}")
         site.dev()
         ids = change_orders(site)
         states = {order_id: [status, seat] for order_id, (status, seat, _) in zip(ids, ORDERS, strict=True)}
         events = {order_id: types for order_id, (*_, types) in zip(ids, ORDERS, strict=True)}
         expected = {"orders": states, "list": states, "histories": events, "feed": events, "release": "released", "refusals": REFUSALS}
+        if has_links:
+            expected["links"] = [[None, ids[1]], [ids[0], ids[2]], [ids[1], None], [None, None]]
         for name, command in installed.commands("reader").items():
             seen = json.loads(run(*command, *ids, env=os.environ | site.environment(), seconds=2 * PATIENCE_SECONDS))
             for part, value in expected.items():
