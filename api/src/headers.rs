@@ -42,3 +42,5 @@ pub const EVENT_STREAM: &str = "text/event-stream";
 pub const BACKUP: &str = "application/octet-stream";
 /// Request, from a public proxy, with the value `keys`: refuse the call unless the node enforces keys, and it has a valid key or token.
 pub const HOLDFAST_REQUIRE: &str = "holdfast-require";
+/// Request, from nginx, with any value: a node that does not sell answers a write with 403 and `X-Accel-Redirect: @reroute` instead of 503.
+pub const HOLDFAST_REROUTE: &str = "holdfast-reroute";

@@ -80,6 +80,45 @@ def nginx_repeats_no_write(cluster: Cluster, checks: Checks, file: str, writes: 
             checks.that(got == ([line] * copies, status, delivery), f"{file} sends {line} to {copies} of 2 nodes after {failure}")
 
 
+def nginx_reroutes_only_what_had_no_effect(cluster: Cluster, checks: Checks, file: str, writes: list[str]) -> None:
+    """nginx takes its nodes in turn, so each request begins at another one."""
+    reached: list[str] = []
+
+    def drained(request: BaseHTTPRequestHandler, _: Send) -> httpx.Response:
+        assert "holdfast-reroute" in request.headers
+        return httpx.Response(403, headers={"x-accel-redirect": "@reroute"})
+
+    def selling(request: BaseHTTPRequestHandler, _: Send) -> httpx.Response | None:
+        reached.append(f"{request.command} {request.path} {request.headers['content-length']}")
+        status = int(request.headers["status"])
+        return httpx.Response(status) if status else None
+
+    def outcomes(port: int, line: str, status: int) -> set[tuple[int, str, int]]:
+        """The status, the delivery, and how many selling nodes got the whole request."""
+        method, path = line.split()
+        found = set()
+        for _ in range(4):
+            reached.clear()
+            response = web.request(method, f"http://{HOST}:{port}{path}", content=b"x" * 50_000, headers={"status": str(status)})
+            found.add((response.status_code, response.headers["holdfast-delivery"], reached.count(f"{line} 50000")))
+        return found
+
+    nobody, sellers = [serve(cluster, drained) for _ in range(2)], [serve(cluster, selling) for _ in range(2)]
+    broken = 502 if file == "shop.conf" else 503
+    with in_front_of(cluster, upstreams(*nobody, *sellers), file=file) as port:
+        for line, (status, passed) in product(writes, [(200, 200), (503, 503), (0, broken)]):
+            got = outcomes(port, line, status)
+            checks.that(got == {(passed, "once", 1)}, f"{file} takes {line} past drained nodes to one that answers {status or 'nothing'}")
+    with in_front_of(cluster, upstreams(nobody[0], cluster.address(4), sellers[0]), file=file) as port:
+        checks.that(all(outcomes(port, line, 200) == {(200, "once", 1)} for line in writes), "and past a node that is down")
+    with in_front_of(cluster, upstreams(nobody[0], cluster.address(4)), file=file) as port:
+        checks.that(all(outcomes(port, line, 200) == {(broken, "once", 0)} for line in writes), "it gives up if all others are down")
+    with in_front_of(cluster, upstreams(*nobody), file=file) as port:
+        refusal = web.post(f"http://{HOST}:{port}/v1/orders")
+        got_draining = refusal.status_code, PROBLEM.findall(refusal.text), refusal.headers["holdfast-delivery"]
+        checks.that(got_draining == (503, ["draining"], "once"), "it answers `draining` if no node sells")
+
+
 def attempts_until_sold_out(address: str, **headers: str) -> int:
     """Counted from the first refusal."""
     responses: list[httpx.Response] = []
@@ -206,8 +245,9 @@ def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
     with running(args.holdfast, args.base_port, f'[http]\ncors_origins = ["{ORIGIN}"]', access_secret=True) as cluster:
         admin = Holdfast(admin=cluster.url(1, "admin"))
-        nginx_repeats_no_write(cluster, checks, "holdfast.conf", WRITES + SHOPS_WRITES)
-        nginx_repeats_no_write(cluster, checks, "shop.conf", WRITES)
+        for file, writes in (("holdfast.conf", WRITES + SHOPS_WRITES), ("shop.conf", WRITES)):
+            nginx_repeats_no_write(cluster, checks, file, writes)
+            nginx_reroutes_only_what_had_no_effect(cluster, checks, file, writes)
         sold_out_is_quick(cluster, checks)
         behind_a_repeating_proxy(cluster, checks, admin)
         through_shop_conf(cluster, checks, admin)

@@ -45,6 +45,35 @@ async fn a_sale_behind_nginx_sells_out_also_when_the_leader_is_killed() -> Resul
     cluster.end().await
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn no_buyer_behind_nginx_notices_that_nodes_are_drained() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options()).await?;
+    let Some(nginx) = in_front_of(&cluster).await? else { return cluster.end().await };
+    operator::create_sku(cluster.admin(1), "tee", STOCK as u64).await?;
+    let sale = Sale::begin(vec![nginx.address], SalePlan::new("tee", 2 * STOCK).per_second(500));
+    for id in ["2", "3"] {
+        sale.reached(STOCK / 10).await?;
+        let said = command_line::ask(&cluster, 1, &["member", "drain", id]).await?;
+        ensure!(said.code == Some(0), "{said:?}");
+    }
+    // Rounds of nginx now also begin at a node that refuses the connection.
+    ensure!(cluster.stop(3).await?.success(), "node 3 did not stop cleanly");
+    cluster.spawn(3)?;
+    let report = sale.finish().await?;
+    let mut answers = report.orders.iter().flat_map(|order| &order.attempts).filter_map(|attempt| attempt.answer.as_ref());
+    let noticed = answers.find(|answer| answer.status == 403 || answer.problem().as_deref() == Some("draining"));
+    ensure!(noticed.is_none(), "{noticed:?}");
+    let metrics = http::call(cluster.admin(2), &Call::get("/metrics")).await?;
+    ensure!(std::str::from_utf8(&metrics.body)?.contains(r#"holdfast_orders_total{outcome="draining"}"#), "node 2 got no order");
+    for id in [2, 3] {
+        let said = command_line::ask(&cluster, 1, &["member", "resume", &id.to_string()]).await?;
+        ensure!(said.code == Some(0), "{said:?}");
+        cluster.ready(id).await?;
+    }
+    sold(&cluster, "tee", &report).await?;
+    cluster.end().await
+}
+
 /// Fails unless every buyer learned the outcome, everything was sold, and no order was lost. A buyer gives up after a 502.
 async fn sold(cluster: &Cluster, sku: &str, report: &SaleReport) -> Result<()> {
     println!("{report}");

@@ -22,6 +22,7 @@ use crate::limits::LARGE_ANSWER_BYTES;
 use crate::orders::{CREATE_ORDER, create};
 use crate::port::Port;
 use crate::readers::Readers;
+use crate::reply::reroute;
 use crate::request::origin::{self, AdminNames};
 use crate::request::{asked, head};
 use crate::router;
@@ -86,6 +87,9 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
+        if reroute::is_wanted(&request) {
+            return Box::pin(self.serve(request).map(|answer| answer.map(reroute::replace)));
+        }
         if !request.method().is_safe() {
             return self.serve(request);
         }

@@ -2,7 +2,7 @@
 //!
 //! Promises:
 //!
-//! * Every answer that is not a success is a problem of the contract.
+//! * Every answer that is not a success is a problem of the contract, except one that nginx asks for (`reply/reroute.rs`).
 //! * The checks of a request have one fixed order.
 //! * A malformed request is refused before it reaches the Desk or the log.
 //! * What a request says is done or refused, never passed over.

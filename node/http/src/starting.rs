@@ -11,7 +11,7 @@ use std::task::{Context, Poll};
 
 use axum::body::Body;
 use axum::response::Response;
-use holdfast_api::{Health, ProblemType, paths};
+use holdfast_api::{Health, paths};
 use holdfast_node_listen::{FastPath, Parsed, Throttled};
 use http::{Request, StatusCode};
 use tower_service::Service;
@@ -20,7 +20,7 @@ use crate::front::Front;
 use crate::limits::STARTING_RETRY_MS;
 use crate::port::Port;
 use crate::reply::request_id::RequestIds;
-use crate::reply::{Reply, json_answer};
+use crate::reply::{Reply, json_answer, reroute};
 
 /// A way into the node that opens when the node has started.
 #[derive(Debug)]
@@ -57,6 +57,7 @@ impl<P: Port> Service<Request<Body>> for Entrance<Front<P>> {
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         match self.0.get() {
             Some(front) => front.clone().call(request),
+            None if reroute::is_wanted(&request) => Box::pin(ready(Ok(reroute::redirect()))),
             None => Box::pin(ready(Ok(not_yet(request.uri().path())))),
         }
     }
@@ -94,7 +95,7 @@ fn not_yet(path: &str) -> Response {
     match path {
         paths::LIVEZ => json_answer(StatusCode::OK, &health),
         paths::READYZ => json_answer(StatusCode::SERVICE_UNAVAILABLE, &health),
-        _ => Reply::new(ProblemType::Stale, "This node is starting. The request had no effect. Repeat it, here or at another node.")
+        _ => Reply::starting()
             .with(|problem| {
                 problem.retry_after_ms = Some(rand::random_range(STARTING_RETRY_MS));
                 problem.request_id = Some(RequestIds::new(rand::random()).next());

@@ -36,7 +36,7 @@ use crate::orders::transition::{self, Said, Step, Stepped};
 use crate::orders::{CREATE_ORDER, reply};
 use crate::port::Port;
 use crate::readers::Readers;
-use crate::reply::{NO_STORE, Reply};
+use crate::reply::{NO_STORE, Reply, reroute};
 use crate::request::deadline::Deadline;
 use crate::spec as calls;
 
@@ -71,7 +71,12 @@ impl<P> Clone for FastOrders<P> {
 }
 
 /// A plain and valid request that was let in.
-pub struct FastRequest<P>(Caller<P>, Call);
+pub struct FastRequest<P> {
+    caller: Caller<P>,
+    call: Call,
+    /// See [`reroute::is_wanted`].
+    reroutes: bool,
+}
 
 #[allow(clippy::large_enum_variant, reason = "nearly all are orders, which would each be allocated once more")]
 enum Call {
@@ -105,12 +110,17 @@ impl<P: Port> FastPath for FastOrders<P> {
         catch_unwind(AssertUnwindSafe(|| self.read(bytes))).unwrap_or(Parsed::NotFast)
     }
 
-    async fn answer(&self, FastRequest(mut caller, call): FastRequest<P>) -> FastAnswer<P> {
+    async fn answer(&self, FastRequest { mut caller, call, reroutes }: FastRequest<P>) -> FastAnswer<P> {
         if let Err(reply) = caller.begin() {
             let refused = Kind::Refused(caller.finish(reply));
             return FastAnswer(caller, refused);
         }
-        let answer = caller.caught(run(&caller, call, &self.readers)).await.unwrap_or_else(Kind::Refused);
+        let answer = match caller.caught(run(&caller, call, &self.readers)).await.unwrap_or_else(Kind::Refused) {
+            Kind::Refused(reply) if reroutes && reply.is_not_selling => {
+                Kind::Other(Box::new(reroute::redirect().into_parts().0), Bytes::new())
+            }
+            answer => answer,
+        };
         FastAnswer(caller, answer)
     }
 
@@ -163,7 +173,7 @@ impl<P: Port> FastOrders<P> {
             return Parsed::NotFast;
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
-        self.let_in(&CREATE_ORDER, head.authorization, end, |app| {
+        self.let_in(&CREATE_ORDER, head.authorization, head.reroutes, end, |app| {
             let deadline = app.deadline(head.apply_before).ok()?;
             let prepared = create::prepare(app, content, &head.key, deadline).ok()?;
             Some(Call::Order(prepared, app.limited(|name| plain_head::lines(&bytes[..head.bytes], name))))
@@ -182,7 +192,7 @@ impl<P: Port> FastOrders<P> {
             return Parsed::NotFast;
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
-        self.let_in(step.call(), head.authorization, end, |app| {
+        self.let_in(step.call(), head.authorization, head.reroutes, end, |app| {
             let (deadline, said) = (app.deadline(head.apply_before).ok()?, Said::of_confirm(content).ok()?);
             Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline, said })
         })
@@ -203,7 +213,7 @@ impl<P: Port> FastOrders<P> {
         }
         // A question mark would begin the query. The ordinary handler asks the cluster about unknown SKUs.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
-        self.let_in(&READ_AVAILABILITY, head.authorization, head.bytes, |app| {
+        self.let_in(&READ_AVAILABILITY, head.authorization, false, head.bytes, |app| {
             let sku = app.names.id(&name, || app.port.inventory())?;
             // Readers share the answers of costlier reads.
             availability::is_cheap(&app.port.inventory(), sku).then_some(Call::Availability(sku))
@@ -216,12 +226,13 @@ impl<P: Port> FastOrders<P> {
         &self,
         call: &'static calls::Call,
         authorization: Option<&[u8]>,
+        reroutes: bool,
         end: usize,
         read: impl FnOnce(&Caller<P>) -> Option<Call>,
     ) -> Parsed<FastRequest<P>> {
         let Ok(caller) = self.gate.admit(call, authorization) else { return Parsed::NotFast };
         match read(&caller) {
-            Some(call) => Parsed::Complete(FastRequest(caller, call), end),
+            Some(call) => Parsed::Complete(FastRequest { caller, call, reroutes }, end),
             None => Parsed::NotFast,
         }
     }

@@ -26,6 +26,8 @@ pub(crate) struct PlainHead<'a> {
     pub(crate) apply_before: Option<&'a [u8]>,
     /// The value of `Authorization`.
     pub(crate) authorization: Option<&'a [u8]>,
+    /// Whether it has `Holdfast-Reroute`.
+    pub(crate) reroutes: bool,
 }
 
 /// The head of a step of an order, or of a look at the availability of a SKU.
@@ -43,6 +45,8 @@ pub(crate) struct ShortHead<'a> {
     pub(crate) apply_before: Option<&'a [u8]>,
     /// The value of `Authorization`.
     pub(crate) authorization: Option<&'a [u8]>,
+    /// Whether it has `Holdfast-Reroute`.
+    pub(crate) reroutes: bool,
 }
 
 /// Result of parsing a head.
@@ -63,8 +67,8 @@ pub(crate) fn read<'a>(bytes: &'a [u8], request_line: &[u8]) -> Read<PlainHead<'
     }
     read_fields(bytes, |fields, bytes| {
         fields.json?;
-        let Fields { apply_before, authorization, .. } = fields;
-        Some(PlainHead { bytes, length: fields.length?, key: fields.key?, apply_before, authorization })
+        let Fields { apply_before, authorization, reroutes, .. } = fields;
+        Some(PlainHead { bytes, length: fields.length?, key: fields.key?, apply_before, authorization, reroutes })
     })
 }
 
@@ -83,8 +87,8 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
     let path = std::str::from_utf8(&rest[..end]).ok().and_then(|line| line.strip_suffix(" HTTP/1.1"));
     let Some((subject, action)) = path.and_then(|path| path.split_once('/')) else { return Read::NotPlain };
     read_fields(bytes, |fields, bytes| {
-        let (length, Fields { json, apply_before, authorization, .. }) = (fields.length.unwrap_or(0), fields);
-        (length == 0 || json.is_some()).then_some(ShortHead { bytes, length, subject, action, apply_before, authorization })
+        let (length, Fields { json, apply_before, authorization, reroutes, .. }) = (fields.length.unwrap_or(0), fields);
+        (length == 0 || json.is_some()).then_some(ShortHead { bytes, length, subject, action, apply_before, authorization, reroutes })
     })
 }
 
@@ -119,6 +123,7 @@ struct Fields<'a> {
     key: Option<Cow<'a, str>>,
     apply_before: Option<&'a [u8]>,
     authorization: Option<&'a [u8]>,
+    reroutes: bool,
 }
 
 /// `None` unless `Host` is present and each of these fields is there at most once, with a plain value.
@@ -133,6 +138,7 @@ fn fields_of<'a>(fields: &[httparse::Header<'a>]) -> Option<Fields<'a>> {
             Field::IdempotencyKey => once(&mut read.key, parse_key(value).ok()?)?,
             Field::ApplyBefore => once(&mut read.apply_before, value)?,
             Field::Authorization => once(&mut read.authorization, value)?,
+            Field::Reroute => read.reroutes = true,
             Field::Connection if value.eq_ignore_ascii_case(b"keep-alive") => {}
             // Its handler refuses it.
             Field::FetchSite if value == origin::CROSS_SITE => return None,
@@ -161,6 +167,7 @@ enum Field {
     IdempotencyKey,
     ApplyBefore,
     Authorization,
+    Reroute,
     Connection,
     /// Whether a page of another site sent the request.
     FetchSite,
@@ -187,6 +194,7 @@ impl Field {
             14 if is("sec-fetch-site") => Self::FetchSite,
             15 if is(headers::IDEMPOTENCY_KEY) => Self::IdempotencyKey,
             15 if is(headers::SIGNATURE_INPUT) => Self::Special,
+            16 if is(headers::HOLDFAST_REROUTE) => Self::Reroute,
             16 if is("content-encoding") || is("proxy-connection") => Self::Special,
             17 if is("transfer-encoding") => Self::Special,
             _ => Self::Other,
@@ -232,6 +240,7 @@ mod tests {
                 action: "confirm",
                 apply_before: Some(b"17"),
                 authorization: None,
+                reroutes: false,
             };
             assert_eq!(read_short(&bytes, UNDER), Read::Plain(expected));
             for end in 0..bytes.len() {

@@ -79,7 +79,9 @@ impl<P: Port> Gate<P> {
 
     fn deny(&self, call: &Call, refusal: Refusal) -> Reply {
         self.app.metrics.access_refusals.add(refusal.label(), 1);
-        let reply = refusal.reply();
+        // The first proof ends a start: the node has caught up with the log then.
+        let is_starting = matches!(refusal, Refusal::Unproven) && self.app.port.fresh_as_of().is_none();
+        let reply = if is_starting { Reply::starting() } else { refusal.reply() };
         self.app.count_refused(call, &reply);
         reply
     }

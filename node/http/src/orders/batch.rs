@@ -17,6 +17,7 @@ use super::{create, given, reply};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::port::{Answered, Port};
+use crate::reply::reroute::NotSelling;
 use crate::reply::{Reply, direct, json_bytes};
 use crate::request::body;
 use crate::request::deadline::Deadline;
@@ -38,10 +39,14 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let (asks, drafts) = split(drafts);
     let (answers, charged) = submit(caller, asks, admitted).await;
     let allowance = Allowance::tightest(charged.into_iter().chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
+    let is_not_selling = !answers.is_empty() && answers.iter().all(|answered| matches!(answered.answer, Answer::Draining));
     let settled = settle(caller, &drafts, answers).await;
     let mut response = render(caller, drafts, postponed, settled, deadline);
     if let Some(allowance) = allowance {
         allowance.set_headers(response.headers_mut());
+    }
+    if is_not_selling {
+        response.extensions_mut().insert(NotSelling);
     }
     Ok(response)
 }

@@ -7,6 +7,7 @@ use holdfast_inventory::{LogIndex, Stamp};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderName, HeaderValue, StatusCode};
 
+use super::reroute::NotSelling;
 use super::{NO_STORE, direct};
 use crate::digits::put_number;
 use crate::throttle::Allowance;
@@ -38,13 +39,22 @@ pub(crate) struct Reply {
     pub(crate) stamp: Option<Stamp>,
     /// The empty bucket of `rate-limited`.
     pub(crate) allowance: Option<Allowance>,
+    /// Whether the only cause is that this node is drained, stops or starts.
+    pub(crate) is_not_selling: bool,
 }
 
 impl Reply {
     /// A problem without extensions. `detail` says what happened and what the caller can do.
     pub(crate) fn new(kind: impl Into<ProblemKind>, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
         let kind = kind.into();
-        Self { kind, problem: Box::new(Problem::of_kind(kind, detail)), stamp: None, allowance: None }
+        let is_not_selling = kind.released() == Some(ProblemType::Draining);
+        Self { kind, problem: Box::new(Problem::of_kind(kind, detail)), stamp: None, allowance: None, is_not_selling }
+    }
+
+    /// The node has not finished its start.
+    pub(crate) fn starting() -> Self {
+        let detail = "This node is starting. The request had no effect. Repeat it, here or at another node.";
+        Self { is_not_selling: true, ..Self::new(ProblemType::Stale, detail) }
     }
 
     /// A malformed request; `pointer` is the faulty part: see [`Problem::pointer`].
@@ -184,6 +194,9 @@ impl Reply {
             allowance.set_headers(headers);
         }
         direct::mark(headers);
+        if self.is_not_selling {
+            response.extensions_mut().insert(NotSelling);
+        }
         response
     }
 }

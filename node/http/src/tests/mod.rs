@@ -41,6 +41,7 @@ mod policy_change;
 mod presales;
 mod replacing;
 mod required_keys;
+mod rerouting;
 mod retiring;
 mod roles;
 mod sale_line;

@@ -1,0 +1,31 @@
+//! Makes nginx send a write to another node, if this one is drained, stops or starts.
+//!
+//! nginx repeats a request by the status of its response, and 503 may also mean `outcome-unknown`. So a request with `Holdfast-Reroute` gets
+//! 403 instead. That status never has an effect, whoever sends it, and nginx does not count it as a failure of the node. The response has no
+//! body, because nginx would close the connection instead of reading it.
+
+use axum::response::{IntoResponse as _, Response};
+use holdfast_api::headers::HOLDFAST_REROUTE;
+use http::{Request, StatusCode};
+
+/// Sends the request to the location of that name in `deploy/nginx`.
+const REDIRECT: (&str, &str) = ("x-accel-redirect", "@reroute");
+
+/// An extension of a response: the request had no effect, and only because this node does not sell.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NotSelling;
+
+/// Whether the request is a write whose proxy can reroute it. A proxy repeats a read after any 503.
+pub(crate) fn is_wanted<B>(request: &Request<B>) -> bool {
+    !request.method().is_safe() && request.headers().contains_key(HOLDFAST_REROUTE)
+}
+
+/// The response to such a request.
+pub(crate) fn replace(response: Response) -> Response {
+    if response.extensions().get::<NotSelling>().is_some() { redirect() } else { response }
+}
+
+/// What replaces a response that says [`NotSelling`].
+pub(crate) fn redirect() -> Response {
+    (StatusCode::FORBIDDEN, [REDIRECT]).into_response()
+}

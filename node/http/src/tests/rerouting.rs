@@ -1,0 +1,67 @@
+//! A node that does not sell asks nginx to reroute a write, and only if that had no effect.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use holdfast_inventory::Answer;
+use holdfast_node_access::Root;
+use holdfast_node_listen::in_memory as connect;
+
+use super::fake::Fake;
+use super::fast::post;
+use super::one;
+use super::wire::{Reply, ask};
+use crate::app::HttpLimits;
+use crate::gate::Gate;
+use crate::metrics::Metrics;
+use crate::{Entrance, FastOrders, Front};
+
+const REROUTE: &str = "Holdfast-Reroute: yes\r\n";
+
+/// The redirect is all or nothing: a 403 without it would reach the buyer.
+fn is_rerouted(reply: &Reply) -> bool {
+    let is_rerouted = reply.header("x-accel-redirect") == Some("@reroute");
+    assert_eq!(is_rerouted, reply.status == "HTTP/1.1 403 Forbidden" && reply.body == "", "{reply:?}");
+    is_rerouted
+}
+
+#[tokio::test]
+async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_request() {
+    let node = Arc::new(Fake::selling(5));
+    let gate = Gate::new(Arc::clone(&node), Metrics::new(), HttpLimits::default(), None);
+    let mut client = connect(Front::api(&gate), FastOrders::new(&gate));
+    let id = ask(&mut client, &post("held", REROUTE, &one("ann"))).await.body["id"].as_str().unwrap().to_owned();
+    let batch = format!(r#"{{"orders":[{}]}}"#, one("bob").replacen('{', r#"{"idempotency_key":"b","#, 1));
+    for answer in [Answer::Draining, Answer::OutcomeUnknown, Answer::NoLeader, Answer::Stale, Answer::Overloaded] {
+        // `TE` keeps a request off the fast path.
+        for fields in ["", REROUTE, &format!("{REROUTE}TE: trailers\r\n")] {
+            let order = post("k", fields, &one("bob"));
+            let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: shop\r\n{fields}\r\n");
+            let many = post("k", fields, &batch).replace("/v1/orders", "/v1/orders/batch").replace("Idempotency-Key: k\r\n", "");
+            for request in [order, confirm, many] {
+                node.script.lock().unwrap().push_back(answer);
+                let expected = matches!(answer, Answer::Draining) && !fields.is_empty();
+                assert_eq!(is_rerouted(&ask(&mut client, &request).await), expected, "{answer:?} to {request}");
+                assert!(node.script.lock().unwrap().is_empty(), "the Desk was not asked: {request}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn writes_are_rerouted_until_a_starting_node_has_its_first_proof() {
+    let (front, fast) = (Entrance::default(), Entrance::default());
+    let mut client = connect(front.clone(), fast.clone());
+    let (order, read) = (post("k", REROUTE, &one("ann")), format!("GET /v1/time HTTP/1.1\r\nHost: shop\r\n{REROUTE}\r\n"));
+    assert!(is_rerouted(&ask(&mut client, &order).await));
+    assert_eq!(ask(&mut client, &read).await.status, "HTTP/1.1 503 Service Unavailable");
+
+    let node = Arc::new(Fake::selling(5));
+    node.is_fresh.store(false, Ordering::Relaxed);
+    let gate = Gate::requiring_keys(Arc::clone(&node), Metrics::new(), HttpLimits::default(), Root::of(&[7; 32]));
+    front.open(Front::api(&gate));
+    fast.open(FastOrders::new(&gate));
+    assert!(is_rerouted(&ask(&mut client, &order).await));
+    node.is_fresh.store(true, Ordering::Relaxed);
+    assert_eq!(ask(&mut client, &order).await.status, "HTTP/1.1 401 Unauthorized");
+}
