@@ -1,4 +1,5 @@
 # Tests of alerts.yml: promtool test rules deploy/prometheus/alerts.test.yml
+# tests/deploy/monitoring.py runs each again beside a sound cluster.
 
 rule_files: [alerts.yml]
 evaluation_interval: 5s
@@ -61,7 +62,7 @@ tests:
       - eval_time: 11m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: page, job: holdfast}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # Voter 3 and learner 4 have no target, and node 2 is down.
   - interval: 1m
@@ -76,7 +77,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastVoterNotScraped
         exp_alerts:
-          - exp_labels: {severity: ticket, member: "3"}
+          - exp_labels: {severity: ticket, job: holdfast, member: "3"}
             exp_annotations:
               summary: "Node 3 votes, but Prometheus has no target that answers with its id. It may be down."
               manual: "docs/operating/alerts.md#holdfastvoternotscraped"
@@ -92,7 +93,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: page, job: holdfast}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # The standby, node 4, goes down in a quiet shop at minute 2, and is back at minute 8. Node 2 is a little behind in a large sale.
   - interval: 30s
@@ -191,7 +192,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: page, job: holdfast}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # Node 1 gets no history, until the gap is accepted. Node 2 fetches it after damage.
   - interval: 30s
@@ -243,7 +244,7 @@ tests:
       - eval_time: 4m
         alertname: HoldfastClockWrong
         exp_alerts:
-          - exp_labels: {severity: ticket, member: "1"}
+          - exp_labels: {severity: ticket, job: holdfast, member: "1"}
             exp_annotations:
               summary: "The clock of node 1 is 3600 s from that of a majority."
               manual: "docs/operating/alerts.md#holdfastclockwrong"
@@ -253,7 +254,7 @@ tests:
       - eval_time: 9m
         alertname: HoldfastClocksDisagree
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: page, job: holdfast}
             exp_annotations:
               summary: "No majority of the voters' clocks agrees, so cluster time may be wrong."
               manual: "docs/operating/alerts.md#holdfastclocksdisagree"
@@ -261,7 +262,140 @@ tests:
       - eval_time: 14m
         alertname: HoldfastClusterTimeWrong
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: page, job: holdfast}
             exp_annotations:
               summary: "Cluster time is 3600 s from the clocks of a majority."
               manual: "docs/operating/alerts.md#holdfastclustertimewrong"
+  # No node has a leader, and orders wait.
+  - interval: 5s
+    input_series:
+      - {series: 'holdfast_raft_has_leader{job="holdfast",node="1"}', values: '0x20'}
+      - {series: 'holdfast_waiting_requests{job="holdfast",node="1"}', values: '7x20'}
+      - {series: 'holdfast_raft_committed_index{job="holdfast",node="1"}', values: '90x20'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: HoldfastNoLeader
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "The cluster has no leader and cannot sell."
+              manual: "docs/operating/alerts.md#holdfastnoleader"
+      - eval_time: 1m
+        alertname: HoldfastNothingCommits
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Orders are waiting, but nothing commits: the leader reaches no majority, or its disks hang."
+              manual: "docs/operating/alerts.md#holdfastnothingcommits"
+      - eval_time: 1m
+        alertname: HoldfastWatchdog
+        exp_alerts:
+          - exp_labels: {severity: none}
+            exp_annotations:
+              summary: "Prometheus and Alertmanager are running."
+              manual: "docs/operating/alerts.md#holdfastwatchdog"
+  # The only target of one cluster has never answered. That of another vanishes at minute 3. The third job is no cluster.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="holdfast-east",node="1"}', values: '0x5'}
+      - {series: 'up{job="west",node="1"}', values: '1x2 stale'}
+      - {series: 'holdfast_node_id{job="west",node="1"}', values: '1x2 stale'}
+      - {series: 'up{job="holdfast-nginx"}', values: '0x5'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HoldfastMajorityLost
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast-east}
+            exp_annotations:
+              summary: "Half of the voters or more are down. The cluster cannot sell."
+              manual: "docs/operating/alerts.md#holdfastmajoritylost"
+      - eval_time: 4m
+        alertname: HoldfastMajorityLost
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast-east}
+            exp_annotations:
+              summary: "Half of the voters or more are down. The cluster cannot sell."
+              manual: "docs/operating/alerts.md#holdfastmajoritylost"
+          - exp_labels: {severity: page, job: west}
+            exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
+  # Node 1 runs out of memory and file descriptors at minute 3. So does a program that is no node.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_ready{node="1"}', values: '1x5'}
+      - {series: 'process_resident_memory_bytes{node="1"}', values: '1073741824x5'}
+      - {series: 'holdfast_memory_free_bytes{node="1"}', values: '1073741824x2 268435456x2'}
+      - {series: 'process_open_fds{node="1"}', values: '100x2 1288x2'}
+      - {series: 'process_max_fds{node="1"}', values: '2000x5'}
+      - {series: 'process_open_fds{job="other"}', values: '900x5'}
+      - {series: 'process_max_fds{job="other"}', values: '1000x5'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: HoldfastMemoryLow, exp_alerts: []}
+      - {eval_time: 2m, alertname: HoldfastFileDescriptorsLow, exp_alerts: []}
+      - eval_time: 5m
+        alertname: HoldfastMemoryLow
+        exp_alerts:
+          - exp_labels: {severity: page, node: "1"}
+            exp_annotations:
+              summary: "Node 1 has only 256MiB of memory left. Its next snapshot may not fit."
+              manual: "docs/operating/alerts.md#holdfastmemorylow"
+      - eval_time: 5m
+        alertname: HoldfastFileDescriptorsLow
+        exp_alerts:
+          - exp_labels: {severity: page, node: "1"}
+            exp_annotations:
+              summary: "Node 1 uses or reserves 90% of its file descriptors."
+              manual: "docs/operating/alerts.md#holdfastfiledescriptorslow"
+  # The disk of node 1 is slow. Voter 2 and the standby, node 3, are far away.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_log_sync_seconds{node="1"}', values: '0.08x6'}
+      - {series: 'holdfast_log_sync_seconds{node="2"}', values: '0.002x6'}
+      - {series: 'holdfast_round_trip_seconds{node="1",member="2"}', values: '0.12x6'}
+      - {series: 'holdfast_round_trip_seconds{node="1",member="3"}', values: '0.12x6'}
+      - {series: 'holdfast_member_votes{node="1",member="2",state="member"}', values: '1x6'}
+      - {series: 'holdfast_member_votes{node="1",member="3",state="drained"}', values: '0x6'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: HoldfastSlowSyncs
+        exp_alerts:
+          - exp_labels: {severity: ticket, node: "1"}
+            exp_annotations:
+              summary: "A sync of the log takes 80ms on node 1."
+              manual: "docs/operating/alerts.md#holdfastslowsyncs"
+      - eval_time: 6m
+        alertname: HoldfastSlowRoundTrips
+        exp_alerts:
+          - exp_labels: {severity: ticket, member: "2"}
+            exp_annotations:
+              summary: "A round trip from the leader to node 2 takes 120ms."
+              manual: "docs/operating/alerts.md#holdfastslowroundtrips"
+  # The certificate of node 1 has three days left at minute 2. Node 2 has none.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_tls_expiry_timestamp_seconds{node="1"}', values: '259320x3'}
+      - {series: 'holdfast_tls_expiry_timestamp_seconds{node="2"}', values: '0x3'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: HoldfastCertificateExpiresSoon, exp_alerts: []}
+      - eval_time: 3m
+        alertname: HoldfastCertificateExpiresSoon
+        exp_alerts:
+          - exp_labels: {severity: page, node: "1"}
+            exp_annotations:
+              summary: "The certificate of node 1 expires in 2d 23h 59m 0s. Callers will refuse the node."
+              manual: "docs/operating/alerts.md#holdfastcertificateexpiressoon"
+  # Node 2 runs a release that exports no version, and is upgraded after 65 minutes.
+  - interval: 5m
+    input_series:
+      - {series: 'holdfast_ready{node="1"}', values: '1x14'}
+      - {series: 'holdfast_ready{node="2"}', values: '1x14'}
+      - {series: 'holdfast_build_info{node="1",version="0.5.0"}', values: '1x14'}
+      - {series: 'holdfast_build_info{node="2",version="0.5.0"}', values: '_x13 1x1'}
+    alert_rule_test:
+      - eval_time: 62m
+        alertname: HoldfastVersionsDiffer
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "The nodes have run different versions for an hour."
+              manual: "docs/operating/alerts.md#holdfastversionsdiffer"
+      - {eval_time: 66m, alertname: HoldfastVersionsDiffer, exp_alerts: []}

@@ -3,8 +3,11 @@
 # The nodes export every member, with those that joining, draining and removing concern. Prometheus may go on scraping a removed node, and
 # no alert waits for it. Remove it from prometheus.yml when convenient.
 #
+# The labels `job` and `cluster` tell clusters apart, and either is enough. Every aggregation and every `on` must keep both.
+#
 # severity: page    Sales have stopped or will stop soon. Act now.
 # severity: ticket  Look at it within a working day.
+# severity: none    Always fires. Send it to a dead man's switch, as alertmanager.yml does.
 
 groups:
   - name: holdfast
@@ -13,11 +16,18 @@ groups:
       # address. It counts only for a target that has exported no id for a day.
       - record: holdfast:member_up
         expr: >-
-          count_values without () ("member", last_over_time(holdfast_node_id[1d])) * ignoring (member) group_left () up{job="holdfast"}
-          or ignoring (member) label_replace(up{job="holdfast"}, "member", "$1", "node", "(.*)")
+          count_values without () ("member", last_over_time(holdfast_node_id[1d])) * ignoring (member) group_left () up
+          or ignoring (member) label_replace(up{job="holdfast"} or up{job=~"holdfast-.+",node!=""}, "member", "$1", "node", "(.*)")
+
+      - alert: HoldfastWatchdog
+        expr: vector(1)
+        labels: { severity: none }
+        annotations:
+          summary: "Prometheus and Alertmanager are running."
+          manual: docs/operating/alerts.md#holdfastwatchdog
 
       - alert: HoldfastNodeDown
-        expr: holdfast:member_up == 0 unless on (member) holdfast_member_votes{state=~"leaving|gone"}
+        expr: holdfast:member_up == 0 unless on (job, cluster, member) holdfast_member_votes{state=~"leaving|gone"}
         for: 15s
         labels: { severity: ticket }
         annotations:
@@ -26,8 +36,8 @@ groups:
 
       - alert: HoldfastVoterNotScraped
         expr: >-
-          max by (member) (holdfast_member_votes) == 1
-          unless on (member) (holdfast:member_up or holdfast_member_votes{state="gone"})
+          max by (job, cluster, member) (holdfast_member_votes) == 1
+          unless on (job, cluster, member) (holdfast:member_up or holdfast_member_votes{state="gone"})
         for: 1m
         labels: { severity: ticket }
         annotations:
@@ -35,11 +45,15 @@ groups:
           manual: docs/operating/alerts.md#holdfastvoternotscraped
 
       - alert: HoldfastMajorityLost
-        # Only voters count. One without a target is not known to be down.
+        # Only voters count. One without a target is not known to be down. The further cases: no target of a cluster answers, all its
+        # targets have just vanished, or Prometheus has none at all.
         expr: >-
-          count(max by (member) (holdfast:member_up) == 0 and on (member) holdfast_member_votes == 1)
-          >= count(max by (member) (holdfast_member_votes) == 1) / 2
-          or absent(up{job="holdfast"} == 1)
+          count by (job, cluster) (max by (job, cluster, member) (holdfast:member_up) == 0
+            and on (job, cluster, member) holdfast_member_votes == 1)
+          >= count by (job, cluster) (max by (job, cluster, member) (holdfast_member_votes) == 1) / 2
+          or max by (job, cluster) (holdfast:member_up) == 0
+          or count by (job, cluster) (last_over_time(holdfast:member_up[15m])) unless on (job, cluster) holdfast:member_up
+          or absent(last_over_time(holdfast:member_up[15m]))
         for: 10s
         labels: { severity: page }
         annotations:
@@ -47,7 +61,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastmajoritylost
 
       - alert: HoldfastNoLeader
-        expr: max(holdfast_raft_has_leader) == 0
+        expr: max by (job, cluster) (holdfast_raft_has_leader) == 0
         for: 10s
         labels: { severity: page }
         annotations:
@@ -55,7 +69,9 @@ groups:
           manual: docs/operating/alerts.md#holdfastnoleader
 
       - alert: HoldfastNothingCommits
-        expr: sum(holdfast_waiting_requests) > 0 and max(increase(holdfast_raft_committed_index[30s])) == 0
+        expr: >-
+          sum by (job, cluster) (holdfast_waiting_requests) > 0
+          and max by (job, cluster) (increase(holdfast_raft_committed_index[30s])) == 0
         for: 10s
         labels: { severity: page }
         annotations:
@@ -65,8 +81,8 @@ groups:
       - alert: HoldfastNodeNotReady
         expr: >-
           (holdfast:member_up and ignoring (member) holdfast_ready == 0
-          or holdfast:member_up == 0 and on (member) holdfast_member_votes{state="member"})
-          unless on (member) holdfast_member_votes{state!="member"}
+          or holdfast:member_up == 0 and on (job, cluster, member) holdfast_member_votes{state="member"})
+          unless on (job, cluster, member) holdfast_member_votes{state!="member"}
         for: 10s
         labels: { severity: page }
         annotations:
@@ -82,21 +98,21 @@ groups:
           manual: docs/operating/alerts.md#holdfastbadlink
 
       - alert: HoldfastTwoClusters
-        expr: max(holdfast_other_cluster_met) == 1
+        expr: max by (job, cluster) (holdfast_other_cluster_met) == 1
         labels: { severity: page }
         annotations:
           summary: "Another cluster with this name and secret is running. Both may sell the same units."
           manual: docs/operating/alerts.md#holdfasttwoclusters
 
       - alert: HoldfastLeaderChanges
-        expr: max(increase(holdfast_raft_term[10m])) > 3
+        expr: max by (job, cluster) (increase(holdfast_raft_term[10m])) > 3
         labels: { severity: ticket }
         annotations:
           summary: "The cluster held more than three elections in ten minutes."
           manual: docs/operating/alerts.md#holdfastleaderchanges
 
       - alert: HoldfastStrandedUnits
-        expr: max(holdfast_stranded_units) > 0
+        expr: max by (job, cluster) (holdfast_stranded_units) > 0
         for: 30s
         labels: { severity: page }
         annotations:
@@ -111,7 +127,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastunitsdonotaddup
 
       - alert: HoldfastExpiryLag
-        expr: max(holdfast_expiry_lag_seconds) > 5
+        expr: max by (job, cluster) (holdfast_expiry_lag_seconds) > 5
         for: 30s
         labels: { severity: ticket }
         annotations:
@@ -120,7 +136,7 @@ groups:
 
       - alert: HoldfastMemberLags
         # `exported_node` is the member that lags; `node` is the leader, which reports it.
-        expr: max by (exported_node) (holdfast_raft_member_lag_seconds) > 30
+        expr: max by (job, cluster, exported_node) (holdfast_raft_member_lag_seconds) > 30
         for: 1m
         labels: { severity: ticket }
         annotations:
@@ -128,15 +144,34 @@ groups:
           manual: docs/operating/alerts.md#holdfastmemberlags
 
       - alert: HoldfastSlowCommits
-        expr: histogram_quantile(0.99, sum by (le, node) (rate(holdfast_commit_seconds_bucket[1m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (job, cluster, le, node) (rate(holdfast_commit_seconds_bucket[1m]))) > 0.25
         for: 1m
         labels: { severity: ticket }
         annotations:
           summary: "Commits of node {{ $labels.node }} are slow: the 99th percentile is {{ $value }} s."
           manual: docs/operating/alerts.md#holdfastslowcommits
 
+      - alert: HoldfastSlowSyncs
+        expr: holdfast_log_sync_seconds > 0.05
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "A sync of the log takes {{ $value | humanizeDuration }} on node {{ $labels.node }}."
+          manual: docs/operating/alerts.md#holdfastslowsyncs
+
+      - alert: HoldfastSlowRoundTrips
+        # Only voters count: a standby is meant to be far away.
+        expr: >-
+          max by (job, cluster, member) (holdfast_round_trip_seconds) > 0.05
+          and on (job, cluster, member) holdfast_member_votes == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "A round trip from the leader to node {{ $labels.member }} takes {{ $value | humanizeDuration }}."
+          manual: docs/operating/alerts.md#holdfastslowroundtrips
+
       - alert: HoldfastOverloaded
-        expr: sum by (node) (rate(holdfast_problems_total{type="overloaded"}[1m])) > 1
+        expr: sum by (job, cluster, node) (rate(holdfast_problems_total{type="overloaded"}[1m])) > 1
         for: 1m
         labels: { severity: page }
         annotations:
@@ -144,7 +179,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastoverloaded
 
       - alert: HoldfastCallersClock
-        expr: sum(rate(holdfast_problems_total{type="apply-before-passed"}[5m])) > 0.1
+        expr: sum by (job, cluster) (rate(holdfast_problems_total{type="apply-before-passed"}[5m])) > 0.1
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -152,7 +187,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastcallersclock
 
       - alert: HoldfastOutcomesUnknown
-        expr: sum(rate(holdfast_problems_total{type="outcome-unknown"}[5m])) > 0.1
+        expr: sum by (job, cluster) (rate(holdfast_problems_total{type="outcome-unknown"}[5m])) > 0.1
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -160,14 +195,14 @@ groups:
           manual: docs/operating/alerts.md#holdfastoutcomesunknown
 
       - alert: HoldfastDefects
-        expr: sum by (node) (increase(holdfast_problems_total{type="internal"}[10m])) > 0
+        expr: sum by (job, cluster, node) (increase(holdfast_problems_total{type="internal"}[10m])) > 0
         labels: { severity: ticket }
         annotations:
           summary: "Node {{ $labels.node }} answered with an internal error. Its log has the details."
           manual: docs/operating/alerts.md#holdfastdefects
 
       - alert: HoldfastReclaims
-        expr: sum by (node) (increase(holdfast_sessions_opened_total[10m])) > 3
+        expr: sum by (job, cluster, node) (increase(holdfast_sessions_opened_total[10m])) > 3
         labels: { severity: ticket }
         annotations:
           summary: "Node {{ $labels.node }} opened {{ $value }} sessions in ten minutes: it keeps stalling or restarting."
@@ -176,8 +211,11 @@ groups:
       - alert: HoldfastCapacityNear
         # Releases before 0.4.0 export only the orders, and 0.2.0 not their limit, so the default stands in.
         expr: >-
-          max by (capacity) (holdfast_capacity_used / holdfast_capacity_limit) >= 0.8
-          or label_replace(max(holdfast_remembered_orders) / (min(holdfast_max_orders) or vector(50000000)), "capacity", "orders", "", "") >= 0.8
+          max by (job, cluster, capacity) (holdfast_capacity_used / holdfast_capacity_limit) >= 0.8
+          or label_replace(
+            max by (job, cluster) (holdfast_remembered_orders)
+            / (min by (job, cluster) (holdfast_max_orders) or 50000000 * group by (job, cluster) (holdfast_remembered_orders)),
+            "capacity", "orders", "", "") >= 0.8
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -186,7 +224,9 @@ groups:
 
       - alert: HoldfastCapacityFull
         # By the leader, because a node that is behind has old numbers. A full cluster forgets some orders each minute, and fills again.
-        expr: max by (capacity) (max_over_time(holdfast_capacity_alarm[1m]) and on (instance) holdfast_raft_is_leader == 1) == 1
+        expr: >-
+          max by (job, cluster, capacity)
+          (max_over_time(holdfast_capacity_alarm[1m]) and on (job, cluster, instance) holdfast_raft_is_leader == 1) == 1
         labels: { severity: page }
         annotations:
           summary: "Buyers are refused, because the capacity `{{ $labels.capacity }}` is full."
@@ -199,6 +239,14 @@ groups:
           summary: "The certificate of node {{ $labels.node }} expires in {{ $value | humanizeDuration }}."
           manual: docs/operating/alerts.md#holdfastcertificateexpires
 
+      - alert: HoldfastCertificateExpiresSoon
+        # All certificates of `holdfast init` expire together, so no node would be left.
+        expr: (holdfast_tls_expiry_timestamp_seconds > 0) - time() < 3 * 86400
+        labels: { severity: page }
+        annotations:
+          summary: "The certificate of node {{ $labels.node }} expires in {{ $value | humanizeDuration }}. Callers will refuse the node."
+          manual: docs/operating/alerts.md#holdfastcertificateexpiressoon
+
       - alert: HoldfastCertificateUnusable
         expr: holdfast_tls_files_unusable == 1
         for: 5m
@@ -208,7 +256,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastcertificateunusable
 
       - alert: HoldfastClockWrong
-        expr: max by (member) (abs(holdfast_clock_offset_seconds)) > 0.5
+        expr: max by (job, cluster, member) (abs(holdfast_clock_offset_seconds)) > 0.5
         for: 1m
         labels: { severity: ticket }
         annotations:
@@ -216,7 +264,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastclockwrong
 
       - alert: HoldfastClocksDisagree
-        expr: max(holdfast_clocks_disagree) == 1
+        expr: max by (job, cluster) (holdfast_clocks_disagree) == 1
         for: 1m
         labels: { severity: page }
         annotations:
@@ -224,7 +272,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastclocksdisagree
 
       - alert: HoldfastClusterTimeWrong
-        expr: max(abs(holdfast_cluster_time_offset_seconds)) > 5
+        expr: max by (job, cluster) (abs(holdfast_cluster_time_offset_seconds)) > 5
         for: 1m
         labels: { severity: page }
         annotations:
@@ -232,7 +280,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastclustertimewrong
 
       - alert: HoldfastTimeUncertain
-        expr: holdfast_time_error_seconds > 2 and on (node) holdfast_raft_has_leader == 1
+        expr: holdfast_time_error_seconds > 2 and on (job, cluster, node) holdfast_raft_has_leader == 1
         for: 1m
         labels: { severity: ticket }
         annotations:
@@ -256,7 +304,7 @@ groups:
 
       - alert: HoldfastBackupStale
         # The time is 0 before the first backup.
-        expr: time() - max(holdfast_last_backup_timestamp_seconds) > 26 * 3600
+        expr: time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 26 * 3600
         for: 1h
         labels: { severity: ticket }
         annotations:
@@ -269,6 +317,33 @@ groups:
         annotations:
           summary: "The part `{{ $labels.part }}` of node {{ $labels.node }} may still have texts that were erased {{ $value | humanizeDuration }} ago."
           manual: docs/operating/alerts.md#holdfastnotscrubbed
+
+      - alert: HoldfastVersionsDiffer
+        # Releases before 0.5.0 export no version, and count as one.
+        expr: >-
+          count by (job, cluster) (group by (job, cluster, version) (holdfast_build_info or ignoring (version) holdfast_ready)) > 1
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "The nodes have run different versions for an hour."
+          manual: docs/operating/alerts.md#holdfastversionsdiffer
+
+      - alert: HoldfastMemoryLow
+        expr: holdfast_memory_free_bytes < process_resident_memory_bytes / 2
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "Node {{ $labels.node }} has only {{ $value | humanize1024 }}B of memory left. Its next snapshot may not fit."
+          manual: docs/operating/alerts.md#holdfastmemorylow
+
+      - alert: HoldfastFileDescriptorsLow
+        # A node reserves 512 for its files and peers. Other programs export these metrics too.
+        expr: (process_open_fds + 512) / process_max_fds > 0.8 and holdfast_ready
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "Node {{ $labels.node }} uses or reserves {{ $value | humanizePercentage }} of its file descriptors."
+          manual: docs/operating/alerts.md#holdfastfiledescriptorslow
 
       - alert: HoldfastDiskFilling
         expr: holdfast_disk_free_bytes < holdfast_disk_used_bytes / 2
@@ -287,7 +362,7 @@ groups:
           manual: docs/operating/alerts.md#holdfastdiskfullsoon
 
       - alert: HoldfastOrdersStopped
-        expr: max(holdfast_disk_orders_stopped) == 1
+        expr: max by (job, cluster) (holdfast_disk_orders_stopped) == 1
         labels: { severity: page }
         annotations:
           summary: "New orders are refused, because too many disks are nearly full."

@@ -12,6 +12,11 @@ global:
 rule_files:
   - alerts.yml
 
+alerting:
+  alertmanagers:
+    - static_configs: [{ targets: ["127.0.0.1:9093"] }]
+
+# Each further cluster needs a job of its own, such as holdfast-tickets.
 scrape_configs:
   - job_name: holdfast
     metrics_path: /metrics

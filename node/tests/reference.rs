@@ -104,7 +104,8 @@ fn an_unknown_metric_is_found() {
 
 /// All words that look like a metric's name.
 fn metrics_in(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').filter(|word| word.starts_with("holdfast_"))
+    text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+        .filter(|word| word.starts_with("holdfast_") || word.starts_with("process_"))
 }
 
 /// Whether a node exports this series. A histogram exports three, with the suffixes below.

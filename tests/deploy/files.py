@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What the files of deploy/ must say, and where they must agree. Starts nothing, and needs PyYAML from PyPI."""
 
+import json
 import re
 import tomllib
 from typing import Any
@@ -12,6 +13,7 @@ from harness import TOP
 MEMORY_MB, MEMORY_MB_A_MILLION = 100 + 300 + 80 + 270, 170 + 120
 DISK_MB, DISK_MB_A_MILLION = 4_300 + 100, 2 * 120 + 200 + 550
 DEBIAN_PACKAGE_OF = {"/bin/kill": "procps"}
+AGGREGATIONS = "sum|min|max|avg|group|count|count_values|stddev|stdvar|quantile|topk|bottomk"
 
 
 def text(path: str) -> str:
@@ -52,8 +54,36 @@ def the_package_depends_on_what_the_units_run() -> None:
             assert program.endswith("/holdfast") or DEBIAN_PACKAGE_OF[program] in depends.split(", "), f"{unit.name} runs {program}"
 
 
+def mixes_clusters(expression: str) -> list[str]:
+    """The aggregations, matches and selectors that would take the series of two clusters for one."""
+    found = re.findall(rf"\b(?:{AGGREGATIONS})\b(?! by \(job, cluster[,)]| without )", expression)
+    found += re.findall(r"\bon \((?!job, cluster[,)]).*?\)", expression)
+    return found + re.findall(r"\b(?:without|ignoring) \([^)]*\b(?:job|cluster)\b|\bscalar\(|holdfast_\w+{[^}]*\bjob\b", expression)
+
+
+def no_alert_mixes_clusters() -> None:
+    for wrong in ("max(a) == 0", "sum by (node) (a)", "a and on (member) b", "sum without (job) (a)", 'holdfast_ready{job="holdfast"}'):
+        assert mixes_clusters(wrong), wrong
+    for group in yaml.safe_load(text("prometheus/alerts.yml"))["groups"]:
+        for rule in group["rules"]:
+            assert not mixes_clusters(" ".join(rule["expr"].split())), rule
+
+
+def every_panel_shows_one_cluster() -> None:
+    queries = [target["expr"] for panel in json.loads(text("grafana/holdfast.json"))["panels"] for target in panel.get("targets", [])]
+    for query in queries:
+        selectors = re.findall(r"\b(?:holdfast|process)_\w+({[^}]*})?", query)
+        assert selectors and all(selector.startswith('{job="$job",cluster="$cluster"') for selector in selectors), query
+
+
 def main() -> None:
-    for check in (the_manifest_agrees_with_its_configuration, compose_builds_one_untrained_image, the_package_depends_on_what_the_units_run):
+    for check in (
+        the_manifest_agrees_with_its_configuration,
+        compose_builds_one_untrained_image,
+        the_package_depends_on_what_the_units_run,
+        no_alert_mixes_clusters,
+        every_panel_shows_one_cluster,
+    ):
         check()
         print(f"ok: {check.__name__.replace('_', ' ')}")
 

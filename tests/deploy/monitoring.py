@@ -1,25 +1,38 @@
 #!/usr/bin/env python3
-"""A real Prometheus scrapes a sale: every query of the dashboard has a value, and alerts fire when nodes die. Needs prometheus."""
+"""A real Prometheus scrapes a sale: every query of the dashboard has a value, and alerts fire when nodes die.
+
+Each test of the alerts must also hold beside a sound cluster. Needs prometheus, and PyYAML from PyPI.
+"""
 
 import json
 import re
 import shutil
 import subprocess
 from contextlib import suppress
+from itertools import product
 from typing import Any
 from urllib.parse import urlencode
 
+import yaml
 from harness import NODES, TOP, Refused, Site, arguments, call, run, until
 
 FILES = TOP / "deploy/prometheus"
-VARIABLES = {"$job": "holdfast", "$sku": ".*", "$__rate_interval": "20s"}
+VARIABLES = {"$job": "holdfast", "$cluster": "", "$sku": ".*", "$__rate_interval": "20s"}
+# What a sound cluster has, and a new one on a busy machine may lack. `A+B` grows by B with each sample.
+SOUND = {
+    "holdfast_last_backup_timestamp_seconds": "1000",
+    "holdfast_raft_committed_index": "0+1",
+    "holdfast_log_sync_seconds": "0.001",
+    "holdfast_round_trip_seconds": "0.001",
+}
 
 
 def start_prometheus(site: Site) -> None:
     """With the committed configuration: only the addresses differ."""
     config, count = re.subn(r"10\.0\.0\.(\d):7111", lambda found: site.address(int(found[1]), "admin"), (FILES / "prometheus.yml").read_text())
-    assert count == config.count("targets:") == len(NODES)
-    (site.dir / "prometheus.yml").write_text(config)
+    assert count == config.count("- targets:") == len(NODES)
+    # The alerts must not reach an Alertmanager of this machine. Nothing listens at this port.
+    (site.dir / "prometheus.yml").write_text(config.replace("127.0.0.1:9093", f"127.0.0.1:{site.base_port + 1}"))
     shutil.copy(FILES / "alerts.yml", site.dir)
     listen = f"--web.listen-address=127.0.0.1:{site.base_port}"
     site.start("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=series", listen)
@@ -34,11 +47,14 @@ def queries() -> list[tuple[str, list[str]]]:
     text = (TOP / "deploy/grafana/holdfast.json").read_text()
     for name, value in VARIABLES.items():
         text = text.replace(name, value)
-    dashboard = json.loads(text)
+    # The nodes of `dev` have no certificate, and export 0.
+    dashboard = json.loads(text.replace("> 0) - time()", ">= 0) - time()"))
     targets = [target for panel in dashboard["panels"] if panel["type"] != "row" for target in panel["targets"]]
     found = [(target["expr"], re.findall(r"{{(\w+)}}", target.get("legendFormat", ""))) for target in targets]
     for variable in dashboard["templating"]["list"]:
-        found += [(query, [label]) for query, label in re.findall(r"label_values\((.*), (\w+)\)", variable["query"])]
+        # The targets of one cluster need no label `cluster`.
+        selectors = re.findall(r"label_values\((.*), (\w+)\)", variable["query"])
+        found += [(query, [] if label == "cluster" else [label]) for query, label in selectors]
     return found
 
 
@@ -60,6 +76,28 @@ def firing(site: Site) -> set[str]:
 def members_named_by(site: Site, name: str) -> set[str]:
     alerts = prometheus(site, "alerts")["alerts"]
     return {alert["labels"]["member"] for alert in alerts if alert["labels"]["alertname"] == name and alert["state"] == "firing"}
+
+
+def alerts_hold_beside_a_sound_cluster(site: Site) -> int:
+    """The sound cluster has the real series of the running one, with the same ids. Returns the number of tests."""
+    scraped = prometheus(site, "query", query='{job="holdfast",__name__!~".*:.*|ALERTS.*"}')["result"]
+    (group,) = yaml.safe_load((FILES / "alerts.yml").read_text())["groups"]
+    tests = yaml.safe_load((FILES / "alerts.test.yml").read_text())["tests"]
+    for test in tests:
+        # Only what the test reads, because promtool is slow.
+        alerts = {None, *(expected["alertname"] for expected in test["alert_rule_test"])}
+        rules = [rule for rule in group["rules"] if rule.get("alert") in alerts]
+        (site.dir / "some.yml").write_text(json.dumps({"groups": [{**group, "rules": rules}]}))
+        names, series = set(re.findall(r"\w+", " ".join(rule["expr"] for rule in rules))), list(test["input_series"])
+        for one, apart in product(scraped, ({"job": "holdfast-sound"}, {"cluster": "sound"})):
+            labels = one["metric"] | apart
+            if (name := labels.pop("__name__")) in names:
+                selector = ",".join(f'{label}="{value}"' for label, value in labels.items())
+                series.append({"series": f"{name}{{{selector}}}", "values": f"{SOUND.get(name, one['value'][1])}x200"})
+        beside = {"rule_files": ["some.yml"], "evaluation_interval": "5s", "tests": [{**test, "input_series": series}]}
+        (site.dir / "beside.yml").write_text(json.dumps(beside))
+        run("promtool", "test", "rules", site.dir / "beside.yml")
+    return len(tests)
 
 
 def replace_node_3(site: Site) -> subprocess.Popen[bytes]:
@@ -89,7 +127,8 @@ def main() -> None:
         assert rules and all(rule["health"] == "ok" for rule in rules), rules
         defects = prometheus(site, "query", query='holdfast_problems_total{type="internal"} == 0')["result"]
         assert len(defects) == len(NODES), "HoldfastDefects would miss the first error"
-        until("a healthy cluster to raise no alert", lambda: not firing(site))
+        until("a healthy cluster to raise only the watchdog", lambda: firing(site) == {"HoldfastWatchdog"})
+        print(f"ok: {alerts_hold_beside_a_sound_cluster(site)} tests of the alerts hold beside a sound cluster")
         site.kill(3)
         until("HoldfastNodeDown", lambda: "HoldfastNodeDown" in firing(site))
         node_4 = replace_node_3(site)

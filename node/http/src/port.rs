@@ -7,6 +7,7 @@
 
 use std::future::Future;
 use std::sync::RwLockReadGuard;
+use std::time::Duration;
 
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
@@ -93,10 +94,10 @@ pub trait Port: Send + Sync + 'static {
     fn report_readiness(&self, readiness: Readiness);
 
     /// What each member says about itself, ordered by id. Waits at most `within` for each. Needs no leader.
-    fn health(&self, within: std::time::Duration) -> impl Future<Output = Vec<(NodeId, Heard)>> + Send;
+    fn health(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, Heard)>> + Send;
 
     /// The set-up and the machine of each member that answers `within` that time. Needs no leader.
-    fn facts(&self, within: std::time::Duration) -> impl Future<Output = Vec<(NodeId, NodeFacts)>> + Send;
+    fn facts(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, NodeFacts)>> + Send;
 
     /// The cluster as this node sees it.
     fn cluster(&self) -> impl Future<Output = ClusterView> + Send;
@@ -285,6 +286,12 @@ pub struct ClusterView {
     pub space: holdfast_api::Space,
     /// Whether this node's files may have texts of erased buyers.
     pub cleanliness: Cleanliness,
+    /// Memory that this node may still take, if known.
+    pub memory_free_bytes: Option<u64>,
+    /// Typical time of a recent sync of its Raft log, if measured.
+    pub sync: Option<Duration>,
+    /// The round-trip times to the members that answer. Only the leader measures them.
+    pub round_trips: Vec<(NodeId, Duration)>,
 }
 
 /// One member as one node sees it.

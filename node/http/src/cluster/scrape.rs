@@ -12,7 +12,7 @@ use crate::capacities;
 use crate::gate::Caller;
 use crate::limits::SKUS_PER_LOCK;
 use crate::line::board;
-use crate::metrics::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
+use crate::metrics::{MAX_SKU_SERIES, MemberVote, ProcessUse, Scrape, SkuNumbers};
 use crate::port::{ClusterView, MemberView, Port};
 use crate::reply::NO_STORE;
 use crate::skus::is_unlimited;
@@ -20,7 +20,8 @@ use crate::skus::is_unlimited;
 /// Answers in the Prometheus text format.
 pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
     let view = caller.port.cluster().await;
-    let page = caller.metrics.render(&scrape(&caller, &view));
+    let process = holdfast_raft::blocking(ProcessUse::measure).await.unwrap_or_default();
+    let page = caller.metrics.render(&scrape(&caller, &view, process));
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8"), (CACHE_CONTROL, NO_STORE)], page).into_response()
 }
 
@@ -36,7 +37,7 @@ fn newest_skus<P: Port>(app: &App<P>) -> Vec<SkuId> {
     newest
 }
 
-fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
+fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) -> Scrape {
     let silent: BTreeSet<NodeId> = view.members.iter().filter(|member| member.is_alive == Some(false)).map(|member| member.node).collect();
     let newest = newest_skus(caller);
     let (skus, expiry_lag, records, params, gone) = {
@@ -87,6 +88,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         applied: view.applied,
         lags: view.members.iter().filter_map(|member| Some((member.node, member.lag?))).collect(),
         lag_times: view.members.iter().filter_map(|member| Some((member.node, Millis(member.lag_ms?)))).collect(),
+        round_trips: view.round_trips.clone(),
+        sync: view.sync,
         members: members(view, gone),
         history_missing: entries(lacks.awaited()),
         history_lost: entries(lacks.lost()),
@@ -94,6 +97,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView) -> Scrape {
         disk_used: view.used_bytes,
         disk_free: view.free_bytes,
         space: view.space.clone(),
+        memory_free: view.memory_free_bytes,
+        process,
     }
 }
 

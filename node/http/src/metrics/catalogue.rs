@@ -91,6 +91,8 @@ metrics! {
         "Sessions that this node opened since it started. Each one after the first follows a reclaim.";
     NODE_ID = "holdfast_node_id", Gauge, "",
         "This node's member id. It changes when a new disk takes over the node's address.";
+    BUILD = "holdfast_build_info", Gauge, "version",
+        "Always 1. The label has the version of the program.";
     READY = "holdfast_ready", Gauge, "",
         "1 if this node can take orders, else 0.";
     STOCK = "holdfast_stock_units", Gauge, "sku",
@@ -179,6 +181,10 @@ metrics! {
         "Log entries that a member is behind. Exported by the leader only.";
     MEMBER_LAG_TIME = "holdfast_raft_member_lag_seconds", Gauge, "node",
         "Age of the oldest log entry that a member lacks, else 0. Exported by the leader only.";
+    ROUND_TRIP = "holdfast_round_trip_seconds", Gauge, "member",
+        "The shortest of the latest round trips to a member that answers. Exported by the leader only.";
+    SYNC = "holdfast_log_sync_seconds", Gauge, "",
+        "The median time of the latest syncs of the Raft log. Absent before the first.";
     MEMBER_VOTES = "holdfast_member_votes", Gauge, "member, state",
         "1 if a member votes, else 0. `state` is `joining`, `member`, `drained`, `leaving` or `gone`. Every node exports all members.";
     HISTORY_MISSING = "holdfast_history_missing_entries", Gauge, "",
@@ -195,6 +201,14 @@ metrics! {
         "Free space that the node needs for its next snapshot and its logs. With less, its disk counts as nearly full.";
     DISK_ORDERS_STOPPED = "holdfast_disk_orders_stopped", Gauge, "",
         "1 while new orders are refused because too many disks are nearly full, else 0.";
+    MEMORY_FREE = "holdfast_memory_free_bytes", Gauge, "",
+        "Memory that the node may still take: the least of what the machine and its control groups have left. Only on Linux.";
+    RESIDENT = "process_resident_memory_bytes", Gauge, "",
+        "Memory of the process that is in RAM. Only on Linux.";
+    OPEN_FDS = "process_open_fds", Gauge, "",
+        "Open file descriptors: one for each connection and file. Only on Linux.";
+    MAX_FDS = "process_max_fds", Gauge, "",
+        "The limit on open file descriptors. Absent without one.";
     CPU = "process_cpu_seconds_total", Counter, "",
         "Processor time of all threads.";
     SERIAL = "holdfast_serial_seconds_total", Counter, "part",
@@ -225,8 +239,9 @@ mod tests {
         let mut seen = BTreeSet::new();
         for metric in CATALOGUE {
             assert!(seen.insert(metric.name), "{} twice", metric.name);
-            // Prometheus has a standard name for processor time.
-            assert!(metric.name.starts_with("holdfast_") || metric.name == CPU.name, "{}", metric.name);
+            // Prometheus has standard names for what a process uses.
+            let is_standard = [CPU, RESIDENT, OPEN_FDS, MAX_FDS].iter().any(|standard| standard.name == metric.name);
+            assert!(metric.name.starts_with("holdfast_") || is_standard, "{}", metric.name);
             assert_eq!(metric.kind == Kind::Counter, metric.name.ends_with("_total"), "{}", metric.name);
             assert!(!metric.name.ends_with("_ms"), "{}: base units", metric.name);
         }

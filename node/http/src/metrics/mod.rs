@@ -7,6 +7,7 @@ pub mod catalogue;
 mod counted;
 mod labelled;
 mod listeners;
+mod process;
 pub mod processor;
 mod scrape;
 
@@ -20,6 +21,7 @@ use tokio_util::sync::CancellationToken;
 pub use counted::Counted;
 pub use labelled::Labelled;
 pub use listeners::ListenerMetrics;
+pub use process::ProcessUse;
 pub use scrape::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
 
 use catalogue as c;

@@ -4,12 +4,13 @@
 
 use std::borrow::Cow;
 use std::fmt::Display;
+use std::time::Duration;
 
 use holdfast_api::CapacityUse;
 use holdfast_inventory::{LogIndex, Millis, NodeId, Params};
 
 use super::catalogue::{Kind, Metric};
-use super::{catalogue as c, processor};
+use super::{ProcessUse, catalogue as c, processor};
 
 /// Most SKUs in one scrape, the newest ones, besides the sales above them: a cluster may have a million.
 pub const MAX_SKU_SERIES: usize = 200;
@@ -72,6 +73,10 @@ pub struct Scrape {
     pub lags: Vec<(NodeId, u64)>,
     /// See [`c::MEMBER_LAG_TIME`].
     pub lag_times: Vec<(NodeId, Millis)>,
+    /// See [`c::ROUND_TRIP`].
+    pub round_trips: Vec<(NodeId, Duration)>,
+    /// See [`c::SYNC`].
+    pub sync: Option<Duration>,
     /// See [`c::MEMBER_VOTES`].
     pub members: Vec<MemberVote>,
     /// See [`c::HISTORY_MISSING`].
@@ -86,6 +91,10 @@ pub struct Scrape {
     pub disk_free: u64,
     /// Whether the members have room for more orders.
     pub space: holdfast_api::Space,
+    /// See [`c::MEMORY_FREE`].
+    pub memory_free: Option<u64>,
+    /// The memory and file descriptors in use.
+    pub process: ProcessUse,
 }
 
 /// Whether a member votes.
@@ -176,6 +185,21 @@ impl Scrape {
         single(page, &c::DISK_FREE, self.disk_free);
         single(page, &c::DISK_RESERVE, self.space.reserve_bytes);
         single(page, &c::DISK_ORDERS_STOPPED, u64::from(self.space.orders_stopped));
+        self.render_machine(page);
+    }
+
+    fn render_machine(&self, page: &mut String) {
+        head(page, &c::BUILD);
+        line(page, format_args!("{}{{version=\"{}\"}} 1", c::BUILD.name, env!("CARGO_PKG_VERSION")));
+        head(page, &c::ROUND_TRIP);
+        for (member, time) in &self.round_trips {
+            line(page, format_args!("{}{{member=\"{member}\"}} {}", c::ROUND_TRIP.name, time.as_secs_f64()));
+        }
+        if_known(page, &c::SYNC, self.sync.map(|time| time.as_secs_f64()));
+        if_known(page, &c::MEMORY_FREE, self.memory_free);
+        if_known(page, &c::RESIDENT, self.process.resident_bytes);
+        if_known(page, &c::OPEN_FDS, self.process.open_fds);
+        if_known(page, &c::MAX_FDS, self.process.max_fds);
         single(page, &c::CPU, processor::total().as_secs_f64());
         head(page, &c::SERIAL);
         for (part, time) in processor::serial() {
@@ -229,8 +253,14 @@ fn head(page: &mut String, metric: &Metric) {
 }
 
 fn single(page: &mut String, metric: &Metric, value: impl Display) {
+    if_known(page, metric, Some(value));
+}
+
+fn if_known(page: &mut String, metric: &Metric, value: Option<impl Display>) {
     head(page, metric);
-    line(page, format_args!("{} {value}", metric.name));
+    if let Some(value) = value {
+        line(page, format_args!("{} {value}", metric.name));
+    }
 }
 
 fn per_sku(page: &mut String, metric: &Metric, skus: &[SkuNumbers], value: impl Fn(&SkuNumbers) -> Option<u64>) {
@@ -298,6 +328,7 @@ mod tests {
         let members = vec![MemberVote { node: NodeId(3), state: "gone", votes: false }];
         let skus = vec![sku, odd];
         let scrape = Scrape { skus, members, lags: vec![(NodeId(2), 5)], expiry_lag: Millis(1_500), disk_free: 9, ..Scrape::default() };
+        let scrape = Scrape { round_trips: vec![(NodeId(2), Duration::from_micros(250))], sync: Some(Duration::from_millis(4)), ..scrape };
         metrics.render(&Scrape { clock_offsets_ms: vec![(2, -1_500)], lag_times: vec![(NodeId(2), Millis(2_500))], ..scrape })
     }
 
@@ -321,9 +352,13 @@ mod tests {
             "holdfast_raft_member_lag_seconds{node=\"2\"} 2.5",
             "holdfast_member_votes{member=\"3\",state=\"gone\"} 0",
             "holdfast_expiry_lag_seconds 1.5",
+            "holdfast_round_trip_seconds{member=\"2\"} 0.00025",
+            "holdfast_log_sync_seconds 0.004",
+            concat!("holdfast_build_info{version=\"", env!("CARGO_PKG_VERSION"), "\"} 1"),
             "holdfast_batch_requests_bucket{le=\"32\"} 1",
         ] {
             assert!(page.lines().any(|line| line == expected), "{expected} not in\n{page}");
         }
+        assert!(!page.contains("\nholdfast_memory_free_bytes"), "an unknown number must not read as 0");
     }
 }

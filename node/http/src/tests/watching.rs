@@ -174,6 +174,9 @@ pub(super) async fn metrics_count_what_was_answered() {
     ] {
         assert!(page.lines().any(|found| found == line), "{line} not in\n{page}");
     }
+    let number = |name: &str| page.lines().find_map(|line| line.strip_prefix(name)).unwrap().trim().parse::<u64>().unwrap();
+    assert!((3..number("process_max_fds")).contains(&number("process_open_fds")), "{page}");
+    assert!((1 << 20..1 << 36).contains(&number("process_resident_memory_bytes")), "{page}");
 }
 
 #[tokio::test(start_paused = true)]

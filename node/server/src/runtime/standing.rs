@@ -11,6 +11,7 @@ use super::clock::keeper::offset_ms;
 use super::message::{self, Message, Reply};
 use super::{Runtime, limits};
 use crate::disk_space::{directory_bytes, free_bytes};
+use crate::free_memory;
 
 pub(super) fn cluster_id(raft: &RaftNode) -> u128 {
     raft.identity().cluster.as_ref().map_or(0, |roster| roster.cluster.0)
@@ -26,8 +27,9 @@ impl Runtime {
         };
         let status = raft.status();
         let data = self.config.data.clone();
-        let (used_bytes, free_bytes) =
-            holdfast_raft::blocking(move || (directory_bytes(&data), free_bytes(&data))).await.unwrap_or_default();
+        let measure = move || (directory_bytes(&data), free_bytes(&data), free_memory::bytes());
+        let (used_bytes, free_bytes, memory_free_bytes) = holdfast_raft::blocking(measure).await.unwrap_or_default();
+        let links = raft.links();
         let records = Arc::clone(read(raft.inventory()).member_records());
         let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &records, node, member, standings.as_deref()));
         let joining = records.iter().filter(|record| records.standing(record.node) == Some(Standing::Joining));
@@ -47,6 +49,9 @@ impl Runtime {
             set_aside: self.set_aside().await.len(),
             space: self.space_view(),
             cleanliness: raft.cleanliness(),
+            memory_free_bytes,
+            sync: links.sync,
+            round_trips: links.round_trips.into_iter().collect(),
         }
     }
 

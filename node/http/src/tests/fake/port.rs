@@ -175,6 +175,9 @@ impl Port for Arc<Fake> {
             set_aside: 0,
             space: holdfast_api::Space::default(),
             cleanliness: Cleanliness::default(),
+            memory_free_bytes: None,
+            sync: None,
+            round_trips: Vec::new(),
         }
     }
 
