@@ -66,6 +66,7 @@ def nginx_works_beside_the_default_site(site: Site) -> None:
         until(f"nginx to serve {name}", lambda name=name: requests.get("http://127.0.0.1/v1/time", headers={"Host": name}, timeout=10).ok)
         until("the old workers to end", lambda name=name: signed_order(key, name) == 201)
         assert signed_order(key, f"{name}:8080") == 201
+        assert "worker_connections 16384;" in run("nginx", "-T")
         print(f"ok: the steps of {page} work, and a signature may cover the port")
     assert "Welcome to nginx" in requests.get("http://127.0.0.1/", timeout=10).text
 

@@ -77,8 +77,9 @@ class Shop:
 
 def surround(checks: Checks, operator: Operator, around: Machine, nodes: dict[int, int], when: str) -> None:
     """`nodes` has the id of the node on each machine."""
-    write, install, _ = blocks(GOING_LIVE, "Surround it")
-    operator.types(write)
+    write, _, install, _ = blocks(GOING_LIVE, "Surround it")
+    # `going_live.py` has the second machine, and prepares both.
+    operator.types("\n".join(line for line in write.splitlines() if address(AROUND - 1) not in line))
     around.types(install)
     until(f"Prometheus to scrape {nodes}", lambda: scraped() == {address(machine): str(node) for machine, node in nodes.items()})
     alerts = {rule["name"] for group in prometheus("rules")["groups"] for rule in group["rules"]}
@@ -136,7 +137,7 @@ def main() -> None:
         start_selling(checks, operator, machines)
         shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
         surround(checks, operator, around, nodes, "at first")
-        around.types(blocks(GOING_LIVE, "Surround it")[2].replace("https://shop.example/hooks", receiver.url))
+        around.types(blocks(GOING_LIVE, "Surround it")[3].replace("https://shop.example/hooks", receiver.url))
         until("a webhook", lambda: shop.sells() and receiver.buyers)
         old_backups_are_deleted(checks, around)
 

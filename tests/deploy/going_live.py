@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Types docs/operating/going-live.md, but what `disaster.py` does: from the Debian package to nodes that systemd runs, on machines made of namespaces.
 
-Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, tcpdump, ip and dpkg-dev.
+Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, tcpdump, ip, dpkg-dev, and
+what `balancers.py` needs.
 """
 
 import json
@@ -15,6 +16,7 @@ from contextlib import contextmanager
 from http.client import HTTPException
 from pathlib import Path
 
+import balancers
 from harness import PATIENCE_SECONDS, TOP, Checks, Site, arguments, blocks, http, isolate, run, until
 from machines import BRIDGE, PATH, Machine, Network, address
 
@@ -188,6 +190,25 @@ def a_later_start_founds_nothing(checks: Checks, operator: Operator, machine: Ma
     checks.that(not readable, f"other users can read no file of a node {readable}")
 
 
+def surround(checks: Checks, operator: Operator, network: Network) -> None:
+    pair, pager = {number: Machine(network, number) for number in balancers.MACHINES}, balancers.Pager(network.site)
+    write, prepare, install, _ = blocks(PAGE, "Surround it")
+    checks.that("worker_connections" in operator.types(write), "deploy all names the limit of nginx")
+    for number, machine in pair.items():
+        machine.types(pager.fit(prepare, number))
+        # The worst case: a busy worker may take all connections.
+        machine.types("sed -i 's/^worker_processes auto/worker_processes 1/' /etc/nginx/nginx.conf")
+        machine.types(install)
+    key = (operator.dir / "cluster/shop-web.key").read_text().strip()
+    operator.types("holdfast sku create crowd --stock 100000")
+    balancers.a_crowd_is_carried(checks, key)
+    operator.types("holdfast member drain 2")
+    checks.that(balancers.failed_orders(key) == 0, "no order fails while a node is drained")
+    operator.types("holdfast member resume 2")
+    balancers.somebody_is_paged(checks, pager, pair)
+    balancers.one_may_fail(checks, key, pair)
+
+
 def sell_without_a_secret(operator: Operator, machines: dict[int, Machine]) -> None:
     for node, machine in machines.items():
         machine.types(f"systemctl stop holdfast@{node} && sed -i /cluster.secret/d /etc/holdfast/cluster.toml")
@@ -218,6 +239,7 @@ def main() -> None:
             seen = +stranger.seen
             is_refused = seen.keys() <= {("https", 0), ("https", 401), ("https", 503), ("http", 0), ("http", 400)}
             checks.that(is_refused, f"no call to node {stranger.node} succeeds without a key: {dict(sorted(seen.items()))}")
+        surround(checks, operator, network)
         with capture(site, "control") as control:
             sell_without_a_secret(operator, machines)
         for file, is_plain in ((encrypted, False), (control, True)):

@@ -1,7 +1,7 @@
 """Debian machines made of namespaces, each with its own files, address and systemd. Call `isolate` first.
 
 A machine sees this system's files through an overlay in memory, and the kernel's settings read-only, so it changes nothing here. Its systemd knows
-the package's units, those of nginx and Prometheus, those that a script installs, and empty targets.
+the package's units, those of the load balancer and the monitoring, those that a script installs, and empty targets.
 """
 
 import os
@@ -15,7 +15,7 @@ from harness import PATIENCE_SECONDS, TOP, Site, run, until
 BRIDGE = "drill"
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 TARGETS = ("multi-user", "basic", "sysinit", "shutdown", "network-online", "timers")
-UNITS = ("holdfast@", "holdfast-webhook@", "nginx", "prometheus")
+UNITS = ("holdfast@", "holdfast-webhook@", "nginx", "keepalived", "prometheus", "prometheus-alertmanager")
 LOG = "var/log/holdfast.log"
 # Runs in new namespaces: makes $1 the root, and runs the other arguments there.
 ENTER = """

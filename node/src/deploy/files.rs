@@ -9,12 +9,17 @@ use crate::init::host;
 use crate::init::sync::Synced;
 
 /// Each folder of files, and where they belong.
-pub(super) const FOLDERS: [(&str, &str); 4] = [
+pub(super) const FOLDERS: [(&str, &str); 6] = [
     ("nginx", "/etc/nginx, and holdfast.conf in its conf.d"),
+    ("keepalived", "/etc/keepalived, once, with the address that the load balancers share"),
     ("prometheus", "/etc/prometheus"),
+    ("alertmanager", "/etc/prometheus, once, with your receivers"),
     ("backup", "/etc/holdfast, and the units in /etc/systemd/system"),
     ("webhook", "/etc/holdfast"),
 ];
+
+/// What no installed file can do, because nginx allows only one block `events`.
+pub(super) const RAISE_CONNECTIONS: &str = "Set `worker_connections 16384` and `worker_rlimit_nofile 20000` in nginx.conf. With Debian's 768, a few hundred open pages stop all orders.";
 
 const PROMETHEUS: &str = include_str!("shipped/prometheus.yml");
 const TARGETS: &str = "    static_configs:\n";
@@ -46,6 +51,8 @@ impl Cluster<'_> {
             ("nginx/holdfast.conf", balancer, PUBLIC),
             ("nginx/shop.conf", self.nginx(include_str!("shipped/shop.conf")), PUBLIC),
             ("nginx/holdfast-servers.conf", servers(&self.synced.list) + "\n", PUBLIC),
+            ("keepalived/keepalived.conf", include_str!("shipped/keepalived.conf").into(), PUBLIC),
+            ("alertmanager/alertmanager.yml", include_str!("shipped/alertmanager.yml").into(), PUBLIC),
             ("prometheus/prometheus.yml", self.prometheus(), PUBLIC),
             ("prometheus/alerts.yml", include_str!("shipped/alerts.yml").into(), PUBLIC),
             ("prometheus/holdfast.key", format!("{}\n", self.keys.prometheus.reveal()), SECRET),

@@ -38,8 +38,8 @@ pub(crate) struct DeployArgs {
 
 #[derive(Debug, Subcommand)]
 enum DeployCommand {
-    /// Write the files of nginx, Prometheus, a backup timer and the webhook sender for a running cluster of `holdfast init`, with authority
-    /// and keys. It also does `holdfast enroll --sync`. Run it again when members have changed.
+    /// Write the files of nginx, keepalived, Prometheus, Alertmanager, a backup timer and the webhook sender for a running cluster of
+    /// `holdfast init`, with authority and keys. It also does `holdfast enroll --sync`. Run it again when members have changed.
     All(AllArgs),
     Nginx(NginxArgs),
 }
@@ -84,7 +84,9 @@ async fn write_all(args: &AllArgs) -> Result<(), Failure> {
     }
     let row = |(folder, next): (&str, &str)| [out.join(folder).display().to_string(), next.to_owned()];
     output::line("")?;
-    output::table(["WRITTEN", "INSTALL IT IN"], &files::FOLDERS.map(row))
+    output::table(["WRITTEN", "INSTALL IT IN"], &files::FOLDERS.map(row))?;
+    output::line("")?;
+    output::line(files::RAISE_CONNECTIONS)
 }
 
 /// A holder that has a key gets the same one again. One at a time, because each changes the policy.

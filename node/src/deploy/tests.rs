@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use holdfast_api::Credential;
 
-use super::files::{Cluster, Keys};
+use super::files::{Cluster, FOLDERS, Keys, RAISE_CONNECTIONS};
 use crate::init::folder::SECRET;
 use crate::init::tests::{seat, standby, synced, written};
 
@@ -19,6 +19,7 @@ fn every_file_uses_tls_and_only_secret_ones_have_a_key() {
     for (name, content, mode) in cluster.files() {
         let text = String::from_utf8(content).unwrap();
         assert_eq!(text.contains(".hush"), mode == SECRET, "{name}");
+        assert!(FOLDERS.iter().any(|(folder, _)| name.split('/').next() == Some(folder)), "nothing says where {name} belongs");
         files.insert(name, text);
     }
     for name in ["nginx/holdfast.conf", "nginx/shop.conf"] {
@@ -33,4 +34,10 @@ fn every_file_uses_tls_and_only_secret_ones_have_a_key() {
     assert!(!files["nginx/holdfast-servers.conf"].contains("far"), "a standby sells nothing");
     assert!(files["backup/backup.env"].contains("\nHOLDFAST_ADMIN=https://a:7111,https://c:7111,https://[::1]:7111\n"));
     assert!(files["backup/backup.env"].contains("=b.2.") && files["webhook/webhook.env"].contains("=w.3."));
+}
+
+#[test]
+fn the_command_asks_for_the_limits_that_the_nginx_file_explains() {
+    let limits: Vec<&str> = RAISE_CONNECTIONS.split('`').skip(1).step_by(2).collect();
+    assert!(limits.len() == 2 && limits.iter().all(|limit| include_str!("shipped/holdfast.conf").contains(limit)), "{limits:?}");
 }
