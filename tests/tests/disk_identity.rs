@@ -1,7 +1,5 @@
 //! Nodes that restart with a wiped disk, with an older copy of their disk, or far behind the log; copies beside the cluster.
 
-use std::path::PathBuf;
-
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::{Cluster, NewAddresses, left_with};
 use holdfast_tests::command_line::enter;
@@ -135,12 +133,13 @@ async fn production_sells_on_beside_a_test_cluster_of_its_copies() -> Result<()>
     let mut report = sell(&cluster, "before", 100).await?;
 
     let copies: Vec<_> = images.iter().map(|(id, image)| cluster.start_copy(*id, image, NewAddresses::All)).collect::<Result<_>>()?;
-    let has_decided = |image: &PathBuf| {
-        let log = std::fs::read_to_string(image.with_extension("log")).unwrap_or_default();
-        log.contains("has its new addresses") || log.contains("refused by node")
+    let logs = || images.iter().map(|(_, image)| std::fs::read_to_string(image.with_extension("log")).unwrap_or_default());
+    // A copy cannot move once both others are refused.
+    let has_settled = async || {
+        let (refused, others): (Vec<_>, Vec<_>) = logs().partition(|log| log.contains("refused by node"));
+        (refused.len() >= 2 || others.iter().all(|log| log.contains("has its new addresses"))).then_some(())
     };
-    wait::until("each copy's move or refusal", READY_WITHIN, async || images.iter().all(|(_, image)| has_decided(image)).then_some(()))
-        .await?;
+    wait::until("the moves or refusals of the copies", READY_WITHIN, has_settled).await?;
     report.orders.extend(sell(&cluster, "meanwhile", 100).await?.orders);
     drop(copies);
 

@@ -125,8 +125,6 @@ impl Dialer {
     pub(super) async fn dial_once(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         let result = wire::within(Duration::from_millis(limits::CONNECT_MS), self.connect_twice(to, fallback, purpose)).await;
         match &result {
-            // The connection that follows an inquiry may still be refused.
-            Ok(_) if purpose == Purpose::Inquiry => {}
             Ok(_) => self.report_recovery(to),
             Err(error) => self.report_failure(to, error),
         }
