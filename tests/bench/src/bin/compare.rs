@@ -55,7 +55,7 @@ struct Args {
     /// Lets `purchases` and `sustained` ask only the leader instead of all nodes.
     #[arg(long)]
     leader: bool,
-    /// The lowest ratio of rates for `builds`, `builds-batches` and `builds-keys`, such as 0.97.
+    /// The lowest ratio of rates for `builds`, `builds-batches` and `builds-keys`, such as 0.97. For `purchases` it is an aim.
     #[arg(long)]
     at_least: Option<f64>,
     /// Makes --program slower by so many per cent in `builds`, to see whether that is noticed.

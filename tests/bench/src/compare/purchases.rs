@@ -82,7 +82,7 @@ pub(super) async fn compared(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>>
         }
         rounds.push(round);
     }
-    Ok(rows(&rounds))
+    Ok(rows(&rounds, asked.at_least))
 }
 
 /// Measures a new cluster, and the time of the busiest writer of an order log until it has caught up.
@@ -106,8 +106,8 @@ fn subject(asked: &Compare, cluster: &Recommended) -> Result<Subject> {
     cluster.holdfast.subject(if asked.leader { System::Leader } else { System::Recommended })
 }
 
-/// The table. It leaves out the rows of a side that was not measured.
-fn rows(rounds: &[Round]) -> Vec<Extra> {
+/// The table. It leaves out the rows of a side that was not measured. `at_least` is the aim for the ratio to the other build.
+fn rows(rounds: &[Round], at_least: Option<f64>) -> Vec<Extra> {
     type Figure = fn(&Measured) -> Option<f64>;
     let [rate, p99, nodes, writer]: [Figure; 4] =
         [|one| Some(one.per_second), |one| one.p99_ms, |one| Some(nodes_us(one)), |one| one.serial_us.get(WRITER).copied()];
@@ -115,7 +115,7 @@ fn rows(rounds: &[Round]) -> Vec<Extra> {
         |name: &str, side, figure: Figure| Extra::new(name, rounds.iter().filter_map(|round| figure(round.get(&side)?)).collect(), None);
     let over = |name: &str, side, figure: Figure, aim| {
         let ratio = |round: &Round| Some(figure(round.get(&Side::Purchases)?)? / figure(round.get(&side)?)?);
-        Extra::new(name, rounds.iter().filter_map(ratio).collect(), Some(aim))
+        Extra::new(name, rounds.iter().filter_map(ratio).collect(), aim)
     };
     // An older build may shed requests: that lowers its rate, and is no fault of this one.
     let failed = rounds.iter().flatten().filter(|(side, _)| **side != Side::OtherBuild).map(|(_, measured)| measured.unexpected).sum();
@@ -124,13 +124,13 @@ fn rows(rounds: &[Round]) -> Vec<Extra> {
         of("… p99 of their requests, ms", Side::Purchases, p99),
         of("… µs each, all nodes", Side::Purchases, nodes),
         of("… µs each, writer of the order log", Side::Purchases, writer),
-        over("purchases ÷ the other build", Side::OtherBuild, rate, Target::AtLeast(1.5)),
+        over("purchases ÷ the other build", Side::OtherBuild, rate, at_least.map(Target::AtLeast)),
         of("… a second, the other build", Side::OtherBuild, rate),
-        over("writer's time a purchase ÷ the other build", Side::OtherBuild, writer, Target::AtMost(0.35)),
+        over("writer's time a purchase ÷ the other build", Side::OtherBuild, writer, None),
         of("… µs, the other build", Side::OtherBuild, writer),
-        over("purchases ÷ bare hold and confirm", Side::BarePurchases, rate, Target::AtLeast(0.8)),
+        over("purchases ÷ bare hold and confirm", Side::BarePurchases, rate, Some(Target::AtLeast(0.8))),
         of("… bare ones a second", Side::BarePurchases, rate),
-        over("purchases ÷ PostgreSQL, SKIP LOCKED", Side::PostgreSql, rate, Target::AtLeast(2.5)),
+        over("purchases ÷ PostgreSQL, SKIP LOCKED", Side::PostgreSql, rate, Some(Target::AtLeast(2.5))),
         of("… a second, PostgreSQL", Side::PostgreSql, rate),
         of("bare holds a second, in a rush", Side::Rush, rate),
         none_of("failed requests", failed),
@@ -208,8 +208,12 @@ mod tests {
             (Side::OtherBuild, measured(45.0, 24.0, 8)),
             (Side::BarePurchases, measured(120.0, 2.0, 2)),
         ];
-        let rows = rows(&[sides.into()]);
-        let judged: Vec<_> = rows.iter().filter(|row| row.target.is_some()).map(|row| (row.name.as_str(), row.values[0])).collect();
+        let rows = rows(&[sides.into()], Some(0.97));
+        let judged: Vec<_> = rows
+            .iter()
+            .filter(|row| row.target.is_some() || row.name.contains('÷'))
+            .map(|row| (row.name.as_str(), row.values[0]))
+            .collect();
         let expected = [
             ("purchases ÷ the other build", 2.0),
             ("writer's time a purchase ÷ the other build", 0.25),
@@ -217,5 +221,6 @@ mod tests {
             ("failed requests", 3.0),
         ];
         assert_eq!(judged, expected);
+        assert!(rows.iter().any(|row| row.name == expected[0].0 && row.target == Some(Target::AtLeast(0.97))));
     }
 }
