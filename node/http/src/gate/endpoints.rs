@@ -2,8 +2,12 @@
 
 use std::sync::Arc;
 
-use axum::routing::MethodRouter;
+use axum::extract::Request;
+use axum::handler::Handler;
+use axum::response::Response;
+use axum::routing::{MethodFilter, on};
 use axum::{Extension, Router};
+use futures_util::future::BoxFuture;
 
 use super::Gate;
 use crate::port::Port;
@@ -34,12 +38,14 @@ macro_rules! endpoints {
             mut router: axum::Router<std::sync::Arc<$crate::gate::Gate<P>>>,
             listener: $crate::spec::Listener,
         ) -> axum::Router<std::sync::Arc<$crate::gate::Gate<P>>> {
-            use axum::routing::{MethodFilter, on};
+            use axum::handler::Handler;
             $(
-                let handler = $(if listener == $crate::spec::Listener::Both { on(MethodFilter::$method, $($own)::+::<P>) } else)? {
-                    on(MethodFilter::$method, $($handler)::+::<P>)
+                let handler: fn(_, _) -> _ = $(if listener == $crate::spec::Listener::Both {
+                    |request, gate| Handler::call($($own)::+::<P>, request, gate)
+                } else)? {
+                    |request, gate| Handler::call($($handler)::+::<P>, request, gate)
                 };
-                router = $crate::gate::route(router, listener, &$name, handler);
+                router = $crate::gate::route(router, listener, &$name, axum::routing::MethodFilter::$method, handler);
             )*
             router
         }
@@ -52,7 +58,23 @@ pub(crate) fn route<P: Port>(
     router: Router<Arc<Gate<P>>>,
     listener: Listener,
     call: &'static Call,
-    handler: MethodRouter<Arc<Gate<P>>>,
+    method: MethodFilter,
+    handler: Handle<Arc<Gate<P>>>,
 ) -> Router<Arc<Gate<P>>> {
-    if call.is_served_by(listener) { router.route(call.path, handler.route_layer(Extension(call))) } else { router }
+    if call.is_served_by(listener) { router.route(call.path, on(method, AnyHandler(handler)).route_layer(Extension(call))) } else { router }
+}
+
+/// A handler with its extractors. axum boxes the future of each handler anyway.
+type Handle<S> = fn(Request, S) -> BoxFuture<'static, Response>;
+
+/// One type for all handlers, so that axum's layers around a handler are compiled once, and not for each endpoint.
+#[derive(Clone)]
+struct AnyHandler<S>(Handle<S>);
+
+impl<S: Clone + 'static> Handler<(), S> for AnyHandler<S> {
+    type Future = BoxFuture<'static, Response>;
+
+    fn call(self, request: Request, state: S) -> Self::Future {
+        self.0(request, state)
+    }
 }
