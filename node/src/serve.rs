@@ -72,8 +72,8 @@ impl JoinArgs {
     }
 }
 
-/// Runs the node on `disk` until a signal stops it.
-pub(crate) async fn run(args: ServeArgs, disk: Disk) -> Result<(), Failure> {
+/// Runs the node on `disk` until a signal stops it. `slow_build` is a warning for its log.
+pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -> Result<(), Failure> {
     let stop = stop::on_signal()?;
     stop::on_hangup(|| tracing::info!("SIGHUP: this node goes on; it has nothing to read again"))?;
     if args.stop_on_stdin_close {
@@ -88,7 +88,7 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk) -> Result<(), Failure> {
     let (config, node) = (Config::load(&args.config).map_err(of_node)?, NodeId(args.node));
     config.require_member(&args.config, node).map_err(of_node)?;
     holdfast_node_process::log::start(&config.log, &NEEDLESS_LOGS).map_err(Failure::Failed)?;
-    for warning in config.warnings() {
+    for warning in config.warnings().into_iter().chain(slow_build) {
         tracing::warn!("{warning}");
     }
     let data = args.data.unwrap_or_else(|| data_beside(&args.config, node));

@@ -48,13 +48,20 @@ enum Command {
     ReadUpload(upload::UploadArgs),
 }
 
+/// The warning of a program that the compiler has not optimized.
+const UNOPTIMIZED: &str = "this program is not optimized, and several times slower: to measure or to serve, build it with --release";
+
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
-    main_on(Disk::default())
+    run(Disk::default(), (env!("HOLDFAST_OPT_LEVEL") == "0").then_some(UNOPTIMIZED))
 }
 
-/// Like [`main`], with a disk that a test can make fail or hang.
+/// Like [`main`], with a disk that a test can make fail or hang. It prints what an optimized program prints, however it was built.
 pub fn main_on(disk: Disk) -> ExitCode {
+    run(disk, None)
+}
+
+fn run(disk: Disk, slow_build: Option<&str>) -> ExitCode {
     let cli = match Cli::try_parse_from(arguments::prepared(std::env::args_os())) {
         Ok(cli) => cli,
         Err(error) => return print_usage(&error).into(),
@@ -63,14 +70,23 @@ pub fn main_on(disk: Disk) -> ExitCode {
         return upload::run(args).unwrap_or(Exit::Failed).into();
     }
     let json = cli.command.json();
+    let warning = slow_build.filter(|_| cli.command.is_judged_by_speed()).map(|text| format!("warning: {text}"));
+    // If a command with `--json` fails, its standard error is one JSON value. So it warns only when it has succeeded.
+    let (before, after) = if json { (None, warning) } else { (warning, None) };
+    if let Some(warning) = before {
+        output::warning(&warning);
+    }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let ended = match &runtime {
-        Ok(runtime) => runtime.block_on(cli.command.run(disk)),
+        Ok(runtime) => runtime.block_on(cli.command.run(disk, slow_build)),
         Err(error) => Err(Failure::Failed(format!("cannot start threads: {error}"))),
     };
     if let Err(failure) = ended {
         // Returning would wait for the runtime's threads, which a failed disk may block for ever.
         leave(failure.message(json), failure.exit())
+    }
+    if let Some(warning) = after {
+        output::warning(&warning);
     }
     // Ends its tasks, which may still log.
     drop(runtime);
@@ -98,13 +114,22 @@ impl Command {
         }
     }
 
-    async fn run(self, disk: Disk) -> Result<(), Failure> {
+    /// Whether a user may judge Holdfast's speed by this command. `serve` has its warning in the log, whose format is configured.
+    fn is_judged_by_speed(&self) -> bool {
+        use holdfast_node_cli::Command::{Bench, Doctor};
+        match self {
+            Self::Call(command) => matches!(**command, Bench { .. } | Doctor { .. }),
+            command => matches!(command, Self::Dev(_)),
+        }
+    }
+
+    async fn run(self, disk: Disk, slow_build: Option<&str>) -> Result<(), Failure> {
         match self {
             Self::Dev(args) => Box::pin(dev::run(args)).await,
             Self::Init(args) => init::run(&args),
             Self::Enroll(args) => Box::pin(init::enroll::run(&args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
-            Self::Serve(args) => Box::pin(serve::run(args, disk)).await,
+            Self::Serve(args) => Box::pin(serve::run(args, disk, slow_build)).await,
             Self::Call(command) => command.run().await,
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,
             Self::Restore(args) => backup::restore::run(&args),

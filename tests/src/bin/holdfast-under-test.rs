@@ -28,10 +28,10 @@ fn main() -> anyhow::Result<ExitCode> {
     if let Ok(bug) = std::env::var("HOLDFAST_PLANT") {
         anyhow::ensure!(holdfast_inventory::planted::plant_everywhere(&bug), "there is no bug {bug} to plant");
     }
-    Ok(match std::env::var_os("HOLDFAST_TEST_DISK_HANGS") {
-        Some(file) => cli::main_on(Disk { syncer: Arc::new(HangingDisk(file.into())), stall_limit: STALL_LIMIT }),
-        None => cli::main(),
-    })
+    Ok(cli::main_on(match std::env::var_os("HOLDFAST_TEST_DISK_HANGS") {
+        Some(file) => Disk { syncer: Arc::new(HangingDisk(file.into())), stall_limit: STALL_LIMIT },
+        None => Disk::default(),
+    }))
 }
 
 /// Syncs until its file is there; then no sync returns any more.
