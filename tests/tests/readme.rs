@@ -56,9 +56,9 @@ async fn paste(steps: &[Step]) -> Result<()> {
     let turn = Turn::share().await?;
     // With the ports of two nodes that may join later.
     let (room, base) = (tempfile::tempdir()?, ports::free_base(5)?);
-    // `cargo run --release` has left the program here. A newcomer has none on the path.
-    std::fs::create_dir_all(room.path().join("target/release"))?;
-    std::os::unix::fs::symlink(program!(), room.path().join("target/release/holdfast"))?;
+    // `cargo run` has left the program here. A newcomer has none on the path.
+    std::fs::create_dir_all(room.path().join("target/debug"))?;
+    std::os::unix::fs::symlink(program!(), room.path().join("target/debug/holdfast"))?;
     std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/../examples"), room.path().join("examples"))?;
     let dev = Dev::start(&turn, program!(), &room.path().join("shop"), base).await?;
     // The pages print the ports from 7110 on; every base is a multiple of 100.

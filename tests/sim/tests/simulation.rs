@@ -13,6 +13,10 @@ const COVERING_SEEDS: u64 = 1_000;
 
 #[test]
 fn nothing_is_ever_wrong_in_fresh_seeds() {
+    #[cfg(feature = "planted-bugs")]
+    if let Ok(bug) = std::env::var("HOLDFAST_PLANT") {
+        assert!(holdfast_inventory::planted::plant_everywhere(&bug), "there is no bug {bug} to plant");
+    }
     let from = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() * 1_000;
     println!("{FRESH_SEEDS} seeds from {from}");
     let summary = runner::run_many(from, FRESH_SEEDS, |_| {});

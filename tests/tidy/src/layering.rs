@@ -4,7 +4,7 @@ use crate::manifests::{dependencies, packages};
 use crate::repository::{Page, code, none, pages_ending};
 
 /// Folder of a package and the packages of this workspace that it may use.
-const ALLOWED: [(&str, &[&str]); 19] = [
+const ALLOWED: [(&str, &[&str]); 20] = [
     ("inventory", &[]),
     ("api", &[]),
     ("storage", &["inventory"]),
@@ -36,6 +36,7 @@ const ALLOWED: [(&str, &[&str]); 19] = [
     ("tests", &["inventory", "storage", "raft", "api", "client", "node", "harness", "sim", "workload"]),
     ("tests/bench", &["client", "harness"]),
     ("tests/harness", &["client"]),
+    ("tests/quick", &[]),
     ("tests/sim", &["inventory", "client"]),
     ("tests/tidy", &[]),
     ("tests/workload", &["client"]),

@@ -44,11 +44,11 @@ fn the_workspace_forbids_unsafe_code_and_runs_the_product() {
 }
 
 #[test]
-fn the_shipped_profile_optimizes_all_that_the_release_profile_spares() {
+fn a_release_optimizes_every_package_fully() {
     let root = table(&root());
-    let shipped = root["profile"]["shipped"]["package"].as_table().unwrap();
-    assert!(shipped.keys().eq(root["profile"]["release"]["package"].as_table().unwrap().keys()));
-    assert!(shipped.values().all(|package| package["opt-level"].as_integer() == Some(3)));
+    for profile in ["release", "shipped"].iter().filter_map(|name| root["profile"].get(name)) {
+        assert!(profile.get("package").is_none() && profile.get("opt-level").is_none(), "{profile}");
+    }
 }
 
 #[test]

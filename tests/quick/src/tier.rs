@@ -1,0 +1,63 @@
+//! The quick tier. Its tests need only Rust, no root and no quiet machine, and take seconds without optimization.
+
+use crate::Definition;
+
+/// All unit tests and the `included` ones, without the `excepted` ones.
+pub const QUICK: Definition = Definition {
+    included: &[
+        "inventory::",
+        "simulation::nothing_is_ever_wrong_in_fresh_seeds",
+        "simulation::three_",
+        "simulation::what_a_seed_once_found",
+        "system::buyer_limit::",
+        "system::dev::dev_prints_ready",
+        "system::dev::dev_tells_of_a_killed_child",
+        "system::dev::the_demo_sells",
+        "system::disk_identity::a_follower_with_a_wiped_disk",
+        "system::idempotency::a_key_is_known",
+        "system::last_units::three_units",
+        "system::lost_answer::",
+        "system::members::a_leader_hands_over",
+        "system::power_off::every_acknowledged_order_outlives_a_kill",
+        // One cluster of each release.
+        "system::released_data::a_cluster_of_a_released_version_that_was_killed",
+        "system::released_data::a_killed_cluster_",
+    ],
+    excepted: &[
+        (
+            "judge a time",
+            &[
+                "holdfast_node_listen::tests::badly::",
+                "holdfast_node_listen::tests::fast::",
+                "holdfast_node_listen::tests::room::",
+                "holdfast_node_listen::tests::tls::",
+                "holdfast_storage::cpu_time::",
+                "holdfast_storage::disk::watchdog::",
+            ],
+        ),
+        ("test the tools of the other tests", &["holdfast_harness::", "holdfast_tests::"]),
+        (
+            "take long without optimization",
+            &[
+                "holdfast_inventory::line::shuffle::tests::each_tenth_of_a_million",
+                "holdfast_inventory::state::tables::gradual_map::tests::clones_and_what",
+                "holdfast_inventory::steward::way_out_tests::",
+                "holdfast_node_cli::sku::import::tests::a_wide_row_or_a_long_cell",
+                "holdfast_storage::log::damage_tests::",
+                "holdfast_storage::orders::marked_pages::tests::a_walk_finds_each_page_once",
+                "inventory::against_the_model::a_snapshot_and_the_rest",
+                "inventory::changes::bounds::the_fullest_entry",
+                "inventory::changes::model::",
+                "inventory::lines::model::",
+                "inventory::members::removed_members_fill_the_records",
+                "inventory::pains::holds_that_end_all_at_once",
+                "inventory::sales::choices::the_line_of_a_sale_does_what",
+                "inventory::seats::model::",
+                "inventory::seats::total::",
+                "inventory::steward::what_is_wanted_is_reached",
+                "inventory::total::",
+            ],
+        ),
+    ],
+    unbuilt: &["holdfast-bench", "holdfast-node-export"],
+};
