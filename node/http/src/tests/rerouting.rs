@@ -29,11 +29,11 @@ fn is_rerouted(reply: &Reply) -> bool {
 async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_request() {
     let node = Arc::new(Fake::selling(5));
     let gate = Gate::new(Arc::clone(&node), Metrics::new(), HttpLimits::default(), None);
-    let mut client = connect(Front::api(&gate), FastOrders::new(&gate));
-    let id = ask(&mut client, &post("held", REROUTE, &one("ann"))).await.body["id"].as_str().unwrap().to_owned();
+    let client = || connect(Front::api(&gate), FastOrders::new(&gate));
+    let id = ask(&mut client(), &post("held", REROUTE, &one("ann"))).await.body["id"].as_str().unwrap().to_owned();
     let batch = format!(r#"{{"orders":[{}]}}"#, one("bob").replacen('{', r#"{"idempotency_key":"b","#, 1));
     for answer in [Answer::Draining, Answer::OutcomeUnknown, Answer::NoLeader, Answer::Stale, Answer::Overloaded] {
-        // `TE` keeps a request off the fast path.
+        // `TE` keeps the rest of a connection off the fast path, so each request gets a new one.
         for fields in ["", REROUTE, &format!("{REROUTE}TE: trailers\r\n")] {
             let order = post("k", fields, &one("bob"));
             let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: shop\r\n{fields}\r\n");
@@ -41,7 +41,7 @@ async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_reques
             for request in [order, confirm, many] {
                 node.script.lock().unwrap().push_back(answer);
                 let expected = matches!(answer, Answer::Draining) && !fields.is_empty();
-                assert_eq!(is_rerouted(&ask(&mut client, &request).await), expected, "{answer:?} to {request}");
+                assert_eq!(is_rerouted(&ask(&mut client(), &request).await), expected, "{answer:?} to {request}");
                 assert!(node.script.lock().unwrap().is_empty(), "the Desk was not asked: {request}");
             }
         }
